@@ -37,12 +37,12 @@ linters:
   settings:
     depguard:
       # The layers, as an arrow diagram in docs and as a test in
-      # internal/layers; here so that an editor shows them at once.
+      # internal/dev/layers; here so that an editor shows them at once.
       rules:
         terminal:
           files:
             - "!**/cmd/**"
-            - "!**/internal/gendocs/**"
+            - "!**/internal/dev/gendocs/**"
           deny:
             - pkg: github.com/spf13/cobra
               desc: only cmd parses command lines
@@ -57,8 +57,8 @@ linters:
         codecs:
           files:
             - "!**/recordbatch/**"
-            - "!**/internal/packed/**" # has bounds of its own
-            - "!**/internal/fixture/**" # packed fixtures, for tests only
+            - "!**/internal/store/packed/**" # has bounds of its own
+            - "!**/internal/dev/fixture/**" # packed fixtures, for tests only
             - "!$test"
           deny:
             - pkg: github.com/klauspost/compress
@@ -169,7 +169,7 @@ linters:
       # Test helpers and generators talk to a developer's terminal, and clean
       # up as well as they can.
       - linters: [errcheck, forbidigo]
-        path: ^internal/(fixture|gendocs|licenses|oracle)/
+        path: ^internal/dev/(fixture|gendocs|licenses|oracle)/
       - linters: [forbidigo]
         path: _test\.go$
 

@@ -11,7 +11,7 @@ before:
     # Completions and man pages are made from the command tree by a program of
     # its own, so that the generator is no part of the binary. Their date is
     # the commit's.
-    - go run ./internal/gendocs -date {{ .CommitDate }} -version {{ .Version }} -man man -compressed man/gz -completions completions
+    - go run ./internal/dev/gendocs -date {{ .CommitDate }} -version {{ .Version }} -man man -compressed man/gz -completions completions
 
 snapshot:
   version_template: "{{ incpatch .Version }}-snapshot.{{ .ShortCommit }}"

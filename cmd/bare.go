@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kafsck/kafsck/internal/packed"
+	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // withStatus puts "status" in front of a command line that begins with a path:

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/compare"
-	"github.com/kafsck/kafsck/internal/digest"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/replicas/compare"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
 // compareSets compares all partitions of log dirs, partition directories and digests.

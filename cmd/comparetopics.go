@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/compare"
+	"github.com/kafsck/kafsck/internal/replicas/compare"
 )
 
 // misplacedSummary is the last object of the list in JSON.

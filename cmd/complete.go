@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/packed"
+	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // The extensions of files in partitions and log dirs, by which shells choose.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/render"
-	"github.com/kafsck/kafsck/internal/similar"
+	"github.com/kafsck/kafsck/internal/text/similar"
+	"github.com/kafsck/kafsck/internal/ui/render"
 )
 
 func newExplainCommand(global *globalOptions) *cobra.Command {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kafsck/kafsck/internal/shell"
-	"github.com/kafsck/kafsck/internal/similar"
+	"github.com/kafsck/kafsck/internal/advice/shell"
+	"github.com/kafsck/kafsck/internal/text/similar"
 	"github.com/kafsck/kafsck/internal/topics/groups"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/oracle"
 )
 
 // fresh stands for the path of a new file or directory.

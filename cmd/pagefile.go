@@ -16,8 +16,8 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
-	"github.com/kafsck/kafsck/internal/page"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
 // pageFlags are the flags of commands that write an HTML page to a file.

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/bundle"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/packed"
-	"github.com/kafsck/kafsck/internal/shell"
+	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // readPacked are the commands whose PATH may be an archive, a compressed file or

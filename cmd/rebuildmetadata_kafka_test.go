@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

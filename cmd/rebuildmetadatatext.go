@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/metadata"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 

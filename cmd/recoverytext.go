@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/page"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
 const metadataNote = "the controllers' own log: they load it, always as after an unclean stop, and then its snapshots (.checkpoint), which isn't predicted here"

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/rescue"
 	"github.com/kafsck/kafsck/internal/salvage"
-	"github.com/kafsck/kafsck/internal/shell"
+	"github.com/kafsck/kafsck/internal/salvage/rescue"
 )
 
 // salvageBrokerObject reports that Kafka can start on the result.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/salvage"
-	"github.com/kafsck/kafsck/internal/shell"
 )
 
 var (

@@ -11,9 +11,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
+	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/page"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/ui/page"
 	"github.com/kafsck/kafsck/sanity"
 )
 

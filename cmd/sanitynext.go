@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/page"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
 // nextStep returns what to do about the worst findings, and the command for it; ""

@@ -16,8 +16,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
+	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/sanity"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/render"
-	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/internal/finding/triage"
+	"github.com/kafsck/kafsck/internal/ui/render"
 	"github.com/kafsck/kafsck/sanity"
 )
 

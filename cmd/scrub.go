@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/scrub"
-	"github.com/kafsck/kafsck/internal/shell"
+	"github.com/kafsck/kafsck/internal/replicas/scrub"
 )
 
 // scrubFlags are the flags of scrub as they were given.

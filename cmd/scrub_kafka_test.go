@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
 // Brokers that write and delete are scrubbed one after the other. Comparing

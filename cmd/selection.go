@@ -11,7 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // selection are the flags that choose what to read from log dirs, and how fast.

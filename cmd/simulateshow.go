@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/page"
-	"github.com/kafsck/kafsck/internal/simulate"
+	"github.com/kafsck/kafsck/internal/index/simulate"
+	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
 // adviceText is advice for people.

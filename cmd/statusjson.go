@@ -3,8 +3,8 @@ package cmd
 import (
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/status"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/transactions"
 )
 

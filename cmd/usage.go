@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kafsck/kafsck/internal/similar"
+	"github.com/kafsck/kafsck/internal/text/similar"
 )
 
 // noCommand returns an error for arguments of the root, which are unknown commands.

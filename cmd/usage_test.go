@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // fullDisk fails like a file on a full disk, or a pipe without a reader.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
 // TestLookupIsKafkas compares lookups with the real OffsetIndex and TimeIndex.

@@ -19,9 +19,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/brokerlock"
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/place/placetest"
 	"github.com/kafsck/kafsck/rebuild"
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ordered"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
 // Job is a partition with the segments to rebuild.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/oracle"
 	"github.com/kafsck/kafsck/rebuild"
 )
 

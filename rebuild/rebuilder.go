@@ -10,8 +10,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ordered"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
 // Rebuilder plans and writes the indexes of partitions. Several goroutines may

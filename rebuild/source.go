@@ -9,7 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // source is a .log that is being read, with its state when it was opened.

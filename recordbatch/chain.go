@@ -1,6 +1,6 @@
 package recordbatch
 
-import "github.com/kafsck/kafsck/internal/blocks"
+import "github.com/kafsck/kafsck/internal/stream/blocks"
 
 // manyHeaders is how many plausible headers in a row are accepted as proof that
 // the framing is right.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"iter"
 
-	"github.com/kafsck/kafsck/internal/budget"
+	"github.com/kafsck/kafsck/internal/stream/budget"
 )
 
 // MaxRecordSize is the largest record, in bytes, that is decoded from a batch

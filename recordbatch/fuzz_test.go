@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 func seedLogs(f *testing.F) {

@@ -5,7 +5,7 @@ import (
 	"io"
 	"iter"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 const (

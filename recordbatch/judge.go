@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 // judge finds out what is wrong at a position without an intact batch, and

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/fixture"
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"hash/crc32"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 const (

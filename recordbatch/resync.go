@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"sync"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 // Options configure how a Scanner reads a log.

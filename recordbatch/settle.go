@@ -3,7 +3,7 @@ package recordbatch
 import (
 	"bytes"
 
-	"github.com/kafsck/kafsck/internal/blocks"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
 // settleTries is how often a position is judged again because its header

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
 // A real broker writes, rolls, cleans and deletes segments and moves log

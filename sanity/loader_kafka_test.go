@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/oracle"
 )
 
 // A partition is never reported as healthy if the real loader refuses it or

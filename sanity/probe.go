@@ -6,8 +6,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/budget"
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

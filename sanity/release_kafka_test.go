@@ -12,7 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -8,8 +8,8 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/fixture"
 )
 
 // TestFirstFindingComesBeforeTheLastPartitionIsRead: findings in a log

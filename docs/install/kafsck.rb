@@ -11,7 +11,7 @@ class Kafsck < Formula
   def install
     ENV["CGO_ENABLED"] = "0"
     system "go", "build", *std_go_args(ldflags: "-s -w -X github.com/kafsck/kafsck/cmd.buildVersion=#{version}")
-    system "go", "run", "./internal/gendocs", "-version", version, "-man", "man"
+    system "go", "run", "./internal/dev/gendocs", "-version", version, "-man", "man"
     man1.install Dir["man/*.1"]
     generate_completions_from_executable(bin/"kafsck", "completion")
   end

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // mostLine is the maximum length of a line in a member, and mostManifest the

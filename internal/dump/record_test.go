@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/javatext"
+	"github.com/kafsck/kafsck/internal/text/javatext"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/kafsck/kafsck/internal/javatext"
+	"github.com/kafsck/kafsck/internal/text/javatext"
 )
 
 // Decoder converts keys and values to text. It corresponds to a class that

@@ -1,8 +1,8 @@
 package finding
 
-import "github.com/kafsck/kafsck/internal/similar"
+import "github.com/kafsck/kafsck/internal/text/similar"
 
-//go:generate go run ../gendocs -findings ../../docs/findings.md
+//go:generate go run ../dev/gendocs -findings ../../docs/findings.md
 
 // Explanation explains a code to somebody who has such a finding. "kafsck
 // explain" prints it, docs/findings.md is generated from it, and the rules of a

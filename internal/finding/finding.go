@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/kafsck/kafsck/internal/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // MostOfCode is how many findings of one code a file may have; later ones are

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Entry is one file, or in a log directory one partition directory.

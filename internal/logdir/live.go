@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/kafsck/kafsck/internal/brokerlock"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // HeldAround reports whether a process holds the .lock of the log directory that

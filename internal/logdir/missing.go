@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/similar"
+	"github.com/kafsck/kafsck/internal/text/similar"
 )
 
 // missingError is about a path that doesn't exist. Its text suggests similar paths.

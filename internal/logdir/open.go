@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Target is the meaning of a path given on the command line: exactly one of File,

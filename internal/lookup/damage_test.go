@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/fixture"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // ErrRefused means that writing to a place would do harm. Nothing was changed.

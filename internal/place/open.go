@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // partial is the suffix of a new directory's name until it is complete.

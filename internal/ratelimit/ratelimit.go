@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Limiter delays reads so that all readers together, in any number of goroutines,

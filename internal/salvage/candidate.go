@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/heal"
+	"github.com/kafsck/kafsck/internal/salvage/heal"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/packed"
-	"github.com/kafsck/kafsck/internal/rescue"
+	"github.com/kafsck/kafsck/internal/salvage/rescue"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store/packed"
 	"github.com/kafsck/kafsck/sanity"
 )
 

@@ -9,10 +9,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kafsck/kafsck/internal/blocks"
-	"github.com/kafsck/kafsck/internal/carve"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/salvage/carve"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -3,8 +3,8 @@ package salvage
 import (
 	"math/bits"
 
-	"github.com/kafsck/kafsck/internal/blocks"
-	"github.com/kafsck/kafsck/internal/heal"
+	"github.com/kafsck/kafsck/internal/salvage/heal"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -4,7 +4,7 @@ import (
 	"os"
 
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Needs returns how many bytes salvaging the partitions will write: the size of

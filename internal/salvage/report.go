@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // Reasons for leaving out bytes that aren't codes of findings.

@@ -15,7 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/rescue"
+	"github.com/kafsck/kafsck/internal/salvage/rescue"
 )
 
 // Options configure how segments are written.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )

@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/readonly"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // sector is the unit, in bytes, in which disk reads fail.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // Decoded is one record of one of Kafka's internal topics. If Err is set, it still

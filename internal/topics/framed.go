@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // framed decodes a record without a key, whose value is uvarint 1 (the version of

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/message"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 func TestAppendJSON(t *testing.T) {

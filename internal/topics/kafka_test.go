@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/message"
-	"github.com/kafsck/kafsck/internal/message/messagetest"
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/message"
+	"github.com/kafsck/kafsck/internal/topics/message/messagetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

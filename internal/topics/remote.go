@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/javatext"
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/text/javatext"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // Names of the states in records about tiered storage, by number.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // Topic is one of Kafka's internal topics.

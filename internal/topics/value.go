@@ -3,7 +3,7 @@ package topics
 import (
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // appendValue appends the JSON of a coordinator's value as Kafka's dump tool prints

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/advice/shell"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/shell"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/jsonvalue"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/digest"
 	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/jsonvalue"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/jsonvalue"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // Reason is why data is still on the disk.

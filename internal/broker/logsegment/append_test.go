@@ -9,7 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // onlyAppended matches the topics whose batches were all appended one by one,

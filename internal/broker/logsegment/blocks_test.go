@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/blocks"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

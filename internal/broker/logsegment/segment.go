@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/blocks"
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
+	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

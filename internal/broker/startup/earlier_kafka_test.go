@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/oracle"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
 // earlier are releases on both sides of the larger changes to the loader: the

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/fixture"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // Partitions of old brokers without their indexes, loaded by the same release.

@@ -3,7 +3,7 @@ package cluster
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 // apply applies a record. It returns an error if the record refers to something

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 const resourceTopic = "topic"

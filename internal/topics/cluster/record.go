@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/kafsck/kafsck/internal/message"
+import "github.com/kafsck/kafsck/internal/topics/message"
 
 // Record is a record to write to the metadata log.
 type Record = message.Message

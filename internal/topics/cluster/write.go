@@ -3,8 +3,8 @@ package cluster
 import (
 	"encoding/binary"
 
-	"github.com/kafsck/kafsck/internal/message"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

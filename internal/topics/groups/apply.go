@@ -1,9 +1,9 @@
 package groups
 
 import (
-	"github.com/kafsck/kafsck/internal/jsonvalue"
-	"github.com/kafsck/kafsck/internal/message"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 

@@ -7,8 +7,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/jsonvalue"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // Type is the kind of a group, as Kafka's tools call it.

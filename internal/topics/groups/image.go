@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/message"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch"
 )

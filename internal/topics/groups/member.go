@@ -3,8 +3,8 @@ package groups
 import (
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/message"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
 const stable = "STABLE"

@@ -5,8 +5,8 @@ package topiclog
 import (
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"

@@ -1,0 +1,102 @@
+//go:build kafka && unix
+
+// Package incidents carries out docs/incidents.md on a real cluster.
+package incidents
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+// TestMain puts kafsck on the PATH.
+func TestMain(m *testing.M) {
+	testscript.Main(m, map[string]func(){
+		"kafsck": func() {
+			os.Exit(cmd.Run(context.Background(), os.Args[1:], cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
+		},
+	})
+}
+
+// page is a section of the document. A test must carry out all its commands, in
+// order.
+type page struct {
+	t      *testing.T
+	dir    string // working directory of the commands
+	blocks []string
+}
+
+var (
+	block = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```$")
+	// recommended matches a command at the end of a line that kafsck prints.
+	recommended = regexp.MustCompile(`(?m)^[^(\n]*?(?:  |: )((?:kafsck|kafka-[a-z-]+\.sh|mkdir|mv|cp|chown) .*)$`)
+)
+
+// document returns the command blocks of each section that has any.
+func document(t *testing.T) map[string][]string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(fixture.Root(), "..", "docs", "incidents.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages := map[string][]string{}
+	for _, part := range strings.Split("\n"+string(text), "\n## ")[1:] {
+		title, rest, _ := strings.Cut(part, "\n")
+		for _, m := range block.FindAllStringSubmatch(rest, -1) {
+			pages[title] = append(pages[title], m[1])
+		}
+	}
+	return pages
+}
+
+// next runs the next block of the page, with variables such as LOGDIR=/data, and
+// returns its output.
+func (p *page) next(variables ...string) string {
+	p.t.Helper()
+	if len(p.blocks) == 0 {
+		p.t.Fatal("the page has no more commands")
+	}
+	script := p.blocks[0]
+	p.blocks = p.blocks[1:]
+	return p.shell(script, variables...)
+}
+
+// follow runs the commands that kafsck has printed. replace has pairs of a text in
+// them and its replacement.
+func (p *page) follow(printed string, replace ...string) {
+	p.t.Helper()
+	var commands []string
+	for _, m := range recommended.FindAllStringSubmatch(strings.ReplaceAll(printed, "\\\n", ""), -1) {
+		commands = append(commands, m[1])
+	}
+	if len(commands) == 0 {
+		p.t.Fatalf("no command is recommended:\n%s", printed)
+	}
+	p.shell(strings.NewReplacer(replace...).Replace(strings.Join(commands, "\n")))
+}
+
+// shell runs a script. Exit codes of kafsck for damage, or for something not found,
+// are no failure.
+func (p *page) shell(script string, variables ...string) string {
+	p.t.Helper()
+	c := exec.Command("sh", "-c", script)
+	c.Dir, c.Env = p.dir, append(os.Environ(), variables...)
+	var stderr strings.Builder
+	c.Stderr = &stderr
+	out, err := c.Output()
+	p.t.Logf("%s\n%s%s", script, out, &stderr)
+	if exit, failed := errors.AsType[*exec.ExitError](err); failed && exit.ExitCode() != 3 && exit.ExitCode() != 4 || !failed && err != nil {
+		p.t.Fatal(err)
+	}
+	return string(out)
+}

@@ -1,0 +1,146 @@
+//go:build recipes
+
+package recipes
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+func install(name string) string { return filepath.Join(fixture.Root(), "..", "docs", "install", name) }
+
+// The script installs the latest release, and nothing if the archive isn't the one that
+// was released.
+func TestInstallScript(t *testing.T) {
+	name := fmt.Sprintf("kafsck_1.2.3_%s_%s", runtime.GOOS, runtime.GOARCH)
+	var archive bytes.Buffer
+	z := gzip.NewWriter(&archive)
+	w := tar.NewWriter(z)
+	program := "#!/bin/sh\necho it runs\n"
+	if err := w.WriteHeader(&tar.Header{Name: name + "/kafsck", Mode: 0o755, Size: int64(len(program))}); err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprint(w, program)
+	w.Close()
+	z.Close()
+	sum := sha256.Sum256(archive.Bytes())
+	served := archive.Bytes()
+	mux := http.NewServeMux()
+	mux.Handle("/latest", http.RedirectHandler("/tag/v1.2.3", http.StatusFound))
+	mux.HandleFunc("/tag/v1.2.3", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("/download/v1.2.3/checksums.txt", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, "%x  other.tar.gz\n%x  %s.tar.gz\n", sha256.Sum256(nil), sum, name)
+	})
+	mux.HandleFunc("/download/v1.2.3/"+name+".tar.gz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(served) })
+	server := httptest.NewServer(mux)
+	defer server.Close()
+
+	to := filepath.Join(t.TempDir(), "bin")
+	script := func() ([]byte, error) {
+		c := exec.Command("sh", install("install.sh"))
+		c.Env = append(os.Environ(), "KAFSCK_RELEASES="+server.URL, "KAFSCK_DIR="+to)
+		return c.CombinedOutput()
+	}
+	if out, err := script(); err != nil || !strings.HasPrefix(string(out), "kafsck 1.2.3 is in "+to) {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if out := run(t, to, "./kafsck"); out != "it runs\n" {
+		t.Errorf("installed: %s", out)
+	}
+	if err := os.RemoveAll(to); err != nil {
+		t.Fatal(err)
+	}
+	mux.Handle("/none/latest", http.RedirectHandler("/none", http.StatusFound))
+	mux.HandleFunc("/none", func(http.ResponseWriter, *http.Request) {})
+	server.URL += "/none"
+	if out, err := script(); err == nil || !strings.Contains(string(out), "install kafsck: no release") {
+		t.Errorf("without a release: %v\n%s", err, out)
+	}
+	server.URL = strings.TrimSuffix(server.URL, "/none")
+	served = append(served, 0)
+	if out, err := script(); err == nil || !strings.Contains(string(out), "has a wrong checksum") {
+		t.Errorf("another archive: %v\n%s", err, out)
+	}
+	if _, err := os.Stat(to); err == nil {
+		t.Error("another archive was installed")
+	}
+}
+
+// packaged writes the formula and PKGBUILD of release 1.2.3 and unpacks its source.
+func packaged(t *testing.T) (dir string) {
+	dir = t.TempDir()
+	root := filepath.Join(fixture.Root(), "..")
+	run(t, root, ".ci/packages", "1.2.3", strings.Repeat("0", 64), dir)
+	run(t, root, "git", "archive", "--prefix=kafsck-1.2.3/", "-o", filepath.Join(dir, "source.tar"), "HEAD")
+	run(t, dir, "tar", "-xf", "source.tar")
+	return dir
+}
+
+func TestArchPackage(t *testing.T) {
+	dir := packaged(t)
+	run(t, dir, "bash", "-euc", `source aur/PKGBUILD; pkgdir=$PWD/pkg; for step in build check package; do (set -e; $step); done`)
+	if out := run(t, dir, "pkg/usr/bin/kafsck", "version"); !strings.HasPrefix(out, "kafsck 1.2.3\n") {
+		t.Error(out)
+	}
+	for _, file := range []string{"man/man1/kafsck.1", "bash-completion/completions/kafsck", "licenses/kafsck/LICENSE"} {
+		if _, err := os.Stat(filepath.Join(dir, "pkg", "usr", "share", file)); err != nil {
+			t.Error(err)
+		}
+	}
+	if info := read(t, filepath.Join(dir, "aur", ".SRCINFO")); !strings.Contains(info, "\tpkgver = 1.2.3\n") {
+		t.Error(info)
+	}
+}
+
+// brew is as much of Homebrew as the formula uses.
+const brew = `
+require "pathname"
+require "fileutils"
+class Pathname
+  def install(files) = (mkpath; FileUtils.cp(files, self))
+  def write(text) = (dirname.mkpath; File.write(self, text))
+end
+class Formula
+  %w[desc homepage url sha256 license depends_on].each { |field| define_singleton_method(field) { |value| } }
+  def self.test(&block) = define_method(:test, &block)
+  def version = "1.2.3"
+  def prefix = Pathname(ARGV[0])
+  def testpath = prefix/"test"
+  def bin = prefix/"bin"
+  def man1 = prefix/"share/man/man1"
+  def std_go_args(ldflags:) = ["-trimpath", "-o=#{bin}/kafsck", "-ldflags=#{ldflags}"]
+  def system(*command, **o) = Kernel.system(*command, exception: true, **o)
+  def generate_completions_from_executable(program, command)
+    %w[bash zsh fish].each { |shell| system program.to_s, command, shell, out: File::NULL }
+  end
+  def shell_output(command, status = 0)
+    text = IO.popen(command, &:read)
+    $?.exitstatus == status ? text : raise("#{command}: exit #{$?.exitstatus}")
+  end
+  def assert_match(text, output) = output.include?(text) || raise("no #{text} in #{output}")
+end
+load ARGV[1]
+kafsck = Kafsck.new
+kafsck.install
+kafsck.testpath.mkpath
+Dir.chdir(kafsck.testpath) { kafsck.test }
+raise "no man page" unless (kafsck.man1/"kafsck.1").exist?
+`
+
+func TestFormula(t *testing.T) {
+	dir := packaged(t)
+	run(t, filepath.Join(dir, "kafsck-1.2.3"), "ruby", "-e", brew, filepath.Join(dir, "brew"), filepath.Join(dir, "tap", "Formula", "kafsck.rb"))
+}

@@ -1,0 +1,105 @@
+package simulate
+
+import (
+	"math"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// MaxIndexBytes is segment.index.bytes: Kafka's default.
+const MaxIndexBytes = 10 << 20
+
+// Batch has the fields of a batch that the rules need.
+type Batch struct {
+	Size         int64
+	FirstOffset  int64
+	LastOffset   int64
+	MaxTimestamp int64 // −1 if there is none
+}
+
+// Rule holds the settings of a broker, in bytes.
+type Rule struct {
+	Interval int64 `json:"interval"` // index.interval.bytes
+	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never
+	// rolled.
+	SegmentBytes jsonvalue.Offset `json:"segmentBytes"`
+}
+
+// Appender appends batches to segments as a broker does, from an empty partition on.
+// It doesn't store them.
+type Appender struct {
+	rule Rule
+
+	open        bool
+	base        int64 // base offset of the segment
+	size        int64
+	since       int64 // bytes since the last entry
+	entries     int64
+	timeEntries int64
+	maxTime     int64
+	lastTime    int64 // timestamp of the last time entry
+}
+
+// Roll is the reason why a segment was rolled.
+type Roll uint8
+
+// The reasons.
+const (
+	NotRolled Roll = iota
+	RolledBySize
+	RolledByOffset // its relative offset would not fit 31 bits
+	RolledByIndex  // an index is full: earlier than segment.bytes requires
+)
+
+// Placed describes where a batch was appended.
+type Placed struct {
+	Roll       Roll // why a new segment was begun for it
+	BaseOffset int64
+	Position   int64 // position in the segment
+	Entry      bool  // whether it got an index entry: (its last offset, Position)
+}
+
+// Append places the next batch.
+func (a *Appender) Append(b Batch) Placed {
+	p := Placed{}
+	if a.open && a.size > 0 {
+		p.Roll = a.shouldRoll(b)
+	}
+	if !a.open || p.Roll != NotRolled {
+		a.begin(b.FirstOffset)
+	}
+	p.BaseOffset, p.Position = a.base, a.size
+	a.maxTime = max(a.maxTime, b.MaxTimestamp)
+	if a.since > a.rule.Interval {
+		p.Entry = true
+		a.entries++
+		if a.maxTime > a.lastTime {
+			a.timeEntries++
+			a.lastTime = a.maxTime
+		}
+		a.since = 0
+	}
+	a.since += b.Size
+	a.size += b.Size
+	return p
+}
+
+func (a *Appender) begin(base int64) {
+	*a = Appender{rule: a.rule, open: true, base: base, maxTime: -1, lastTime: -1}
+}
+
+func (a *Appender) shouldRoll(b Batch) Roll {
+	switch {
+	case a.rule.SegmentBytes <= 0:
+		return NotRolled
+	case a.size > int64(a.rule.SegmentBytes)-b.Size:
+		return RolledBySize
+	case a.entries >= MaxIndexBytes/indexfile.OffsetEntrySize,
+		a.timeEntries >= MaxIndexBytes/indexfile.TimeEntrySize-1:
+		return RolledByIndex
+	case b.LastOffset-a.base > math.MaxInt32:
+		return RolledByOffset
+	}
+	return NotRolled
+}

@@ -1,0 +1,227 @@
+package compare
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/ordered"
+)
+
+// Partition describes how the copies of one partition relate.
+type Partition struct {
+	Type      string          `json:"type"` // compare-partition
+	Partition string          `json:"partition"`
+	TopicID   *statefile.UUID `json:"topicId"` // null if no copy has one
+	Sides     []Copy          `json:"sides"`
+	Verdict   Verdict         `json:"verdict"`
+	// Odd are the paths of copies that differ from most others; empty if it is
+	// unknown which is wrong.
+	Odd []string `json:"odd"`
+	// FirstOffset and LastOffset are where they differ: the offsets of the batches,
+	// or a wider range if only digests are available.
+	FirstOffset Offset `json:"firstOffset"`
+	LastOffset  Offset `json:"lastOffset"`
+	// FirstDifference is the first offset with a different record; null if the
+	// files aren't available.
+	FirstDifference Offset `json:"firstDifference"`
+}
+
+// Copy is one copy of a partition.
+type Copy struct {
+	Path           string `json:"path"`
+	BrokerID       Offset `json:"brokerId"`
+	LogStartOffset int64  `json:"logStartOffset"`
+	LogEndOffset   int64  `json:"logEndOffset"`
+	HighWatermark  Offset `json:"highWatermark"` // null if unknown
+	LeaderEpoch    int32  `json:"leaderEpoch"`
+	ReadAt         int64  `json:"readAt"` // epoch milliseconds
+	// Complete is false if a digest was made before all of the partition was read.
+	Complete bool `json:"complete"`
+}
+
+// Totals is the last object of a comparison of several partitions.
+type Totals struct {
+	Type       string `json:"type"` // replicas-summary
+	Partitions int    `json:"partitions"`
+	Equal      int    `json:"equal"`
+	Single     int    `json:"single"`
+	Compacted  int    `json:"compacted"`
+	Differs    int    `json:"differs"`
+	Missing    int    `json:"missing"`
+	Diverged   int    `json:"diverged"`
+	// Incomplete counts partitions with a copy that was not completely read.
+	Incomplete int `json:"incomplete"`
+	Exit       int `json:"exit"` // set by the command
+}
+
+// Alarm reports whether any partition needs attention.
+func (t *Totals) Alarm() bool { return t.Differs+t.Missing+t.Diverged > 0 }
+
+func (t *Totals) count(p *Partition) {
+	t.Partitions++
+	if slices.ContainsFunc(p.Sides, func(c Copy) bool { return !c.Complete }) {
+		t.Incomplete++
+	}
+	*map[Verdict]*int{Equal: &t.Equal, Single: &t.Single, Compacted: &t.Compacted, Differs: &t.Differs, Lacks: &t.Missing, Diverged: &t.Diverged}[p.Verdict]++
+}
+
+// SetOptions configure a comparison of sets.
+type SetOptions struct {
+	Workers int
+	// Reading, if not nil, wraps each log that is read.
+	Reading ratelimit.Reading
+	// Tell gets each partition, by name.
+	Tell func(*Partition) error
+	// Failed gets the errors of partitions that could not be read; Tell doesn't get
+	// these.
+	Failed func(error)
+}
+
+// Sets compares all partitions of the sets, matched by topic id and number.
+func Sets(ctx context.Context, sets []*Set, o SetOptions) (*Totals, error) {
+	groups, err := match(sets)
+	if err != nil {
+		return nil, err
+	}
+	in := func(yield func(*group, error) bool) {
+		for i := range groups {
+			if !yield(&groups[i], nil) {
+				return
+			}
+		}
+	}
+	type result struct {
+		p   *Partition
+		err error
+	}
+	totals := &Totals{Type: "replicas-summary"}
+	work := func(ctx context.Context, _ int, g *group) result {
+		p, err := g.compare(ctx, o.Reading)
+		return result{p, err}
+	}
+	for r, err := range ordered.Map(ctx, o.Workers, iter.Seq2[*group, error](in), work, nil) {
+		if err != nil {
+			return totals, err
+		}
+		if r.err != nil {
+			o.Failed(r.err)
+			continue
+		}
+		totals.count(r.p)
+		if err := o.Tell(r.p); err != nil {
+			return totals, err
+		}
+	}
+	return totals, ctx.Err()
+}
+
+// compare compares the copies of a partition.
+func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partition, error) {
+	p := &Partition{Type: "compare-partition", Partition: g.String(), Sides: []Copy{}, Odd: []string{}, FirstDifference: -1}
+	if g.HasID() {
+		p.TopicID = &g.ID
+	}
+	copies := make([]*digest.Partition, len(g.replicas))
+	for i, r := range g.replicas {
+		if r.at == absent {
+			continue
+		}
+		d, err := r.set.load(ctx, r.at, reading)
+		if err != nil {
+			return nil, err
+		}
+		copies[i] = d
+		p.Sides = append(p.Sides, Copy{
+			Path: r.set.pathOf(r.at), BrokerID: Offset(r.set.BrokerID), LogStartOffset: d.LogStart, LogEndOffset: d.End,
+			HighWatermark: Offset(d.HighWatermark), LeaderEpoch: d.Epochs.Latest(), ReadAt: d.ReadAt, Complete: len(d.Unread) == 0,
+		})
+	}
+	j := judge(copies)
+	if files := g.files(); j.verdict == Compacted {
+		s := survivors{copies: copies, logs: files}
+		list, err := s.compare(ctx, reading)
+		if err != nil {
+			return nil, err
+		}
+		if len(list) > 0 {
+			j = summed(list, len(copies))
+		}
+	} else if j.verdict.Alarm() && j.first >= 0 {
+		var err error
+		if p.FirstDifference, err = j.confirm(ctx, files, reading); err != nil {
+			return nil, err
+		}
+	}
+	p.Verdict, p.FirstOffset, p.LastOffset = j.verdict, Offset(j.first), Offset(j.last)
+	for _, i := range j.odd {
+		p.Odd = append(p.Odd, g.replicas[i].set.pathOf(g.replicas[i].at))
+	}
+	return p, nil
+}
+
+// files returns the partition directories of the copies, nil for digests.
+func (g *group) files() []*logdir.Partition {
+	list := make([]*logdir.Partition, len(g.replicas))
+	for i, r := range g.replicas {
+		if r.set.dirs != nil && r.at != absent {
+			list[i] = r.set.dirs[r.at]
+		}
+	}
+	return list
+}
+
+// confirm reads the files where digests differ, if two copies that contradict each
+// other have files. It narrows the offsets down to the batches that differ, and
+// returns the first one with a different record, or −1.
+func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition, reading ratelimit.Reading) (Offset, error) {
+	var pair [2]*logdir.Partition // an odd copy and another
+	for i, p := range files {
+		side := 0
+		if !slices.Contains(j.odd, i) {
+			side = 1
+		}
+		if pair[side] != nil && len(j.odd) == 0 {
+			side = 0
+		}
+		if pair[side] == nil {
+			pair[side] = p
+		}
+	}
+	if pair[0] == nil || pair[1] == nil {
+		return -1, nil
+	}
+	first, last := Offset(-1), Offset(-1)
+	o := Options{Reading: reading, From: j.first, To: j.last, Tell: func(r *Range) error {
+		if r.Kind == Identical || r.Kind == SameRecords || int64(r.LastOffset) < j.first || int64(r.FirstOffset) > j.last {
+			return nil
+		}
+		if first < 0 {
+			first = r.FirstOffset
+		}
+		last = r.LastOffset
+		return nil
+	}}
+	a, err := Of(pair[0])
+	if err != nil {
+		return -1, err
+	}
+	defer a.Close()
+	b, err := Of(pair[1])
+	if err != nil {
+		return -1, err
+	}
+	defer b.Close()
+	s, err := Replicas(ctx, a, b, o)
+	if err != nil || first < 0 {
+		return -1, err
+	}
+	if !j.exact {
+		j.first, j.last = int64(first), int64(last)
+	}
+	return s.FirstDifference, nil
+}

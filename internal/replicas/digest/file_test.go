@@ -1,0 +1,158 @@
+package digest
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// digests returns the digest of a log dir.
+func digests(t testing.TB, path string) (*Header, []*Partition) {
+	t.Helper()
+	target, err := logdir.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	around, err := evidence.OpenDir(path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := HeaderOf(around)
+	h.Absent = []Name{{"gone", statefile.UUID{1}, 3}}
+	var list []*Partition
+	for _, ref := range target.Dir.Partitions {
+		p, err := ref.Open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		d, err := Of(t.Context(), p, around, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, d)
+	}
+	return h, list
+}
+
+func TestFile(t *testing.T) {
+	h, list := digests(t, filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1"))
+	list[0].Damaged = []Range{{5, 9}}
+	var out bytes.Buffer
+	if err := Write(&out, h, list); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "digest.kfd")
+	if err := os.WriteFile(path, out.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if !reflect.DeepEqual(&f.Header, h) || len(f.Refs) != len(list) || out.Len() > 1024*len(list) {
+		t.Errorf("%+v, %d partitions in %d bytes", f.Header, len(f.Refs), out.Len())
+	}
+	for i, ref := range f.Refs {
+		p, err := f.Load(ref)
+		for j := range list[i].Epochs {
+			list[i].Epochs[j].Line, list[i].Epochs[j].Position = 0, 0
+		}
+		if err != nil || !reflect.DeepEqual(p, list[i]) || ref.Name != p.Name {
+			t.Errorf("%+v\n%+v\n%v", p, list[i], err)
+		}
+	}
+	// A changed file is never accepted as another digest.
+	for i := range out.Len() {
+		data := bytes.Clone(out.Bytes())
+		data[i] ^= 1
+		if _, err := read(bytes.NewReader(data), int64(len(data))); err == nil {
+			t.Fatalf("byte %d is wrong, and nobody notices", i)
+		}
+	}
+	for _, n := range []int{0, 3, 4, 8, out.Len() - 1} {
+		if _, err := read(bytes.NewReader(out.Bytes()[:n]), int64(n)); err == nil || n < 3 && !errors.Is(err, ErrNotDigest) {
+			t.Errorf("%d bytes: %v", n, err)
+		}
+	}
+}
+
+// The cleaner of a running broker may have gone beyond its checkpoint.
+func TestRunningCleaner(t *testing.T) {
+	path := filepath.Join(fixture.State(t, "interrupted-cleaner", "a/8-completed/after"), "a/8-completed/after")
+	if err := os.WriteFile(filepath.Join(path, "cleaner-offset-checkpoint"), []byte("0\n1\nc1 0 444\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	around, err := evidence.OpenDir(path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := logdir.OpenPartition(filepath.Join(path, "c1-0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, live := range []bool{false, true} {
+		around.Live = live
+		if d, err := Of(t.Context(), p, around, nil); err != nil || !live && d.CleanedTo != 444 || live && d.CleanedTo != d.End {
+			t.Errorf("running %v: %+v, %v", live, d, err)
+		}
+	}
+}
+
+// A partition isn't absent if it could not be opened, or was created after the listing
+// of the log dir.
+func TestAbsent(t *testing.T) {
+	path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
+	clusters, err := evidence.Load(t.Context(), []string{path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	around, err := evidence.OpenDir(path, clusters)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {
+		t.Fatal(err)
+	}
+	for _, live := range []bool{false, true} {
+		around.Live = live
+		list, err := Absent(t.Context(), around, func(n Name) bool { return n.String() != "three-0" && n.String() != "txn-0" })
+		if err != nil || len(list) != 1 || list[0].String() != "txn-0" {
+			t.Errorf("running %v: %v, %v", live, list, err)
+		}
+	}
+}
+
+// Hostile input costs no more memory than its size.
+func FuzzParser(f *testing.F) {
+	h, list := digests(f, filepath.Join(fixture.State(f, "interrupted-cleaner", "a/8-completed/after"), "a/8-completed/after"))
+	f.Add(appendHeader(nil, h))
+	for _, p := range list {
+		f.Add(appendPartition(nil, p))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		p := parser{data: data}
+		if h := p.header(); !p.bad {
+			again := parser{data: appendHeader(nil, &h)}
+			if g := again.header(); again.bad || !reflect.DeepEqual(g, h) {
+				t.Errorf("%+v\n%+v", h, g)
+			}
+		}
+		p = parser{data: data}
+		if d := p.partition(); !p.bad {
+			again := parser{data: appendPartition(nil, d)}
+			if g := again.partition(); again.bad || !reflect.DeepEqual(g, d) {
+				t.Errorf("%+v\n%+v", d, g)
+			}
+			d.Cells.Widen(63)
+		}
+	})
+}

@@ -1,0 +1,128 @@
+package scrub
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+)
+
+// The files of the state directory.
+const (
+	stateFile   = "scrub.state"
+	metricsFile = "kafsck.prom"
+	digestFile  = "digest.kfd"
+)
+
+// record is what scrub.state holds about a log. Times are in milliseconds, except
+// Modified, which is in nanoseconds.
+type record struct {
+	Path           string // absolute
+	Size, Modified int64  // of the file when it was read
+	// Verified is when its last full verification began, 0 if it could not be read;
+	// Read is when its newest part was read.
+	Verified, Read int64
+	// Active means that the broker was writing to it.
+	Active bool
+	// Errors and Warnings are the numbers of open findings.
+	Errors, Warnings int64
+	Segment          *digest.Segment
+	// Runs is only in the record without a path.
+	Runs *runs `json:",omitempty"`
+}
+
+// runs has the times of all runs, in milliseconds; 0 means never. A pass ends when all
+// data that existed when it began has been verified.
+type runs struct{ Last, Began, Passed int64 }
+
+// state is the result of all runs so far. The file is a journal with a line for each
+// record: the CRC-32C of the record in 8 hexadecimal digits, a space, and the record
+// in JSON. The last one of a path counts.
+type state struct {
+	dir     *place.Dir
+	records map[string]*record
+	runs    *runs
+}
+
+// openState opens the state directory. damaged is the number of records that were
+// lost, because their lines have changed.
+func openState(path string, sources []string) (_ *state, damaged int, err error) {
+	dir, err := place.OpenState(path, sources...)
+	if err != nil {
+		return nil, 0, err
+	}
+	s := &state{dir: dir, records: map[string]*record{}, runs: &runs{}}
+	data, err := os.ReadFile(dir.Path(stateFile))
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		damaged = s.load(data)
+		err = s.save() // without a line that a crash has cut
+	}
+	if err != nil {
+		return nil, 0, errors.Join(err, dir.Close())
+	}
+	return s, damaged, nil
+}
+
+func (s *state) load(data []byte) (damaged int) {
+	now := time.Now().UnixMilli()
+	for line := range bytes.Lines(data) {
+		var r record
+		entry, whole := bytes.CutSuffix(line, []byte("\n"))
+		switch {
+		case !whole: // a crash has cut the last line
+		case len(entry) <= sumLength || string(entry[:sumLength]) != sum(entry[sumLength:]) || json.Unmarshal(entry[sumLength:], &r) != nil:
+			damaged++
+		default:
+			if r.Verified > now {
+				r.Verified = 0 // the clock was wrong then, or is now
+			}
+			if r.Runs != nil && r.Runs.Last <= now {
+				s.runs = r.Runs
+			}
+			s.records[r.Path] = &r
+		}
+	}
+	s.records[""] = &record{Runs: s.runs}
+	return damaged
+}
+
+// sumLength is the length of the checksum before a record, with the space.
+const sumLength = 9
+
+func sum(data []byte) string {
+	return fmt.Sprintf("%08x ", crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+func (r *record) line() ([]byte, error) {
+	data, err := json.Marshal(r)
+	return append([]byte(sum(data)), append(data, '\n')...), err
+}
+
+// note appends a record to the journal.
+func (s *state) note(r *record) error {
+	s.records[r.Path] = r
+	line, err := r.line()
+	return errors.Join(err, s.dir.Append(stateFile, line, 0o600))
+}
+
+// save rewrites the journal, without replaced records.
+func (s *state) save() error {
+	var data []byte
+	for _, path := range slices.Sorted(maps.Keys(s.records)) {
+		line, err := s.records[path].line()
+		if err != nil {
+			return err
+		}
+		data = append(data, line...)
+	}
+	return s.dir.WriteFile(stateFile, data, 0o600)
+}

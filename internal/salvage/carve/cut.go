@@ -1,0 +1,220 @@
+package carve
+
+import (
+	"bytes"
+	"errors"
+	"hash/crc32"
+	"io"
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/salvage/crcback"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+const (
+	// maxCut is the largest batch, in bytes, that is joined from two pieces.
+	maxCut = 64 << 20
+	// mostHeads is how many runs are checked for the rest of one batch.
+	mostHeads = 1 << 10
+)
+
+// sum is the checksum of a format.
+type sum struct {
+	start int64 // first byte of a batch that it covers
+	table *crc32.Table
+	back  *crcback.Table
+}
+
+var (
+	legacySum = newSum(0)
+	batchSum  = newSum(2)
+)
+
+func newSum(magic int8) *sum {
+	table, start := recordbatch.Checksum(magic)
+	return &sum{start, table, crcback.New(table)}
+}
+
+func sumOf(b *recordbatch.Batch) *sum {
+	if b.IsLegacy() {
+		return legacySum
+	}
+	return batchSum
+}
+
+// cutBatch looks for the rest of a batch that begins where a ends, and that the
+// file system stored in two pieces. The rest ends where another run begins; its
+// start follows from the length. cutBatch returns nil if there is none.
+func (f *finder) cutBatch(a *run) (*Stretch, *run, error) {
+	at := a.to
+	head, err := f.read(a.source, at, recordbatch.HeaderSize)
+	if err != nil || len(head) == 0 {
+		return nil, nil, err
+	}
+	border := at - at%sector + sector
+	if in := border - at; in <= int64(len(head)) {
+		if joined, next, err := f.cutHeader(a, bytes.Clone(head[:in])); joined != nil || err != nil {
+			return joined, next, err
+		}
+		if head, err = f.read(a.source, at, recordbatch.HeaderSize); err != nil {
+			return nil, nil, err
+		}
+	}
+	var b recordbatch.Batch
+	if !recordbatch.LikelyHeader(&b, head, at) || b.Offset < a.due() || b.Size > maxCut {
+		return nil, nil, nil
+	}
+	a.torn = true
+	for _, next := range f.after(b.LastOffset()) {
+		second := next.from - b.Size // start of the batch, if its second piece were whole
+		if (second-at)%sector != 0 || next.source == a.source && second == at {
+			continue
+		}
+		joined, err := f.prove(a.source, next, &b)
+		if joined != nil || err != nil {
+			return joined, next, err
+		}
+	}
+	return nil, nil, nil
+}
+
+// after returns runs that begin after an offset, the nearest first.
+func (f *finder) after(offset int64) []*run {
+	i := sort.Search(len(f.byFirst), func(i int) bool { return f.byFirst[i].first > offset })
+	return f.byFirst[i:min(len(f.byFirst), i+mostHeads)]
+}
+
+// prove looks for the border at which b was cut, assuming that the rest of it
+// ends where next begins. At that border, the checksum of the bytes before must
+// match the one that the bytes after it require.
+func (f *finder) prove(source int, next *run, b *recordbatch.Batch) (*Stretch, error) {
+	if !f.affords(2 * b.Size) {
+		return nil, nil
+	}
+	s := sumOf(b)
+	first, err := f.read(source, b.Position, b.Size)
+	if err != nil {
+		return nil, err
+	}
+	have := make([]uint32, 0, b.Size/sector+1) // at each border
+	crc, done := uint32(0), s.start
+	for border := sector - b.Position%sector; border <= int64(len(first)); border += sector {
+		if border > done {
+			crc, done = crc32.Update(crc, s.table, first[done:border]), border
+		}
+		have = append(have, crc)
+	}
+	missing := max(0, b.Size-next.from) // bytes before the start of the source
+	rest, err := f.read(next.source, next.from-b.Size+missing, b.Size-missing)
+	if err != nil || int64(len(rest)) < b.Size-missing {
+		return nil, err
+	}
+	need, end := b.CRC, b.Size
+	for i := len(have) - 1; i >= 0; i-- {
+		border := sector - b.Position%sector + int64(i)*sector
+		if border < missing || border < s.start {
+			break
+		}
+		need, end = s.back.Before(need, rest[border-missing:end-missing]), border
+		if need == have[i] {
+			return f.joined(source, next, b, border), nil
+		}
+	}
+	return nil, nil
+}
+
+// joined returns the batch b: its first border bytes are where it begins, and
+// the rest is before next.
+func (f *finder) joined(source int, next *run, b *recordbatch.Batch, border int64) *Stretch {
+	return &Stretch{span{b.Offset, b.LastOffset()}, []Extent{
+		{Source: source, From: b.Position, To: b.Position + border},
+		{Source: next.source, From: next.from - (b.Size - border), To: next.from},
+	}}
+}
+
+// cutHeader looks for the rest of a batch if only part of its header is where a
+// ends.
+func (f *finder) cutHeader(a *run, start []byte) (joined *Stretch, to *run, err error) {
+	in := int64(len(start))
+	for _, next := range f.after(a.due()) {
+		from, end := max(next.prior, next.from-maxCut), next.from
+		if in >= recordbatch.LogOverhead {
+			var b recordbatch.Batch
+			recordbatch.ParseHeader(&b, append(start[:in:in], make([]byte, recordbatch.HeaderSize)...), a.to)
+			from = max(from, next.from-(b.Size-in))
+			end = from + 1
+		}
+		for at := (from + sector - 1) / sector * sector; at < end; at += sector {
+			found, err := f.cutAt(a, next, start, at)
+			switch {
+			case err != nil:
+				return nil, nil, err
+			case found == nil:
+			case in >= batchSum.start:
+				return found, next, nil
+			// The whole checksum is in the rest, and proves nothing about the
+			// start.
+			case found.first != a.due() || compare(a, next) == contradiction:
+			case joined != nil && f.groups.find(next.number) != f.groups.find(to.number):
+				return nil, nil, nil
+			default:
+				joined, to = found, next
+			}
+		}
+	}
+	return joined, to, nil
+}
+
+// cutAt reports whether a batch consists of start and the bytes from position
+// at up to next.
+func (f *finder) cutAt(a, next *run, start []byte, at int64) (*Stretch, error) {
+	if !f.affords(sector) {
+		return nil, nil
+	}
+	in := int64(len(start))
+	rest, err := f.read(next.source, at, recordbatch.HeaderSize-in)
+	if err != nil {
+		return nil, err
+	}
+	head := append(start[:in:in], rest...)
+	var b recordbatch.Batch
+	if !recordbatch.LikelyHeader(&b, head, a.to) || b.Size != in+next.from-at || b.Offset < a.due() || b.LastOffset() >= next.first || !f.affords(b.Size) {
+		return nil, nil
+	}
+	if rest, err = f.read(next.source, at, next.from-at); err != nil {
+		return nil, err
+	}
+	s := sumOf(&b)
+	crc := uint32(0)
+	if in > s.start {
+		crc = crc32.Checksum(start[s.start:], s.table)
+	}
+	if crc32.Update(crc, s.table, rest[max(0, s.start-in):]) != b.CRC {
+		return nil, nil
+	}
+	return f.joined(a.source, next, &b, in), nil
+}
+
+// read returns n bytes of a source from position on, or as many as there are.
+// They are valid until the next but one read.
+func (f *finder) read(source int, position, n int64) ([]byte, error) {
+	s := &f.sources[source]
+	n = max(0, min(n, s.Size-position))
+	f.buffers[0], f.buffers[1] = f.buffers[1], f.buffers[0]
+	if int64(cap(f.buffers[0])) < n {
+		f.buffers[0] = make([]byte, n)
+	}
+	p := f.buffers[0][:n]
+	got, err := s.Reader.ReadAt(p, position)
+	if int64(got) == n || errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return p[:got], err
+}
+
+// affords reports whether the read budget allows reading n more bytes that may
+// belong together. Sources that were made to exceed it are left in pieces.
+func (f *finder) affords(n int64) bool {
+	f.credit -= n
+	return f.credit >= 0
+}
