@@ -1,0 +1,65 @@
+package advice
+
+import "fmt"
+
+// Do returns a step that is safe beside a running broker.
+func Do(reason string, commands ...Command) Step { return Step{Reason: reason, Commands: commands} }
+
+// Change returns a step that changes a log dir, so its broker must be stopped.
+func Change(reason string, commands ...Command) Step {
+	return Step{Reason: reason, Commands: commands, Stopped: true}
+}
+
+// Explain shows the explanation of a finding code.
+func Explain(code string) Step { return Do("read what it means", Kafsck("explain", code)) }
+
+// Repair carries out the plan for log dirs. flags are more flags of the command.
+func Repair(paths []string, flags ...Word) Step {
+	return Change("repair it", Kafsck("repair", "--apply", "--keep-in").With(Out).With(flags...).Paths(paths...))
+}
+
+// RebuildIndex replaces the damaged indexes of partitions.
+func RebuildIndex(paths ...string) Step {
+	return Change("rebuild the damaged indexes", Kafsck("rebuild-index", "--only-damaged", "--in-place").Paths(paths...))
+}
+
+// RebuildSnapshots rebuilds the producer snapshots of partitions from their logs.
+func RebuildSnapshots(paths ...string) Step {
+	return Change("rebuild the snapshots", Kafsck("rebuild-index", "--kinds", "snapshot", "--in-place").Paths(paths...))
+}
+
+// RebuildMetadata restores a cluster's metadata from its log dirs, into Out.
+func RebuildMetadata(dirs ...string) Step {
+	return Do("restore the cluster's metadata", Kafsck("rebuild-metadata").Paths(dirs...).Args("--out-dir").With(Out))
+}
+
+// Salvage copies the intact records of partitions to Out. flags are more flags of the
+// command.
+func Salvage(paths []string, flags ...Word) Step {
+	return Do("save the intact records", Kafsck("salvage").Paths(paths...).With(flags...).Args("--out-dir").With(Out))
+}
+
+// Chown gives directories and their files to the broker's user.
+func Chown(uid, gid int, paths ...string) Step {
+	return Change("give the files to the broker's user", Run("chown", "-R", fmt.Sprintf("%d:%d", uid, gid)).Paths(paths...))
+}
+
+// MoveAway moves files or directories out of a log dir. Out is made first: otherwise
+// the next file moved there would replace this one.
+func MoveAway(paths ...string) Step {
+	return Change("move it away", Run("mkdir", "-p").With(Out), Run("mv").Paths(paths...).With(Out))
+}
+
+// ReplaceDir replaces the partition directory dir by a copy of source. The old
+// directory becomes keep; keep is "" if there is no old one.
+//
+// It copies first and renames last. If the copy is interrupted, its name makes the
+// broker delete it.
+func ReplaceDir(dir, source, keep string) Step {
+	fresh := dir + ".00000000000000000000000000000000-delete"
+	commands := []Command{Run("cp", "-Rp").Paths(source, fresh)}
+	if keep != "" {
+		commands = append(commands, Run("mv").Paths(dir, keep))
+	}
+	return Change("put the new directory in place", append(commands, Run("mv").Paths(fresh, dir))...)
+}

@@ -1,0 +1,136 @@
+// Package advice describes what an operator should do next. Answers return steps;
+// only the printer turns their words into shell text.
+package advice
+
+import (
+	"path/filepath"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice/shell"
+)
+
+// Step is one thing to do. The zero Step is no advice.
+type Step struct {
+	// Reason is an order of a few words: "rebuild its indexes".
+	Reason string
+	// Commands run in order, each only if the one before succeeded. There may be none.
+	Commands []Command
+	// Stopped is set if the broker must be stopped first.
+	Stopped bool
+}
+
+// Command is a program and its arguments.
+type Command []Word
+
+// Word is one argument of a command.
+type Word struct {
+	text   string
+	isPath bool
+	syntax string // follows the text without quotes
+}
+
+// Out stands for a new directory that the operator chooses.
+var Out = Placeholder("OUT")
+
+// Pipe connects two programs within a Command.
+var Pipe = Word{syntax: "|"}
+
+// Literal returns a word that reaches the program as it is.
+func Literal(s string) Word { return Word{text: s} }
+
+// Placeholder returns a word in capitals that the operator replaces.
+func Placeholder(name string) Word { return Word{syntax: name} }
+
+// Path returns a word that names a file, from any working directory.
+func Path(path string) Word {
+	if abs, err := filepath.Abs(path); err == nil {
+		path = abs
+	}
+	return Word{text: path, isPath: true}
+}
+
+// AnyExtension returns the shell pattern stem.*, for all files of a segment.
+func AnyExtension(stem string) Word {
+	w := Path(stem)
+	w.syntax = ".*"
+	return w
+}
+
+// Run returns a command of literal words.
+func Run(words ...string) Command { return Command{}.Args(words...) }
+
+// Kafsck returns a command of this program.
+func Kafsck(words ...string) Command { return Run("kafsck").Args(words...) }
+
+// With returns a copy of c with more words.
+func (c Command) With(words ...Word) Command { return append(c[:len(c):len(c)], words...) }
+
+// Args returns a copy of c with more literal words.
+func (c Command) Args(words ...string) Command { return c.withEach(words, Literal) }
+
+// Paths returns a copy of c with more paths.
+func (c Command) Paths(paths ...string) Command { return c.withEach(paths, Path) }
+
+func (c Command) withEach(texts []string, word func(string) Word) Command {
+	c = c.With()
+	for _, s := range texts {
+		c = append(c, word(s))
+	}
+	return c
+}
+
+// Flag returns a copy of c with a flag whose value may begin with a dash.
+func (c Command) Flag(name, value string) Command {
+	if strings.HasPrefix(value, "-") {
+		return c.Args(name + "=" + value)
+	}
+	return c.Args(name, value)
+}
+
+// Quoted returns the words as a shell needs them. A path at or below one of the given
+// paths is spelled as the user typed that one; all others are absolute.
+func (c Command) Quoted(given ...string) []string {
+	absolute := Command{}.Paths(given...)
+	words := make([]string, len(c))
+	for i, w := range c {
+		switch {
+		case w.isPath:
+			words[i] = shell.Path(asGiven(w.text, given, absolute))
+		case w.syntax == "":
+			words[i] = shell.Word(w.text)
+		}
+		words[i] += w.syntax
+	}
+	return words
+}
+
+func asGiven(path string, given []string, absolute []Word) string {
+	for i, abs := range absolute {
+		if rest, below := strings.CutPrefix(path, abs.text); below && (rest == "" || rest[0] == filepath.Separator) {
+			return filepath.Clean(given[i]) + rest
+		}
+	}
+	return path
+}
+
+// Line returns the command as one line for a shell; see Quoted.
+func (c Command) Line(given ...string) string { return strings.Join(c.Quoted(given...), " ") }
+
+// Line returns all commands as one line for a shell, or "" if there are none; see
+// Command.Quoted.
+func (s Step) Line(given ...string) string {
+	lines := make([]string, len(s.Commands))
+	for i, c := range s.Commands {
+		lines[i] = c.Line(given...)
+	}
+	return strings.Join(lines, " && ")
+}
+
+// IsZero reports whether the step advises nothing.
+func (s Step) IsZero() bool { return s.Reason == "" && len(s.Commands) == 0 }
+
+// Because returns the step with another reason.
+func (s Step) Because(reason string) Step {
+	s.Reason = reason
+	return s
+}
