@@ -39,7 +39,7 @@ linters:
       # The layers, as an arrow diagram in docs and as a test in
       # internal/dev/layers; here so that an editor shows them at once.
       rules:
-        terminal:
+        flags:
           files:
             - "!**/cmd/**"
             - "!**/internal/dev/gendocs/**"
@@ -48,12 +48,14 @@ linters:
               desc: only cmd parses command lines
             - pkg: github.com/spf13/pflag
               desc: only cmd parses command lines
+        terminal:
+          files:
+            - "!**/internal/ui/**"
+          deny:
             - pkg: github.com/olekukonko/tablewriter
-              desc: only cmd renders; return a value instead
-            - pkg: github.com/schollz/progressbar
-              desc: only cmd draws progress; take a callback instead
+              desc: only ui renders; return a value instead
             - pkg: golang.org/x/term
-              desc: only cmd knows what a terminal is
+              desc: only ui knows what a terminal is
         codecs:
           files:
             - "!**/recordbatch/**"

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // Exit codes. They are part of the contract (docs/cli.md): scripts and CI
@@ -82,6 +84,9 @@ func worseExit(a, b int) int {
 
 // Main runs the command line of the process and returns its exit code.
 func Main() int {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(softMemory)
+	}
 	// If the reader goes away (| head), the signal must not kill the process.
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -107,28 +112,22 @@ const softMemory = 224 << 20
 // Run executes one command line against the given streams and returns the exit
 // code. Main and the tests use it.
 func Run(ctx context.Context, args []string, streams Streams) int {
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(softMemory)
-	}
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	var root *cobra.Command
-	out := &output{w: streams.Out, lost: func() {
+	out, errOut := &output{Stream: ui.NewStream(streams.Out)}, &output{Stream: ui.NewStream(streams.Err)}
+	out.Lost = func() {
 		if command, _, err := root.Find(args); err == nil && slices.Contains(printing, command.Name()) {
 			time.AfterFunc(unreadFor, func() { end(errUnread) })
 		}
-	}}
-	if isTerminal(streams.Out) {
-		out.w = &terminalWriter{w: streams.Out}
 	}
-	errOut := &output{w: streams.Err, lost: func() {}}
 	root = NewRootCommand(Streams{streams.In, out, errOut})
 	root.SetArgs(withStatus(root, args))
 	code := report(ctx, root.ExecuteContext(ctx), errOut)
 	out.end()
 	errOut.end()
-	if out.err != nil && !out.isUnread() {
-		complain(errOut, fmt.Errorf("the output is incomplete: %w", out.err))
+	if out.Err() != nil {
+		complain(errOut, fmt.Errorf("the output is incomplete: %w", out.Err()))
 		code = worseExit(code, exitFailed)
 	}
 	return code

@@ -2,12 +2,12 @@ package cmd
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"os"
-	"syscall"
 
 	"golang.org/x/term"
+
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // Streams are the three standard streams of a command. Data goes to Out;
@@ -25,22 +25,15 @@ func fileOf(w io.Writer) (*os.File, bool) {
 		return t, true
 	case *guardedWriter:
 		return fileOf(t.w)
-	case *output:
-		return fileOf(t.w)
-	case *terminalWriter:
-		return fileOf(t.w)
+	case interface{ Unwrap() io.Writer }:
+		return fileOf(t.Unwrap())
 	}
 	return nil, false
 }
 
-// output is a standard stream. Commands finish their work on files even if nobody
-// reads the output: after the first failed write the rest is dropped, and the error
-// counts at the end.
+// output shows the name of an archive in place of the directory it was unpacked to.
 type output struct {
-	w    io.Writer
-	err  error
-	lost func() // called at the first error
-
+	*ui.Stream
 	shown [][2]string // pairs: a text, and what to write instead
 	held  []byte      // the end of the last write, which may be the beginning of such a text
 }
@@ -65,23 +58,12 @@ func (o *output) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (o *output) write(b []byte) {
-	if o.err == nil && len(b) > 0 {
-		if _, o.err = o.w.Write(b); o.err != nil {
-			o.lost()
-		}
-	}
-}
+func (o *output) write(b []byte) { _, _ = o.Stream.Write(b) }
 
 // end writes the bytes held back.
 func (o *output) end() {
 	o.write(o.held)
 	o.held = nil
-}
-
-// isUnread reports whether the reader of the output went away, as head does.
-func (o *output) isUnread() bool {
-	return errors.Is(o.err, syscall.EPIPE) || errors.Is(o.err, io.ErrClosedPipe)
 }
 
 // isTerminal reports whether w is a terminal.

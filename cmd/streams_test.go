@@ -3,6 +3,8 @@ package cmd
 import (
 	"bytes"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // Paths are replaced in the output, however it is split into writes.
@@ -11,7 +13,7 @@ func TestOutputShowsOtherPaths(t *testing.T) {
 	want := "a.tar/data: /tmp/kafsck-1, a.tar/tmp /tmp/kafsck-"
 	for size := 1; size <= len(text); size++ {
 		var b bytes.Buffer
-		o := output{w: &b, shown: [][2]string{{"/tmp/kafsck-12", "a.tar"}}}
+		o := output{Stream: ui.NewStream(&b), shown: [][2]string{{"/tmp/kafsck-12", "a.tar"}}}
 		for rest := []byte(text); len(rest) > 0; rest = rest[min(size, len(rest)):] {
 			if n, err := o.Write(rest[:min(size, len(rest))]); n != min(size, len(rest)) || err != nil {
 				t.Fatal(n, err)

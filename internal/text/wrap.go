@@ -1,0 +1,58 @@
+package text
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+// Width returns how many columns a text takes.
+func Width(s string) int { return utf8.RuneCountInString(s) }
+
+// Wrap breaks a text between words into lines of at most width columns; 0 means no
+// limit. The first line begins with first, the others with indent. A word that is too
+// long, such as a path, stays whole.
+func Wrap(first, indent, s string, width int) []string {
+	return Fill(first, indent, strings.Split(s, " "), width)
+}
+
+// Fill is Wrap for words that may contain spaces, such as the quoted words of a
+// command.
+func Fill(first, indent string, words []string, width int) []string {
+	var lines []string
+	line := first
+	for i, word := range words {
+		switch {
+		case i == 0:
+			line += word
+		case width > 0 && word != "" && Width(line)+1+Width(word) > width:
+			lines = append(lines, strings.TrimRight(line, " "))
+			line = indent + word
+		default:
+			line += " " + word
+		}
+	}
+	return append(lines, line)
+}
+
+// Cut ends a line with an ellipsis at width columns, between words if it can; 0 means
+// no limit.
+func Cut(line string, width int) string {
+	if width <= 0 || Width(line) <= width {
+		return line
+	}
+	cut := string([]rune(line)[:width-1])
+	if at := strings.LastIndexByte(cut, ' '); at > width/2 {
+		cut = cut[:at+1]
+	}
+	return cut + "…"
+}
+
+// Shorten leaves out the middle of a name that has more than width columns.
+func Shorten(name string, width int) string {
+	letters := []rune(name)
+	if width <= 0 || len(letters) <= width {
+		return name
+	}
+	tail := (width - 1) / 2
+	return string(letters[:width-1-tail]) + "…" + string(letters[len(letters)-tail:])
+}

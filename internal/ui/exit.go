@@ -1,0 +1,41 @@
+package ui
+
+import "slices"
+
+// Exit codes. Scripts and CI jobs branch on them.
+const (
+	ExitOK          = 0   // did it; nothing wrong found
+	ExitFailed      = 1   // could not do it, or could not check part of it
+	ExitUsage       = 2   // unknown command or flag, bad flag value, wrong number of arguments
+	ExitDamage      = 3   // did it, and found damage
+	ExitNotFound    = 4   // did it; what was asked for doesn't exist
+	ExitInterrupted = 130 // Ctrl-C or SIGTERM
+)
+
+var bestExitFirst = []int{ExitOK, ExitNotFound, ExitDamage, ExitFailed, ExitUsage, ExitInterrupted}
+
+// WorseExit combines the outcomes of two parts of a run.
+func WorseExit(a, b int) int {
+	if slices.Index(bestExitFirst, b) > slices.Index(bestExitFirst, a) {
+		return b
+	}
+	return a
+}
+
+// ExitFor returns the exit code of work that could not be done or checked completely,
+// or that found damage.
+func ExitFor(unchecked, damage bool) int {
+	switch {
+	case unchecked:
+		return ExitFailed
+	case damage:
+		return ExitDamage
+	}
+	return ExitOK
+}
+
+// Exit adds the outcome of a part of the run; the worst one counts.
+func (p *Printer) Exit(code int) { p.code = WorseExit(p.code, code) }
+
+// Code returns the exit code so far.
+func (p *Printer) Code() int { return p.code }

@@ -1,0 +1,233 @@
+// Package ui prints the answers of the other packages: a Printer, and one view for
+// each command. It reads no logs.
+package ui
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Format is a value of --format.
+type Format string
+
+// Every command has the first three formats.
+const (
+	Text   Format = "text"
+	Table  Format = "table"
+	JSON   Format = "json"
+	CSV    Format = "csv"
+	HTML   Format = "html"
+	JUnit  Format = "junit"
+	SARIF  Format = "sarif"
+	GitHub Format = "github"
+)
+
+// When is a value of --color and --progress. The zero value is Auto.
+type When string
+
+// Auto means on a terminal.
+const (
+	Auto   When = "auto"
+	Always When = "always"
+	Never  When = "never"
+)
+
+func (w When) holds(auto bool) bool { return w == Always || w != Never && auto }
+
+// Options say how one run prints.
+type Options struct {
+	Format   Format
+	Color    When
+	Progress When
+	Quiet    bool     // no notes and no progress
+	Version  string   // of kafsck, for pages and reports
+	Paths    []string // the PATHs as they were typed
+	// Packed means that a PATH is an archive, so no command can change its files.
+	Packed bool
+}
+
+// Printer writes the output of one command and collects its exit code. Data goes to
+// stdout, everything else to stderr. It keeps the first write error and carries on.
+// Only one goroutine may use it at a time.
+type Printer struct {
+	Options
+	stdout, stderr io.Writer
+	out            *bufio.Writer
+	width          int
+	terminal       bool
+	bar            *progress
+	code           int
+	err            error
+	lastFailure    string
+}
+
+// New returns a printer for two streams.
+func New(stdout, stderr io.Writer, o Options) *Printer {
+	o.Format = cmp.Or(o.Format, Text)
+	p := &Printer{Options: o, stdout: stdout, stderr: stderr, width: TerminalWidth(stdout), terminal: isTerminal(stdout)}
+	if !o.Quiet && o.Progress.holds(isTerminal(stderr)) {
+		p.bar = &progress{w: stderr}
+		p.stderr = p.bar.guard(stderr)
+		if p.terminal {
+			p.stdout = p.bar.guard(stdout)
+		}
+	}
+	p.out = bufio.NewWriterSize(p.stdout, 64<<10)
+	return p
+}
+
+// JSON reports whether the format is JSON.
+func (p *Printer) JSON() bool { return p.Format == JSON }
+
+// Terminal reports whether stdout is a terminal.
+func (p *Printer) Terminal() bool { return p.terminal }
+
+// Width returns the columns of the terminal, or 0 if stdout is none.
+func (p *Printer) Width() int { return p.width }
+
+// Streams returns stdout and stderr without a buffer, for a writer that has its own.
+func (p *Printer) Streams() (stdout, stderr io.Writer) {
+	p.Flush()
+	return p.stdout, p.stderr
+}
+
+// Write writes data as it is.
+func (p *Printer) Write(b []byte) (int, error) {
+	n, err := p.out.Write(b)
+	p.keep(err)
+	return n, err
+}
+
+// Object writes one JSON object on one line.
+func (p *Printer) Object(v any) {
+	encoder := json.NewEncoder(p.out)
+	encoder.SetEscapeHTML(false)
+	p.keep(encoder.Encode(v))
+}
+
+// Line writes one line of text. The caller quotes paths and names with text.Quote.
+func (p *Printer) Line(format string, args ...any) {
+	_, _ = fmt.Fprintf(p, format+"\n", args...)
+}
+
+// Lines writes each text as a line.
+func (p *Printer) Lines(lines ...string) {
+	for _, line := range lines {
+		p.Line("%s", line)
+	}
+}
+
+// proseWidth is the width of sentences in a file or a pipe.
+const proseWidth = 100
+
+// Wrap quotes a sentence and writes it in lines that fit the terminal, or 100 columns
+// without one. The first line begins with first, the others with indent.
+func (p *Printer) Wrap(first, indent, sentence string) {
+	p.Lines(text.Wrap(first, indent, text.Quote(sentence), cmp.Or(p.width, proseWidth))...)
+}
+
+// Findings is Show for findings that count for the exit code.
+func (p *Printer) Findings(list ...finding.Finding) {
+	for i := range list {
+		p.Exit(ExitFor(list[i].Code.Unchecked(), list[i].Severity == finding.Error))
+	}
+	p.Show(list...)
+}
+
+// Show writes findings: as objects among the data in JSON, else as lines on stderr.
+func (p *Printer) Show(list ...finding.Finding) {
+	for i := range list {
+		switch f := &list[i]; {
+		case p.JSON():
+			_, _ = p.Write(append(f.AppendJSON(p.out.AvailableBuffer()), '\n'))
+		case f.Severity != finding.Info || !p.Quiet:
+			p.aside(dump.AppendFindingLine(nil, f))
+		}
+	}
+}
+
+// Note quotes a remark and writes it to stderr, unless the run is quiet.
+func (p *Printer) Note(format string, args ...any) {
+	if !p.Quiet {
+		p.aside([]byte("kafsck: " + text.Quote(fmt.Sprintf(format, args...)) + "\n"))
+	}
+}
+
+// NoteRunning notes that a broker is changing a path, so the output describes one
+// moment.
+func (p *Printer) NoteRunning(path string) {
+	p.Note("note: %s: a broker is running on it; this is its state when kafsck opened it", path)
+}
+
+// Failed reports that something could not be done; the command goes on, and exits
+// with ExitFailed. It takes nil, and errors that errors.Join combined. A file that a
+// running broker deleted after it was listed is no failure, and only gets a note.
+func (p *Printer) Failed(err error) {
+	for _, part := range errorParts(err) {
+		if part.Error() == p.lastFailure {
+			continue // such as a file that all partitions of a log dir need
+		}
+		p.lastFailure = part.Error()
+		if _, gone := errors.AsType[*logdir.GoneError](part); gone {
+			p.Note("note: %v", part)
+			continue
+		}
+		p.Exit(ExitFailed)
+		if !errors.Is(part, context.Canceled) { // the exit code reports an interrupt
+			p.Flush()
+			Complain(p.stderr, part)
+		}
+	}
+}
+
+// aside writes to stderr. Both streams may go to one terminal, so it keeps their order.
+func (p *Printer) aside(line []byte) {
+	p.Flush()
+	_, err := p.stderr.Write(line)
+	p.keep(err)
+}
+
+func (p *Printer) keep(err error) {
+	if p.err == nil {
+		p.err = err
+	}
+}
+
+// Flush writes all buffered output.
+func (p *Printer) Flush() { p.keep(p.out.Flush()) }
+
+// Err returns the first error of a write.
+func (p *Printer) Err() error { return p.err }
+
+// Complain writes one line for each thing that could not be done.
+func Complain(w io.Writer, err error) {
+	for _, part := range errorParts(err) {
+		_, _ = fmt.Fprintf(w, "kafsck: %s\n", text.Quote(part.Error()))
+	}
+}
+
+// errorParts returns the errors that errors.Join combined. Any other error is one
+// part, also one that wraps several and adds text.
+func errorParts(err error) (parts []error) {
+	if err == nil {
+		return nil
+	}
+	joined, ok := err.(interface{ Unwrap() []error })
+	if !ok || errors.Join(joined.Unwrap()...).Error() != err.Error() {
+		return []error{err}
+	}
+	for _, part := range joined.Unwrap() {
+		parts = append(parts, errorParts(part)...)
+	}
+	return parts
+}

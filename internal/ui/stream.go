@@ -1,0 +1,71 @@
+package ui
+
+import (
+	"errors"
+	"io"
+	"os"
+	"syscall"
+
+	"golang.org/x/term"
+)
+
+// Stream is stdout or stderr. Commands finish their work on files even if nobody reads
+// the output: after the first failed write the rest is dropped, and the error counts
+// at the end.
+type Stream struct {
+	// Lost, if it is set, is called at the first error.
+	Lost func()
+
+	to, w io.Writer
+	err   error
+}
+
+// NewStream returns a stream that writes to w.
+func NewStream(w io.Writer) *Stream {
+	if isTerminal(w) {
+		return &Stream{to: w, w: &terminalWriter{w: w}}
+	}
+	return &Stream{to: w, w: w}
+}
+
+func (s *Stream) Write(b []byte) (int, error) {
+	if s.err == nil && len(b) > 0 {
+		if _, s.err = s.w.Write(b); s.err != nil && s.Lost != nil {
+			s.Lost()
+		}
+	}
+	return len(b), nil
+}
+
+// Unwrap returns the writer below the stream.
+func (s *Stream) Unwrap() io.Writer { return s.to }
+
+// Err returns why output was lost. A reader that went away, as head does, is no error.
+func (s *Stream) Err() error {
+	if errors.Is(s.err, syscall.EPIPE) || errors.Is(s.err, io.ErrClosedPipe) {
+		return nil
+	}
+	return s.err
+}
+
+// descriptor returns the file descriptor that w writes to, or -1.
+func descriptor(w io.Writer) int {
+	switch w := w.(type) {
+	case *os.File:
+		return int(w.Fd())
+	case interface{ Unwrap() io.Writer }:
+		return descriptor(w.Unwrap())
+	}
+	return -1
+}
+
+func isTerminal(w io.Writer) bool { return term.IsTerminal(descriptor(w)) }
+
+// TerminalWidth returns the columns of the terminal that w writes to, or 0 if it is none.
+func TerminalWidth(w io.Writer) int {
+	width, _, err := term.GetSize(descriptor(w))
+	if err != nil {
+		return 0
+	}
+	return max(width, 0)
+}

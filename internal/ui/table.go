@@ -1,0 +1,94 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/olekukonko/tablewriter"
+	"github.com/olekukonko/tablewriter/renderer"
+	"github.com/olekukonko/tablewriter/tw"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Table draws the table of --format table, and quotes its cells. All rows are in
+// memory, so use it for files or partitions, never for batches or records.
+func (p *Printer) Table(header []string, rows [][]string) {
+	if _, fits := p.measure(header, rows); !fits {
+		p.rowBlocks("", header, rows)
+		return
+	}
+	table := tablewriter.NewTable(p,
+		tablewriter.WithRenderer(renderer.NewBlueprint(tw.Rendition{
+			Borders:  tw.BorderNone,
+			Settings: tw.Settings{Separators: tw.Separators{BetweenColumns: tw.Off}},
+		})),
+		// Names in tables are those in JSON, so their case is kept.
+		tablewriter.WithHeaderAutoFormat(tw.Off),
+		tablewriter.WithHeaderAlignment(tw.AlignLeft),
+		tablewriter.WithRowAutoWrap(tw.WrapNone),
+	)
+	table.Header(header)
+	for _, row := range rows {
+		p.keep(table.Append(row))
+	}
+	p.keep(table.Render())
+}
+
+// Columns writes indented, aligned columns within text, and quotes the cells. A title
+// may be empty. Without rows it writes nothing.
+func (p *Printer) Columns(title string, header []string, rows [][]string) {
+	if len(rows) == 0 {
+		return
+	}
+	if title != "" {
+		p.Line("\n%s:", title)
+	}
+	widths, fits := p.measure(header, rows)
+	if !fits {
+		p.rowBlocks("  ", header, rows)
+		return
+	}
+	for _, row := range append([][]string{header}, rows...) {
+		var line strings.Builder
+		for i, cell := range row {
+			fmt.Fprintf(&line, "  %-*s", widths[i], cell)
+		}
+		p.Lines(strings.TrimRight(line.String(), " "))
+	}
+}
+
+// measure quotes the cells in place. It returns the width of each column, and whether
+// all of them fit the terminal.
+func (p *Printer) measure(header []string, rows [][]string) (widths []int, fits bool) {
+	widths = make([]int, len(header))
+	for _, row := range rows {
+		for i, cell := range row {
+			row[i] = text.Quote(cell)
+			widths[i] = max(widths[i], text.Width(row[i]))
+		}
+	}
+	total := 0
+	for i, name := range header {
+		widths[i] = max(widths[i], text.Width(name))
+		total += widths[i] + 2
+	}
+	return widths, p.width == 0 || total <= p.width
+}
+
+// rowBlocks writes rows for a narrow terminal: the first cell on its own line, then the
+// others with their names. Empty cells are left out.
+func (p *Printer) rowBlocks(indent string, header []string, rows [][]string) {
+	for _, row := range rows {
+		p.Lines(indent + row[0])
+		var pairs []string
+		for i, cell := range row[1:] {
+			if cell != "" {
+				pairs = append(pairs, " "+header[i+1]+" "+cell)
+			}
+		}
+		if len(pairs) > 0 {
+			p.Lines(text.Fill(indent+" ", indent+" ", pairs, p.width)...)
+		}
+	}
+}
