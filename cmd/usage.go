@@ -127,6 +127,8 @@ func flagError(cmd *cobra.Command, err error) error {
 		var number *strconv.NumError
 		flag, value := invalid.GetFlag(), invalid.GetValue()
 		switch {
+		case errors.Is(err, errEmptyValue):
+			err = fmt.Errorf("--%s %w", flag.Name, errEmptyValue)
 		case errors.As(err, &number) && number.Func == "ParseBool":
 			err = fmt.Errorf("--%s %q: true or false", flag.Name, value)
 		case errors.As(err, &number) && errors.Is(number.Err, strconv.ErrRange):

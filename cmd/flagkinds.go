@@ -1,0 +1,213 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
+)
+
+// parser reads a value, and notes what it had to assume.
+type parser[T any] func(string) (value T, note string, err error)
+
+// certain returns the parser for a function that assumes nothing.
+func certain[T any](parse func(string) (T, error)) parser[T] {
+	return func(s string) (T, string, error) {
+		value, err := parse(s)
+		return value, "", err
+	}
+}
+
+func verbatim(s string) (string, string, error) { return s, "", nil }
+
+// oneFlag declares a flag with a single value.
+func oneFlag[T any](f *flagSet, to *T, name, usage, kind string, parse parser[T]) *flagValue {
+	return f.add(name, usage, kind, func(s string) (note string, err error) {
+		*to, note, err = parse(s)
+		return note, err
+	})
+}
+
+// listFlag declares a flag whose values add up. They replace the default.
+func listFlag[T any](f *flagSet, to *[]T, name, usage, kind string, split parser[[]string], parse parser[T]) *flagValue {
+	var values []T
+	return f.add(name, usage, kind, func(s string) (string, error) {
+		items, notes, err := split(s)
+		for _, item := range items {
+			value, note, err := parse(item)
+			if err != nil {
+				return "", err
+			}
+			values, notes = append(values, value), strings.Trim(notes+"; "+note, "; ")
+		}
+		*to = values
+		return notes, err
+	}).repeatable()
+}
+
+func unsplit(s string) ([]string, string, error)  { return []string{s}, "", nil }
+func atCommas(s string) ([]string, string, error) { return typed.Split(s), "", nil }
+
+func (f *flagSet) bool(to *bool, name, usage string) {
+	name, short, _ := strings.Cut(name, ",")
+	f.set.BoolVarP(to, name, short, *to, usage)
+}
+
+// number declares a whole number, such as an offset or a count.
+func (f *flagSet) number(to *int64, name, usage string) *flagValue {
+	return f.bounded(to, name, usage, "number", certain(typed.Number))
+}
+
+// size declares a number of bytes.
+func (f *flagSet) size(to *int64, name, usage string) *flagValue {
+	return f.bounded(to, name, usage, "size", typed.Size)
+}
+
+func (f *flagSet) bounded(to *int64, name, usage, kind string, parse parser[int64]) (v *flagValue) {
+	v = oneFlag(f, to, name, usage, kind, func(s string) (int64, string, error) { return v.within(parse(s)) })
+	if *to > 0 && *to != math.MaxInt32 && *to != math.MaxInt64 { // the others mean none
+		v.shows(text.Int(*to))
+	}
+	return v.between(0, math.MaxInt64)
+}
+
+// sizes declares a list of sizes.
+func (f *flagSet) sizes(to *[]int64, name, usage string) (v *flagValue) {
+	parse := func(s string) (int64, string, error) { return v.within(typed.Size(s)) }
+	return listFlag(f, to, name, usage, "sizes", typed.Numbers, parse).between(0, math.MaxInt64)
+}
+
+func (v *flagValue) within(n int64, note string, err error) (int64, string, error) {
+	switch {
+	case err != nil, v.min <= n && n <= v.max:
+		return n, note, err
+	case v.max == math.MaxInt64:
+		return 0, "", fmt.Errorf("%d or more", v.min)
+	}
+	return 0, "", fmt.Errorf("%d to %d", v.min, v.max)
+}
+
+// offsets declares one range, as in 100-200.
+func (f *flagSet) offsets(to *typed.Range, name, usage string) *flagValue {
+	return oneFlag(f, to, name, usage, "range", certain(typed.ParseRange))
+}
+
+// ranges declares a list of numbers and ranges, as in 0-3,7.
+func (f *flagSet) ranges(to *[]typed.Range, name, usage string) *flagValue {
+	return listFlag(f, to, name, usage, "ranges", typed.Numbers, certain(typed.ParseRange))
+}
+
+// rate declares bytes per second.
+func (f *flagSet) rate(to *int64, name, usage string) *flagValue {
+	return oneFlag(f, to, name, usage, "rate", typed.Rate)
+}
+
+// period declares a positive period, which may be typed.Forever.
+func (f *flagSet) period(to *time.Duration, name, usage string) *flagValue {
+	v := oneFlag(f, to, name, usage, "period", typed.Period)
+	if *to > 0 {
+		v.shows(text.Period(*to))
+	}
+	return v
+}
+
+// time declares a time in epoch milliseconds.
+func (f *flagSet) time(to *int64, name, usage string) *flagValue {
+	return oneFlag(f, to, name, usage, "time", func(s string) (int64, string, error) { return typed.Time(s, time.Now()) })
+}
+
+// moment declares an offset or a time; the default is typed.Newest.
+func (f *flagSet) moment(to *typed.Moment, name, usage string) *flagValue {
+	*to = typed.Newest
+	return oneFlag(f, to, name, usage, "moment", func(s string) (typed.Moment, string, error) { return typed.ParseMoment(s, time.Now()) })
+}
+
+// release declares a release of Kafka.
+func (f *flagSet) release(to *kafkaversion.Version, name, usage string) *flagValue {
+	v := oneFlag(f, to, name, usage, "release", typed.Release)
+	if *to != (kafkaversion.Version{}) {
+		v.shows(to.Name())
+	}
+	return v
+}
+
+// name declares a name, which is taken as it is.
+func (f *flagSet) name(to *string, name, usage string) *flagValue {
+	return oneFlag(f, to, name, usage, "name", verbatim).shows(*to)
+}
+
+// names declares names or patterns for typed.Choose, one for each use of the flag. They
+// may contain commas.
+func (f *flagSet) names(to *[]string, name, usage string) *flagValue {
+	return listFlag(f, to, name, usage, "names", unsplit, verbatim)
+}
+
+// regexp declares a regular expression. Several are alternatives.
+func (f *flagSet) regexp(to **regexp.Regexp, name, usage string) *flagValue {
+	return oneFlag(f, to, name, usage, "regexp", certain(func(s string) (*regexp.Regexp, error) {
+		re, err := regexp.Compile(s)
+		if err != nil || *to == nil {
+			return re, err
+		}
+		return regexp.Compile(fmt.Sprintf("(?:%s)|(?:%s)", *to, re))
+	})).repeatable()
+}
+
+// path declares a path. Shells complete directories, and files with the extensions.
+func (f *flagSet) path(to *string, name, usage string, extensions ...string) *flagValue {
+	return oneFlag(f, to, name, usage, "path", certain(expandHome)).completes(files(extensions))
+}
+
+// paths declares one path for each use of the flag.
+func (f *flagSet) paths(to *[]string, name, usage string, extensions ...string) *flagValue {
+	return listFlag(f, to, name, usage, "paths", unsplit, certain(expandHome)).completes(files(extensions))
+}
+
+// expandHome replaces a leading ~, which shells leave alone in --flag=~/x.
+func expandHome(path string) (string, error) {
+	rest, ok := strings.CutPrefix(path, "~")
+	if !ok || rest != "" && !os.IsPathSeparator(rest[0]) {
+		return path, nil
+	}
+	home, err := os.UserHomeDir()
+	return home + rest, err
+}
+
+// choice declares one of a few values, which are typed as fmt prints them.
+func choice[T comparable](f *flagSet, to *T, name, usage string, values ...T) *flagValue {
+	v := oneFlag(f, to, name, usage, "choice", oneOf(values)).completes(words(namesOf(values)))
+	if slices.Contains(values, *to) {
+		v.shows(fmt.Sprint(*to))
+	}
+	return v
+}
+
+// choices declares a list of such values.
+func choices[T any](f *flagSet, to *[]T, name, usage string, values ...T) *flagValue {
+	return listFlag(f, to, name, usage, "choices", atCommas, oneOf(values)).completes(words(namesOf(values)))
+}
+
+func oneOf[T any](values []T) parser[T] {
+	return certain(func(s string) (value T, err error) {
+		names := namesOf(values)
+		if i := slices.Index(names, strings.ToLower(s)); i >= 0 {
+			return values[i], nil
+		}
+		return value, errors.New(text.List(names, "or"))
+	})
+}
+
+func namesOf[T any](values []T) (names []string) {
+	for _, value := range values {
+		names = append(names, fmt.Sprint(value))
+	}
+	return names
+}

@@ -1,0 +1,106 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// flagSet declares the flags of a command. There is one method for each kind of value,
+// so that no command parses one by itself. The default of a flag is what its variable
+// holds when it is declared.
+type flagSet struct {
+	command *cobra.Command
+	set     *pflag.FlagSet
+}
+
+// flagValue is the value of every flag but a switch.
+type flagValue struct {
+	flag     *pflag.Flag
+	command  *cobra.Command
+	kind     string
+	parse    func(string) (note string, err error)
+	adds     bool     // whether a repeated flag adds to the earlier ones
+	min, max int64    // of a number or a size
+	given    []string // as typed
+	notes    []string // what was assumed
+}
+
+// errEmptyValue usually comes from a variable that isn't set, which must not change
+// what a script does.
+var errEmptyValue = errors.New("has an empty value: give one, or leave the flag out")
+
+func (v *flagValue) Type() string   { return v.kind }
+func (v *flagValue) String() string { return strings.Join(v.given, ",") }
+
+func (v *flagValue) Set(s string) error {
+	if s == "" {
+		return errEmptyValue
+	}
+	note, err := v.parse(s)
+	if err != nil {
+		return err
+	}
+	if !v.adds && len(v.given) > 0 && !slices.Contains(v.given, s) {
+		v.notes = append(v.notes, fmt.Sprintf("--%s takes one value: %s replaces %s", v.flag.Name, s, v))
+	}
+	if !v.adds {
+		v.given = nil
+	}
+	if note != "" {
+		v.notes = append(v.notes, fmt.Sprintf("--%s %s: %s", v.flag.Name, s, note))
+	}
+	v.given = append(v.given, s)
+	return nil
+}
+
+// add declares a flag. A name such as "format,f" has a short form.
+func (f *flagSet) add(name, usage, kind string, parse func(string) (string, error)) *flagValue {
+	name, short, _ := strings.Cut(name, ",")
+	v := &flagValue{command: f.command, kind: kind, parse: parse}
+	v.flag = f.set.VarPF(v, name, short, usage)
+	return v
+}
+
+// changed reports whether a flag was typed.
+func (f *flagSet) changed(name string) bool { return f.set.Changed(name) }
+
+// notes returns what was assumed about the values that were typed.
+func (f *flagSet) notes() (notes []string) {
+	f.set.Visit(func(flag *pflag.Flag) {
+		if v, ok := flag.Value.(*flagValue); ok {
+			notes = append(notes, v.notes...)
+		}
+	})
+	return notes
+}
+
+// between limits a number or a size, which is otherwise 0 or more.
+func (v *flagValue) between(least, most int64) *flagValue {
+	v.min, v.max = least, most
+	return v
+}
+
+// shows sets the default that the help shows; "" shows none.
+func (v *flagValue) shows(value string) *flagValue {
+	v.flag.DefValue = value
+	return v
+}
+
+// repeatable marks a flag whose values add up.
+func (v *flagValue) repeatable() *flagValue {
+	v.adds = true
+	return v
+}
+
+// completes sets how a shell completes the value.
+func (v *flagValue) completes(with cobra.CompletionFunc) *flagValue {
+	if err := v.command.RegisterFlagCompletionFunc(v.flag.Name, with); err != nil {
+		panic(err) // it has a completion already
+	}
+	return v
+}

@@ -1,0 +1,58 @@
+package typed
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// Split returns the items of a list, without the spaces around them. A comma within
+// the brackets of a pattern separates nothing.
+func Split(list string) (items []string) {
+	from, inBrackets := 0, false
+	for i, r := range list {
+		switch {
+		case r == '[' || r == ']':
+			inBrackets = r == '['
+		case r == ',' && !inBrackets:
+			items, from = append(items, strings.TrimSpace(list[from:i])), i+1
+		}
+	}
+	return append(items, strings.TrimSpace(list[from:]))
+}
+
+// Match reports whether a name is the pattern or matches it. Patterns have *, ? and
+// [a-z]; a slash is a character like any other.
+func Match(pattern, name string) bool {
+	noSlash := func(s string) string { return strings.ReplaceAll(s, "/", "\x00") }
+	ok, _ := path.Match(noSlash(pattern), noSlash(name)) // a malformed pattern is only a name
+	return ok || pattern == name
+}
+
+// Choose returns the items that any selector chooses, in their order, and the selectors
+// that choose nothing. A selector is a pattern unless an item has exactly that name.
+// Without selectors, all items are chosen.
+func Choose[T any](selectors []string, items []T, name func(T) string) (chosen []T, unmatched []string) {
+	if len(selectors) == 0 {
+		return items, nil
+	}
+	picked := make([]bool, len(items))
+	for _, selector := range selectors {
+		exact := slices.ContainsFunc(items, func(item T) bool { return name(item) == selector })
+		found := false
+		for i, item := range items {
+			if name(item) == selector || !exact && Match(selector, name(item)) {
+				picked[i], found = true, true
+			}
+		}
+		if !found {
+			unmatched = append(unmatched, selector)
+		}
+	}
+	for i, item := range items {
+		if picked[i] {
+			chosen = append(chosen, item)
+		}
+	}
+	return chosen, unmatched
+}

@@ -1,0 +1,110 @@
+package typed
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+var (
+	epochWithUnit = regexp.MustCompile(`^@?(\d{9,}(?:\.\d+)?) *(s|ms|us|ns)?$`)
+	dateAndTime   = regexp.MustCompile(`^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T _](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)?` +
+		` *(Z|UTC|GMT)?(?:([-+]\d\d):?(\d\d)?(?: [A-Z]+)?)?$`)
+	errTime = errors.New("a time: epoch milliseconds, 2026-01-31T09:00:00Z, 2026-01-31 09:00 +01:00, 2026-01-31, or 2h for two hours ago")
+)
+
+// wordyLayouts are those of date, Java and kubectl describe. Other names of zones are
+// refused: CST alone has three meanings.
+var wordyLayouts = []string{"Mon Jan _2 15:04:05 UTC 2006", "Mon Jan _2 15:04:05 GMT 2006", time.RFC1123Z, "Mon, 02 Jan 2006 15:04:05 GMT"}
+
+// Time parses a time and returns epoch milliseconds. A number alone is always
+// milliseconds, because a record may carry any timestamp; it gets a note if it looks
+// like another unit. A time without a zone is in UTC, as for Kafka's tools. A period
+// counts back from now.
+func Time(s string, now time.Time) (ms int64, note string, err error) {
+	s, _, _ = strings.Cut(strings.Trim(s, "[] \t\r\n"), " (") // as in server.log, and in text.Timestamp
+	if ms, err := Number(s); err == nil {
+		if unit, name := likelyUnit(ms); unit != "" {
+			note = fmt.Sprintf("taken as milliseconds, %s; for %s write %d%s", text.Time(ms), name, ms, unit)
+		} else if date, err := time.Parse("20060102", s); err == nil && date.Year()/100 == 20 {
+			note = fmt.Sprintf("taken as milliseconds, %s; for a date write %s", text.Time(ms), date.Format(time.DateOnly))
+		}
+		return ms, note, nil
+	}
+	if m := epochWithUnit.FindStringSubmatch(s); m != nil {
+		ns, err := scaled(m[1], int64(periodUnits[cmp.Or(m[2], "s")]))
+		return time.Duration(ns).Milliseconds(), "", err
+	}
+	if m := dateAndTime.FindStringSubmatch(strings.ToUpper(s)); m != nil {
+		t, err := time.Parse(time.RFC3339, fmt.Sprintf("%s-%s-%sT%s%s%s:%s", m[1], m[2], m[3],
+			cmp.Or(m[4], "00:00"), cmp.Or(m[5], ":00"), cmp.Or(m[7], "+00"), cmp.Or(m[8], "00")))
+		if err != nil {
+			return 0, "", errors.New("no such date or time")
+		}
+		if m[6]+m[7] == "" {
+			note = "has no zone: taken as UTC, " + text.Time(t.UnixMilli())
+			if local := t.In(now.Location()).Format("Z07:00"); local != "Z" {
+				note += "; add " + local + " for this machine's zone"
+			}
+		}
+		return t.UnixMilli(), note, nil
+	}
+	for _, layout := range wordyLayouts {
+		if t, err := time.Parse(layout, s); err == nil {
+			return t.UnixMilli(), "", nil
+		}
+	}
+	ago, err := periodWithUnits(strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(s, "now"), "-"), " ago"))
+	if err != nil && s != "now" || strings.Contains(s, "+") {
+		return 0, "", errTime
+	}
+	ms = now.Add(-ago).UnixMilli()
+	return ms, "taken as " + text.Time(ms), nil
+}
+
+// likelyUnit returns the unit other than milliseconds in which a number is a time
+// between 2001 and 2128, if there is one.
+func likelyUnit(n int64) (unit, name string) {
+	switch {
+	case 1e9 <= n && n < 5e9:
+		return "s", "seconds"
+	case 1e15 <= n && n < 5e15:
+		return "us", "microseconds"
+	case 1e18 <= n && n < 5e18:
+		return "ns", "nanoseconds"
+	}
+	return "", ""
+}
+
+// Moment is a point in a log: after an offset, or at a time in epoch milliseconds. The
+// one that wasn't given is math.MaxInt64.
+type Moment struct{ Offset, Time int64 }
+
+// Newest is the moment after all records.
+var Newest = Moment{math.MaxInt64, math.MaxInt64}
+
+// ParseMoment parses an offset or a Time. A number of 12 digits or more is a time,
+// unless it has zeros in front as the name of a segment has.
+func ParseMoment(s string, now time.Time) (m Moment, note string, err error) {
+	m = Newest
+	n, err := Number(s)
+	padded := strings.HasPrefix(s, "0")
+	switch {
+	case err != nil, n >= 1e11 && !padded:
+		m.Time, note, err = Time(s, now)
+		return m, note, err
+	case n < 0:
+		return m, "", errors.New("offsets begin at 0")
+	}
+	if unit, name := likelyUnit(n); unit != "" && !padded {
+		note = fmt.Sprintf("taken as an offset; for a time in %s write %d%s", name, n, unit)
+	}
+	m.Offset = n
+	return m, note, nil
+}
