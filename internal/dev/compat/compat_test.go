@@ -1,0 +1,66 @@
+package compat
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+var releases = []string{"f0e517f"}
+
+func TestInterface(t *testing.T) {
+	enterInputs(t)
+	promised := map[string]map[string]string{} // by command and fact: the newest release that has it
+	for _, release := range releases {
+		for _, section := range txtar.Parse(read(t, testdata(release, "facts.txtar"))).Files {
+			if promised[section.Name] == nil {
+				promised[section.Name] = map[string]string{}
+			}
+			for fact := range strings.Lines(string(section.Data)) {
+				promised[section.Name][strings.TrimSpace(fact)] = release
+			}
+		}
+	}
+	for _, command := range slices.Sorted(maps.Keys(promised)) {
+		t.Run(command, func(t *testing.T) {
+			holds := observe(t, today, command)
+			var broken []string
+			for fact, release := range promised[command] {
+				if !holds[fact] {
+					broken = append(broken, release+" "+command+" "+strings.TrimPrefix(fact, command+" "))
+				}
+			}
+			for _, correction := range corrections(t, command) {
+				pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(correction), `\*`, ".*") + "$")
+				if !slices.ContainsFunc(broken, pattern.MatchString) {
+					t.Errorf("corrected.txt lists what hasn't changed: %s", correction)
+				}
+				broken = slices.DeleteFunc(broken, pattern.MatchString)
+			}
+			if len(broken) > 0 {
+				slices.Sort(broken)
+				t.Errorf("no longer true (if the release was wrong, say why in testdata/corrected.txt):\n%s", strings.Join(broken, "\n"))
+			}
+		})
+	}
+}
+
+// corrections returns the lines of corrected.txt for a command.
+func corrections(t *testing.T, command string) (lines []string) {
+	t.Helper()
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(string(read(t, testdata("corrected.txt")))), "\n\n") {
+		if !strings.HasPrefix(paragraph, "# ") {
+			t.Fatalf("corrected.txt gives no reason for %s", paragraph)
+		}
+		for line := range strings.SplitSeq(paragraph, "\n") {
+			if words := strings.Fields(line); len(words) > 2 && words[0] != "#" && words[1] == command {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}

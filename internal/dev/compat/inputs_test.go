@@ -1,0 +1,90 @@
+package compat
+
+import (
+	"os"
+	"runtime"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+const (
+	closed = "kafka-4.4.0/closed/"
+	second = "/many-0/00000000000000000450" // a segment in the middle
+	newest = "/many-0/00000000000000001800"
+)
+
+// faults are the damaged inputs: each is in a copy of many-0, below a directory of its own.
+var faults = []struct {
+	dir, file string
+	change    func([]byte) []byte // nil removes the file
+}{
+	{"flipped", second + ".log", flip(20_000)},
+	{"torn", newest + ".log", func(b []byte) []byte { return b[:len(b)-10] }},
+	{"zeroed", second + ".log", func(b []byte) []byte { clear(b[8192:12288]); return b }},
+	{"lost", second + ".log", nil},
+	{"unindexed", second + ".index", nil},
+	{"misindexed", second + ".index", flip(15)},
+	{"holed", second + ".index", func(b []byte) []byte { return slices.Insert(b, 16, make([]byte, 16)...) }},
+	{"timeholed", second + ".timeindex", func(b []byte) []byte { return slices.Insert(b, 24, make([]byte, 24)...) }},
+	{"snapshot", "/many-0/00000000000000002250.snapshot", flip(3)},
+	{"epochs", "/many-0/leader-epoch-checkpoint", flip(2)},
+}
+
+func flip(position int) func([]byte) []byte {
+	return func(b []byte) []byte { b[position] ^= 4; return b }
+}
+
+// enterInputs changes to a new directory with everything that the calls name.
+func enterInputs(t *testing.T) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skip("the releases were recorded on Linux")
+	}
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"many-0", "txn-0", "eight-0"} {
+		check(t, fixture.CopyTo("good/"+name, closed+name))
+	}
+	check(t, fixture.CopyTo("legacy/none-0", "legacy/0.10.2.2/closed/none-0"))
+	for _, f := range faults {
+		check(t, fixture.CopyTo(f.dir+"/many-0", closed+"many-0"))
+		if file := f.dir + f.file; f.change == nil {
+			check(t, os.Remove(file))
+		} else {
+			write(t, file, f.change(read(t, file)))
+		}
+	}
+	check(t, fixture.StateTo(".", "kraft", "a/clean", "a/unclean-killed"))
+	check(t, fixture.StateTo(".", "killed", "a-torn/torn"))
+	check(t, fixture.StateTo(".", "groups", "a/live"))
+	check(t, fixture.StateTo(".", "usage", "a/before"))
+	check(t, fixture.StateTo(".", "jbod", "a/moving-deleted-stopped"))
+	for short, dir := range map[string]string{
+		"n1": "kraft/a/clean/n1", "n2": "kraft/a/clean/n2", "n3": "kraft/a/clean/n3",
+		"diverged": "kraft/a/unclean-killed/n1", "crashed": "killed/a-torn/torn/d1",
+		"coordinator": "groups/a/live/d1", "full": "usage/a/before/d1", "disks": "jbod/a/moving-deleted-stopped",
+	} {
+		check(t, os.Rename(dir, short))
+	}
+	write(t, "image", slices.Concat(read(t, "good"+second+".log"), make([]byte, 4096), read(t, "good"+newest+".log")))
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, file string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	check(t, err)
+	return data
+}
+
+func write(t *testing.T, file string, data []byte) {
+	t.Helper()
+	check(t, os.WriteFile(file, data, 0o644))
+}
