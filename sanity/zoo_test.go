@@ -100,8 +100,8 @@ func TestZoo(t *testing.T) {
 		}
 	}
 	for _, code := range finding.Codes {
-		if code == finding.MetadataReference || code == finding.OwnerMismatch {
-			continue // the first is found only by replaying the metadata log; the second needs files of two users
+		if code == finding.MetadataReference || code == finding.OwnerMismatch || code.Area() == finding.AreaStart {
+			continue // these need a whole broker: see TestStart in internal/status
 		}
 		if inputs[code] == 0 && !inTables(code) {
 			t.Errorf("%s: no input", code)

@@ -38,6 +38,7 @@ const (
 	AreaLog            // batches and their order
 	AreaIndex          // .index, .timeindex, .txnindex
 	AreaUnchecked      // what could not be checked
+	AreaStart          // intact files that don't fit the broker that starts
 )
 
 // Chapter is a group of explanations.
@@ -50,6 +51,7 @@ type Chapter struct {
 // chapters lists the explanations in the order of the output.
 var chapters = []Chapter{
 	{"Data that is lost, or that the next start deletes", AreaOther, evidenceExplanations},
+	{"Ids, modes, releases and retention", AreaStart, startExplanations},
 	{"Logs", AreaLog, logExplanations},
 	{"Batches and records", AreaLog, batchExplanations},
 	{"Offsets across batches", AreaLog, offsetExplanations},

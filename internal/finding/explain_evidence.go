@@ -25,7 +25,7 @@ var evidenceExplanations = []Explanation{
 		Title:    "the cluster doesn't know this partition",
 		Meaning:  "The newest metadata log that kafsck found has no topic with this id, or doesn't assign the partition to this broker. Or the directory has no partition.metadata, so the broker doesn't know its topic id.",
 		Cause:    "The controllers' metadata log was lost or reformatted, the topic was deleted while the broker was down, a partition of another cluster was copied here, or a backup left partition.metadata out.",
-		Broker:   "At the next start, it renames the directory to TOPIC-PARTITION.ID-stray. If the cluster has a partition of this name, it creates an empty one. Kafka 3.3 to 3.6 delete the directory.",
+		Broker:   "At the next start, it renames the directory to TOPIC-PARTITION.ID-stray. If the cluster has a partition of this name, it creates an empty one. Kafka 3.3 to 3.6 delete the directory instead, but keep one that only lacks partition.metadata.",
 		Legal:    "An empty partition isn't reported: nothing would be lost. Without an intact metadata log, nothing is reported.",
 		Next: []Step{
 			{Do: "don't start the broker yet"},
@@ -75,12 +75,13 @@ var evidenceExplanations = []Explanation{
 		Code:     OwnerMismatch,
 		Severity: Warning,
 		Title:    "the broker can't open some files",
-		Meaning:  "The owner of the log dir can't read and write some of the files in it.",
-		Cause:    "Files were restored or copied as root.",
-		Broker:   "If the broker runs as the owner of the log dir, it fails with AccessDeniedException when it opens these files. The log dir goes offline; a broker with only one log dir stops.",
-		Legal:    "If the broker runs as another user who can write the files. If root owns the log dir, and on Windows, nothing is reported.",
+		Meaning:  "The broker's user can't write a directory, a segment or .lock, or can't read another file that a start reads. --user names that user; otherwise kafsck infers it from the owners of the checkpoints and of the log dir.",
+		Cause:    "Files were restored or copied as root, the broker was once started as root, or an image changed its user.",
+		Broker:   "It fails with AccessDeniedException when it opens these files. The log dir goes offline; a broker with only one log dir stops.",
+		Legal:    "If the broker runs as another user who can write the files. KRaft checkpoints are read-only. If root owns everything, and on Windows, nothing is reported.",
+		Rule:     "error if the user was named, or wrote the checkpoints",
 		Next: []Step{
-			{Do: "give the files to the owner of the log dir: chown -R USER:GROUP DIR"},
+			{Do: "give the files to the broker's user: chown -R USER:GROUP LOGDIR"},
 		},
 	},
 }
