@@ -3,6 +3,8 @@ package indexfile
 import (
 	"bytes"
 	"encoding/binary"
+
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // MaxHoles is the number of zero holes that a [Layout] lists.
@@ -69,9 +71,24 @@ func (r *Reader[E]) Layout() (Layout, error) {
 			}
 			l.scan(piece, width)
 		}
+		if p.more() && l.Slots > l.Entries {
+			p.from = r.afterHole(p.from)
+			l.Slots = p.from
+		}
 	}
 	l.Tail = Run{First: l.Entries, Slots: l.Slots - l.Entries}
 	return l, err
+}
+
+// afterHole returns the first slot from the given one on that may not be in a
+// hole of a sparse file. That is at most the last slot, so that the next read
+// notices if the file became shorter.
+func (r *Reader[E]) afterHole(slot int) int {
+	next, err := readonly.NextData(r.src, r.Position(slot))
+	if err != nil {
+		return slot
+	}
+	return max(slot, int(min(next/int64(r.kind.EntrySize()), int64(r.slots-1))))
 }
 
 // scan counts the slots of a piece that is not all zeros.

@@ -1,6 +1,7 @@
 package indexfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -74,6 +75,12 @@ func (r *Reader[E]) Entry(slot int) (E, error) {
 		return none, err
 	}
 	return r.parse(b, r.base), nil
+}
+
+// IsZero reports whether a slot has only zero bytes, as preallocated ones do.
+func (r *Reader[E]) IsZero(slot int) (bool, error) {
+	b, err := r.slot(slot)
+	return err == nil && bytes.Equal(b, zeros[:len(b)]), err
 }
 
 // Entries yields the entries of all slots in order, including zero slots. If

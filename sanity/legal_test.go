@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -27,7 +26,6 @@ func TestLegal(t *testing.T) {
 		tree tree
 		want string // the codes found
 	}{
-		{"a rolled time index keeps its padding", small(func(t tree) { t[seg0+".timeindex"] = append(t[seg0+".timeindex"], zeros(1200)...) }), "timeindex-preallocated×1 transaction-open×1"},
 		{"a time index that was never written", small(func(t tree) { t[seg8+".timeindex"] = zeros(10485756) }), "transaction-open×1 timeindex-preallocated×1"},
 		{"an offset index with a preallocated tail", small(func(t tree) { t[seg8+".index"] = append(t[seg8+".index"], zeros(10485760-8)...) }), "index-preallocated×1 transaction-open×1"},
 		{"one zero entry", built(of(three, kv(3)), func(t tree) { t[seg0+".index"] = zeros(8) }), "index-preallocated×1"},

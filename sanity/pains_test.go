@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -161,7 +160,8 @@ func indexPains() []pain {
 	firstLatest := gBatch(0, 3, at)
 	firstLatest.Records[0].TimestampDelta, firstLatest.MaxTimestamp = 9, at+9
 
-	rolled := pain{exhibit: exhibit{name: "KAFKA-10207 time index rolled with its padding", tree: built(two(g(2), []batchtest.Entry{gBatch(5, 4, at+2000)}, 5), padded(timeFile, 10*12))}}
+	rolled := pain{exhibit: exhibit{name: "KAFKA-10207 time index rolled with its padding", tree: built(two(g(2), []batchtest.Entry{gBatch(5, 4, at+2000)}, 5), padded(timeFile, 10*12))},
+		loud: []string{"timeindex-preallocated error " + timeFile + " 12 1"}}
 	unwritten := sick("KAFKA-19200 time index full of zeros", g(4), nil)
 	unwritten.sparse = map[string]int64{dir0 + timeFile: 10485756}
 	closed := pain{exhibit: exhibit{name: "KAFKA-20979 untrimmed index in spite of a clean shutdown", targets: []string{"data"},
@@ -178,7 +178,7 @@ func indexPains() []pain {
 		loud: []string{"index-position-not-a-batch error 00000000000000000210.index 0 0"}}
 
 	return []pain{
-		rolled.with("timeindex-preallocated info " + timeFile + " 12 1"),
+		rolled,
 		unwritten.with("timeindex-preallocated info " + timeFile + " 0 0"),
 		sick("KAFKA-9156 index of full size behind a crash", g(4), padded(idxFile, 10<<20-24)).with("index-preallocated info " + idxFile + " 24 3"),
 		closed.with("index-preallocated info data/small-0/" + idxFile + " 24 3"),

@@ -7,10 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -166,10 +165,11 @@ func indexBorders() []border {
 	mismatch := batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 1, Position: size + 5})
 	return []border{
 		{name: "a zero tail in a rolled time index", tree: rolled(func(t tree) { t[seg0+".timeindex"] = zeros(times, 120) }),
-			before: "2.2.2", since: "2.3", inOld: "warning timeindex-preallocated: fails the check of Kafka 2.2.2", inNew: "info timeindex-preallocated: "},
+			before: "2.2.2", since: "2.3", inOld: "warning timeindex-preallocated: fails the check of Kafka 2.2.2", inNew: "error timeindex-preallocated: retention"},
 		{name: "a zero tail in a rolled index", tree: rolled(func(t tree) { t[seg0+".index"] = zeros(index, 80) }),
 			before: "1.1.1", since: "2.0", inOld: "warning index-preallocated: rebuilds its indexes", inNew: "info index-preallocated: "},
-		{name: "a time index of zeros passes", tree: rolled(func(t tree) { t[seg0+".timeindex"] = zeros(nil, 1200) }), before: "2.2.2", since: "2.3"},
+		{name: "a time index of zeros passes", tree: rolled(func(t tree) { t[seg0+".timeindex"] = zeros(nil, 1200) }),
+			before: "2.2.2", since: "2.3", inOld: "error timeindex-preallocated: retention", inNew: "error timeindex-preallocated: retention"},
 		{name: "a wrong entry beside a time index that fails", tree: rolled(func(t tree) { t[seg0+".index"], t[seg0+".timeindex"] = mismatch, zeros(times, 120) }),
 			before: "2.2.2", since: "2.3", inOld: "warning index-position-not-a-batch: 00000000000000000000.timeindex fails the check", inNew: "error index-position-not-a-batch: "},
 		{name: "a wrong entry that passes", tree: rolled(func(t tree) { t[seg0+".index"] = mismatch }),

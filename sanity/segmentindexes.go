@@ -3,6 +3,7 @@ package sanity
 import (
 	"context"
 	"slices"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/indexcheck"
@@ -21,6 +22,11 @@ type Indexes struct {
 	Damage   []finding.Finding // of the log, and what could not be read
 }
 
+// Faults returns the warnings and errors among the findings.
+func (x *Indexes) Faults() []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(x.Findings), func(f finding.Finding) bool { return f.Severity == finding.Info })
+}
+
 // CheckIndexes checks the indexes of a segment against its log, as Check does
 // for a whole partition. Other packages use it to show or rebuild an index. It
 // reads only the headers of the log. If an entry looks wrong, it reads the
@@ -35,13 +41,19 @@ func CheckIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segm
 	return x, ctx.Err()
 }
 
-func checkIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segment, o Options) *Indexes {
+// newIndexCheck returns a check for single segments of a partition.
+func newIndexCheck(ctx context.Context, p *logdir.Partition, o Options) *partitionCheck {
 	c := newChecker(ctx, o)
 	check := newPartitionCheck(ctx, c, p, environmentBeside(p))
 	check.single, check.inner = true, c.options.Workers
+	return check
+}
+
+func checkIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segment, o Options) *Indexes {
+	check := newIndexCheck(ctx, p, o)
 	s := check.segmentIndexes(segment)
 	x := &Indexes{Offsets: s.indexes.offsets, Times: s.indexes.times, Txns: s.indexes.txns, Log: segment.Log, LogSize: s.size}
-	c.reads.judge(&unitResult{report: check.report, env: check.env})
+	check.c.reads.judge(&unitResult{report: check.report, env: check.env})
 	for _, f := range check.report.sorted() {
 		if segment.Log != nil && f.File == segment.Log.Path {
 			if f.Severity > finding.Info {
@@ -69,11 +81,19 @@ func (p *partitionCheck) segmentIndexes(segment *logdir.Segment) *segmentCheck {
 		p.trust.partition |= thinned
 	}
 	p.begin(segment)
-	next, listed := p.nextBases()[segment.BaseOffset]
-	if !listed {
-		next = -1
+	return p.segment(segment, nextBase(p.p, segment.BaseOffset))
+}
+
+// nextBase returns the base offset of the next segment with a log, −1 if there
+// is none.
+func nextBase(p *logdir.Partition, base int64) int64 {
+	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > base })
+	for _, s := range p.Segments[after:] {
+		if s.Log != nil {
+			return s.BaseOffset
+		}
 	}
-	return p.segment(segment, next)
+	return -1
 }
 
 // loneIndex checks one index, with its log if there is one.

@@ -75,7 +75,7 @@ var timeIndexExplanations = []Explanation{
 		Cause:    "The broker is running or was killed, and this is its newest segment. Brokers also don't trim the indexes of the metadata log and of -delete and -stray directories when they shut down. 0.10.1 left such files in old segments too.",
 		Broker:   "In the newest segment of a broker that is running or was killed, this is harmless: the broker trims the file when it rolls the segment, or rebuilds it. In an older segment, and in any segment after a clean stop (if the machine failed just after it), the broker reads time 0 from the last slot, and retention deletes the segment too early (KAFKA-10207).",
 		Legal:    "On a newest segment, if there is no .kafka_cleanshutdown or it is the metadata log's. Kafka's own sanity check reports it as corrupt, but it isn't.",
-		Rule:     "warning with --kafka-version before 2.3, in an older segment or after a clean stop: these releases rebuild it",
+		Rule:     "error in an older segment or after a clean stop; then warning with --kafka-version before 2.3, which rebuilds it",
 		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --in-place DIR"}},
 	},
 	{

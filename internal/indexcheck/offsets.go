@@ -192,7 +192,10 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	})
 	x.forgiveTail(end, x.due())
 	x.shifted(end)
-	return x.report(end, func(f *finding.Finding, slot int) { x.describe(f, slot, end) })
+	x.doubtPastLog()
+	all := x.report(end, x.describe)
+	x.consequences(all, x.astray, x.tell)
+	return all
 }
 
 // pastBatches checks an entry whose position is after the start of the last
@@ -298,13 +301,12 @@ func (x *Offsets) batchOf(slot int) (first, last int64, ok bool) {
 	return x.base + int64(e.first), x.base + int64(e.last), true
 }
 
-func (x *Offsets) describe(f *finding.Finding, slot int, end *End) {
+func (x *Offsets) describe(f *finding.Finding, slot int) {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
 	f.Offset, f.LastOffset = max(-1, offset), max(-1, offset)
 	f.Detail.EntryOffset, f.Detail.EntryPosition = &offset, new(e.position)
 	f.Message = x.why(slot)
-	f.Broker = x.consequence(f, slot, end)
 }
 
 // shift returns by how many bytes the position of a wrong entry is too small.

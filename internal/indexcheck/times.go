@@ -16,6 +16,7 @@ type Times struct {
 
 	last    int64 // last offset so far, −1 if there is none
 	largest int64 // largest timestamp so far
+	v2      bool  // the last batch has that format
 	gap     bool  // something after the last batch can't be trusted
 	end     int64 // position after the last batch
 	batch   int64 // size of the largest one
@@ -62,7 +63,7 @@ func (x *Times) Batch(b *Batch) {
 	if x.due < 0 && b.MaxTimestamp > x.right {
 		x.due = b.Position
 	}
-	x.last, x.gap = b.Last, b.Doubtful
+	x.last, x.gap, x.v2 = b.Last, b.Doubtful, b.Magic == 2
 	x.largest, x.end, x.batch = max(x.largest, b.MaxTimestamp), b.End, max(x.batch, b.End-b.Position)
 }
 
@@ -102,7 +103,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		case end.Damaged || x.gap:
 			x.states[slot] = unchecked
 		default:
-			x.states[slot] = offsetRange
+			x.states[slot], e.before = offsetRange, x.largest
 		}
 	}
 	for i := range x.states {
@@ -128,7 +129,10 @@ func (x *Times) End(end *End) []finding.Finding {
 	// A broker adds entries of both kinds together.
 	due := x.due >= 0 && Due(x.end-x.due, end.Interval, x.batch)
 	x.forgiveTail(end, due)
-	return x.report(end, func(f *finding.Finding, slot int) { x.describe(f, slot, end) })
+	all := x.report(end, x.describe)
+	x.consequences(all, x.astray, x.tell)
+	x.zeroTail(all)
+	return all
 }
 
 // Last returns the timestamp of the last right entry, −1 if there is none.
@@ -147,27 +151,12 @@ func (x *Times) batchOf(slot int) (first, last int64, ok bool) {
 	return x.base + int64(e.first), x.base + int64(e.last), true
 }
 
-func (x *Times) describe(f *finding.Finding, slot int, end *End) {
+func (x *Times) describe(f *finding.Finding, slot int) {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
 	f.Offset, f.LastOffset = max(-1, offset), max(-1, offset)
 	f.Detail.EntryOffset, f.Detail.EntryTimestamp = &offset, new(e.timestamp)
 	f.Message = x.why(slot)
-	if end.Size < 0 {
-		f.Broker = "unknown without the log"
-		return
-	}
-	low, high := x.landing(slot, func(i int) int64 { return x.entries[i].timestamp })
-	// The log is read from the entry's offset on, so earlier records are
-	// missed.
-	if high = min(high, e.before); low <= high {
-		f.Broker = fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", high, offset)
-	} else {
-		f.Broker = "lookups by time find the right records"
-	}
-	if slot == len(x.states)-1 { // LogSegment.largestTimestamp
-		f.Broker += fmt.Sprintf("; retention uses %d as the time of the last record", e.timestamp)
-	}
 }
 
 func (x *Times) why(slot int) string {

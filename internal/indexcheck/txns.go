@@ -81,12 +81,17 @@ func (e *txnEntry) meet(b *Batch) state {
 	// begins later, the entry may have an earlier offset.
 	certain := m.Known || !b.Incomplete && e.FirstOffset >= m.Since
 	switch {
-	case e.ProducerID != m.ProducerID, e.FirstOffset >= e.LastOffset, e.LastStableOffset > e.LastOffset+1,
+	case e.ProducerID != m.ProducerID, impossibleTxn(e.TxnEntry),
 		m.FirstOffset >= 0 && certain && e.FirstOffset != m.FirstOffset,
 		m.FirstOffset >= 0 && m.Known && e.LastStableOffset != m.Stable:
 		return mismatch
 	}
 	return right
+}
+
+// impossibleTxn reports whether the offsets of an entry contradict each other.
+func impossibleTxn(e indexfile.TxnEntry) bool {
+	return e.FirstOffset >= e.LastOffset || e.LastStableOffset > e.LastOffset+1
 }
 
 // noEntry reports an abort marker without an entry. The marker of a transaction

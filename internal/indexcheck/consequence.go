@@ -1,0 +1,205 @@
+package indexcheck
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// landing returns the keys whose search ends in a slot: from low to high, none
+// if low is above high. The search is AbstractIndex.indexSlotRangeFor: the warm
+// section at the end first, then the rest; an equal key ends it.
+func (s *slots) landing(slot int, key func(slot int) int64) (low, high int64) {
+	high = math.MaxInt64
+	lo, hi := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
+	hit := false // the search for the slot's own key ends there
+	switch {
+	case slot > lo:
+		low = key(lo) + 1
+	case slot < lo:
+		high = key(lo)
+		lo, hi = 0, lo
+		low = key(0)
+	default: // from the warm section, or as its first entry
+		low, hit = key(lo), true
+	}
+	for lo < hi {
+		middle := (lo + hi + 1) / 2
+		switch k := key(middle); {
+		case middle > slot:
+			high, hi = min(high, k-1), middle-1
+		case middle < slot:
+			low, lo = max(low, k+1), middle
+		default:
+			hit = low <= k && k <= high
+			low, lo = max(low, k), middle
+		}
+	}
+	if hit && low > high {
+		return key(slot), key(slot)
+	}
+	return low, high
+}
+
+// searched returns how many slots a broker searches. It takes the zeros of a
+// file that nobody trims for entries.
+func (s *slots) searched() int {
+	if s.whole.Newest && s.whole.Growing || len(s.states) < s.Layout.Entries {
+		return len(s.states)
+	}
+	return s.Layout.Slots
+}
+
+// harm is the keys whose lookups a wrong entry leads astray.
+type harm struct {
+	slot      int
+	low, high int64
+}
+
+// worstHarm returns the wrong entry from slot first to last that leads most
+// lookups astray; false if none does.
+func (s *slots) worstHarm(first, last int, astray func(slot int) (low, high int64)) (worst harm, ok bool) {
+	for slot := first; slot <= last; slot++ {
+		if !s.states[slot].wrong() {
+			continue
+		}
+		if low, high := astray(slot); low <= high && (!ok || high-low > worst.high-worst.low) {
+			worst, ok = harm{slot, low, high}, true
+		}
+	}
+	return worst, ok
+}
+
+// consequences says for each finding about wrong entries what consumers meet.
+// Entries at which no lookup goes wrong are called harmless only if that holds
+// for the whole file.
+func (s *slots) consequences(all []finding.Finding, astray func(slot int) (low, high int64), tell func(f *finding.Finding, h harm, harmful bool)) {
+	ofFile, harmful := s.worstHarm(0, len(s.states)-1, astray)
+	for i := range all {
+		switch f := &all[i]; {
+		case f.Broker != "":
+		case s.whole.Size < 0:
+			f.Broker = "unknown without the log"
+		default:
+			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), astray)
+			if !own {
+				h = ofFile
+			}
+			tell(f, h, harmful)
+		}
+	}
+}
+
+func (x *Offsets) key(slot int) int64 {
+	if slot >= len(x.entries) {
+		return x.base
+	}
+	return x.base + int64(x.entries[slot].offset)
+}
+
+// astray returns the offsets whose lookup ends at an entry and starts to read
+// the log after the record, or where no batch begins.
+func (x *Offsets) astray(slot int) (low, high int64) {
+	e := &x.entries[slot]
+	if e.position <= 0 { // LogSegment.translateOffset begins at 0 then
+		return 0, -1
+	}
+	low, high = x.landing(slot, x.key)
+	if e.atBatch() {
+		high = min(high, x.base+int64(e.before))
+	}
+	return max(low, x.base), min(high, x.whole.LastOffset)
+}
+
+func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
+	f.Broker = "lookups find the right records, but read more of the log than needed"
+	if harmful {
+		f.Broker = fmt.Sprintf("lookups of offsets %d to %d %s", h.low, h.high, x.failure(&x.entries[h.slot]))
+		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
+			f.Offset, f.LastOffset = h.low, h.high
+		}
+	}
+	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
+		lost := fmt.Sprintf("after a clean stop, the broker takes %d for the end of the log", x.base)
+		if harmful {
+			lost = f.Broker + "; " + lost
+		}
+		f.Broker = lost
+	}
+}
+
+// failure describes a fetch that starts at the position of a wrong entry.
+func (x *Offsets) failure(e *offsetEntry) string {
+	switch {
+	case int64(e.position) >= x.whole.Size && x.whole.Newest:
+		return "start past the end of the log and find nothing: consumers hang"
+	case int64(e.position) >= x.whole.Size:
+		return "start past the end of the log and find nothing: consumers skip to the next segment"
+	case !e.atBatch():
+		return "start inside a batch and fail, or miss their records"
+	}
+	return "start too late and miss their records"
+}
+
+// losesLogEnd reports whether LogSegment.readNextOffset finds no batch. It
+// looks up the offset of the last entry.
+func (x *Offsets) losesLogEnd() bool {
+	end, target := &x.whole, x.key(x.searched()-1)
+	if !end.Newest || x.Batches == 0 || end.Damaged {
+		return false
+	}
+	_, past := x.worstHarm(0, len(x.states)-1, func(slot int) (low, high int64) {
+		if int64(x.entries[slot].position) < end.Size {
+			return 0, -1
+		}
+		low, high = x.landing(slot, x.key)
+		return max(low, target), min(high, target)
+	})
+	return past || target > end.LastOffset
+}
+
+func (x *Times) key(slot int) int64 {
+	if slot >= len(x.entries) {
+		return 0
+	}
+	return x.entries[slot].timestamp
+}
+
+// astray returns the times whose lookup ends at an entry whose offset is past
+// their record.
+func (x *Times) astray(slot int) (low, high int64) {
+	low, high = x.landing(slot, x.key)
+	return max(low, 0), min(high, x.entries[slot].before)
+}
+
+func (x *Times) tell(f *finding.Finding, h harm, harmful bool) {
+	var parts []string
+	if harmful {
+		parts = append(parts, fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", h.high, x.base+int64(x.entries[h.slot].offset)))
+	}
+	// LogSegment.largestTimestamp chooses the segment for a lookup, too.
+	switch last := len(x.states) - 1; {
+	case !x.states[last].wrong() || x.searched() > len(x.states) || x.key(last) == x.largest:
+	case x.key(last) < 0:
+		parts = append(parts, "retention and lookups by time use the file's modification time")
+	case x.key(last) < x.largest:
+		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record and may delete the segment early; lookups of later times skip it", x.key(last)))
+	default:
+		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record; lookups by time don't reach later segments", x.key(last)))
+	}
+	f.Broker = cmp.Or(strings.Join(parts, "; "), "lookups by time find the right records")
+}
+
+// zeroTail raises the severity of zeros at the end of a .timeindex that nobody
+// trims: retention deletes the segment because of them (KAFKA-10207). Releases
+// before format v2 left such files, and rebuild them at every start.
+func (x *Times) zeroTail(all []finding.Finding) {
+	for i := range all {
+		if all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0 && x.v2 {
+			all[i].Severity = finding.Error
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package indexcheck
+
+import (
+	"io"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// An entry past the end of a log proves that the log was longer, but garbage
+// points there too. So such an entry counts only if a broker could have written
+// the whole index: all entries rise, and the last step is of a usual size.
+const (
+	usualStepBytes   = 64 << 20
+	usualStepOffsets = 1 << 20
+	// latestTimestamp allows for producers that send microseconds.
+	latestTimestamp = 1 << 52
+	// habitSteps is how many wide steps are too many to be chance. The last step
+	// may then be wide, if it is like them.
+	habitSteps = 8
+)
+
+// series follows one field of the entries of an index.
+type series struct {
+	wide         int // steps above the usual size
+	last         int64
+	step, widest int64 // the last step, and the widest before it
+	endsWide     bool
+	falls        bool
+}
+
+func (s *series) add(value, usualStep int64) {
+	s.falls = s.falls || value < s.last
+	s.widest, s.step, s.last = max(s.widest, s.step), value-s.last, value
+	if s.endsWide = s.step > usualStep; s.endsWide {
+		s.wide++
+	}
+}
+
+func (s *series) credible() bool {
+	return !s.falls && (!s.endsWide || s.wide > habitSteps && s.step/4 <= s.widest)
+}
+
+// offsetSeries follows the entries of an .index.
+type offsetSeries struct{ offsets, positions series }
+
+func (s *offsetSeries) add(offset, position int32) {
+	s.offsets.add(int64(offset), usualStepOffsets)
+	s.positions.add(int64(position), usualStepBytes)
+}
+
+func (s *offsetSeries) credible() bool {
+	return s.offsets.step > 0 && s.positions.step > 0 && s.offsets.credible() && s.positions.credible()
+}
+
+// OffsetPast returns the offset of the last entry of an .index, if it proves
+// that the log went on after position end and offset next−1. log may be nil if
+// end is 0.
+//
+// Only a trimmed file is proof. One of full size still has the entries that a
+// follower truncated (AbstractIndex.truncateToEntries).
+func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (offset int64, ok bool) {
+	last, err := r.Entry(r.Slots() - 1)
+	if err != nil || r.Remainder() != 0 || last.Position == 0 || int64(last.Position) < end || last.Offset < next {
+		return 0, false
+	}
+	var all offsetSeries
+	screen := Screen{Log: log, LogSize: end, Next: -1}
+	inLog, matches := false, false
+	for e, err := range r.Entries() {
+		if err != nil || int64(e.Position) >= end && e.Offset < next {
+			return 0, false
+		}
+		if all.add(e.RelativeOffset, e.Position); all.offsets.falls || all.positions.falls {
+			return 0, false
+		}
+		// One match shows that the index is of this log, which may be damaged.
+		if !matches && e.Offset < next {
+			inLog, matches = true, screen.offsetFits(e)
+		} else if !matches && int64(e.Position) < end {
+			// The end of an append of several batches is lost.
+			inLog, matches = true, screen.batchFits(int64(e.Position), next-1, func(*recordbatch.Batch) bool { return true })
+		}
+	}
+	return last.Offset, all.credible() && inLog == matches
+}
+
+// LastTimedOffset returns the offset of the last entry of a trimmed .timeindex,
+// if a broker could have written the file.
+func LastTimedOffset(r *indexfile.TimeReader) (offset int64, ok bool) {
+	if zero, err := r.IsZero(r.Slots() - 1); zero || err != nil || r.Remainder() != 0 {
+		return 0, false
+	}
+	var offsets, times series
+	for e, err := range r.Entries() {
+		if err != nil {
+			return 0, false
+		}
+		offsets.add(int64(e.RelativeOffset), usualStepOffsets)
+		times.add(e.Timestamp, latestTimestamp)
+	}
+	return r.BaseOffset() + offsets.last, times.step > 0 && times.credible() && offsets.credible()
+}
+
+// doubtPastLog blames the index for its entries past the log, unless it is
+// otherwise sound.
+func (x *Offsets) doubtPastLog() {
+	if !slices.Contains(x.states, pastLog) {
+		return
+	}
+	var all offsetSeries
+	sound := x.Layout.Remainder == 0
+	for i, s := range x.states {
+		all.add(x.entries[i].offset, x.entries[i].position)
+		// The entry of an append of several batches may begin in the log.
+		straddles := s == offsetRange && i+1 < len(x.states) && x.states[i+1] == pastLog
+		sound = sound && (!s.wrong() || s == pastLog || straddles)
+	}
+	if sound && all.credible() {
+		return
+	}
+	for i, s := range x.states {
+		if s == pastLog {
+			x.states[i] = outside
+		}
+	}
+}
