@@ -1,0 +1,114 @@
+// Package inventory summarises replicas: which offsets each segment holds intact, and
+// what the small files say. A repair is planned from these summaries alone, so a
+// replica on another machine counts like one at hand. They are stored in digests:
+// fields may be added, but not changed.
+package inventory
+
+import (
+	"math"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// Broker is the inventory of a stopped broker's log dirs.
+type Broker struct {
+	ClusterID string `json:"clusterId"`
+	Node      int32  `json:"node"`
+	// MetadataEpoch and MetadataOffset are the end of the metadata log from which the
+	// replicas' assignments come, −1 if there is none.
+	MetadataEpoch  int32      `json:"metadataEpoch"`
+	MetadataOffset int64      `json:"metadataOffset"`
+	Replicas       []*Replica `json:"replicas"`
+}
+
+// Replica is one partition directory. It has no segments if the directory is gone.
+type Replica struct {
+	Topic     string         `json:"topic"`
+	Partition int32          `json:"partition"`
+	TopicID   statefile.UUID `json:"topicId"` // zero if unknown
+	Path      string         `json:"path"`
+	Segments  []Segment      `json:"segments,omitempty"`
+
+	// Assigned are the brokers with a replica, and Eligible those that may lead after
+	// a start. Both are empty if unknown, as with ZooKeeper.
+	Assigned []int32 `json:"assigned,omitempty"`
+	Eligible []int32 `json:"eligible,omitempty"`
+
+	Epochs leaderepoch.History `json:"epochs,omitempty"`
+	// EpochsInferred means that Epochs come from the batches, not from the checkpoint.
+	EpochsInferred bool `json:"epochsInferred,omitempty"`
+
+	// LogStart and HighWatermark are the checkpointed offsets, or 0.
+	LogStart      int64 `json:"logStart,omitempty"`
+	HighWatermark int64 `json:"highWatermark,omitempty"`
+	// CleanedTo is the offset below which compaction may have removed records.
+	CleanedTo int64 `json:"cleanedTo,omitempty"`
+	// Missing are offsets that the replica had, and that are damaged or gone.
+	Missing Spans `json:"missing,omitempty"`
+	// TailDamaged means that records with unknown offsets may follow the last intact
+	// batch. A write that a crash interrupted doesn't count.
+	TailDamaged bool `json:"tailDamaged,omitempty"`
+	// Transactional means that the log may have transactions.
+	Transactional bool `json:"transactional,omitempty"`
+}
+
+// Segment is one .log.
+type Segment struct {
+	Base int64 `json:"base"`
+	// End is the offset after its last intact batch, or Base.
+	End  int64 `json:"end"`
+	Size int64 `json:"size"`
+	// Damaged means that the file has bytes other than intact batches in order.
+	Damaged bool  `json:"damaged,omitempty"`
+	Runs    []Run `json:"runs,omitempty"`
+}
+
+// Run is a series of intact batches of one leader epoch. It has gaps only where
+// compaction left them.
+type Run struct {
+	Span
+	Epoch int32 `json:"epoch"` // −1 if the batches have none
+	// Healed means that the batches are damaged, and their checksums prove a correction.
+	Healed bool `json:"healed,omitempty"`
+}
+
+// Start returns the first offset that the replica should have, or math.MaxInt64 if it
+// shows none.
+func (r *Replica) Start() int64 {
+	start := int64(math.MaxInt64)
+	if len(r.Segments) > 0 {
+		start = r.Segments[0].Base
+	}
+	if len(r.Missing) > 0 {
+		start = min(start, r.Missing[0].First)
+	}
+	return start
+}
+
+// End returns the offset after the last intact batch.
+func (r *Replica) End() int64 {
+	if n := len(r.Segments); n > 0 {
+		return r.Segments[n-1].End
+	}
+	return 0
+}
+
+// Reached returns the log end that the replica is known to have had.
+func (r *Replica) Reached() int64 { return max(r.End(), r.Missing.End()) }
+
+// Held returns the offsets of all runs.
+func (r *Replica) Held() Spans {
+	var all []Span
+	for _, s := range r.Segments {
+		for _, run := range s.Runs {
+			all = append(all, run.Span)
+		}
+	}
+	return Union(all...)
+}
+
+// Compacted returns the offsets outside the runs that compaction removed.
+func (r *Replica) Compacted() Spans {
+	return Between(r.Start(), min(r.CleanedTo, r.End())).Minus(r.Missing).Minus(r.Held())
+}

@@ -1,0 +1,116 @@
+package merge
+
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+)
+
+// Segment is a .log to write.
+type Segment struct {
+	Base   int64
+	Pieces []Piece
+}
+
+// End returns the offset after the last piece.
+func (s *Segment) End() int64 {
+	if n := len(s.Pieces); n > 0 {
+		return s.Pieces[n-1].Last + 1
+	}
+	return s.Base
+}
+
+// layOut divides the pieces into segments. The replica's segments keep their names, so
+// that each new file holds all that the old one did. What follows an intact segment
+// goes into new ones.
+func (t *Target) layOut(lost inventory.Spans) {
+	own := t.Copy.Segments
+	lost = lost.Plus(t.Copy.Missing).Plus(inventory.Between(t.Copy.End(), t.End))
+	// add writes pieces that are outside every segment, unless they are only a gap that
+	// nothing shows to be a loss.
+	add := func(from, to int64) {
+		pieces := t.Between(from, to)
+		if slices.ContainsFunc(pieces, func(p Piece) bool { return p.From != nil || lost.Within(p.Span) != nil }) {
+			t.Writes = append(t.Writes, t.split(pieces[0].base(from), pieces)...)
+		}
+	}
+	if len(own) == 0 {
+		add(0, math.MaxInt64)
+		return
+	}
+	add(0, own[0].Base)
+	for i := range own {
+		s, next := &own[i], int64(math.MaxInt64)
+		if i+1 < len(own) {
+			next = own[i+1].Base
+		}
+		switch pieces := t.Between(s.Base, next); {
+		case s.Base > t.End, len(t.Pieces) > 0 && s.Size == 0 && s.Base < t.Pieces[0].base(0) && t.Copy.Held() == nil:
+			t.Removes = append(t.Removes, s.Base)
+			add(s.Base, next)
+		case t.keeps(s):
+			add(s.End, next)
+		default:
+			t.Writes = append(t.Writes, t.split(s.Base, pieces)...)
+		}
+	}
+}
+
+// base returns the name of a segment that begins with the piece, at least lowest.
+func (p *Piece) base(lowest int64) int64 {
+	if p.From == nil {
+		return p.First
+	}
+	return max(lowest, p.Segment.Base)
+}
+
+// keeps reports whether a segment of the replica stays as it is.
+func (t *Target) keeps(s *inventory.Segment) bool {
+	var offsets int64
+	for _, run := range s.Runs {
+		offsets += run.Last - run.First + 1
+	}
+	for _, p := range t.Between(s.Base, s.End) {
+		switch p.From {
+		case nil:
+		case t.Copy:
+			offsets -= p.Last - p.First + 1
+		default:
+			return false
+		}
+	}
+	return !s.Damaged && offsets == 0
+}
+
+// split makes segments of pieces. After the replica's own batches, it rolls where the
+// sources did.
+func (t *Target) split(base int64, pieces []Piece) []Segment {
+	lastOwn := 0
+	for i, p := range pieces {
+		if p.From == t.Copy {
+			lastOwn = i
+		}
+	}
+	segments := []Segment{{Base: base}}
+	for i, p := range pieces {
+		if i > lastOwn && p.From != nil && p.Segment.Base > pieces[i-1].Last {
+			segments = append(segments, Segment{Base: p.Segment.Base})
+		}
+		last := &segments[len(segments)-1]
+		last.Pieces = append(last.Pieces, p)
+	}
+	return segments
+}
+
+// Between returns the pieces from one offset up to, but not including, another.
+func (t *Target) Between(from, to int64) (pieces []Piece) {
+	i := sort.Search(len(t.Pieces), func(i int) bool { return t.Pieces[i].Last >= from })
+	for ; i < len(t.Pieces) && t.Pieces[i].First < to && from < to; i++ {
+		p := t.Pieces[i]
+		p.First, p.Last = max(p.First, from), min(p.Last, to-1)
+		pieces = append(pieces, p)
+	}
+	return pieces
+}
