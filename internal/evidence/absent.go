@@ -3,7 +3,6 @@ package evidence
 import (
 	"iter"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -28,7 +27,7 @@ func (d *Dir) Absent(here []logdir.PartitionRef, filter logdir.Filter) []*Accoun
 		if there[dir.String()] || !filter.Match(dir) {
 			continue
 		}
-		p := &logdir.Partition{Path: filepath.Join(d.Path, dir.String()), Dir: dir, HasName: true}
+		p := d.Listing.Absent(dir)
 		a := &account{Account: &Account{Path: p.Path, ID: topic.ID, Topic: topic}, dir: d, p: p}
 		if a.tail(nil, -1); len(a.Missing) > 0 {
 			absent = append(absent, a.Account)

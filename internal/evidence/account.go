@@ -45,7 +45,7 @@ type Known struct {
 	Unclean bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
-	Open   Opener // opens files; nil: from the disk
+	Open   Opener // unused; goes with its last caller
 }
 
 // Fate is what the broker does with a partition directory at its next start.
@@ -116,16 +116,13 @@ type account struct {
 // Partition returns the account of a partition. The error is about files that
 // could not be read; the account is still based on the others.
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
-	if known.Open == nil {
-		known.Open = openFile
-	}
 	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1}, dir: d, p: p, known: known, ends: make(map[int64]End)}
 	var errs []error
-	a.ID = TopicID(p)
+	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
 		a.Topic = d.Cluster.Topic(p.Dir.Topic, a.ID)
 	}
-	a.Epochs = epochsOf(p)
+	a.Epochs = p.SoundEpochs()
 	for i := range p.Segments {
 		s := &p.Segments[i]
 		if s.Log == nil {
@@ -134,7 +131,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 		end, ok := known.Ends[s.BaseOffset]
 		if !ok {
 			var err error
-			if end, err = known.Open.readEnd(s); err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
+			if end, err = readEnd(s); err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
 				errs = append(errs, err)
 			}
 			for _, damage := range end.Damage {
@@ -161,19 +158,6 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	return a.Account, errors.Join(errs...)
 }
 
-// TopicID returns the id of a partition's topic, zero if partition.metadata
-// doesn't have it.
-func TopicID(p *logdir.Partition) statefile.UUID {
-	if p == nil || p.Metadata == nil {
-		return statefile.ZeroUUID
-	}
-	m, err := statefile.ReadFile(p.Metadata.Path, statefile.ReadPartitionMetadata)
-	if err != nil {
-		return statefile.ZeroUUID
-	}
-	return m.TopicID
-}
-
 // holds reports whether a log has a batch.
 func (a *account) holds() bool {
 	for base, end := range a.ends {
@@ -182,30 +166,4 @@ func (a *account) holds() bool {
 		}
 	}
 	return false
-}
-
-// policy returns the topic's cleanup policy, from the first source that has
-// one.
-func (a *account) policy() Policy {
-	switch {
-	case a.known.Policy != PolicyUnknown:
-		return a.known.Policy
-	case !a.p.HasName:
-		return PolicyUnknown
-	}
-	if _, cleaned := a.dir.cleaned.offsets.Lookup(a.p.Dir.Topic, a.p.Dir.Partition); cleaned {
-		return PolicyCompact
-	}
-	for i := range a.p.Leftovers {
-		if s := a.p.Leftovers[i].File.Suffix; s == logdir.Swap || s == logdir.Cleaned {
-			return PolicyCompact
-		}
-	}
-	switch {
-	case a.Topic == nil:
-		return PolicyUnknown
-	case a.dir.Cluster.Compacted(a.Topic.Name):
-		return PolicyCompact
-	}
-	return PolicyDelete
 }

@@ -7,21 +7,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 )
-
-// epochsOf returns the leader epochs of a partition, none if they can't be
-// trusted.
-func epochsOf(p *logdir.Partition) []statefile.EpochEntry {
-	if p.LeaderEpochs == nil {
-		return nil
-	}
-	epochs, err := statefile.ReadFile(p.LeaderEpochs.Path, statefile.ReadLeaderEpochs)
-	if err != nil || epochs.OutOfOrder() >= 0 {
-		return nil
-	}
-	return epochs.Entries
-}
 
 // indexed returns the evidence from a segment's indexes for offsets after the
 // end of its log.
@@ -86,10 +72,10 @@ func (a *account) open(e *logdir.Entry, read func(io.ReaderAt, int64)) {
 	if e == nil || e.Size == 0 {
 		return
 	}
-	r, c, size, err := a.known.Open(e.Path)
+	r, size, err := e.Open()
 	if err != nil {
 		return
 	}
-	defer c.Close()
+	defer r.Close()
 	read(r, size)
 }

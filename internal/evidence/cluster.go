@@ -1,20 +1,14 @@
 package evidence
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // Cluster is the content of a copy of the metadata log.
@@ -23,41 +17,17 @@ type Cluster struct {
 	// Whole means that the copy has no damage. Only then does it prove that a
 	// topic doesn't exist.
 	Whole bool
+	// Named means that the user named the copy: it counts for every log dir.
+	Named bool
+	// Damage is what is wrong with the newest checkpoint, the log after it, and quorum-state.
+	Damage []finding.Finding
 
 	names map[string]*cluster.Topic
-	named bool // it is used for every log dir
 }
 
 // Clusters are the available copies of metadata logs: those of several nodes,
 // perhaps of several clusters.
 type Clusters []*Cluster
-
-// Load reads the copies in log dirs; a path may also be a __cluster_metadata-0
-// itself. The error is about copies that could not be read.
-func Load(ctx context.Context, paths []string) (Clusters, error) {
-	var all Clusters
-	var errs []error
-	for _, path := range paths {
-		c, err := load(ctx, path)
-		if err != nil {
-			errs = append(errs, err)
-		}
-		if c != nil {
-			all = append(all, c)
-		}
-	}
-	return all, errors.Join(errs...)
-}
-
-// Named reads the copy that the user named for all log dirs. It must exist.
-func Named(ctx context.Context, path string) (Clusters, error) {
-	c, err := load(ctx, path)
-	if c == nil {
-		return nil, cmp.Or(err, fmt.Errorf("%s: there is no metadata log of a cluster", path))
-	}
-	c.named = true
-	return Clusters{c}, err
-}
 
 // Of returns the newest copy that belongs to the cluster of a log dir: the one
 // with the highest epoch and, among these, the highest offset. It returns nil
@@ -76,7 +46,7 @@ func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
 // ids are often copied from a tutorial, so the registration of the broker has
 // to match too.
 func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
-	if c.named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
+	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
 		return true
 	}
 	b := c.Brokers[m.ID()]
@@ -93,27 +63,26 @@ func (c *Cluster) newerThan(o *Cluster) bool {
 // MetadataDir is the name of the directory of the metadata log.
 const MetadataDir = logdir.MetadataTopic + "-0"
 
-func load(ctx context.Context, path string) (*Cluster, error) {
-	properties := filepath.Join(path, logdir.KindMetaProperties.String())
-	if filepath.Base(path) == MetadataDir {
-		properties = filepath.Join(logdir.Parent(path), logdir.KindMetaProperties.String())
-	} else {
-		path = filepath.Join(path, MetadataDir) // not the whole log dir: that would list all partitions
-	}
+// mostDamage is how many findings about a copy are kept.
+const mostDamage = 100
+
+// Replay reads a copy of the metadata log. If a part can't be read, it returns the rest
+// together with the error.
+func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	c := &Cluster{Whole: true, names: make(map[string]*cluster.Topic)}
 	var err error
-	c.Result, err = cluster.Load(ctx, path, topiclog.All, func(f finding.Finding) {
-		c.Whole = c.Whole && f.Severity < finding.Error
+	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
+		c.Whole = c.Whole && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
+		if len(c.Damage) < mostDamage {
+			c.Damage = append(c.Damage, f)
+		}
 	})
-	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, topiclog.ErrNoPartition), errors.Is(err, logdir.ErrNotKafka):
-		return nil, nil
-	case c.Result == nil:
+	if c.Result == nil {
 		return nil, err
 	}
 	c.Whole = c.Whole && err == nil
-	if m, err := statefile.ReadFile(properties, statefile.ReadMetaProperties); err == nil {
-		c.ClusterID, c.NodeID = m.ClusterID, new(m.ID())
+	if m := p.LogDir().Meta(); m.OK() {
+		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
 	for _, t := range c.Topics {
 		c.names[t.Name] = t
@@ -128,15 +97,4 @@ func (c *Cluster) Topic(name string, id statefile.UUID) *cluster.Topic {
 		return c.Topics[id]
 	}
 	return c.names[name]
-}
-
-// Compacted reports whether a topic is compacted, by its own cleanup.policy or
-// the cluster's. It is false if neither is set: Kafka's default is to delete.
-func (c *Cluster) Compacted(topic string) bool {
-	for _, r := range []struct{ kind, name, key string }{{"topic", topic, "cleanup.policy"}, {"broker", "", "log.cleanup.policy"}} {
-		if policy, ok := c.Configs[cluster.Resource{Type: r.kind, Name: r.name}][r.key]; ok {
-			return strings.Contains(policy, "compact")
-		}
-	}
-	return false
 }

@@ -2,22 +2,16 @@ package evidence
 
 import (
 	"errors"
-	"io/fs"
-	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// checkpoint is one of the offset checkpoints of a log dir.
-type checkpoint struct {
-	path    string
-	offsets statefile.PartitionOffsets
-}
-
-// Dir is what a log dir shows about its partitions.
+// Dir is a log dir together with what its cluster knows.
 type Dir struct {
-	Path string
+	// Listing is the log dir. For a partition that is alone, it has no files.
+	Listing *logdir.Dir
+	Path    string
 	// Clean means that there is a clean-shutdown marker, Live that a broker is
 	// running.
 	Clean, Live bool
@@ -26,40 +20,29 @@ type Dir struct {
 	// Cluster is the content of the metadata log, nil if none is available.
 	Cluster *Cluster
 
-	recoveryPoints, highWatermarks, logStarts, cleaned checkpoint
-	user                                               user
+	policy func(*logdir.Partition) Policy
+	user   user
 }
 
-// OpenDir reads the small files of a log dir that contain offsets. It ignores
-// missing and damaged files; a check of these files reports them. The error is
-// about a file that can't be read.
-func OpenDir(path string, clusters Clusters) (*Dir, error) {
-	d := &Dir{Path: path, Live: logdir.HeldAround(filepath.Join(path, MetadataDir)), user: user{Access: logdir.AccessOf(path)}}
-	var errs []error
-	keep := func(err error) bool {
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && statefile.Damage(err) == nil {
-			errs = append(errs, err)
-		}
-		return err == nil
+// NewDir joins a log dir with the newest metadata of its cluster. policy returns the
+// cleanup policy of a partition in it.
+func NewDir(listing *logdir.Dir, clusters Clusters, policy func(*logdir.Partition) Policy) *Dir {
+	d := &Dir{Listing: listing, Path: listing.Path, Clean: listing.Clean(), Live: listing.Running(), policy: policy, user: newUser(listing)}
+	if m := listing.Meta(); m.OK() {
+		d.Meta = &m.Value
 	}
-	for kind, c := range map[logdir.Kind]*checkpoint{
-		logdir.KindRecoveryPoints: &d.recoveryPoints, logdir.KindHighWatermarks: &d.highWatermarks,
-		logdir.KindLogStarts: &d.logStarts, logdir.KindCleanerOffsets: &d.cleaned,
-	} {
-		c.path = filepath.Join(path, kind.String())
-		if read, err := statefile.ReadFile(c.path, statefile.ReadOffsetCheckpoint); keep(err) {
-			c.offsets = read.ByPartition()
-		}
-		d.user.see(c.path)
+	d.Cluster = clusters.Of(d.Path, d.Meta)
+	return d
+}
+
+// Unread joins the errors of the small files whose content is unknown. Missing and
+// damaged ones don't count: a check of these files reports them.
+func (d *Dir) Unread() error {
+	errs := []error{d.Listing.Meta().Unread()}
+	for _, kind := range logdir.Checkpoints {
+		errs = append(errs, d.Listing.Checkpoint(kind).Unread())
 	}
-	if m, err := statefile.ReadFile(filepath.Join(path, logdir.KindMetaProperties.String()), statefile.ReadMetaProperties); keep(err) {
-		d.Meta = &m
-	}
-	d.Cluster = clusters.Of(path, d.Meta)
-	_, err := statefile.ReadFile(filepath.Join(path, logdir.KindCleanShutdown.String()), statefile.ReadCleanShutdown)
-	keep(err)
-	d.Clean = err == nil || statefile.Damage(err) != nil // only its presence matters
-	return d, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
 // Offsets are a partition's entries in the checkpoints of a log dir. −1 means
@@ -68,11 +51,11 @@ type Offsets struct{ LogStart, HighWatermark, CleanedTo int64 }
 
 // Offsets returns a partition's entries in the checkpoints.
 func (d *Dir) Offsets(topic string, partition int32) Offsets {
-	find := func(c *checkpoint) int64 {
-		if offset, ok := c.offsets.Lookup(topic, partition); ok {
+	find := func(kind logdir.Kind) int64 {
+		if offset, ok := d.Listing.Checkpoint(kind).Value.Lookup(topic, partition); ok {
 			return offset
 		}
 		return -1
 	}
-	return Offsets{find(&d.logStarts), find(&d.highWatermarks), find(&d.cleaned)}
+	return Offsets{find(logdir.KindLogStarts), find(logdir.KindHighWatermarks), find(logdir.KindCleanerOffsets)}
 }

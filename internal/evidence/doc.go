@@ -9,8 +9,7 @@
 // Account combines these claims with the content of the log and with what was
 // deleted on purpose.
 //
-//	dir, err := evidence.OpenDir(path, cluster)
-//	account, err := dir.Partition(partition, evidence.Known{})
+//	account, err := store.Evidence(partition).Partition(partition, evidence.Known{})
 //	account.Missing, account.Fate, account.Findings …
 //
 // Only the ends of logs are read, and not even these if the caller knows them.

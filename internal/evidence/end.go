@@ -23,27 +23,16 @@ type End struct {
 	Damage []*recordbatch.CorruptError
 }
 
-// Opener opens a file of a partition.
-type Opener func(path string) (io.ReaderAt, io.Closer, int64, error)
-
-func openFile(path string) (io.ReaderAt, io.Closer, int64, error) {
-	f, size, err := logdir.OpenFile(path)
-	return f, f, size, err
-}
-
 // readEnd reads the end of a log: from the batch that the last matching entry
 // of its index points to. If no entry matches, it reads all headers.
-func (o Opener) readEnd(s *logdir.Segment) (End, error) {
+func readEnd(s *logdir.Segment) (End, error) {
 	end := End{Next: s.BaseOffset}
-	log, c, size, err := o(s.Log.Path)
-	if err != nil || size == 0 {
-		if err == nil {
-			_ = c.Close()
-		}
+	log, size, err := s.Log.Open()
+	if err != nil {
 		return end, err
 	}
-	defer c.Close()
-	from := o.lastIndexed(s, log, size)
+	defer log.Close()
+	from := lastIndexed(s, log, size)
 	if first, ok := headerAt(log, size, 0); ok {
 		end.Producers = first.ProducerID >= 0
 	}
@@ -62,7 +51,7 @@ func (o Opener) readEnd(s *logdir.Segment) (End, error) {
 			// The entry may be wrong, not the log.
 			s := *s
 			s.Index = nil
-			return o.readEnd(&s)
+			return readEnd(&s)
 		}
 		if damaged {
 			end.Damage = append(end.Damage, damage)
@@ -92,15 +81,15 @@ const smallLog = 1 << 20
 
 // lastIndexed returns the position of the batch that the last entry inside the
 // log points to, or 0 if there is none or the entry doesn't match.
-func (o Opener) lastIndexed(s *logdir.Segment, log io.ReaderAt, size int64) int64 {
+func lastIndexed(s *logdir.Segment, log io.ReaderAt, size int64) int64 {
 	if s.Index == nil || s.Index.Size < indexfile.OffsetEntrySize {
 		return 0
 	}
-	f, c, length, err := o(s.Index.Path)
+	f, length, err := s.Index.Open()
 	if err != nil {
 		return 0 // reported by callers that need the index
 	}
-	defer c.Close()
+	defer f.Close()
 	r := indexfile.NewOffsetReader(f, length, s.BaseOffset)
 	n := sort.Search(usedSlots(r), func(i int) bool {
 		e, err := r.Entry(i)

@@ -30,15 +30,15 @@ func TestReadEnd(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f, c, size, err := openFile(s.Log.Path)
+			f, size, err := s.Log.Open()
 			if err != nil {
 				t.Fatal(err)
 			}
 			for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{}).Batches() {
 				want.See(b, err != nil)
 			}
-			_ = c.Close()
-			got, err := Opener(openFile).readEnd(s)
+			_ = f.Close()
+			got, err := readEnd(s)
 			if err != nil || got.Next != want.Next || got.Position != want.Position {
 				t.Errorf("%s: ends at offset %d, position %d (%v), should at %d, %d of %d bytes", s.Log.Path, got.Next, got.Position, err, want.Next, want.Position, len(data))
 			}
@@ -62,7 +62,7 @@ func TestReadEndWithWrongIndex(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if end, err := Opener(openFile).readEnd(&p.Segments[0]); err != nil || end.Next != 3201 || len(end.Damage) > 0 {
+		if end, err := readEnd(&p.Segments[0]); err != nil || end.Next != 3201 || len(end.Damage) > 0 {
 			t.Errorf("%s: %+v, %v", other, end, err)
 		}
 	}

@@ -23,7 +23,10 @@ func (a *account) missing() {
 		a.tail(nil, next)
 		return
 	}
-	policy := a.policy()
+	policy := a.known.Policy
+	if policy == PolicyUnknown {
+		policy = a.dir.policy(a.p)
+	}
 	next := int64(-1) // the offset after the records found so far, −1 if there are none
 	var gap *Missing  // the gap that is open now
 	for i := range a.p.Segments {
@@ -123,15 +126,16 @@ func (a *account) tail(gap *Missing, next int64) {
 	}
 	if a.p.HasName && !a.dir.Live {
 		for _, c := range []struct {
-			*checkpoint
+			kind logdir.Kind
 			says string
 		}{
-			{&a.dir.recoveryPoints, "the log was flushed up to offset %d"},
-			{&a.dir.highWatermarks, "the high watermark was %d"},
-			{&a.dir.cleaned, "the log was cleaned up to offset %d"},
+			{logdir.KindRecoveryPoints, "the log was flushed up to offset %d"},
+			{logdir.KindHighWatermarks, "the high watermark was %d"},
+			{logdir.KindCleanerOffsets, "the log was cleaned up to offset %d"},
 		} {
-			if offset, ok := c.offsets.Lookup(a.p.Dir.Topic, a.p.Dir.Partition); ok {
-				later(c.path, c.says, offset)
+			checkpoint := a.dir.Listing.Checkpoint(c.kind)
+			if offset, ok := checkpoint.Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition); ok {
+				later(checkpoint.Path, c.says, offset)
 			}
 		}
 	}
@@ -159,7 +163,7 @@ func (a *account) begin() int64 {
 // logStart returns the offset below which records were deleted on purpose,
 // according to the log dir.
 func (a *account) logStart() int64 {
-	start, _ := a.dir.logStarts.offsets.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
+	start, _ := a.dir.Listing.Checkpoint(logdir.KindLogStarts).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
 	return max(0, start)
 }
 

@@ -19,9 +19,12 @@ type user struct {
 // Owner returns the owner of the log dir.
 func (d *Dir) Owner() logdir.Access { return d.user.Access }
 
-// see checks a file that the broker writes.
-func (u *user) see(path string) {
-	u.writes = u.writes || logdir.AccessOf(path).Known && logdir.AccessOf(path).Allows(u.Access, true)
+func newUser(d *logdir.Dir) user {
+	u := user{Access: d.FS().Access(d.Path)}
+	for _, e := range []*logdir.Entry{d.RecoveryPoints, d.HighWatermarks, d.LogStarts, d.CleanerOffsets} {
+		u.writes = u.writes || e != nil && e.Access.Known && e.Access.Allows(u.Access, true)
+	}
+	return u
 }
 
 // owner reports files that the owner of the log dir can't use.
@@ -40,7 +43,7 @@ func (a *account) owner() {
 			first = &f
 		}
 	}
-	see(a.p.Path, logdir.AccessOf(a.p.Path))
+	see(a.p.Path, a.p.FS().Access(a.p.Path))
 	for _, e := range a.p.Files() {
 		see(e.Path, e.Access)
 	}

@@ -22,6 +22,14 @@ func AccessOf(path string) Access {
 	return accessOf(info)
 }
 
+// Access returns the access to the file or directory at path. Unpacked files have none.
+func (fsys *FS) Access(path string) Access {
+	if fsys.Packed(path) {
+		return Access{}
+	}
+	return AccessOf(path)
+}
+
 // Allows reports whether a process with the owner and group o may read this file,
 // and also write it if write is set. For a directory it also reports whether the
 // process may use its content. If it is unknown, the result is true.

@@ -2,19 +2,67 @@ package logdir
 
 import (
 	"cmp"
+	"io/fs"
 	"path/filepath"
 	"slices"
 )
 
-// Around returns the listing of the directory that contains a file of a segment,
-// and the files of that segment. A file that Kafka doesn't use under its name (with
-// a suffix, or without an offset) has no others.
-func Around(e *Entry) (*Partition, Segment) {
-	p, err := OpenPartition(filepath.Dir(e.Path))
-	if err != nil || e.File.Suffix != NoSuffix || !e.File.HasOffset {
-		p = &Partition{Path: filepath.Dir(e.Path)}
+// Partition returns the listing of the directory that contains the file. For files that
+// were named one by one, it is made once.
+func (e *Entry) Partition() *Partition {
+	in, dir := e.in.or(), filepath.Dir(e.Path)
+	list := func() *Partition {
+		p, _ := in.fs.Partition(dir) // the file is read without its neighbours then
+		return p
 	}
-	return p, p.SegmentOf(e)
+	switch {
+	case in.partition != nil:
+		return in.partition
+	case in.fs == nil:
+		return list()
+	case in.fs.isMount(e.Path):
+		return newPartition(dir, listing{fs: in.fs, files: []Entry{*e}})
+	}
+	return in.fs.around.get(dir, list)
+}
+
+// LogDir returns the log directory that contains the partition. It is nil if the
+// partition is alone: no broker has left anything beside it.
+func (p *Partition) LogDir() *Dir {
+	in := p.in.or()
+	if in.logDir != nil || in.fs.isMount(p.Path) {
+		return in.logDir
+	}
+	if d := in.fs.Dir(Parent(p.Path)); d.ofBroker {
+		return d
+	}
+	return nil
+}
+
+// Dir lists any directory as a log directory, once. If that fails, Unread says why, and
+// the listing has what can be reached by name.
+func (fsys *FS) Dir(path string) *Dir {
+	return fsys.oneDir(path, func() *Dir {
+		l, err := fsys.readDir(path)
+		if err == nil {
+			return newDir(path, l)
+		}
+		l = listing{fs: fsys}
+		l.issue(path, Unreadable, withoutPath(err))
+		for _, kind := range table {
+			if info, err := fsys.Stat(filepath.Join(path, kind.Name)); kind.InLogDir && err == nil {
+				l.add(path, fs.FileInfoToDirEntry(info))
+			}
+		}
+		return newDir(path, l)
+	})
+}
+
+func (fsys *FS) oneDir(path string, list func() *Dir) *Dir {
+	if fsys == nil {
+		return list()
+	}
+	return fsys.dirs.get(filepath.Clean(path), list)
 }
 
 // SegmentOf returns the files of the segment to which a file of the partition

@@ -3,7 +3,6 @@ package logdir
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -25,15 +24,29 @@ type Beside struct {
 	// Open opens a log; nil means from disk.
 	Open func(path string) (Opened, int64, error)
 
+	fs       *FS
 	free     string // a partition directory without a running broker
 	looked   string // the last log that was read again
 	patience Patience
 }
 
-// Opened is an open file.
-type Opened = interface {
-	io.ReaderAt
-	io.Closer
+// Excuse lowers a finding about a log of the partition to info if a running broker
+// explains it, and reports whether it is an info now.
+func (p *Partition) Excuse(f *finding.Finding) bool {
+	in := p.in.or()
+	in.watch.Lock()
+	defer in.watch.Unlock()
+	in.beside.Judge(f)
+	return f.Severity == finding.Info
+}
+
+// Await reports whether is returns true, now or soon: a running broker writes its files
+// one after the other. All waits for one listing take about a second together.
+func (p *Partition) Await(ctx context.Context, is func() bool) bool {
+	in := p.in.or()
+	in.watch.Lock()
+	defer in.watch.Unlock()
+	return in.beside.patience.Until(ctx, p.Running, is)
 }
 
 // Judge lowers a finding if a broker holds the log directory, and the finding is an
@@ -48,7 +61,7 @@ func (b *Beside) Judge(f *finding.Finding) {
 		return
 	}
 	switch {
-	case !HeldAround(dir):
+	case b.fs.Packed(f.File) || !b.fs.running(Parent(dir)):
 		b.free = dir
 	case isTail(f.Code) && isNewest(f.File):
 		f.Severity, f.Broker = finding.Info, MidWrite
@@ -70,27 +83,6 @@ func isTail(c finding.Code) bool { return c == finding.LogTornTail || c == findi
 func isNewest(log string) bool {
 	next, err := NextSegment(filepath.Dir(log), ParseName(filepath.Base(log)).BaseOffset)
 	return err == nil && next < 0
-}
-
-// NextSegment returns the base offset of the first segment with a log after base in
-// a partition directory, −1 if there is none or it is unknown.
-func NextSegment(dir string, base int64) (int64, error) {
-	p, err := OpenPartition(dir)
-	if err != nil {
-		return -1, err
-	}
-	return p.Next(base), nil
-}
-
-// Next returns the base offset of the first segment with a log after base, −1 if
-// there is none.
-func (p *Partition) Next(base int64) int64 {
-	for i := range p.Segments { // ordered by base offset
-		if s := &p.Segments[i]; s.Log != nil && s.BaseOffset > base {
-			return s.BaseOffset
-		}
-	}
-	return -1
 }
 
 // Passed reports whether the damage was only temporary, and lowers the finding
@@ -143,7 +135,7 @@ func (b *Beside) source(path string) (Opened, int64, error) {
 	if b.Open != nil {
 		return b.Open(path)
 	}
-	return OpenFile(path)
+	return b.fs.OpenFile(path)
 }
 
 // isSoundBetween reports whether there are only intact batches from a position up

@@ -3,6 +3,7 @@ package logdir
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 )
 
@@ -13,6 +14,7 @@ type PartitionRef struct {
 	Link string // target if the directory is a symbolic link
 
 	unread error // why it could not be accessed
+	logDir *Dir
 }
 
 // Open lists the partition. If it can't be accessed, such as a link to a disk that
@@ -20,16 +22,20 @@ type PartitionRef struct {
 // GoneError if a running broker has deleted the partition. A log directory inside
 // another one, with the name of a partition, is refused.
 func (r PartitionRef) Open() (*Partition, error) {
-	if r.unread != nil {
-		return newPartition(r.Path, listing{}), r.unread
+	var l listing
+	if r.logDir != nil {
+		l.fs = r.logDir.FS()
 	}
-	l, err := readDir(r.Path)
+	err := r.unread
+	if err == nil {
+		l, err = l.fs.readDir(r.Path)
+	}
 	if err == nil && len(l.dirs) > 0 && kindOfDir(r.Path, &l) == dirIsLogDir {
-		return newPartition(r.Path, listing{}), fmt.Errorf("%s: is a log directory inside of another one: give it by itself", r.Path)
+		l, err = listing{fs: l.fs}, fmt.Errorf("%s: is a log directory inside of another one: give it by itself", r.Path)
 	}
 	p := newPartition(r.Path, l)
-	p.Link = r.Link
-	return p, Listed(r.Path, err)
+	p.Link, p.in.logDir = r.Link, r.logDir
+	return p, l.fs.Listed(r.Path, err)
 }
 
 // Dir is the listing of a log directory (one of a broker's log.dirs).
@@ -55,15 +61,18 @@ type Dir struct {
 	Other          []Entry // files that a broker ignores here
 
 	Issues []Issue
+
+	in       *folder
+	ofBroker bool // something in it is only found in log directories
 }
 
 func newDir(path string, l listing) *Dir {
-	d := &Dir{Path: path}
+	d := &Dir{Path: path, in: l.folder()}
 	for _, issue := range l.issues {
 		// A partition that can't be read must be in the list too, so that it is
 		// reported.
 		if dir, ok := ParsePartitionDir(baseName(issue.Path)); ok && issue.Kind == Unreadable {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, Dir: dir, unread: issue})
+			d.Partitions = append(d.Partitions, PartitionRef{Path: issue.Path, Dir: dir, unread: issue, logDir: d})
 		} else {
 			d.Issues = append(d.Issues, issue)
 		}
@@ -74,7 +83,7 @@ func newDir(path string, l listing) *Dir {
 	for i := range l.dirs {
 		e := &l.dirs[i]
 		if dir, ok := ParsePartitionDir(e.Name); ok {
-			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, Dir: dir, Link: e.Link})
+			d.Partitions = append(d.Partitions, PartitionRef{Path: e.Path, Dir: dir, Link: e.Link, logDir: d})
 		} else if e.Name == RemoteIndexCacheDir {
 			d.RemoteIndexCache = e
 		} else {
@@ -88,6 +97,7 @@ func newDir(path string, l listing) *Dir {
 			cmp.Compare(a.Dir.Marker, b.Dir.Marker),
 			cmp.Compare(a.Path, b.Path))
 	})
+	d.ofBroker = d.Lock != nil || slices.ContainsFunc(l.files, ofLogDir) || d.Has(MetadataTopic, 0)
 	return d
 }
 
@@ -96,31 +106,55 @@ func (d *Dir) sort(e *Entry) {
 		d.Leftovers = append(d.Leftovers, *e)
 		return
 	}
-	slots := map[Kind]**Entry{
-		KindRecoveryPoints: &d.RecoveryPoints, KindHighWatermarks: &d.HighWatermarks,
-		KindLogStarts: &d.LogStarts, KindCleanerOffsets: &d.CleanerOffsets,
-		KindMetaProperties: &d.MetaProperties, KindCleanShutdown: &d.CleanShutdown,
-		KindLock: &d.Lock, KindBootstrapCheckpoint: &d.Bootstrap,
-	}
-	if slot, ok := slots[e.File.Kind]; ok {
+	if slot := d.file(e.File.Kind); slot != nil {
 		*slot = e
 	} else {
 		d.Other = append(d.Other, *e)
 	}
 }
 
+// file returns where the entry of a kind is stored, or nil.
+func (d *Dir) file(kind Kind) **Entry {
+	return [kinds]**Entry{
+		KindRecoveryPoints: &d.RecoveryPoints, KindHighWatermarks: &d.HighWatermarks,
+		KindLogStarts: &d.LogStarts, KindCleanerOffsets: &d.CleanerOffsets,
+		KindMetaProperties: &d.MetaProperties, KindCleanShutdown: &d.CleanShutdown,
+		KindLock: &d.Lock, KindBootstrapCheckpoint: &d.Bootstrap,
+	}[kind]
+}
+
+// Ref returns the directory of a partition in use. A nil Dir has none.
+func (d *Dir) Ref(topic string, partition int32) (ref PartitionRef, ok bool) {
+	if d == nil {
+		return ref, false
+	}
+	i, ok := slices.BinarySearchFunc(d.Partitions, topic, func(r PartitionRef, topic string) int {
+		return cmp.Or(cmp.Compare(r.Dir.Topic, topic), cmp.Compare(r.Dir.Partition, partition), cmp.Compare(r.Dir.Marker, NoMarker))
+	})
+	if ok {
+		ref = d.Partitions[i]
+	}
+	return ref, ok
+}
+
 // Has reports whether the log directory has the directory of a partition in use.
 func (d *Dir) Has(topic string, partition int32) bool {
-	return slices.ContainsFunc(d.Partitions, func(p PartitionRef) bool {
-		return p.Dir.Topic == topic && p.Dir.Partition == partition && p.Dir.Marker == NoMarker
-	})
+	_, ok := d.Ref(topic, partition)
+	return ok
+}
+
+// Absent returns an empty listing for a partition that the log directory lacks.
+func (d *Dir) Absent(name PartitionDir) *Partition {
+	p := newPartition(filepath.Join(d.Path, name.String()), listing{fs: d.FS()})
+	p.in.logDir = d
+	return p
 }
 
 // Unread joins the errors of everything in the log directory itself that could not
 // be read; nil if there are none. Files that a running broker deleted meanwhile
 // don't count.
 func (d *Dir) Unread() error {
-	return joined(unread(d.Issues, func() bool { return held(d.Path) }))
+	return joined(unread(d.Issues, d.Running))
 }
 
 // Files returns all files of the log directory itself, by name.

@@ -27,9 +27,9 @@ var passedOver = []string{".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+foun
 // If nothing is found, the result is path, and Open returns the reason.
 //
 // Each symbolic link that leads out of path is followed once.
-func Find(path string) ([]string, error) {
+func (fsys *FS) Find(path string) ([]string, error) {
 	s := search{root: path}
-	l, err := readDir(path)
+	l, err := fsys.readDir(path)
 	if err == nil {
 		s.in(path, &l, 0, false)
 	}
@@ -45,9 +45,9 @@ func Find(path string) ([]string, error) {
 // Distinct leaves out paths that lead to the same file or directory as an earlier
 // one, and those in a directory that is given too, such as a partition next to its log
 // directory.
-func Distinct(paths []string) []string {
+func (fsys *FS) Distinct(paths []string) []string {
 	real := func(path string) string {
-		at, err := filepath.EvalSymlinks(path)
+		at, err := filepath.EvalSymlinks(fsys.Actual(path))
 		if err == nil {
 			at, err = filepath.Abs(at)
 		}
@@ -63,7 +63,7 @@ func Distinct(paths []string) []string {
 	seen := make(map[string]bool, len(paths))
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
 		at, parent := real(path), real(Parent(path))
-		again := at != "" && (seen[at] || parent != "" && parent != at && given[parent])
+		again := at != "" && (seen[at] || parent != "" && parent != at && given[parent] && !fsys.isMount(path))
 		seen[at] = true
 		return again
 	})
@@ -107,7 +107,7 @@ func (s *search) in(path string, l *listing, depth int, linked bool) {
 		if s.read++; s.read > mostSearched {
 			return
 		}
-		if inside, err := readDir(d.Path); err != nil {
+		if inside, err := l.fs.readDir(d.Path); err != nil {
 			s.found = append(s.found, d.Path)
 		} else {
 			s.in(d.Path, &inside, depth+1, linked || away)

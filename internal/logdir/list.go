@@ -18,12 +18,15 @@ type Entry struct {
 	Path    string // path, starting with the argument
 	File    Name   // parsed from the name; empty for a directory without a meaning
 	Size    int64
-	Sparse  bool // whether less space is allocated than Size
+	Sparse  bool  // whether less space is allocated than Size
+	Stored  int64 // about how many bytes are not in holes
 	ModTime time.Time
 	Access  Access
 	// Link is the target if the entry is a symbolic link, as written in the link;
 	// otherwise "".
 	Link string
+
+	in *folder
 }
 
 // Issue is a problem with an entry that a listing must report.
@@ -80,6 +83,7 @@ const (
 
 // listing is the result of reading a directory once.
 type listing struct {
+	fs     *FS
 	files  []Entry // regular files, also through links, by name
 	dirs   []Entry // directories, also through links, by name
 	issues []Issue
@@ -87,13 +91,22 @@ type listing struct {
 
 // readDir lists a directory. The error is about the directory itself; entries read
 // before it are returned too.
-func readDir(dir string) (listing, error) {
-	var l listing
-	entries, err := os.ReadDir(dir)
+func (fsys *FS) readDir(dir string) (listing, error) {
+	l := listing{fs: fsys}
+	entries, err := os.ReadDir(fsys.Actual(dir))
 	for _, e := range entries {
 		l.add(dir, e)
 	}
-	return l, err
+	return l, about(dir, err)
+}
+
+// folder returns a new folder, and puts the entries into it.
+func (l *listing) folder() *folder {
+	in := newFolder(l.fs)
+	for i := range l.files {
+		l.files[i].in = in
+	}
+	return in
 }
 
 func (l *listing) issue(path string, kind IssueKind, err error) {
@@ -115,7 +128,11 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 		return
 	}
 	entry.Size, entry.ModTime, entry.Access = info.Size(), info.ModTime(), accessOf(info)
-	entry.Sparse = StatOnDisk(info).Bytes < info.Size()
+	if l.fs.Packed(dir) {
+		entry.Access = Access{} // that of the unpacked copy says nothing
+	}
+	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)
+	entry.Sparse = entry.Stored < entry.Size
 	switch {
 	case info.IsDir():
 		l.dirs = append(l.dirs, entry)
@@ -182,19 +199,4 @@ func withoutPath(err error) error {
 		return p.Err
 	}
 	return err
-}
-
-// OpenFile opens a listed file read-only and returns its current size. If the file
-// was deleted since it was listed, errors.Is(err, fs.ErrNotExist) is true for the
-// error.
-//
-// When a broker rolls a segment, it truncates the preallocated zeros of its log and
-// indexes (LogSegment.onBecomeInactiveSegment). While a broker holds the log
-// directory, they are still read as zeros.
-func OpenFile(path string) (*readonly.File, int64, error) {
-	f, size, err := readonly.Open(path)
-	if err == nil {
-		f.PadWhile(func() bool { return HeldNear(path) })
-	}
-	return f, size, err
 }

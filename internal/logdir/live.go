@@ -7,21 +7,22 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// HeldAround reports whether a process holds the .lock of the log directory that
-// contains a partition directory. If that is unknown, it returns false, so that no
-// damage is excused by a running broker.
-func HeldAround(partition string) bool { return held(Parent(partition)) }
+// Running reports whether a process holds the .lock now. If that is unknown, it returns
+// false, so that no damage is excused by a running broker. Writers take the lock instead.
+func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running(d.Path) }
 
-// HeldNear is HeldAround for any path: a log directory, a partition directory, a
+// Running is Dir.Running for the directory that contains the partition.
+func (p *Partition) Running() bool { return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path)) }
+
+// RunningNear is Dir.Running for any path: a log directory, a partition directory, a
 // file in one, or a file next to them.
-func HeldNear(path string) bool {
+func (fsys *FS) RunningNear(path string) bool {
 	dir := Parent(path)
-	return held(path) || held(dir) || held(Parent(dir))
+	return !fsys.Packed(path) && (fsys.running(path) || fsys.running(dir) || fsys.running(Parent(dir)))
 }
 
-// held reports whether the lock of a log directory is held. Tests replace it.
-var held = func(dir string) bool {
-	h, err := brokerlock.Of(dir)
+func (fsys *FS) running(dir string) bool {
+	h, err := brokerlock.Of(fsys.Actual(dir))
 	return err == nil && h.Held
 }
 
@@ -44,9 +45,9 @@ func (e *GoneError) Unwrap() error { return e.Err }
 // Listed returns the error of opening a listed path: a GoneError if it no longer
 // exists and a broker holds the log directory, otherwise err. Don't use this for a
 // path the user named: there, a missing file is an error.
-func Listed(path string, err error) error {
+func (fsys *FS) Listed(path string, err error) error {
 	var gone *GoneError
-	if errors.Is(err, fs.ErrNotExist) && !errors.As(err, &gone) && HeldNear(path) {
+	if errors.Is(err, fs.ErrNotExist) && !errors.As(err, &gone) && fsys.RunningNear(path) {
 		return &GoneError{path, err}
 	}
 	return err
@@ -61,10 +62,10 @@ func Named(err error) error {
 	return err
 }
 
-// relist lists the partition again. The error is a GoneError if a running broker
+// Relist lists the partition again. The error is a GoneError if a running broker
 // has deleted it.
-func (p *Partition) relist() (*Partition, error) {
-	now, err := OpenPartition(p.Path)
-	now.Link = p.Link
-	return now, Listed(p.Path, err)
+func (p *Partition) Relist() (*Partition, error) {
+	now, err := p.FS().Partition(p.Path)
+	now.Link, now.in.logDir = p.Link, p.in.or().logDir
+	return now, p.FS().Listed(p.Path, err)
 }

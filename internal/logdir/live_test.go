@@ -9,15 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-)
 
-// beside makes held return true for a log directory until the test ends.
-func beside(t *testing.T, logDir string) {
-	t.Helper()
-	asked := held
-	t.Cleanup(func() { held = asked })
-	held = func(dir string) bool { return dir == logDir }
-}
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+)
 
 // written returns a partition directory with files that contain their names.
 func written(t *testing.T, names ...string) string {
@@ -71,7 +65,7 @@ func TestListed(t *testing.T) {
 		}
 	}
 	check(false)
-	beside(t, dir)
+	locktest.Hold(t, dir)
 	check(true)
 	if isGone(path, fs.ErrPermission) || Listed(path, nil) != nil {
 		t.Error("something else is taken for gone")
@@ -91,7 +85,7 @@ func TestUnread(t *testing.T) {
 		}
 	}
 	check("gone: file does not exist\nunread: permission denied")
-	beside(t, dir)
+	locktest.Hold(t, dir)
 	check("unread: permission denied")
 }
 
@@ -117,7 +111,7 @@ func TestFileThatIsCut(t *testing.T) {
 	if data, err := read(); len(data) != 4 || err != io.EOF {
 		t.Errorf("%d bytes, %v", len(data), err)
 	}
-	beside(t, filepath.Dir(filepath.Dir(path)))
+	locktest.Hold(t, filepath.Dir(filepath.Dir(path)))
 	want := append([]byte("data"), make([]byte, 1<<20)...)
 	if data, err := read(); !bytes.Equal(data, want) || err != io.EOF {
 		t.Errorf("%d bytes, %v", len(data), err)
@@ -162,7 +156,7 @@ func TestHold(t *testing.T) {
 	picture.Close()
 	put(t, at(log0))
 
-	beside(t, filepath.Dir(path))
+	locktest.Hold(t, filepath.Dir(path))
 	asked := 0
 	picture, err = p.Hold(func(p *Partition) []Entry {
 		logs := p.Logs()

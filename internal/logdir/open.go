@@ -21,6 +21,19 @@ type Target struct {
 	Dir       *Dir
 }
 
+// LogDir returns the log directory that the target is, or is in; nil if there is none.
+func (t *Target) LogDir() *Dir {
+	switch {
+	case t.Partition != nil:
+		return t.Partition.LogDir()
+	case t.File == nil || t.File.FS().isMount(t.Path):
+		return t.Dir
+	case ofLogDir(*t.File):
+		return t.File.FS().Dir(Parent(t.Path))
+	}
+	return t.File.Partition().LogDir()
+}
+
 // ErrNotKafka means that a path is neither a file nor a directory of a broker.
 var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 
@@ -39,11 +52,11 @@ var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 //     it, or it names the log directories below path. Find returns these.
 //
 // If path is a symbolic link, it is followed.
-func Open(path string) (*Target, error) {
+func (fsys *FS) Open(path string) (*Target, error) {
 	if path == "" {
 		return nil, errors.New("a path is empty: give a file, a partition directory or a log directory")
 	}
-	info, err := os.Stat(path)
+	info, err := fsys.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &missingError{path, withoutPath(err)}
 	} else if err != nil {
@@ -51,25 +64,26 @@ func Open(path string) (*Target, error) {
 	}
 	switch {
 	case info.Mode().IsRegular():
-		name := baseName(path)
-		e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size()}
-		if link, err := os.Readlink(path); err == nil {
+		name := baseName(fsys.Actual(path))
+		e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
+			Stored: min(info.Size(), StatOnDisk(info).Bytes), in: newFolder(fsys)}
+		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
 			e.Link = link
 		}
 		return &Target{Path: path, File: e}, nil
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s: is a %s, neither a file nor a directory", path, readonly.TypeName(info.Mode()))
 	}
-	l, err := readDir(path)
+	l, err := fsys.readDir(path)
 	if err != nil {
 		return nil, err
 	}
 	switch kindOfDir(path, &l) {
 	case dirIsLogDir:
-		return &Target{Path: path, Dir: newDir(path, l)}, nil
+		return &Target{Path: path, Dir: fsys.oneDir(path, func() *Dir { return newDir(path, l) })}, nil
 	case dirIsPartition:
 		p := newPartition(path, l)
-		if link, err := os.Readlink(path); err == nil {
+		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
 			p.Link = link
 		}
 		return &Target{Path: path, Partition: p}, nil
@@ -77,10 +91,34 @@ func Open(path string) (*Target, error) {
 	if baseName(path) == RemoteIndexCacheDir {
 		return nil, fmt.Errorf("%s: %w: indexes of remote segments belong to no partition here; give the files one by one", path, ErrNotKafka)
 	}
-	if found, err := Find(path); err != nil || found[0] != path {
+	if found, err := fsys.Find(path); err != nil || found[0] != path {
 		return nil, cmp.Or(err, Above(path, found))
 	}
 	return nil, fmt.Errorf("%s: %w: neither segments, nor a meta.properties, nor partition directories (TOPIC-PARTITION) with Kafka's files are in it", path, ErrNotKafka)
+}
+
+// Adopt returns a copy of a target whose files are read through this FS.
+func (fsys *FS) Adopt(t *Target) *Target {
+	own := &Target{Path: t.Path}
+	switch {
+	case t.File != nil:
+		own.File = new(*t.File)
+		own.File.in = newFolder(fsys)
+	case t.Partition != nil:
+		from := t.Partition
+		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
+		p.Dir, p.HasName, p.Link, p.Issues = from.Dir, from.HasName, from.Link, from.Issues
+		own.Partition = p
+	case t.Dir != nil:
+		from := t.Dir
+		d := newDir(from.Path, listing{fs: fsys, files: from.Files()})
+		d.Partitions, d.UnknownDirs, d.RemoteIndexCache, d.Issues = slices.Clone(from.Partitions), from.UnknownDirs, from.RemoteIndexCache, from.Issues
+		for i := range d.Partitions {
+			d.Partitions[i].logDir = d
+		}
+		own.Dir = fsys.oneDir(d.Path, func() *Dir { return d })
+	}
+	return own
 }
 
 type dirKind uint8
@@ -102,7 +140,7 @@ func kindOfDir(path string, l *listing) dirKind {
 		return dirIsLogDir
 	case segments && named:
 		return dirIsPartition
-	case slices.ContainsFunc(l.dirs, holdsPartition):
+	case slices.ContainsFunc(l.dirs, l.fs.holdsPartition):
 		return dirIsLogDir
 	case segments, named && (l.isEmpty() || hasKafkaFile(l)):
 		return dirIsPartition
@@ -117,11 +155,11 @@ func ofLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind
 // holdsPartition reports whether a directory is a partition, by its name and its
 // content: log directories often have such a name too. A directory that can't be
 // read may be one; the error is reported when it is opened.
-func holdsPartition(d Entry) bool {
+func (fsys *FS) holdsPartition(d Entry) bool {
 	if _, ok := ParsePartitionDir(d.Name); !ok {
 		return false
 	}
-	l, err := readDir(d.Path)
+	l, err := fsys.readDir(d.Path)
 	return err != nil || !l.isEmpty() && kindOfDir(d.Path, &l) == dirIsPartition
 }
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -68,6 +69,8 @@ type Partition struct {
 	QuorumState  *Entry
 
 	Issues []Issue
+
+	in *folder
 }
 
 // Files returns all files of the partition, by name.
@@ -99,7 +102,7 @@ func (p *Partition) Unread() error { return joined(p.UnreadIssues()) }
 
 // UnreadIssues returns the issues that Unread joins.
 func (p *Partition) UnreadIssues() []Issue {
-	return unread(p.Issues, func() bool { return HeldAround(p.Path) })
+	return unread(p.Issues, p.Running)
 }
 
 // Swapped returns the logs that replace others at the broker's next start, by
@@ -129,15 +132,16 @@ func byOffset(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.File.BaseOffset, b.File.BaseOffset), cmp.Compare(a.File.Epoch, b.File.Epoch), byName(a, b))
 }
 
-// OpenPartition lists a partition directory by reading it once. If that fails
+// Partition lists a partition directory by reading it once. If that fails
 // midway, the entries read before are returned with the error.
-func OpenPartition(path string) (*Partition, error) {
-	l, err := readDir(path)
+func (fsys *FS) Partition(path string) (*Partition, error) {
+	l, err := fsys.readDir(path)
 	return newPartition(path, l), err
 }
 
 func newPartition(path string, l listing) *Partition {
-	p := &Partition{Path: path, Issues: l.issues}
+	p := &Partition{Path: path, Issues: l.issues, in: l.folder()}
+	p.in.partition = p
 	p.Dir, p.HasName = ParsePartitionDir(baseName(path))
 	segments := map[int64]*Segment{}
 	for i := range l.files {
@@ -241,4 +245,35 @@ func (p *Partition) Interrupted(base int64) bool {
 		n := &e.File
 		return n.Kind == KindLog && n.HasOffset && (n.Suffix == Deleted && n.BaseOffset == base || n.Suffix == Swap && n.BaseOffset <= base)
 	})
+}
+
+// Logs returns the logs of all segments, by base offset. View.Logs also knows .swap files.
+func (p *Partition) Logs() []Entry { return Logs(p.Segments) }
+
+// Logs returns the logs of segments.
+func Logs(segments []Segment) []Entry {
+	var logs []Entry
+	for i := range segments {
+		if log := segments[i].Log; log != nil {
+			logs = append(logs, *log)
+		}
+	}
+	return logs
+}
+
+// Next returns the base offset of the first segment with a log after base, −1 if
+// there is none.
+func (p *Partition) Next(base int64) int64 {
+	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > base })
+	for _, s := range p.Segments[after:] {
+		if s.Log != nil {
+			return s.BaseOffset
+		}
+	}
+	return -1
+}
+
+// Cleaning reports whether the log cleaner has left files of its work.
+func (p *Partition) Cleaning() bool {
+	return slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.File.Suffix == Swap || e.File.Suffix == Cleaned })
 }

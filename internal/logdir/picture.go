@@ -40,7 +40,7 @@ func (p *Partition) Hold(files func(*Partition) []Entry) (*Picture, error) {
 		return &Picture{Partition: p}, nil
 	}
 	var picture *Picture
-	now, err := p.relist()
+	now, err := p.Relist()
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (p *Partition) Hold(files func(*Partition) []Entry) (*Picture, error) {
 		picture = &Picture{now, make(map[string]keptFile)}
 		chosen := files(now)
 		whole := picture.open(chosen)
-		now, err = p.relist()
+		now, err = p.Relist()
 		return whole && err == nil && slices.EqualFunc(chosen, files(now), sameName)
 	})
 	if err != nil {
@@ -127,19 +127,4 @@ func (k *Kept) Close() error {
 		return nil
 	}
 	return k.File.Close()
-}
-
-// Logs returns the logs of all segments, by base offset. Most pictures consist of
-// these.
-func (p *Partition) Logs() []Entry { return Logs(p.Segments) }
-
-// Logs returns the logs of segments.
-func Logs(segments []Segment) []Entry {
-	var logs []Entry
-	for i := range segments {
-		if log := segments[i].Log; log != nil {
-			logs = append(logs, *log)
-		}
-	}
-	return logs
 }

@@ -112,9 +112,7 @@ func (w *logWriter) copy(ctx context.Context, base *Copy) error {
 		return err
 	}
 	source := &sources[0]
-	held := source.Hold()
-	defer source.Close()
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: base.LastOffset, Source: source, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: base.LastOffset, Visitor: topiclog.Visitor{
 		Batch: func(b *recordbatch.Batch) {
 			if b.LastOffset() >= w.next {
 				w.err = errors.Join(w.err, b.Load())
@@ -123,7 +121,7 @@ func (w *logWriter) copy(ctx context.Context, base *Copy) error {
 			}
 		},
 	}}
-	return errors.Join(held, reader.Read(ctx, source.Logs), w.err)
+	return errors.Join(source.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, source.Logs) }), w.err)
 }
 
 // add appends batches; offset is the base offset of the first.

@@ -24,6 +24,8 @@ type File struct {
 	guard  *guard
 	size   int64       // when the file was opened
 	trims  func() bool // reports whether a broker truncates zeros at its end; may be nil
+
+	bytes, reads *atomic.Int64 // may be nil
 }
 
 // Open opens a file or a disk read-only and returns its current size. Anything else
@@ -57,6 +59,9 @@ func Open(path string) (*File, int64, error) {
 // since it was opened, as long as trims reports that a broker truncates zeros at
 // its end. So the result is the same as before the truncation.
 func (f *File) PadWhile(trims func() bool) { f.trims = trims }
+
+// Count adds what is read from now on to two counters.
+func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, reads }
 
 // ReadAt implements io.ReaderAt. The zeros of a hole are not read.
 func (f *File) ReadAt(p []byte, position int64) (int, error) {
@@ -100,6 +105,10 @@ func (f *File) readAt(p []byte, position int64) (int, error) {
 	}
 	n, err := f.file.ReadAt(p, position)
 	total.Add(int64(n))
+	if f.bytes != nil {
+		f.bytes.Add(int64(n))
+		f.reads.Add(1)
+	}
 	if large {
 		f.guard.after(position + int64(n))
 	}

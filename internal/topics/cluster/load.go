@@ -1,18 +1,20 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Result is the result of Load.
+// Result is the result of Read.
 type Result struct {
 	*Image
 	Path       string // path of the partition directory, or of the given file
@@ -45,58 +47,60 @@ type Checkpoint struct {
 	Timestamp int64 `json:"timestamp"`
 }
 
-// Load reads the metadata log at a path: a log directory, the directory of
+// Read reads the metadata log in a target: a log directory, the directory of
 // __cluster_metadata, or one of its logs or checkpoints. It reads up to and
 // including the offset last, or everything with topiclog.All. It calls finding for
 // damage. If something can't be read, it returns the rest together with the error.
-func Load(ctx context.Context, path string, last int64, finding func(finding.Finding)) (*Result, error) {
-	sources, dir, err := topiclog.Find(path, topics.ClusterMetadata)
-	if len(sources) == 0 {
+func Read(ctx context.Context, target *logdir.Target, last int64, finding func(finding.Finding)) (*Result, error) {
+	return (&loader{last: last, finding: finding}).read(ctx, target)
+}
+
+// Newest is like Read, but reads only what a starting node replays: the newest intact
+// checkpoint and the log after it. Older damage is not found.
+func Newest(ctx context.Context, p *logdir.Partition, finding func(finding.Finding)) (*Result, error) {
+	return (&loader{last: topiclog.All, finding: finding, brief: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
+}
+
+func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, error) {
+	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
+	if _, other := errors.AsType[*topiclog.OtherTopicError](err); other || len(sources) == 0 {
 		return nil, err
 	}
-	source := sources[0]
-	held := source.Hold()
-	defer source.Close()
-	l := loader{last: last, finding: finding, result: &Result{Image: newImage(), Path: source.Path, LastOffset: -1, LastEpoch: -1, LastTimestamp: -1, IntactOffset: -1}}
-	errs := []error{err, held, l.load(ctx, &source)}
-	if dir != nil && dir.MetaProperties != nil {
-		errs = append(errs, l.properties(dir.MetaProperties.Path))
-	}
-	if source.QuorumState != nil {
-		errs = append(errs, l.quorumState(source.QuorumState.Path))
-	}
-	return l.result, errors.Join(errs...)
+	source := &sources[0]
+	l.result = &Result{Image: newImage(), Path: source.Path, LastOffset: -1, LastEpoch: -1, LastTimestamp: -1, IntactOffset: -1}
+	return l.result, errors.Join(err, source.View(ctx, func(v *logdir.View) error {
+		l.view = v
+		return errors.Join(l.load(ctx, source), l.properties(dir), l.quorumState(source))
+	}))
 }
 
-func (l *loader) properties(path string) error {
-	m, err := statefile.ReadFile(path, statefile.ReadMetaProperties)
-	if err != nil {
-		return l.stateFile(finding.MetaPropertiesMalformed, path, err)
+func (l *loader) properties(dir *logdir.Dir) error {
+	m := dir.Meta()
+	if m.OK() {
+		l.result.NodeID, l.result.ClusterID = new(m.Value.ID()), m.Value.ClusterID
 	}
-	id := m.ID()
-	l.result.NodeID, l.result.ClusterID = &id, m.ClusterID
-	return nil
+	return stateFile(l, finding.MetaPropertiesMalformed, m)
 }
 
-func (l *loader) quorumState(path string) error {
-	q, err := statefile.ReadFile(path, statefile.ReadQuorumState)
-	if err != nil {
-		return l.stateFile(finding.QuorumStateMalformed, path, err)
+func (l *loader) quorumState(source *topiclog.Source) error {
+	if source.QuorumState == nil {
+		return nil
 	}
-	l.result.QuorumState = &q
-	return nil
+	q := l.view.Quorum()
+	if q.OK() {
+		l.result.QuorumState = &q.Value
+	}
+	return stateFile(l, finding.QuorumStateMalformed, q)
 }
 
-// stateFile converts the error of a malformed file to a finding, and returns other
-// errors.
-func (l *loader) stateFile(code finding.Code, path string, err error) error {
-	if statefile.Damage(err) == nil {
-		return err
+// stateFile reports a malformed file as a finding, and returns other errors.
+func stateFile[T any](l *loader, code finding.Code, file logdir.Parsed[T]) error {
+	if file.Damaged() {
+		f := finding.At(code, file.Path)
+		f.Message = file.Err.Error()
+		l.finding(f)
 	}
-	f := finding.At(code, path)
-	f.Message = err.Error()
-	l.finding(f)
-	return nil
+	return file.Unread()
 }
 
 // loader reads a metadata log.
@@ -104,30 +108,38 @@ type loader struct {
 	last    int64
 	finding func(finding.Finding)
 	result  *Result
+	view    *logdir.View
+	brief   bool // see Newest
 }
 
 func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	var errs []error
 	var sound []Checkpoint
 	var newest *checkpoint // the newest intact one; no other image is needed
-	for _, entry := range source.Checkpoints {
-		c, err := l.checkpoint(ctx, source, entry)
+	for _, entry := range slices.Backward(source.Checkpoints) {
+		if l.brief && newest != nil {
+			break
+		}
+		c, err := l.checkpoint(ctx, entry)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", entry.Path, err))
+			errs = append(errs, err)
 		} else if c.sound && c.EndOffset-1 <= l.last {
-			sound, newest = append(sound, c.Checkpoint), &c
+			sound, newest = append(sound, c.Checkpoint), cmp.Or(newest, &c)
 		}
 	}
-	log := logReplay{loader: l, source: source, state: replay{image: l.result.Image}}
+	log := logReplay{loader: l, state: replay{image: l.result.Image}}
 	if begin := newest; begin != nil {
 		l.result.Checkpoint, l.result.Image = &begin.Checkpoint, begin.state.image
 		l.result.Records, l.result.Skipped = begin.state.records, begin.state.skipped
 		l.result.LastOffset, l.result.LastEpoch, l.result.LastTimestamp = begin.EndOffset-1, begin.Epoch, begin.Timestamp
 		log.state.image, log.from = begin.state.image, begin.EndOffset
 		l.result.IntactOffset = begin.EndOffset - 1
+	}
+	if l.brief {
+		errs = append(errs, log.election(ctx, source.Logs))
 	}
 	if len(source.Logs) > 0 {
 		errs = append(errs, log.run(ctx, source.Logs))

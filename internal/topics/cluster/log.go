@@ -15,9 +15,8 @@ import (
 // logReplay applies the log from an offset on, and checks the whole log.
 type logReplay struct {
 	*loader
-	source *topiclog.Source
-	state  replay
-	from   int64 // first offset to apply
+	state replay
+	from  int64 // first offset to apply
 
 	file    string
 	segment int64 // base offset of the file
@@ -37,7 +36,7 @@ type epochStart struct {
 
 func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	p.first, p.epoch = -1, -1
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Source: p.source, Visitor: topiclog.Visitor{
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: p.last, Visitor: topiclog.Visitor{
 		File: func(e logdir.Entry) { p.file, p.segment = e.Path, e.File.BaseOffset }, Batch: p.batch,
 		Finding: func(f finding.Finding) {
 			p.damaged = true
@@ -52,21 +51,12 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 				p.finding(reference(p.file, r.Batch, r.Offset, err))
 			}
 		},
-		Control: func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
-			// Checkpoints don't contain who led, so elections before them count
-			// too.
-			if c.Type == recordbatch.ControlLeaderChange {
-				p.state.image.LeaderEpoch = b.PartitionLeaderEpoch
-			} else if r.Offset < p.from {
-				return
-			}
-			p.state.control(c, r.Value)
-			if r.Offset >= p.from {
-				p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
-			}
-		},
+		Control: p.control,
 	}}
-	err := reader.Read(ctx, logs)
+	if p.brief {
+		reader.From = p.from
+	}
+	err := reader.Read(ctx, p.view, logs)
 	switch {
 	case p.first < 0 && p.from == 0 && logs[0].File.BaseOffset > 0:
 		p.gap(logs[0].Path, 0, 0, logs[0].File.BaseOffset)
@@ -83,6 +73,32 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		p.result.OpenTransaction, p.result.Pending = &name, len(p.state.pending)
 	}
 	return err
+}
+
+// election applies the last election before the skipped part of the log ends: checkpoints
+// don't say who led, nor who the voters of a static quorum are.
+func (p *logReplay) election(ctx context.Context, logs []logdir.Entry) error {
+	epochs := p.view.SoundEpochs()
+	if len(epochs) == 0 || epochs[len(epochs)-1].StartOffset >= p.from {
+		return nil
+	}
+	at := epochs[len(epochs)-1].StartOffset
+	reader := topiclog.Reader{Topic: topics.ClusterMetadata, From: at, Last: at, Visitor: topiclog.Visitor{Control: p.control}}
+	return reader.Read(ctx, p.view, logs)
+}
+
+func (p *logReplay) control(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
+	// Checkpoints don't contain who led, so elections before them count
+	// too.
+	if c.Type == recordbatch.ControlLeaderChange {
+		p.state.image.LeaderEpoch = b.PartitionLeaderEpoch
+	} else if r.Offset < p.from {
+		return
+	}
+	p.state.control(c, r.Value)
+	if r.Offset >= p.from {
+		p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
+	}
 }
 
 // batch checks the order of batches.

@@ -1,8 +1,6 @@
 package topiclog
 
 import (
-	"path/filepath"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -18,9 +16,8 @@ func TopicNames(dir *logdir.Dir) map[statefile.UUID]string {
 		if ref.Dir.MaybeTruncated() {
 			continue
 		}
-		m, err := statefile.ReadFile(filepath.Join(ref.Path, logdir.KindPartitionMetadata.String()), statefile.ReadPartitionMetadata)
-		if err == nil {
-			names[m.TopicID] = ref.Dir.Topic
+		if p, _ := ref.Open(); p.TopicID().OK() {
+			names[p.TopicID().Value] = ref.Dir.Topic
 		}
 	}
 	return names

@@ -3,13 +3,12 @@ package topiclog
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -40,8 +39,8 @@ type Reader struct {
 	Topic topics.Topic
 	// Last is the last offset to read; All means no end.
 	Last int64
-	// Source is the partition of the logs, if it is held; else nil.
-	Source *Source
+	// From allows to skip the batches before this offset.
+	From int64
 	Visitor
 
 	decoder recordbatch.Decoder
@@ -50,66 +49,39 @@ type Reader struct {
 // Read reads the logs in order, up to r.Last. The error joins everything that can't
 // be read; damage is reported as findings. In both cases the following data is
 // still read, except for the other records of a batch whose checksum is wrong.
-func (r *Reader) Read(ctx context.Context, logs []logdir.Entry) error {
+func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) error {
+	if logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.File.BaseOffset > r.Last }); len(logs) == 0 {
+		return nil
+	}
 	r.decoder.Within(ctx)
 	var errs []error
-	for i, log := range logs {
-		if log.File.BaseOffset > r.Last {
-			break
+	var file string
+	begin := func(log *logdir.Entry) {
+		if file = log.Path; r.File != nil {
+			r.File(*log)
 		}
-		if i+1 < len(logs) && logs[i+1].Size > 0 && logs[i+1].File.BaseOffset == log.File.BaseOffset {
-			continue // a second name of the same segment
-		}
-		if err := r.file(ctx, log); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", log.Path, err))
-		}
+	}
+	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, From: r.From, Begin: begin}) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-	}
-	return errors.Join(errs...)
-}
-
-func (r *Reader) file(ctx context.Context, log logdir.Entry) error {
-	var picture *logdir.Picture
-	if r.Source != nil {
-		picture = r.Source.picture
-	}
-	f, size, err := picture.Open(log.Path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if r.File != nil {
-		r.File(log)
-	}
-	options := recordbatch.Options{File: log.Path}
-	if log.File.Kind == logdir.KindLog {
-		options.Base = log.File.BaseOffset
-	}
-	for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, f), size, options).Batches() {
-		var corrupt *recordbatch.CorruptError
-		switch {
-		case errors.As(err, &corrupt):
+		if corrupt, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			r.finding(finding.FromCorrupt(corrupt))
-		case err != nil:
-			return err
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
+		} else if err != nil {
+			errs = append(errs, err)
 		}
 		if b == nil || !b.Valid() {
 			continue
 		}
 		if b.BaseOffset() > r.Last {
-			return nil
+			break
 		}
 		if r.Batch != nil {
 			r.Batch(b)
 		}
-		r.records(log.Path, b)
+		r.records(file, b)
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
 func (r *Reader) records(file string, b *recordbatch.Batch) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -38,7 +39,7 @@ func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed,
 	for i := range logs {
 		log := &logs[i]
 		done := Replayed{log.Source.Name, -1, -1}
-		reader := Reader{Topic: log.Topic, Last: last, Source: &log.Source, Visitor: v}
+		reader := Reader{Topic: log.Topic, Last: last, Visitor: v}
 		reader.Batch = func(b *recordbatch.Batch) {
 			done.LastTimestamp = max(done.LastTimestamp, b.MaxTimestamp)
 			if v.Batch != nil {
@@ -57,8 +58,7 @@ func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed,
 				v.Control(b, r, c)
 			}
 		}
-		errs = append(errs, log.Source.Hold(), reader.Read(ctx, log.Source.Logs))
-		log.Source.Close()
+		errs = append(errs, log.Source.View(ctx, func(view *logdir.View) error { return reader.Read(ctx, view, log.Source.Logs) }))
 		if v.End != nil {
 			v.End()
 		}

@@ -3,6 +3,7 @@
 package topiclog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -20,34 +21,27 @@ type Source struct {
 	Checkpoints []logdir.Entry // KRaft checkpoints, by offset and epoch
 	QuorumState *logdir.Entry
 
-	partition *logdir.Partition // nil for a single file
-	listed    bool              // whether it was found in a log directory, rather than named
-	picture   *logdir.Picture   // opens logs and checkpoints; nil means from disk
+	partition *logdir.Partition
+	single    bool // only one file of the partition was given
+	listed    bool // whether it was found in a log directory, rather than named
 }
 
-// Hold keeps the files of the source as they are now, even if a broker compacts and
-// deletes them: a replayed state is wrong if a part of the log is missing. The
-// caller closes the source. The error is a logdir.GoneError if the partition was
-// deleted.
-func (s *Source) Hold() error {
-	if s.partition == nil {
-		return nil
-	}
-	picture, err := s.partition.Hold(func(p *logdir.Partition) []logdir.Entry { return append(p.Logs(), p.Checkpoints...) })
-	if err != nil {
-		s.Logs, s.Checkpoints = nil, nil
-		if !s.listed {
-			err = logdir.Named(err)
+// View calls read with the files of the source as they are now, even if a broker compacts
+// and deletes them: a replayed state is wrong if a part of the log is missing. The error
+// is a logdir.GoneError if the partition was deleted.
+func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error {
+	err := s.partition.View(ctx, func(v *logdir.View) error {
+		if !s.single {
+			s.list(v.Partition)
+			s.Logs = v.Logs()
 		}
-		return err
+		return read(v)
+	})
+	if !s.listed {
+		return logdir.Named(err)
 	}
-	s.picture = picture
-	s.list(picture.Partition)
-	return nil
+	return err
 }
-
-// Close closes the files held open.
-func (s *Source) Close() { s.picture.Close() }
 
 func (s *Source) list(p *logdir.Partition) {
 	s.partition, s.Logs, s.Checkpoints, s.QuorumState = p, p.Logs(), p.Checkpoints, p.QuorumState
@@ -67,14 +61,10 @@ func (e *OtherTopicError) Error() string {
 	return fmt.Sprintf("%s: not a %s of %s", e.Path, e.What, e.Topic)
 }
 
-// Find returns the partitions of a topic at a path: those in use in a log
+// Sources returns the partitions of a topic in a target: those in use in a log
 // directory, one partition directory (in use or not), or one file of it. For a log
 // directory, dir is its listing.
-func Find(path string, topic topics.Topic) (sources []Source, dir *logdir.Dir, err error) {
-	target, err := logdir.Open(path)
-	if err != nil {
-		return nil, nil, err
-	}
+func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *logdir.Dir, err error) {
 	switch {
 	case target.File != nil:
 		s, err := fileSource(*target.File, topic)
@@ -104,7 +94,7 @@ func Find(path string, topic topics.Topic) (sources []Source, dir *logdir.Dir, e
 	if err := errors.Join(errs...); err != nil || len(sources) > 0 {
 		return sources, target.Dir, errors.Join(err, gone)
 	}
-	return nil, target.Dir, fmt.Errorf("%s: %s: %w", path, topic, ErrNoPartition)
+	return nil, target.Dir, fmt.Errorf("%s: %s: %w", target.Path, topic, ErrNoPartition)
 }
 
 func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
@@ -120,7 +110,7 @@ func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
 }
 
 func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {
-	s := Source{Name: nameOf(filepath.Dir(e.Path)), Path: e.Path, Partition: -1}
+	s := Source{Name: nameOf(filepath.Dir(e.Path)), Path: e.Path, Partition: -1, partition: e.Partition(), single: true}
 	if dir, ok := logdir.ParsePartitionDir(s.Name); ok {
 		s.Partition = dir.Partition
 	}

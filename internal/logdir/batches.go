@@ -1,0 +1,151 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Logs returns the logs as the broker's next start leaves them, by base offset: complete
+// .swap files replace the segments that they cover (LogLoader.load).
+func (v *View) Logs() []Entry { return v.logs() }
+
+func (v *View) afterSwaps() []Entry {
+	logs, swaps := v.Partition.Logs(), v.Swapped()
+	for i := range swaps {
+		base, end := swaps[i].File.BaseOffset, endOffset(&swaps[i])
+		logs = slices.DeleteFunc(logs, func(e Entry) bool {
+			return e.File.BaseOffset == base || e.File.BaseOffset > base && e.File.BaseOffset < end
+		})
+	}
+	logs = append(logs, swaps...)
+	slices.SortFunc(logs, byOffset)
+	return logs
+}
+
+// endOffset returns the offset after the last intact batch of a log. Its errors come
+// again when it is read.
+func endOffset(log *Entry) (end int64) {
+	f, size, err := log.Open()
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {
+		if err == nil {
+			end = b.LastOffset() + 1
+		}
+	}
+	return end
+}
+
+// ScanOptions choose what View.Batches reads.
+type ScanOptions struct {
+	// Logs are the files to read; nil means View.Logs.
+	Logs []Entry
+	// From allows to skip what lies before this offset. Some earlier batches may come.
+	From int64
+	// Headers leaves out the records, and checksums where the framing is beyond doubt.
+	Headers bool
+	// Begin, if not nil, is called before the batches of each file.
+	Begin func(log *Entry)
+}
+
+// Batches yields the batches of the partition in order, as recordbatch.Scanner does for
+// one log: damage is a *recordbatch.CorruptError, with or without a batch. What a
+// running broker is writing is no damage. After any other error, the next log follows.
+func (v *View) Batches(o ScanOptions) iter.Seq2[*recordbatch.Batch, error] {
+	return func(yield func(*recordbatch.Batch, error) bool) {
+		logs := o.Logs
+		if logs == nil {
+			logs = v.Logs()
+		}
+		for i := range logs {
+			if o.From > 0 && i+1 < len(logs) && logs[i+1].File.BaseOffset <= o.From {
+				continue
+			}
+			if !v.scan(&logs[i], &o, yield) {
+				return
+			}
+		}
+	}
+}
+
+func (v *View) scan(log *Entry, o *ScanOptions, yield func(*recordbatch.Batch, error) bool) bool {
+	f, size, err := log.Open()
+	if err != nil {
+		return yield(nil, err)
+	}
+	defer f.Close()
+	if o.Begin != nil {
+		o.Begin(log)
+	}
+	options := recordbatch.Options{File: log.Path}
+	if log.File.Kind == KindLog {
+		options.Base, options.From = max(0, log.File.BaseOffset), v.SegmentOf(log).Position(f, size, o.From)
+	}
+	scanner := recordbatch.NewScanner(ratelimit.Until(v.ctx, f), size, options)
+	batches := scanner.Batches
+	if o.Headers {
+		batches = scanner.Headers
+	}
+	for b, err := range batches() {
+		if err != nil {
+			damage, ok := errors.AsType[*recordbatch.CorruptError](err)
+			if !ok {
+				return yield(nil, fmt.Errorf("%s: %w", log.Path, withoutPath(err))) && v.ctx.Err() == nil
+			}
+			if v.Live && v.Excuse(new(finding.FromCorrupt(damage))) {
+				continue
+			}
+		}
+		if !yield(b, err) {
+			return false
+		}
+	}
+	return true
+}
+
+// Position returns from where to scan the segment's log for an offset. That is 0, unless
+// the index leads to an intact batch that doesn't begin after the offset.
+func (s Segment) Position(log io.ReaderAt, size, offset int64) int64 {
+	if s.Index == nil || offset <= s.BaseOffset {
+		return 0
+	}
+	f, indexSize, err := s.Index.Open()
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	index := indexfile.NewOffsetReader(f, indexSize, s.BaseOffset)
+	// The zeros at the end of a preallocated index count as later entries.
+	slot := sort.Search(index.Slots(), func(i int) bool {
+		e, err := index.Entry(i)
+		return err != nil || e.Offset > offset || i > 0 && e.Position == 0
+	})
+	e, err := index.Entry(slot - 1)
+	position := int64(e.Position)
+	if err != nil || position <= 0 || position >= size {
+		return 0
+	}
+	for h, err := range recordbatch.Headers(log, size, position) {
+		if err != nil {
+			break
+		}
+		for b, err := range recordbatch.NewScanner(log, size, recordbatch.Options{From: position, To: h.EndPosition()}).Batches() {
+			if err == nil && b.BaseOffset() >= s.BaseOffset && b.BaseOffset() <= e.Offset {
+				return position
+			}
+		}
+		break
+	}
+	return 0
+}

@@ -1,0 +1,106 @@
+package logdir
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
+)
+
+// folder is what the entries of one listing share: their FS, the small files that were
+// parsed, and the files that a view holds open.
+type folder struct {
+	fs        *FS
+	partition *Partition // nil unless this is its listing
+	logDir    *Dir       // in which the partition was listed
+
+	meta        memo[Parsed[statefile.MetaProperties]]
+	checkpoints memo[Parsed[statefile.PartitionOffsets]]
+	metadata    memo[Parsed[statefile.PartitionMetadata]]
+	epochs      memo[Parsed[statefile.LeaderEpochs]]
+	quorum      memo[Parsed[statefile.QuorumState]]
+
+	mutex   sync.Mutex
+	viewers int
+	view    *View
+	held    map[string]*File
+
+	watch  sync.Mutex
+	beside Beside
+}
+
+func newFolder(fsys *FS) *folder { return &folder{fs: fsys, beside: Beside{fs: fsys}} }
+
+// or returns the folder, or a new one on the plain disk for a value that was made by hand.
+func (f *folder) or() *folder {
+	if f == nil {
+		return newFolder(nil)
+	}
+	return f
+}
+
+// heldFiles is the number of files that all views of the process hold open. Beyond
+// mostHeld, a file is opened each time it is read.
+var (
+	heldFiles atomic.Int64
+	mostHeld  = min(4096, readonly.MostOpen()/2-32)
+)
+
+func (f *folder) open(path string) (*File, int64, error) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if file := f.held[path]; file != nil {
+		return file, file.size, nil
+	}
+	file, size, err := f.fs.OpenFile(path)
+	if err == nil && f.viewers > 0 && heldFiles.Load() < mostHeld {
+		heldFiles.Add(1)
+		file.held, f.held[path] = true, file
+	}
+	return file, size, err
+}
+
+// enter returns the view that is open on the folder. If there is none, that is v from
+// now on; with a nil v the result is nil then. Each view returned needs a leave.
+func (f *folder) enter(v *View) *View {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if f.viewers == 0 {
+		if v == nil {
+			return nil
+		}
+		f.view, f.held = v, make(map[string]*File)
+	}
+	f.viewers++
+	return f.view
+}
+
+func (f *folder) leave() {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if f.viewers--; f.viewers > 0 {
+		return
+	}
+	for _, file := range f.held {
+		_ = file.opened.Close()
+		heldFiles.Add(-1)
+	}
+	f.view, f.held = nil, nil
+}
+
+// Open opens a listed file and returns its size. During a view of its partition, all
+// callers share one open file, with the size that it had first.
+func (e *Entry) Open() (*File, int64, error) { return e.in.or().open(e.Path) }
+
+// OpenFile is Entry.Open for the path of a file in the partition.
+func (p *Partition) OpenFile(path string) (*File, int64, error) { return p.in.or().open(path) }
+
+// FS returns the FS from which the entry comes.
+func (e *Entry) FS() *FS { return e.in.or().fs }
+
+// FS returns the FS from which the partition comes.
+func (p *Partition) FS() *FS { return p.in.or().fs }
+
+// FS returns the FS from which the log directory comes.
+func (d *Dir) FS() *FS { return d.in.or().fs }

@@ -1,0 +1,180 @@
+package logdir
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
+)
+
+// FS is the way of one run to the files. It limits and counts what is read, shows
+// archives as directories, and lists each log directory once. Every Entry, Partition
+// and Dir remembers its FS, so that no reader can forget the limit.
+//
+// A nil FS is the plain disk, and remembers nothing. Several goroutines may use an FS.
+type FS struct {
+	ctx     context.Context
+	options FSOptions
+	limiter *ratelimit.Limiter
+	mounts  memo[string]
+
+	bytes, reads, opens atomic.Int64
+
+	dirs   memo[*Dir]
+	around memo[*Partition] // only those around files that were named
+}
+
+// FSOptions configure how files are read.
+type FSOptions struct {
+	// Rate is the limit in bytes per second; 0 means none.
+	Rate int64
+	// Reading, if not nil, wraps each file.
+	Reading ratelimit.Reading
+	// Open, if not nil, opens files in place of the disk.
+	Open func(path string) (Opened, int64, error)
+}
+
+// Opened is an open file.
+type Opened = interface {
+	io.ReaderAt
+	io.Closer
+}
+
+// NewFS returns an FS whose reads fail once ctx has ended.
+func NewFS(ctx context.Context, o FSOptions) *FS {
+	return &FS{ctx: ctx, options: o, limiter: ratelimit.New(o.Rate)}
+}
+
+// Counts are the costs of a run. The zeros of holes are not counted.
+type Counts struct{ Bytes, Reads, Opens int64 }
+
+// Counts returns what was read so far.
+func (fsys *FS) Counts() Counts {
+	return Counts{fsys.bytes.Load(), fsys.reads.Load(), fsys.opens.Load()}
+}
+
+// Forget drops all listings and small files, so that they are read again.
+func (fsys *FS) Forget() {
+	fsys.dirs.clear()
+	fsys.around.clear()
+}
+
+// Mount shows the file or directory at actual under another path, such as that of
+// the archive from which it was unpacked.
+func (fsys *FS) Mount(path, actual string) {
+	fsys.mounts.get(filepath.Clean(path), func() string { return actual })
+}
+
+// Actual returns where the system has the file at path. It is for system calls, never
+// for output.
+func (fsys *FS) Actual(path string) string {
+	if fsys == nil || !fsys.mounts.used.Load() {
+		return path
+	}
+	clean := filepath.Clean(path)
+	for at := clean; at != filepath.Dir(at); at = filepath.Dir(at) {
+		if actual, ok := fsys.mounts.find(at); ok {
+			return actual + clean[len(at):]
+		}
+	}
+	return path
+}
+
+// Packed reports whether path is an archive or in one: no command can change it.
+func (fsys *FS) Packed(path string) bool { return fsys.Actual(path) != path }
+
+// isMount reports whether path is an archive itself. What lies beside an archive has
+// nothing to do with its content.
+func (fsys *FS) isMount(path string) bool { return fsys.Packed(path) && !fsys.Packed(Parent(path)) }
+
+// Stat describes the file at path, and follows links.
+func (fsys *FS) Stat(path string) (fs.FileInfo, error) {
+	info, err := os.Stat(fsys.Actual(path))
+	return info, about(path, err)
+}
+
+// about makes an error of the system name the path that the user knows.
+func about(path string, err error) error {
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
+		p.Path = path
+	}
+	return err
+}
+
+// OpenFile opens a file or a disk read-only, as it is now, and returns its size. For a
+// listed file, prefer Entry.Open.
+//
+// When a broker rolls a segment, it truncates the preallocated zeros of its log and
+// indexes (LogSegment.onBecomeInactiveSegment). While a broker holds the log
+// directory, they are still read as zeros.
+func (fsys *FS) OpenFile(path string) (*File, int64, error) {
+	opened, size, err := fsys.open(path)
+	if err != nil {
+		return nil, 0, err
+	}
+	f := &File{r: opened, opened: opened, size: size}
+	if fsys != nil {
+		fsys.opens.Add(1)
+		f.r = fsys.options.Reading.Of(fsys.limiter.ReaderAt(fsys.ctx, opened))
+	}
+	return f, size, nil
+}
+
+func (fsys *FS) open(path string) (Opened, int64, error) {
+	if fsys != nil && fsys.options.Open != nil {
+		return fsys.options.Open(path)
+	}
+	f, size, err := readonly.Open(fsys.Actual(path))
+	if err != nil {
+		return nil, 0, about(path, err)
+	}
+	f.PadWhile(func() bool { return fsys.RunningNear(path) })
+	if fsys != nil {
+		f.Count(&fsys.bytes, &fsys.reads)
+	}
+	return f, size, nil
+}
+
+// File is a file that is open for reading. Several goroutines may read it.
+type File struct {
+	r      io.ReaderAt
+	opened Opened
+	size   int64
+	held   bool // a view closes it
+}
+
+// ReadAt implements io.ReaderAt.
+func (f *File) ReadAt(p []byte, position int64) (int, error) { return f.r.ReadAt(p, position) }
+
+// NextData returns the first position, from the given one on, that isn't in a hole.
+func (f *File) NextData(position int64) (int64, error) { return readonly.NextData(f.opened, position) }
+
+// Stored returns how much of the file is data, not holes.
+func (f *File) Stored() int64 {
+	if disk, ok := f.opened.(*readonly.File); ok {
+		return disk.Stored()
+	}
+	return f.size
+}
+
+// Stat describes the file as it is now.
+func (f *File) Stat() (fs.FileInfo, error) {
+	if disk, ok := f.opened.(interface{ Stat() (fs.FileInfo, error) }); ok {
+		return disk.Stat()
+	}
+	return nil, errors.ErrUnsupported
+}
+
+// Close closes the file, unless a view holds it.
+func (f *File) Close() error {
+	if f.held {
+		return nil
+	}
+	return f.opened.Close()
+}

@@ -1,0 +1,158 @@
+package logdir
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// View is a partition at one moment. Each of its files is opened once. A running broker
+// creates, renames and deletes files one by one meanwhile; those of a view stay.
+type View struct {
+	*Partition
+	// Live means that a broker was running when the view began.
+	Live bool
+
+	ctx     context.Context
+	logs    func() []Entry
+	doubted atomic.Bool
+}
+
+// ErrChanged is what a reader of a view returns if a running broker may have caused its
+// result. A reader that has already printed or written must not return it.
+var ErrChanged = errors.New("the partition changed while it was read")
+
+// View calls read with a view of the partition, and returns its error. Beside a running
+// broker, the partition is listed anew, and read is called again for about a second
+// while it returns ErrChanged. Then its last result counts, and View returns nil. The
+// error is a GoneError if the broker has deleted the partition.
+//
+// A view within a view is the same view, so that several readers see the same moment.
+// Only the outermost reader is called again: see Again.
+func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
+	in := p.in.or()
+	switch outer := in.enter(nil); {
+	case outer != nil:
+		defer in.leave()
+		if err = read(outer); errors.Is(err, ErrChanged) {
+			outer.doubted.Store(true)
+		}
+	case !p.Running():
+		defer in.leave()
+		err = read(in.enter(newView(ctx, p, false)))
+	default:
+		new(Patience).Until(ctx, always, func() bool {
+			var v *View
+			if v, err = p.hold(ctx); err == nil {
+				defer v.in.leave()
+				err = read(v)
+			}
+			return !errors.Is(err, ErrChanged)
+		})
+	}
+	if errors.Is(err, ErrChanged) {
+		return nil
+	}
+	return err
+}
+
+func always() bool { return true }
+
+func newView(ctx context.Context, p *Partition, live bool) *View {
+	v := &View{Partition: p, Live: live, ctx: ctx}
+	v.logs = sync.OnceValue(v.afterSwaps)
+	return v
+}
+
+// hold lists the partition and opens its files, until a second listing has the same names.
+func (p *Partition) hold(ctx context.Context) (v *View, err error) {
+	now, err := p.Relist()
+	if err != nil {
+		return nil, err
+	}
+	new(Patience).Until(ctx, func() bool { return err == nil }, func() bool {
+		if v != nil {
+			v.in.leave()
+		}
+		v = now.in.enter(newView(ctx, now, true))
+		whole := v.openAll()
+		now, err = p.Relist()
+		return whole && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
+	})
+	if err != nil {
+		v.in.leave()
+	}
+	return v, err
+}
+
+// openAll returns false if a file is gone. Other errors come again when a file is read.
+// The newest log is the last: then no other file speaks of batches that it lacks.
+func (v *View) openAll() bool {
+	logs := v.Partition.Logs()
+	older := max(0, len(logs)-1)
+	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.File.Kind == KindLog && e.File.Suffix == NoSuffix })
+	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
+		if heldFiles.Load() >= mostHeld {
+			break
+		}
+		if f, _, err := e.Open(); err == nil {
+			_ = f.Close()
+		} else if errors.Is(err, fs.ErrNotExist) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(v.Issues, func(i Issue) bool { return i.Kind == Vanished })
+}
+
+// Size returns the size that a listed file has in the view.
+func (v *View) Size(e *Entry) int64 {
+	in := v.in.or()
+	in.mutex.Lock()
+	defer in.mutex.Unlock()
+	if f := in.held[e.Path]; f != nil {
+		return f.size
+	}
+	return e.Size
+}
+
+// Again returns ErrChanged if a reader within the view has returned it, and else nil.
+func (v *View) Again() error {
+	if v.doubted.Load() {
+		return ErrChanged
+	}
+	return nil
+}
+
+// listPause gives the changes that a broker has begun the time to finish.
+const listPause = 50 * time.Millisecond
+
+// Confirm is for a reader that has found a fault. It returns ErrChanged if the segments
+// of a running broker are others by now. The broker changes files one by one
+// (LogSegment.open, changeFileSuffixes, LocalLog.replaceSegments), so a view may have
+// caught it halfway.
+func (v *View) Confirm() error {
+	if !v.Live {
+		return nil
+	}
+	select {
+	case <-v.ctx.Done():
+		return nil
+	case <-time.After(listPause):
+	}
+	now, err := v.Relist()
+	newest := int64(-1)
+	if n := len(v.Segments); n > 0 {
+		newest = v.Segments[n-1].BaseOffset
+	}
+	same := func(a, b Entry) bool {
+		return a.Name == b.Name && (a.Size == b.Size || a.File.Kind.IsSegment() && a.File.BaseOffset == newest && a.Size < b.Size)
+	}
+	if err != nil || !slices.EqualFunc(v.Files(), now.Files(), same) {
+		return ErrChanged
+	}
+	return v.Again()
+}

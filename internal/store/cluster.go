@@ -1,0 +1,151 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// knowledge is what the store has read about clusters and log dirs.
+type knowledge struct {
+	clusters func() (evidence.Clusters, error)
+
+	mutex  sync.Mutex
+	copies map[string]func() (*evidence.Cluster, error) // by the path of the log dir
+	dirs   map[*logdir.Dir]func() *evidence.Dir
+	fits   map[*logdir.Dir]func() fit
+}
+
+func (s *Store) newKnowledge() *knowledge {
+	return &knowledge{
+		clusters: sync.OnceValues(s.replayAll), copies: map[string]func() (*evidence.Cluster, error){},
+		dirs: map[*logdir.Dir]func() *evidence.Dir{}, fits: map[*logdir.Dir]func() fit{},
+	}
+}
+
+// first returns the value that was first offered for a key.
+func first[K comparable, V any](k *knowledge, values map[K]V, key K, offer V) V {
+	k.mutex.Lock()
+	defer k.mutex.Unlock()
+	if value, ok := values[key]; ok {
+		return value
+	}
+	values[key] = offer
+	return offer
+}
+
+// Clusters returns the copies of metadata logs in the log dirs, or the one that the user
+// named. The error is about copies that could not be read.
+func (s *Store) Clusters() (evidence.Clusters, error) { return s.known.Load().clusters() }
+
+func (s *Store) replayAll() (evidence.Clusters, error) {
+	if s.options.Clusters != nil {
+		return s.options.Clusters, nil
+	}
+	dirs := s.Dirs()
+	// A broker with several disks has its metadata log on only one.
+	if s.properties != nil && slices.ContainsFunc(dirs, s.configured) {
+		if path := s.properties.MetadataLogDir; !slices.ContainsFunc(dirs, func(d *logdir.Dir) bool { return logdir.Same(d.Path, path) }) {
+			dirs = append(dirs, s.fs.Dir(path))
+		}
+	}
+	var all evidence.Clusters
+	var errs []error
+	for _, d := range dirs {
+		c, err := s.Copy(d)
+		if errs = append(errs, err); c != nil {
+			all = append(all, c)
+		}
+	}
+	return all, errors.Join(errs...)
+}
+
+// Copy returns the log dir's own copy of the metadata log, nil if it has none.
+func (s *Store) Copy(d *logdir.Dir) (*evidence.Cluster, error) {
+	ref, ok := d.Ref(logdir.MetadataTopic, 0)
+	if !ok {
+		return nil, nil
+	}
+	k := s.known.Load()
+	return first(k, k.copies, ref.Path, sync.OnceValues(func() (*evidence.Cluster, error) {
+		p, err := ref.Open()
+		if err != nil {
+			return nil, err
+		}
+		return evidence.Replay(s.ctx, p)
+	}))()
+}
+
+func (s *Store) readNamedMetadata() error {
+	if s.options.Metadata == "" {
+		return nil
+	}
+	targets, err := s.Also(s.options.Metadata)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, logdir.ErrNotKafka) {
+		return err
+	}
+	for _, t := range targets {
+		c, err := s.Copy(t.Dir)
+		if t.Partition != nil && t.Partition.Dir.IsMetadata() {
+			c, err = s.Copy(t.LogDir())
+		}
+		if err != nil {
+			return err
+		}
+		if c != nil {
+			c.Named, s.options.Clusters = true, append(s.options.Clusters, c)
+		}
+	}
+	if s.options.Clusters == nil {
+		return fmt.Errorf("%s: there is no metadata log of a cluster", s.options.Metadata)
+	}
+	return nil
+}
+
+// Cluster returns the newest metadata of a log dir's cluster, nil if none is at hand.
+func (s *Store) Cluster(d *logdir.Dir) *evidence.Cluster { return s.DirEvidence(d).Cluster }
+
+// DirEvidence returns a log dir together with what its cluster knows. nil stands for the
+// surroundings of a partition that is alone.
+func (s *Store) DirEvidence(d *logdir.Dir) *evidence.Dir {
+	k := s.known.Load()
+	return first(k, k.dirs, d, sync.OnceValue(func() *evidence.Dir {
+		// Damage of a metadata log is reported when it is checked as a partition.
+		clusters, _ := k.clusters()
+		if s.options.Clusters == nil {
+			if own, _ := s.Copy(d); own != nil && !slices.Contains(clusters, own) {
+				clusters = append(slices.Clip(clusters), own)
+			}
+		}
+		return evidence.NewDir(cmp.Or(d, new(logdir.Dir)), clusters, func(p *logdir.Partition) evidence.Policy { return s.Config(p).Policy() })
+	}))()
+}
+
+// Evidence is DirEvidence for the log dir around a partition.
+func (s *Store) Evidence(p *logdir.Partition) *evidence.Dir { return s.DirEvidence(p.LogDir()) }
+
+// Start returns the options with which the broker loads a partition at its next start. A
+// partition that is alone is loaded as after an unclean stop.
+func (s *Store) Start(p *logdir.Partition) startup.Options {
+	config := s.Config(p)
+	o := startup.Options{Version: cmp.Or(s.Version(), kafkaversion.Latest), Interval: config.IndexInterval.Value, MaxIndexSize: int(config.MaxIndexSize.Value)}
+	if p.Dir.IsMetadata() {
+		return o // always opened as after an unclean stop
+	}
+	o.Clean = p.LogDir().Clean()
+	if !o.Version.Before(0, 8, 1) {
+		o.RecoveryPoint, _ = p.Checkpointed(logdir.KindRecoveryPoints)
+	}
+	if !o.Version.Before(0, 11) {
+		o.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
+	}
+	return o
+}

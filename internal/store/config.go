@@ -1,0 +1,126 @@
+package store
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+// Kafka's defaults (LogConfig).
+const (
+	DefaultIndexInterval = 4096
+	DefaultMaxIndexSize  = 10 << 20
+	DefaultSegmentBytes  = 1 << 30
+	DefaultRetention     = 7 * 24 * time.Hour
+)
+
+// Source is where the value of a setting comes from.
+type Source string
+
+// The sources, in the order in which they count.
+const (
+	FromFlag    Source = "flag"
+	FromTopic   Source = "topic"   // the topic's own config in the metadata log
+	FromBroker  Source = "broker"  // this broker's dynamic config there
+	FromCluster Source = "cluster" // the dynamic default of all brokers there
+	FromConfig  Source = "config"  // server.properties
+	FromDefault Source = "default"
+)
+
+// Phrase names the source in a sentence, after "from".
+func (s Source) Phrase() string {
+	switch s {
+	case FromFlag:
+		return "the command line"
+	case FromConfig:
+		return "server.properties"
+	case FromDefault:
+		return "Kafka's defaults"
+	}
+	return "the " + string(s) + "'s config"
+}
+
+// Setting is a value with its source.
+type Setting[T any] struct {
+	Value  T
+	Source Source
+	// Known means that every source that would override this one was seen. Otherwise
+	// Value is the best guess, which must never lead to a deletion.
+	Known bool
+}
+
+// Typed are settings from flags; nil and zero mean that none was typed.
+type Typed struct {
+	IndexInterval, MaxIndexSize, SegmentBytes *int64
+	Policy                                    evidence.Policy
+	// BrokerRetention stands for log.retention.ms of server.properties, and vouches for
+	// Kafka's defaults there: a topic's own retention still wins.
+	BrokerRetention *time.Duration
+}
+
+// Cleanup is a cleanup.policy.
+type Cleanup struct{ Delete, Compact bool }
+
+// TopicConfig are the settings with which a broker treats a partition.
+type TopicConfig struct {
+	IndexInterval  Setting[int64] // index.interval.bytes
+	MaxIndexSize   Setting[int64] // segment.index.bytes
+	SegmentBytes   Setting[int64]
+	RetentionMs    Setting[int64] // negative: no limit
+	RetentionBytes Setting[int64] // negative: no limit
+	Cleanup        Setting[Cleanup]
+	Remote         Setting[bool] // remote.storage.enable
+
+	// Topic is nil if no metadata log has the topic, as with ZooKeeper. Its own settings
+	// are unknown then.
+	Topic *cluster.Topic
+	// BrokerKnown means that the broker's static settings are known.
+	BrokerKnown bool
+	// Cleaned means that the log cleaner has worked on the partition, whatever the
+	// policy is now.
+	Cleaned bool
+}
+
+// Policy says whether a gap between segments is a loss.
+func (c TopicConfig) Policy() evidence.Policy {
+	typed := c.Cleanup.Source == FromFlag
+	switch {
+	case c.Cleanup.Value.Compact, c.Cleaned && !typed:
+		return evidence.PolicyCompact
+	case c.Topic == nil && !typed:
+		return evidence.PolicyUnknown
+	}
+	return evidence.PolicyDelete
+}
+
+// Config returns the settings of a partition.
+func (s *Store) Config(p *logdir.Partition) TopicConfig {
+	var c TopicConfig
+	l := layers{{source: FromFlag, seen: true, values: s.options.Typed.values()}}
+	if !p.Dir.IsMetadata() { // which has no topic, and ignores the broker's log.* settings
+		d := p.LogDir()
+		metadata := s.Cluster(d)
+		if metadata != nil && p.HasName {
+			c.Topic = metadata.Topic(p.Dir.Topic, p.TopicID().Value)
+		}
+		static := s.static(d)
+		l, c.BrokerKnown = slices.Concat(l, dynamic(metadata, c.Topic, d.Node()), static), static[len(static)-1].seen
+	}
+	c.IndexInterval = resolve(l, DefaultIndexInterval, between(0, math.MaxInt32), "index.interval.bytes", "log.index.interval.bytes")
+	c.MaxIndexSize = resolve(l, DefaultMaxIndexSize, between(0, math.MaxInt32), "segment.index.bytes", "log.index.size.max.bytes")
+	c.SegmentBytes = resolve(l, DefaultSegmentBytes, between(1, math.MaxInt32), "segment.bytes", "log.segment.bytes")
+	c.RetentionMs = resolve(l, DefaultRetention.Milliseconds(), milliseconds, "retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	c.RetentionBytes = resolve(l, -1, between(math.MinInt64, math.MaxInt64), "retention.bytes", "log.retention.bytes")
+	c.Cleanup = resolve(l, Cleanup{Delete: true}, cleanup, "cleanup.policy", "log.cleanup.policy")
+	c.Remote = resolve(l, false, boolean, "remote.storage.enable")
+	if p.Dir.IsMetadata() { // only its checkpoints make segments go
+		c.Cleanup.Value, c.RetentionMs.Value = Cleanup{}, -1
+	}
+	_, c.Cleaned = p.Checkpointed(logdir.KindCleanerOffsets)
+	c.Cleaned = c.Cleaned || p.Cleaning()
+	return c
+}

@@ -1,0 +1,126 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// PathError says why a path could not be opened.
+type PathError struct {
+	Path string
+	Err  error // names the path
+}
+
+func (e *PathError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *PathError) Unwrap() error { return e.Err }
+
+// Archive is an archive or a compressed file that was unpacked for the run.
+type Archive struct {
+	Path     string // under which its content is read and shown
+	Unpacked *packed.Unpacked
+}
+
+// stdinName stands for standard input in paths.
+const stdinName = "stdin"
+
+func (s *Store) open(paths []string) error {
+	s.named = paths
+	if err := s.readProperties(); err != nil {
+		return err
+	}
+	if s.properties != nil && (s.options.ConfigDirs || len(paths) == 0) {
+		for _, dir := range s.properties.Dirs() {
+			if filepath.IsAbs(dir) {
+				paths = append(slices.Clip(paths), dir)
+			} else if len(s.named) == 0 {
+				return fmt.Errorf("%s: the log dir %q begins at the broker's working directory, which isn't known here: give it as a PATH", s.options.Config, dir)
+			}
+		}
+	}
+	var all []string
+	for _, path := range paths {
+		found, below, err := s.find(path, s.options.Archives)
+		if err != nil {
+			return err
+		}
+		all, s.found = append(all, found...), s.found || below
+	}
+	if !s.options.Repeats {
+		all = s.fs.Distinct(all)
+	}
+	for _, path := range all {
+		if t, err := s.fs.Open(path); err != nil {
+			s.failed = append(s.failed, &PathError{path, err})
+		} else {
+			s.targets = append(s.targets, t)
+		}
+	}
+	return cmp.Or(s.choosesSomething(), s.readNamedMetadata())
+}
+
+// find returns the paths to open for one from the user.
+func (s *Store) find(path string, archives bool) (found []string, below bool, err error) {
+	if archives {
+		if path, err = s.Unpack(path); err != nil {
+			return nil, false, err
+		}
+	}
+	found, err = s.fs.Find(path)
+	return found, err == nil && (len(found) > 1 || found[0] != path), err
+}
+
+// Unpack makes an archive or a compressed file readable through FS, and returns the path
+// for that. Any other path is returned as it is. Call it from one goroutine.
+func (s *Store) Unpack(path string) (string, error) {
+	if s.fs.Packed(path) || !packed.Is(path) {
+		return path, nil
+	}
+	unpacked, err := packed.Open(s.ctx, path, s.options.Stdin)
+	if err != nil {
+		return "", err
+	}
+	if path == packed.Stdin {
+		path = stdinName
+	}
+	s.fs.Mount(path, unpacked.Path)
+	s.archives = append(s.archives, Archive{path, unpacked})
+	return path, nil
+}
+
+// Also opens the path of a flag, such as --from, as Open does. The result doesn't become
+// one of the Targets.
+func (s *Store) Also(path string) ([]*logdir.Target, error) {
+	found, _, err := s.find(path, true)
+	targets := make([]*logdir.Target, len(found))
+	for i := 0; i < len(found) && err == nil; i++ {
+		targets[i], err = s.fs.Open(found[i])
+	}
+	if err != nil {
+		return nil, err
+	}
+	return targets, nil
+}
+
+// choosesSomething returns an error if the filter matches nothing in any log dir: a
+// typing error must not look like intact partitions.
+func (s *Store) choosesSomething() error {
+	if !s.Filter().ChoosesPartitions() || len(s.failed) > 0 || len(s.targets) == 0 {
+		return nil
+	}
+	var paths []string
+	for _, t := range s.targets {
+		if t.Dir == nil || len(s.Filter().Select(t.Dir.Partitions)) > 0 {
+			return nil
+		}
+		paths = append(paths, t.Path)
+	}
+	return fmt.Errorf("%s: no partition in it matches --topic and --partition", strings.Join(paths, ", "))
+}

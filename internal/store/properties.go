@@ -1,0 +1,124 @@
+package store
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// Properties returns the content of the file that Options.Config names, or nil. It may be
+// another broker's: see Misfit.
+func (s *Store) Properties() *statefile.ServerProperties { return s.properties }
+
+// ConfigPath returns Options.Config.
+func (s *Store) ConfigPath() string { return s.options.Config }
+
+// readProperties takes a pipe too, such as the output of kubectl.
+func (s *Store) readProperties() error {
+	path := s.options.Config
+	if path == "" {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, statefile.MaxTextSize+1))
+	if err != nil {
+		return err
+	}
+	properties, err := statefile.ReadServerProperties(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	for key := range properties.Settings {
+		if strings.HasPrefix(key, "log.") || key == "process.roles" || key == "zookeeper.connect" {
+			s.properties = &properties
+			return nil
+		}
+	}
+	return fmt.Errorf("%s: not the server.properties of a broker: it has neither log.dirs, nor process.roles, nor zookeeper.connect", path)
+}
+
+// fit is how well the properties suit a log dir.
+type fit struct {
+	counts bool   // their values are used
+	doubt  string // why they may be another broker's; "" if they aren't
+}
+
+// Misfit returns why the properties are not known to be those of the log dir's broker,
+// and what follows. It is "" if they are, or if there are none.
+func (s *Store) Misfit(d *logdir.Dir) string {
+	switch f := s.fit(d); {
+	case f.doubt == "":
+		return ""
+	case f.counts:
+		return fmt.Sprintf("%s: %s: its settings are used, but never to delete", s.options.Config, f.doubt)
+	default:
+		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.doubt)
+	}
+}
+
+func (s *Store) fit(d *logdir.Dir) fit {
+	if s.properties == nil {
+		return fit{}
+	}
+	k := s.known.Load()
+	return first(k, k.fits, d, sync.OnceValue(func() fit { return s.compare(d) }))()
+}
+
+// compare allows for a disk that is mounted elsewhere. An equal node id alone proves
+// little: it is 1 in Kafka's sample files and on most single brokers.
+func (s *Store) compare(d *logdir.Dir) fit {
+	p := s.properties
+	if d == nil {
+		return fit{true, "the partition is in no log dir"}
+	}
+	node := d.Node()
+	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
+		return fit{false, fmt.Sprintf("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)}
+	}
+	if s.configured(d) {
+		return fit{counts: true}
+	}
+	sameNode := node >= 0 && node == p.NodeID
+	if p.Settings["log.dirs"] == "" && p.Settings["log.dir"] == "" {
+		if sameNode {
+			return fit{counts: true}
+		}
+		return fit{true, "neither its node id nor its log.dirs show that it is for " + d.Path}
+	}
+	own := d.Meta().Value
+	for _, path := range p.Dirs() {
+		other := s.fs.Dir(path).Meta().Value
+		switch {
+		case own.ClusterID == nil || other.ClusterID == nil:
+		case *own.ClusterID != *other.ClusterID || own.ID() != other.ID():
+			return fit{false, fmt.Sprintf("it is for %s, and %s belongs to another broker", path, d.Path)}
+		default:
+			return fit{counts: true} // a copy
+		}
+	}
+	absolute, _ := filepath.Abs(d.Path)
+	if sameNode && slices.ContainsFunc(p.Dirs(), func(path string) bool {
+		tail := strings.TrimPrefix(filepath.Clean(path), string(filepath.Separator))
+		return strings.HasSuffix(absolute, string(filepath.Separator)+tail)
+	}) {
+		return fit{counts: true}
+	}
+	return fit{true, "its log.dirs don't name " + d.Path}
+}
+
+// configured reports whether the properties name the log dir.
+func (s *Store) configured(d *logdir.Dir) bool {
+	return slices.ContainsFunc(s.properties.Dirs(), func(path string) bool { return logdir.Same(path, d.Path) })
+}

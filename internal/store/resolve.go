@@ -1,0 +1,142 @@
+package store
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+// layer is one source of settings.
+type layer struct {
+	source Source
+	values map[string]string
+	broker bool // the keys are the broker's synonyms
+	seen   bool // values are all that it has, for certain
+}
+
+// layers are in the order in which Kafka asks them.
+type layers []layer
+
+// values returns the typed settings under a topic's keys.
+func (t *Typed) values() map[string]string {
+	values := map[string]string{}
+	set := func(key string, value *int64) {
+		if value != nil {
+			values[key] = strconv.FormatInt(*value, 10)
+		}
+	}
+	set("index.interval.bytes", t.IndexInterval)
+	set("segment.index.bytes", t.MaxIndexSize)
+	set("segment.bytes", t.SegmentBytes)
+	switch t.Policy {
+	case evidence.PolicyDelete:
+		values["cleanup.policy"] = "delete"
+	case evidence.PolicyCompact:
+		values["cleanup.policy"] = "compact"
+	}
+	return values
+}
+
+// dynamic returns the settings in the metadata log. A damaged log may lack their last change.
+func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32) layers {
+	l := layers{{source: FromTopic}}
+	if metadata == nil {
+		return l
+	}
+	if topic != nil {
+		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Whole
+	}
+	return append(l,
+		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
+		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true})
+}
+
+// static returns the settings that the broker of a log dir is started with.
+func (s *Store) static(d *logdir.Dir) layers {
+	file := layer{source: FromConfig, broker: true}
+	f := s.fit(d)
+	if f.counts {
+		file.values, file.seen = s.properties.Settings, f.doubt == ""
+	}
+	retention := s.options.Typed.BrokerRetention
+	if retention == nil {
+		return layers{file}
+	}
+	file.seen = file.seen || !f.counts
+	ms := retention.Milliseconds()
+	if *retention < 0 {
+		ms = -1
+	}
+	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true}, file}
+}
+
+// resolve returns the first value of a topic's key or of the broker's synonyms for it.
+// A value that can't be parsed, such as one from a config provider, is unknown.
+func resolve[T any](l layers, kafkas T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
+	known := true
+	for _, layer := range l {
+		keys := []string{key}
+		if layer.broker {
+			keys = synonyms
+		}
+		for _, key := range keys {
+			known = known && layer.seen
+			text, ok := layer.values[key]
+			if !ok {
+				continue
+			}
+			if value, ok := parse(key, strings.TrimSpace(text)); ok {
+				return Setting[T]{value, layer.source, known}
+			}
+			known = false
+		}
+	}
+	return Setting[T]{kafkas, FromDefault, known}
+}
+
+func between(least, most int64) func(_, text string) (int64, bool) {
+	return func(_, text string) (int64, bool) {
+		n, err := strconv.ParseInt(text, 10, 64)
+		return n, err == nil && least <= n && n <= most
+	}
+}
+
+// milliseconds parses a period in the unit that its key names.
+func milliseconds(key, text string) (int64, bool) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	unit := int64(1)
+	switch {
+	case n < 0:
+		return -1, err == nil
+	case strings.HasSuffix(key, ".minutes"):
+		unit = time.Minute.Milliseconds()
+	case strings.HasSuffix(key, ".hours"):
+		unit = time.Hour.Milliseconds()
+	}
+	return min(n, math.MaxInt64/unit) * unit, err == nil
+}
+
+func cleanup(_, text string) (c Cleanup, ok bool) {
+	for policy := range strings.SplitSeq(text, ",") {
+		switch strings.ToLower(strings.TrimSpace(policy)) {
+		case "delete":
+			c.Delete = true
+		case "compact":
+			c.Compact = true
+		case "":
+		default:
+			return c, false
+		}
+	}
+	return c, true
+}
+
+func boolean(_, text string) (value, ok bool) {
+	value = strings.EqualFold(text, "true")
+	return value, value || strings.EqualFold(text, "false")
+}

@@ -1,0 +1,198 @@
+// Package store is what one run knows: the files and directories that the user named,
+// the log dirs around them, the metadata of their clusters, and the settings of their
+// topics. Each is read once, when it is first needed. Every answer takes a Store, so all
+// commands agree about the same files, however these were named.
+//
+// A Store judges nothing, and keeps no listing of a partition that wasn't named.
+// Several goroutines may use it.
+package store
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"slices"
+	"sync/atomic"
+
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// Options say how to read, and what the user knows beyond the files.
+type Options struct {
+	logdir.FSOptions
+	// Filter chooses partitions of log dirs, and segments.
+	Filter logdir.Filter
+	// Workers is the number of cores to use; 0 means one.
+	Workers int
+
+	// Archives allows archives, compressed files and "-", for which Stdin is read.
+	Archives bool
+	Stdin    io.Reader
+	// Repeats keeps a path that is given twice, or next to its directory.
+	Repeats bool
+
+	// Config is the path of a broker's server.properties. Its log dirs are opened if no
+	// path is given, and with ConfigDirs always.
+	Config     string
+	ConfigDirs bool
+	// Metadata is the path of a metadata log that counts for all log dirs.
+	Metadata string
+	// Clusters, if not nil, replace the metadata logs in the log dirs.
+	Clusters evidence.Clusters
+	// Version is the release that is going to read the files; zero means the latest.
+	Version kafkaversion.Version
+	// Typed are the settings that flags gave.
+	Typed Typed
+}
+
+// Store is what one run knows.
+type Store struct {
+	ctx     context.Context
+	options Options
+	fs      *logdir.FS
+
+	named    []string
+	targets  []*logdir.Target
+	failed   []error
+	found    bool
+	archives []Archive
+
+	properties *statefile.ServerProperties
+	known      atomic.Pointer[knowledge]
+}
+
+// Open opens files, partitions, log dirs, and the log dirs below any other directory. A
+// path that can't be opened doesn't stop the others: see Failed. The caller closes the
+// store.
+func Open(ctx context.Context, paths []string, o Options) (*Store, error) {
+	s := newStore(ctx, o)
+	if err := s.open(paths); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// Of returns a store for targets that are already listed. It ignores the options that
+// name paths, and needs no Close.
+func Of(ctx context.Context, targets []*logdir.Target, o Options) *Store {
+	s := newStore(ctx, o)
+	for _, t := range targets {
+		s.named, s.targets = append(s.named, t.Path), append(s.targets, s.fs.Adopt(t))
+	}
+	return s
+}
+
+func newStore(ctx context.Context, o Options) *Store {
+	o.Workers = max(1, o.Workers)
+	s := &Store{ctx: ctx, options: o, fs: logdir.NewFS(ctx, o.FSOptions)}
+	s.known.Store(s.newKnowledge())
+	return s
+}
+
+// Close removes what was unpacked.
+func (s *Store) Close() error {
+	var errs []error
+	for _, a := range s.archives {
+		errs = append(errs, a.Unpacked.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// Reload returns a log dir as it is now, and makes the store read the metadata again. It
+// is for a long run beside a running broker. Targets stay as they were listed.
+func (s *Store) Reload(d *logdir.Dir) *logdir.Dir {
+	s.fs.Forget()
+	s.known.Store(s.newKnowledge())
+	return s.fs.Dir(d.Path)
+}
+
+// FS returns the way to all files of the run.
+func (s *Store) FS() *logdir.FS { return s.fs }
+
+// Workers returns the number of cores to use.
+func (s *Store) Workers() int { return s.options.Workers }
+
+// Filter returns what the user has chosen.
+func (s *Store) Filter() *logdir.Filter { return &s.options.Filter }
+
+// Version returns the release that the user named, zero for none.
+func (s *Store) Version() kafkaversion.Version { return s.options.Version }
+
+// Named returns the paths as they were given.
+func (s *Store) Named() []string { return s.named }
+
+// Targets returns what the paths mean, in their order.
+func (s *Store) Targets() []*logdir.Target { return s.targets }
+
+// Failed returns an error for each path that could not be opened. Each is a *PathError.
+func (s *Store) Failed() []error { return s.failed }
+
+// Found reports whether targets were found below a path. These may be copies, or belong
+// to several clusters.
+func (s *Store) Found() bool { return s.found }
+
+// Archives returns what was unpacked.
+func (s *Store) Archives() []Archive { return s.archives }
+
+// Dirs returns the log dirs among the targets and around them, each once.
+func (s *Store) Dirs() []*logdir.Dir {
+	var dirs []*logdir.Dir
+	for _, t := range s.targets {
+		if d := t.LogDir(); d != nil && !slices.Contains(dirs, d) {
+			dirs = append(dirs, d)
+		}
+	}
+	return dirs
+}
+
+// Partitions yields the partitions that were named, and the chosen ones of the log dirs.
+// It lists them one at a time. With an error, the listing is incomplete or empty.
+func (s *Store) Partitions() iter.Seq2[*logdir.Partition, error] {
+	return func(yield func(*logdir.Partition, error) bool) {
+		for _, t := range s.targets {
+			if t.Partition != nil && !yield(t.Partition, nil) {
+				return
+			}
+			if t.Dir == nil {
+				continue
+			}
+			for _, ref := range s.Filter().Select(t.Dir.Partitions) {
+				if !yield(ref.Open()) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Size is how much the chosen files have, without holes.
+type Size struct{ Logs, All int64 }
+
+// Size lists all targets to add up their files. What can't be listed is reported when
+// it is read.
+func (s *Store) Size() (size Size) {
+	add := func(e logdir.Entry) {
+		size.All += e.Stored
+		if e.File.Kind == logdir.KindLog {
+			size.Logs += e.Stored
+		}
+	}
+	for _, t := range s.targets {
+		if t.File != nil {
+			add(*t.File)
+		}
+	}
+	for p := range s.Partitions() {
+		chosen := s.Filter().Chosen(p)
+		for _, e := range p.Files() {
+			if chosen(e) {
+				add(e)
+			}
+		}
+	}
+	return size
+}

@@ -1,0 +1,14 @@
+//go:build unix
+
+package readonly
+
+import "syscall"
+
+// MostOpen returns how many files the process may have open.
+func MostOpen() int64 {
+	var limit syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {
+		return 0
+	}
+	return int64(min(limit.Cur, 1<<20))
+}
