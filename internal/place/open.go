@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // partial is the suffix of a new directory's name until it is complete.
@@ -41,7 +40,7 @@ type Dir struct {
 	fs      System
 	lock    *os.File
 	logDirs []rooted // log directories that no broker may use meanwhile
-	locks   []*brokerlock.Lock
+	locks   Locks
 	own     func(name string) bool
 	resumed bool
 	now     func() time.Time
@@ -193,10 +192,7 @@ func (d *Dir) Close() error {
 	for _, dir := range d.logDirs {
 		err = errors.Join(err, dir.Close())
 	}
-	for _, l := range d.locks {
-		err = errors.Join(err, l.Release())
-	}
-	return err
+	return errors.Join(err, d.locks.Release())
 }
 
 // Room returns an error if the file system has no space for so many bytes. Use it

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // OpenPartition opens the directory of a partition for [Set.Replace], for files
@@ -62,28 +61,16 @@ func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
 }
 
 // keepOut takes the locks of the log directories, including locks that were created
-// since the last call. A log directory without a .lock is fine, because no broker
-// has used it. keepOut never creates one.
+// since the last call.
 func (d *Dir) keepOut() error {
 	for _, dir := range d.logDirs {
-		info, err := dir.Root.Stat(brokerlock.Name)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
+		l, err := dir.holdLock()
 		if err != nil {
 			return err
 		}
-		l, err := brokerlock.Hold(info, func() (*os.File, error) {
-			f, err := dir.OpenFile(brokerlock.Name, os.O_RDWR, 0)
-			if err != nil {
-				return dir.Root.Open(brokerlock.Name) // checking the lock needs fewer permissions
-			}
-			return f, nil
-		})
-		if err != nil {
-			return err
+		if l != nil {
+			d.locks = append(d.locks, l)
 		}
-		d.locks = append(d.locks, l)
 	}
 	return nil
 }

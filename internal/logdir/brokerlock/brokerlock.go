@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 )
 
-// Name is the name of the file within a log directory. The file remains when the
-// broker stops: only the lock counts.
+// Name is the name of the file within a log directory. A clean stop removes the
+// file, and a crash leaves it: only the lock counts.
 const Name = ".lock"
 
 // Holder describes the process that holds the lock.

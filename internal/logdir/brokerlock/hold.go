@@ -19,6 +19,8 @@ type Lock struct {
 	file  *os.File
 	taken bool
 	users int
+	// remove, if not nil, removes the file, which this process created.
+	remove func() error
 }
 
 // locks are the locks that this process holds.
@@ -32,7 +34,7 @@ func find(file fs.FileInfo) int {
 }
 
 // isOwn reports whether this process holds the lock of a file. Such a file must not
-// be opened: closing it anywhere in the process drops the lock.
+// be opened: except on Linux, closing it anywhere in the process drops the lock.
 func isOwn(file fs.FileInfo) bool {
 	locks.Lock()
 	defer locks.Unlock()
@@ -85,6 +87,14 @@ func (l *Lock) refused() error {
 	return nil
 }
 
+// RemoveOnRelease sets the function that removes the file after its last user. It
+// runs while the lock is still held, and not if a broker got the lock.
+func (l *Lock) RemoveOnRelease(remove func() error) {
+	locks.Lock()
+	defer locks.Unlock()
+	l.remove = remove
+}
+
 // Release releases the lock once its last user has called it.
 func (l *Lock) Release() error {
 	locks.Lock()
@@ -93,5 +103,9 @@ func (l *Lock) Release() error {
 		return nil
 	}
 	locks.all = slices.Delete(locks.all, find(l.info), find(l.info)+1)
-	return l.file.Close()
+	var err error
+	if l.remove != nil && l.refused() == nil {
+		err = l.remove()
+	}
+	return errors.Join(err, l.file.Close())
 }

@@ -52,7 +52,10 @@ func ask(f *os.File) (Holder, error) {
 // take takes the lock for as long as the file stays open. taken is false if
 // permission or support is missing.
 func take(f *os.File) (taken bool, err error) {
-	err = syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile())
+	err = syscall.FcntlFlock(f.Fd(), setLock, wholeFile())
+	if errors.Is(err, syscall.EINVAL) { // an old kernel
+		err = syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile())
+	}
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {
 		return false, ErrHeld
 	}

@@ -72,6 +72,13 @@ func Hold(t testing.TB, logDir string) (pid int, release func()) {
 	return holder.Process.Pid, release
 }
 
+// Free reports whether a starting broker gets the lock of a log directory.
+func Free(logDir string) bool {
+	broker := exec.Command(os.Args[0])
+	broker.Env = append(os.Environ(), fileToHold+"="+filepath.Join(logDir, brokerlock.Name))
+	return broker.Run() == nil
+}
+
 // Partition writes files into a new partition directory t-0. held decides whether
 // the log directory is locked.
 func Partition(t testing.TB, held bool, files map[string][]byte) (path string) {

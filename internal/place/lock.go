@@ -1,0 +1,144 @@
+package place
+
+import (
+	"errors"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+)
+
+// Locks keep brokers from starting on log directories.
+type Locks []*brokerlock.Lock
+
+// lockFiles keeps one goroutine from removing a .lock that another is about to lock.
+var lockFiles sync.Mutex
+
+// LockLogDirs takes the lock of each log directory as a broker does. If a broker is
+// running, the error is [brokerlock.ErrHeld]. Other directories are ignored.
+func LockLogDirs(paths ...string) (Locks, error) {
+	var locks Locks
+	for _, path := range paths {
+		err := within(path, func(dir rooted) error {
+			l, err := dir.holdLock()
+			if l != nil {
+				locks = append(locks, l)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, errors.Join(err, locks.Release())
+		}
+	}
+	return locks, nil
+}
+
+// Release releases the locks, and removes each .lock that was created for them.
+func (locks Locks) Release() (err error) {
+	lockFiles.Lock()
+	defer lockFiles.Unlock()
+	for _, l := range locks {
+		err = errors.Join(err, l.Release())
+	}
+	return err
+}
+
+// within opens a directory for the time of one function.
+func within(path string, do func(rooted) error) error {
+	root, err := os.OpenRoot(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(rooted{root}), root.Close())
+}
+
+// holdLock takes the lock of a log directory. A clean stop removes .lock, so it
+// creates the file if it must. The result is nil if there is still no file.
+func (r rooted) holdLock() (*brokerlock.Lock, error) {
+	lockFiles.Lock()
+	defer lockFiles.Unlock()
+	created := false
+	info, err := r.Root.Stat(brokerlock.Name)
+	if errors.Is(err, fs.ErrNotExist) {
+		created = r.createLock()
+		info, err = r.Root.Stat(brokerlock.Name)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	l, err := brokerlock.Hold(info, func() (*os.File, error) {
+		f, err := r.OpenFile(brokerlock.Name, os.O_RDWR, 0)
+		if err != nil {
+			return r.Root.Open(brokerlock.Name) // checking the lock needs fewer permissions
+		}
+		return f, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if created {
+		path := filepath.Join(r.Name(), brokerlock.Name)
+		l.RemoveOnRelease(func() error {
+			if now, err := os.Lstat(path); err == nil && os.SameFile(now, info) {
+				return os.Remove(path)
+			}
+			return nil
+		})
+	}
+	return l, nil
+}
+
+// createLock creates .lock in a log directory, and reports whether it did. A killed
+// run leaves the file, so it only gets its name once the broker can open it.
+func (r rooted) createLock() bool {
+	model := r.brokersFile()
+	if model == nil || runtime.GOOS == "windows" { // no lock is taken there
+		return false
+	}
+	create := func(name string) error {
+		f, err := r.Create(name)
+		if err != nil {
+			return err
+		}
+		access := like(model)
+		access.mode |= 0o600
+		if f.SetAccess(access) != nil {
+			// Only root can give a file away. This one stays empty.
+			_ = f.SetAccess(Access{mode: 0o666, uid: -1, gid: -1})
+		}
+		return f.Close()
+	}
+	temp := logdir.TempName(brokerlock.Name, rand.Uint32())
+	if create(temp) != nil {
+		return false
+	}
+	defer func() { _ = r.Remove(temp) }()
+	err := r.Link(temp, brokerlock.Name)
+	if noLinks(err) {
+		err = create(brokerlock.Name)
+	}
+	return err == nil
+}
+
+// brokersFile describes a file that a broker wrote in its log directory, or returns
+// nil for any other directory. The checkpoints come first: the directory and its
+// meta.properties often belong to root.
+func (r rooted) brokersFile() fs.FileInfo {
+	for _, kind := range logdir.Kinds() {
+		if !kind.About().InLogDir || kind == logdir.KindBootstrapCheckpoint {
+			continue
+		}
+		if info, err := r.Lstat(kind.String()); err == nil && info.Mode().IsRegular() {
+			return info
+		}
+	}
+	return nil
+}
