@@ -67,6 +67,9 @@ var moreFormats = map[string][]string{
 // addCompletions registers the shell completions of all commands.
 func addCompletions(root *cobra.Command) {
 	for _, c := range root.Commands() {
+		if c.Annotations[groupKey] != "" {
+			continue
+		}
 		if extensions, ok := pathFiles[c.Name()]; ok {
 			if slices.Contains(readPacked, c.Name()) {
 				extensions = append(slices.Clone(extensions), packed.Extensions...)

@@ -91,6 +91,18 @@ func (v *flagValue) shows(value string) *flagValue {
 	return v
 }
 
+// then calls use after each value that was parsed.
+func (v *flagValue) then(use func() error) *flagValue {
+	parse := v.parse
+	v.parse = func(s string) (note string, err error) {
+		if note, err = parse(s); err != nil {
+			return "", err
+		}
+		return note, use()
+	}
+	return v
+}
+
 // repeatable marks a flag whose values add up.
 func (v *flagValue) repeatable() *flagValue {
 	v.adds = true

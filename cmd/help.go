@@ -10,15 +10,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// commandGroups are the commands by purpose, in the order of the help.
-var commandGroups = []struct {
-	title    string
-	commands []string
-}{
-	{"Check", []string{"status", "recovery", "sanity-check", "scrub", "explain"}},
-	{"Look", []string{"dump", "index", "lookup", "transactions", "groups", "cluster", "compare", "usage"}},
-	{"Save and repair", []string{"salvage", "rebuild-index", "rebuild-metadata"}},
-	{"Other", nil}, // all commands that are in no other group
+// commandGroups has the group of the commands that don't name theirs.
+var commandGroups = map[commandGroup][]string{
+	groupCheck:  {"status", "recovery", "sanity-check", "scrub", "explain"},
+	groupLook:   {"dump", "index", "lookup", "transactions", "groups", "cluster", "compare", "usage"},
+	groupRepair: {"salvage", "rebuild-index", "rebuild-metadata"},
 }
 
 // writeHelp writes the help of a command: what it does, its usage, its flags and
@@ -72,12 +68,14 @@ func writeCommands(w *bufio.Writer, cmd *cobra.Command, width int) {
 		}
 		return
 	}
-	for _, g := range commandGroups {
-		chosen := g.commands
-		if chosen == nil {
-			chosen = slices.DeleteFunc(names, func(name string) bool { return rest[name] == nil })
+	for _, g := range []commandGroup{groupCheck, groupLook, groupRepair, groupOther} {
+		chosen := slices.Clone(commandGroups[g])
+		for _, name := range names {
+			if c := rest[name]; c != nil && !slices.Contains(chosen, name) && (g == groupOther || c.Annotations[groupKey] == string(g)) {
+				chosen = append(chosen, name)
+			}
 		}
-		list(g.title, chosen)
+		list(string(g), chosen)
 	}
 }
 

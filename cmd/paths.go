@@ -28,7 +28,7 @@ var readTwice = []string{"compare", "dump"}
 func resolvePaths(global *globalOptions, root *cobra.Command) {
 	for _, c := range root.Commands() {
 		run, check := c.RunE, c.Args
-		if _, takes := pathFiles[c.Name()]; !takes {
+		if _, takes := pathFiles[c.Name()]; !takes || c.Annotations[groupKey] != "" {
 			continue
 		}
 		c.RunE = func(c *cobra.Command, args []string) (err error) {

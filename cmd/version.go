@@ -1,12 +1,13 @@
 package cmd
 
 import (
-	"encoding/json"
-	"fmt"
-	"runtime"
+	"context"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // Set by the linker in release builds. If they are empty, the values recorded by
@@ -18,41 +19,22 @@ var (
 )
 
 func newVersionCommand(global *globalOptions) *cobra.Command {
-	return &cobra.Command{
-		Use:   "version [flags]",
-		Short: "Print the version, commit and build date",
-		Long: `Print the version of kafsck, the commit that it was built from and the date of
-that commit.
-
-Examples:
+	built := command{
+		use:   "version [flags]",
+		short: "Print the version, commit and build date",
+		long: `Print the version of kafsck, the commit that it was built from and the date of
+that commit.`,
+		examples: `
   kafsck version
-  kafsck version --format json
-` + exitStatusHelp,
-		Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			format, err := global.textTableJSON()
-			if err != nil {
-				return err
-			}
-			version, commit, date := versionInfo()
-			system := runtime.GOOS + "/" + runtime.GOARCH
-			if format == formatJSON {
-				return json.NewEncoder(global.streams.Out).Encode(versionJSON{"version", version, commit, date, runtime.Version(), system})
-			}
-			_, err = fmt.Fprintf(global.streams.Out, "kafsck %s\ncommit %s\ndate   %s\ngo     %s %s\n",
-				version, commit, date, runtime.Version(), system)
-			return err
+  kafsck version --format json`,
+		paths: pathRules{none: true},
+		run: func(_ context.Context, _ *store.Store, p *ui.Printer) error {
+			p.Build(versionInfo())
+			return nil
 		},
-	}
-}
-
-type versionJSON struct {
-	Type    string `json:"type"`
-	Version string `json:"version"`
-	Commit  string `json:"commit"`
-	Date    string `json:"date"`
-	Go      string `json:"go"`
-	System  string `json:"system"`
+	}.build(global)
+	built.Args = cobra.NoArgs
+	return built
 }
 
 // versionInfo prefers what the linker set over what the toolchain recorded.

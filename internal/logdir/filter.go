@@ -1,16 +1,23 @@
 package logdir
 
 import (
+	"errors"
 	"fmt"
+	"math"
 	"path"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
 // Filter chooses partitions of a log directory, and segments of a partition.
 // The zero value chooses everything.
 type Filter struct {
-	// Topic is a pattern for path.Match: *, ?, [a-z].
+	// Topic is one or more patterns with *, ? and [a-z], separated by commas. No
+	// name of a topic has such characters.
 	Topic string
 	// Partitions are the numbers chosen; none means all.
 	Partitions []int32
@@ -45,11 +52,55 @@ func (f *Filter) Match(dir PartitionDir) bool {
 	if len(f.Partitions) > 0 && !slices.Contains(f.Partitions, dir.Partition) {
 		return false
 	}
-	if f.Topic == "" {
-		return true
+	return f.Topic == "" || slices.ContainsFunc(typed.Split(f.Topic), func(pattern string) bool { return typed.Match(pattern, dir.Topic) })
+}
+
+// SetTopics chooses the topics that match any of the patterns.
+func (f *Filter) SetTopics(patterns []string) error {
+	if slices.Contains(patterns, "") {
+		return errors.New("one of the names is empty")
 	}
-	ok, err := path.Match(f.Topic, dir.Topic)
-	return ok && err == nil
+	f.Topic = strings.Join(patterns, ",")
+	return f.Validate()
+}
+
+// SetPartitions chooses the partitions in any of the ranges.
+func (f *Filter) SetPartitions(ranges []typed.Range) error {
+	const most = 100_000
+	f.Partitions = nil
+	for _, r := range ranges {
+		if r.Last > math.MaxInt32 || r.Last-r.First >= int64(most-len(f.Partitions)) {
+			return fmt.Errorf("at most %d partitions, with numbers up to %d, as in 0-3,7", most, math.MaxInt32)
+		}
+		for n := r.First; n <= r.Last; n++ {
+			f.Partitions = append(f.Partitions, int32(n))
+		}
+	}
+	return nil
+}
+
+// Unmatched returns the parts of the filter that choose none of refs, as flags.
+func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
+	if !f.ChoosesPartitions() {
+		return nil
+	}
+	refs = f.Select(refs)
+	if f.Topic != "" {
+		_, patterns := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
+		for _, pattern := range patterns {
+			flags = append(flags, "--topic "+pattern)
+		}
+	}
+	var numbers []string
+	for _, n := range f.Partitions {
+		if !slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.Dir.Partition == n }) {
+			numbers = append(numbers, text.Int(n))
+		}
+	}
+	if len(numbers) > 0 {
+		flags = append(flags, "--partition "+text.Shorten(strings.Join(numbers, ","), 40))
+	}
+	return flags
 }
 
 // Select returns the chosen ones of refs.

@@ -1,0 +1,171 @@
+package cmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kafsck/kafsck/internal/bundle"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// command describes one command. The frame does what all have in common: it checks the
+// command line, opens the store, runs the progress bar, flushes, and sets the exit code.
+type command struct {
+	use, short, long string
+	examples         string // one a line, indented by two spaces
+	suggestFor       []string
+	group            commandGroup
+	formats          []ui.Format // beyond text, table and json
+	paths            pathRules
+	shared           sharedFlags
+	// onlyPrints means that nothing is left to do once nobody reads the output.
+	onlyPrints bool
+
+	// flags declares the command's own flags.
+	flags func(*flagSet)
+	// check refuses flags that don't go together, and may change what is opened. Its
+	// errors are usage errors.
+	check func(*request) error
+	// total returns the bytes to read, for the progress bar; nil means unknown.
+	total func(*store.Store) int64
+	// run does the work. The exit code is that of the printer, or 1 after an error.
+	run func(context.Context, *store.Store, *ui.Printer) error
+	// bundle is run for a bundle of kafsck report; nil refuses one.
+	bundle func(context.Context, *bundle.Opened, *ui.Printer) error
+}
+
+// request is a command line that was parsed, before anything is opened.
+type request struct {
+	*flagSet
+	store.Options
+	format ui.Format
+	paths  []string
+}
+
+// commandGroup is a heading in the list of commands.
+type commandGroup string
+
+const (
+	groupCheck  commandGroup = "Check"
+	groupLook   commandGroup = "Look"
+	groupRepair commandGroup = "Save and repair"
+	groupOther  commandGroup = "Other"
+)
+
+// What the help and the completion need to know of a command is in its annotations.
+const (
+	groupKey   = "group"
+	formatsKey = "formats"
+)
+
+func allBytes(s *store.Store) int64 { return s.Size().All }
+func logBytes(s *store.Store) int64 { return s.Size().Logs }
+
+// build returns the command for cobra.
+func (c command) build(global *globalOptions) *cobra.Command {
+	c.formats = append([]ui.Format{ui.Text, ui.Table, ui.JSON}, c.formats...)
+	built := &cobra.Command{
+		Use: c.use, Short: c.short, SuggestFor: c.suggestFor,
+		Long:              c.long + "\n\nExamples:\n" + strings.Trim(c.examples, "\n") + "\n" + exitStatusHelp,
+		Annotations:       map[string]string{groupKey: string(cmp.Or(c.group, groupOther)), formatsKey: strings.Join(namesOf(c.formats), ",")},
+		ValidArgsFunction: c.paths.completion(),
+	}
+	r := &request{flagSet: &flagSet{built, built.Flags()}}
+	c.shared.declare(r)
+	if c.flags != nil {
+		c.flags(r.flagSet)
+	}
+	built.RunE = func(_ *cobra.Command, args []string) error {
+		r.format, r.paths = ui.Format(global.format), args
+		r.Workers, r.Stdin = global.workers, global.streams.In
+		if err := c.checkRequest(r); err != nil {
+			return &exitError{code: ui.ExitUsage, err: err}
+		}
+		return c.execute(built.Context(), global, r)
+	}
+	return built
+}
+
+func (c *command) checkRequest(r *request) error {
+	if !slices.Contains(c.formats, r.format) {
+		return fmt.Errorf("--format %q: %s", r.format, text.List(namesOf(c.formats), "or"))
+	}
+	r.Archives, r.Repeats = c.paths.archives, c.paths.repeats
+	if c.check != nil {
+		if err := c.check(r); err != nil {
+			return err
+		}
+	}
+	return c.paths.checkCount(r)
+}
+
+func (c *command) execute(ctx context.Context, global *globalOptions, r *request) error {
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	if out, ok := global.streams.Out.(*output); ok && c.onlyPrints {
+		out.Lost = func() { time.AfterFunc(unreadFor, func() { end(errUnread) }) }
+	}
+	version, _, _ := versionInfo()
+	p := ui.New(global.streams.Out, global.streams.Err, ui.Options{
+		Format: r.format, Color: ui.When(global.color), Progress: ui.When(global.progress), Quiet: global.quiet, Version: version, Paths: r.paths,
+	})
+	for _, note := range r.notes() {
+		p.Note("note: %s", note)
+	}
+	err := c.openAndRun(ctx, r, p)
+	p.StopProgress()
+	p.Flush()
+	if errors.Is(context.Cause(ctx), errUnread) {
+		return exitWith(ui.ExitFailed) // the rest was not checked
+	}
+	return cmp.Or(err, ctx.Err(), p.Err(), exitWith(p.Code()))
+}
+
+func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (err error) {
+	if c.paths.none {
+		return c.run(ctx, nil, p)
+	}
+	s, err := store.Open(ctx, r.paths, r.Options)
+	if err != nil {
+		return err
+	}
+	defer func() { p.Failed(s.Close()) }()
+	p.Packed = len(s.Archives()) > 0
+	if b, err := bundleAmong(s); b != nil || err != nil {
+		return c.runBundle(ctx, r, b, err, p)
+	}
+	if err := c.paths.checkOpened(s); err != nil {
+		return err
+	}
+	p.Opened(s)
+	p.StartProgress(func() int64 {
+		if c.total == nil {
+			return 0
+		}
+		return c.total(s)
+	}, func() int64 { return s.FS().Counts().Bytes })
+	return c.run(ctx, s, p)
+}
+
+// runBundle makes a command print the answer that it gave when the bundle was made.
+func (c *command) runBundle(ctx context.Context, r *request, b *bundle.Opened, err error, p *ui.Printer) error {
+	switch {
+	case err != nil:
+		return err
+	case len(r.paths) != 1:
+		return usageErrorf("one PATH is a bundle of kafsck report: give no other PATH")
+	case c.bundle == nil:
+		return fmt.Errorf("%s is a bundle without logs, which %s needs: status, sanity-check and recovery read it", r.paths[0], r.command.Name())
+	}
+	p.Note("%s has no logs: this is what kafsck %s found when the bundle was made", r.paths[0], b.Manifest.Kafsck.Version)
+	return c.bundle(ctx, b, p)
+}

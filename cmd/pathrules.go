@@ -1,0 +1,80 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kafsck/kafsck/internal/bundle"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// pathRules say which PATHs a command takes. The zero value takes one or more, or the log
+// dirs of --config. A PATH that can't be opened is reported, and the command runs on the
+// others if there are any.
+type pathRules struct {
+	none     bool // the arguments are no paths, and run gets no store
+	one      bool // exactly one PATH, which leads to exactly one target
+	optional bool // no PATH is fine too
+	archives bool // also archives, compressed files and standard input
+	repeats  bool // read a PATH as often as it is given
+	needAll  bool // don't run unless every PATH could be opened
+	needNone bool // run even if no PATH could be opened
+	// extensions are those of the files that shells complete, besides directories.
+	extensions []string
+}
+
+func (p *pathRules) completion() cobra.CompletionFunc {
+	switch {
+	case p.none:
+		return cobra.NoFileCompletions
+	case p.archives:
+		return files(slices.Concat(p.extensions, packed.Extensions))
+	}
+	return files(p.extensions)
+}
+
+func (p *pathRules) checkCount(r *request) error {
+	n, need := len(r.paths), "at least one PATH"
+	switch {
+	case p.none, n == 0 && p.optional:
+		return nil
+	case p.one && n != 1:
+		need = "one PATH"
+	case n > 0, r.Config != "":
+		return nil
+	}
+	return fmt.Errorf("%s needs %s, and got %d%s", r.command.Name(), need, n, helpHint(r.command))
+}
+
+func (p *pathRules) checkOpened(s *store.Store) error {
+	if targets := s.Targets(); p.one && len(targets) > 1 {
+		var found []string
+		for _, t := range targets {
+			found = append(found, t.Path)
+		}
+		return logdir.Above(s.Named()[0], found)
+	}
+	if p.needAll || len(s.Targets()) == 0 && !p.needNone {
+		return errors.Join(s.Failed()...)
+	}
+	return nil
+}
+
+// bundleAmong opens the first archive that is a bundle, or returns nil.
+func bundleAmong(s *store.Store) (*bundle.Opened, error) {
+	for _, a := range s.Archives() {
+		if !a.Unpacked.Archive {
+			continue
+		}
+		if b, err := bundle.Open(a.Unpacked.Path); !errors.Is(err, fs.ErrNotExist) {
+			return b, err
+		}
+	}
+	return nil, nil
+}

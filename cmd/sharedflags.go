@@ -1,0 +1,65 @@
+package cmd
+
+import (
+	"math"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/text/typed"
+)
+
+// sharedFlags are flags that mean the same in every command that has them. Their values
+// reach the command through the store.
+type sharedFlags uint
+
+const (
+	withPartitions    sharedFlags = 1 << iota // --topic, --partition
+	withSegments                              // --newest, --modified-since
+	withRate                                  // --rate-limit
+	withConfig                                // --config
+	withMetadata                              // --metadata
+	withRelease                               // --kafka-version
+	withIndexSettings                         // --interval, --max-index-size
+
+	withSelection = withPartitions | withSegments | withRate
+	withSettings  = withConfig | withMetadata
+)
+
+func (s sharedFlags) declare(r *request) {
+	if s&withPartitions != 0 {
+		var topics []string
+		var numbers []typed.Range
+		listFlag(r.flagSet, &topics, "topic", "in a log dir: only topics that match `GLOB,...`", "names", atCommas, verbatim).
+			then(func() error { return r.Filter.SetTopics(topics) })
+		r.ranges(&numbers, "partition", "in a log dir: only partitions `N,...`, as in 0-3,7").
+			then(func() error { return r.Filter.SetPartitions(numbers) })
+	}
+	if s&withSegments != 0 {
+		var newest, since int64
+		r.number(&newest, "newest", "only the newest `N` segments of each partition").
+			then(func() error { r.Filter.Newest = int(min(newest, math.MaxInt32)); return nil })
+		r.time(&since, "modified-since", "only segments written since `TIME`, as in 2026-01-31T09:00:00Z or 2h").
+			then(func() error { r.Filter.ModifiedSince = time.UnixMilli(since); return nil })
+	}
+	if s&withRate != 0 {
+		r.rate(&r.Rate, "rate-limit", "read no faster than `RATE`, as in 100MB/s")
+	}
+	if s&withConfig != 0 {
+		r.path(&r.Config, "config", "read the broker's settings from `FILE`, its server.properties; without a PATH, its log dirs too", "properties")
+	}
+	if s&withMetadata != 0 {
+		r.path(&r.Metadata, "metadata", "read topics and replicas from the metadata log at `PATH`, a log dir or __cluster_metadata-0 (default: those in the log dirs)")
+	}
+	if s&withRelease != 0 {
+		r.release(&r.Version, "kafka-version", "the `VERSION` of the broker that will read the files, as in 3.9 (default: the newest)")
+	}
+	if s&withIndexSettings != 0 {
+		r.setting(&r.Typed.IndexInterval, "interval", "index.interval.bytes: `BYTES` between index entries (default: the topic's)")
+		r.setting(&r.Typed.MaxIndexSize, "max-index-size", "segment.index.bytes: the largest index in `BYTES` (default: the topic's)")
+	}
+}
+
+// setting declares a size that overrides a topic's setting. It stays nil unless typed.
+func (f *flagSet) setting(to **int64, name, usage string) *flagValue {
+	var bytes int64
+	return f.size(&bytes, name, usage).between(0, math.MaxInt32).then(func() error { *to = &bytes; return nil })
+}

@@ -1,0 +1,66 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Notes returns what was asked for and has no effect. Silence, or a verdict on no files,
+// must not look like an answer.
+func (s *Store) Notes() (notes []string) {
+	for _, a := range s.archives {
+		if n := a.Unpacked.LeftOut; n > 0 {
+			notes = append(notes, fmt.Sprintf("%s: %s left out", a.Path, text.Count(n, "link or device")))
+		}
+	}
+	if s.properties != nil {
+		for _, t := range s.targets {
+			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
+				notes = append(notes, why)
+			}
+		}
+	}
+	var all []logdir.PartitionRef
+	for _, t := range s.targets {
+		if t.Dir != nil {
+			all = append(all, t.Dir.Partitions...)
+		}
+		if why := s.unchosen(t); why != "" {
+			notes = append(notes, t.Path+": "+why)
+		}
+	}
+	if len(all) > 0 {
+		for _, selector := range s.Filter().Unmatched(all) {
+			notes = append(notes, selector+" matches no partition in the log dirs")
+		}
+	}
+	return notes
+}
+
+// unchosen returns why a target has nothing to read, or why the filter doesn't apply.
+func (s *Store) unchosen(t *logdir.Target) string {
+	const nothingNew = "no segment in it was written since then"
+	f, p := s.Filter(), t.Partition
+	switch {
+	case t.Dir != nil:
+		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.Dir.Partitions), func(ref logdir.PartitionRef) bool {
+			p, err := ref.Open()
+			return err != nil || len(f.Segments(p.Segments)) > 0
+		}) {
+			return nothingNew
+		}
+	case p == nil, p.Unread() != nil: // reported when it is read
+	case len(p.Files()) == 0 && len(p.Issues) > 0:
+		return "no file is in it: there is nothing to look at"
+	case len(p.Files()) == 0:
+		return "an empty directory: there is nothing to look at"
+	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
+		return nothingNew
+	case p.HasName && !f.Match(p.Dir):
+		return "is read because it was named: --topic and --partition choose only within a log dir"
+	}
+	return ""
+}

@@ -1,0 +1,18 @@
+package ui
+
+import (
+	"errors"
+
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Opened reports what a run was asked for and can't give: paths that could not be opened,
+// and the store's notes.
+func (p *Printer) Opened(s *store.Store) {
+	p.Failed(errors.Join(s.Failed()...))
+	if !p.Quiet {
+		for _, note := range s.Notes() {
+			p.Note("note: %s", note)
+		}
+	}
+}
