@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // indexDump writes an index file.
@@ -42,9 +41,9 @@ func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 			return appendInt(dst, " position: ", int64(e.Position))
 		},
 		json: func(dst []byte, e indexfile.OffsetEntry) []byte {
-			dst = appendField(dst, `,"relativeOffset":`, int64(e.RelativeOffset))
-			dst = appendField(dst, `,"offset":`, e.Offset)
-			return appendField(dst, `,"position":`, int64(e.Position))
+			dst = appendInt(dst, `,"relativeOffset":`, int64(e.RelativeOffset))
+			dst = appendInt(dst, `,"offset":`, e.Offset)
+			return appendInt(dst, `,"position":`, int64(e.Position))
 		},
 	})
 }
@@ -62,9 +61,9 @@ func (d *indexDump) times(r io.ReaderAt, size int64) error {
 			return appendInt(dst, " offset: ", e.Offset)
 		},
 		json: func(dst []byte, e indexfile.TimeEntry) []byte {
-			dst = appendField(dst, `,"timestamp":`, e.Timestamp)
-			dst = appendField(dst, `,"relativeOffset":`, int64(e.RelativeOffset))
-			return appendField(dst, `,"offset":`, e.Offset)
+			dst = appendInt(dst, `,"timestamp":`, e.Timestamp)
+			dst = appendInt(dst, `,"relativeOffset":`, int64(e.RelativeOffset))
+			return appendInt(dst, `,"offset":`, e.Offset)
 		},
 	})
 }
@@ -84,11 +83,11 @@ func (d *indexDump) transactions(r io.ReaderAt, size int64) error {
 			return appendInt(dst, " lastStableOffset: ", e.LastStableOffset)
 		},
 		json: func(dst []byte, e indexfile.TxnEntry) []byte {
-			dst = appendField(dst, `,"version":`, int64(e.Version))
-			dst = appendField(dst, `,"producerId":`, e.ProducerID)
-			dst = appendField(dst, `,"firstOffset":`, e.FirstOffset)
-			dst = appendField(dst, `,"lastOffset":`, e.LastOffset)
-			return appendField(dst, `,"lastStableOffset":`, e.LastStableOffset)
+			dst = appendInt(dst, `,"version":`, int64(e.Version))
+			dst = appendInt(dst, `,"producerId":`, e.ProducerID)
+			dst = appendInt(dst, `,"firstOffset":`, e.FirstOffset)
+			dst = appendInt(dst, `,"lastOffset":`, e.LastOffset)
+			return appendInt(dst, `,"lastStableOffset":`, e.LastStableOffset)
 		},
 	})
 }
@@ -133,7 +132,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		case d.Format == JSON:
 			line = append(append(line, `{"type":"`...), objectTypes[layout.Kind]...)
 			line = append(append(line, `","file":`...), d.fileJSON...)
-			line = appendField(line, `,"slot":`, int64(slot))
+			line = appendInt(line, `,"slot":`, int64(slot))
 			line = append(kind.json(line, e), "}\n"...)
 		case d.Format == Text && !hole:
 			line = append(kind.text(line, e), '\n')

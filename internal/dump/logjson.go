@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"strconv"
 
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -18,20 +19,20 @@ func AppendBatch(dst []byte, file string, b *recordbatch.Batch, in recordbatch.I
 func appendBatchJSON(dst, fileJSON []byte, b *recordbatch.Batch, in recordbatch.Inspection) []byte {
 	dst = append(dst, `{"type":"batch","file":`...)
 	dst = append(dst, fileJSON...)
-	dst = appendField(dst, `,"position":`, b.Position)
-	dst = appendField(dst, `,"size":`, b.Size)
-	dst = appendField(dst, `,"baseOffset":`, in.FirstOffset)
-	dst = appendField(dst, `,"lastOffset":`, b.LastOffset())
-	dst = appendField(dst, `,"count":`, int64(in.Count))
-	dst = appendField(dst, `,"baseSequence":`, int64(b.BaseSequence))
-	dst = appendField(dst, `,"lastSequence":`, int64(b.LastSequence()))
-	dst = appendField(dst, `,"producerId":`, b.ProducerID)
-	dst = appendField(dst, `,"producerEpoch":`, int64(b.ProducerEpoch))
-	dst = appendField(dst, `,"partitionLeaderEpoch":`, int64(b.PartitionLeaderEpoch))
+	dst = appendInt(dst, `,"position":`, b.Position)
+	dst = appendInt(dst, `,"size":`, b.Size)
+	dst = appendInt(dst, `,"baseOffset":`, in.FirstOffset)
+	dst = appendInt(dst, `,"lastOffset":`, b.LastOffset())
+	dst = appendInt(dst, `,"count":`, int64(in.Count))
+	dst = appendInt(dst, `,"baseSequence":`, int64(b.BaseSequence))
+	dst = appendInt(dst, `,"lastSequence":`, int64(b.LastSequence()))
+	dst = appendInt(dst, `,"producerId":`, b.ProducerID)
+	dst = appendInt(dst, `,"producerEpoch":`, int64(b.ProducerEpoch))
+	dst = appendInt(dst, `,"partitionLeaderEpoch":`, int64(b.PartitionLeaderEpoch))
 	dst = appendBool(dst, `,"isTransactional":`, b.IsTransactional())
 	dst = appendBool(dst, `,"isControl":`, b.IsControl())
 	if ms, ok := b.DeleteHorizonMs(); ok {
-		dst = appendField(dst, `,"deleteHorizonMs":`, ms)
+		dst = appendInt(dst, `,"deleteHorizonMs":`, ms)
 	} else {
 		dst = append(dst, `,"deleteHorizonMs":null`...)
 	}
@@ -41,13 +42,13 @@ func appendBatchJSON(dst, fileJSON []byte, b *recordbatch.Batch, in recordbatch.
 	if b.IsLegacy() {
 		base = b.MaxTimestamp
 	}
-	dst = appendField(dst, `","baseTimestamp":`, base)
-	dst = appendField(dst, `,"maxTimestamp":`, b.MaxTimestamp)
-	dst = appendField(dst, `,"magic":`, int64(b.Magic))
+	dst = appendInt(dst, `","baseTimestamp":`, base)
+	dst = appendInt(dst, `,"maxTimestamp":`, b.MaxTimestamp)
+	dst = appendInt(dst, `,"magic":`, int64(b.Magic))
 	dst = append(dst, `,"codec":"`...)
 	dst = append(dst, b.Codec().String()...)
-	dst = appendField(dst, `","crc":`, int64(b.CRC))
-	dst = appendField(dst, `,"computedCrc":`, int64(b.ComputedCRC))
+	dst = appendInt(dst, `","crc":`, int64(b.CRC))
+	dst = appendInt(dst, `,"computedCrc":`, int64(b.ComputedCRC))
 	dst = appendBool(dst, `,"valid":`, in.Valid)
 	return append(dst, "}\n"...)
 }
@@ -91,14 +92,14 @@ func (d *logDump) appendControlJSON(dst []byte, b *recordbatch.Batch, r *recordb
 	c, err := recordbatch.ParseControl(r)
 	dst = append(dst, `{"type":"control","file":`...)
 	dst = append(dst, d.fileJSON...)
-	dst = appendField(dst, `,"batchPosition":`, b.Position)
-	dst = appendField(dst, `,"offset":`, r.Offset)
-	dst = appendField(dst, `,"timestamp":`, r.Timestamp)
+	dst = appendInt(dst, `,"batchPosition":`, b.Position)
+	dst = appendInt(dst, `,"offset":`, r.Offset)
+	dst = appendInt(dst, `,"timestamp":`, r.Timestamp)
 	dst = append(dst, `,"controlType":"`...)
 	dst = append(dst, c.Type.String()...)
-	dst = appendField(dst, `","version":`, int64(c.Version))
+	dst = appendInt(dst, `","version":`, int64(c.Version))
 	if c.IsEndTransaction && err == nil {
-		dst = appendField(dst, `,"coordinatorEpoch":`, int64(c.CoordinatorEpoch))
+		dst = appendInt(dst, `,"coordinatorEpoch":`, int64(c.CoordinatorEpoch))
 		return append(dst, "}\n"...)
 	}
 	dst = append(dst, `,"coordinatorEpoch":null,"controlTypeId":`...)
@@ -117,3 +118,5 @@ func (d *logDump) appendControlJSON(dst []byte, b *recordbatch.Batch, r *recordb
 	dst = base64.StdEncoding.AppendEncode(dst, r.Value)
 	return append(dst, `","encoding":"base64"}`+"\n"...)
 }
+
+func appendText(dst []byte, s string) []byte { return jsonvalue.AppendString(dst, []byte(s)) }

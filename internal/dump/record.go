@@ -5,6 +5,7 @@ import (
 	"io"
 	"unicode/utf8"
 
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -67,7 +68,7 @@ func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, 
 			return w.quoted(dst, b, nil)
 		}
 	default:
-		with, ascii := appendEscaped(append(dst, '"'), b)
+		with, ascii := jsonvalue.AppendEscaped(append(dst, '"'), b)
 		if ascii || utf8.Valid(b) {
 			return append(with, '"')
 		}
@@ -95,7 +96,7 @@ func (w *recordWriter) quoted(dst, b []byte, t *Decoder) []byte {
 			w.part = t.append(w.part[:0], part)
 			part = w.part
 		}
-		dst, _ = appendEscaped(dst, part)
+		dst, _ = jsonvalue.AppendEscaped(dst, part)
 		if b = b[n:]; len(b) == 0 {
 			return append(dst, '"')
 		}

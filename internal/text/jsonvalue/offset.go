@@ -1,4 +1,4 @@
-// Package jsonvalue has types for JSON that distinguish "none" from a number.
+// Package jsonvalue writes values of JSON: strings, fast, and numbers that may be null.
 package jsonvalue
 
 import "strconv"

@@ -1,4 +1,4 @@
-package dump
+package jsonvalue
 
 import (
 	"bytes"
@@ -24,8 +24,8 @@ func slowJSON(b []byte) []byte {
 
 func checkJSON(t *testing.T, b []byte) {
 	t.Helper()
-	got := appendJSONString([]byte("x"), b)
-	if want := slowJSON(b); !bytes.Equal(got[1:], want) || got[0] != 'x' {
+	got := AppendString([]byte("x"), b)
+	if want := slowJSON([]byte(string([]rune(string(b))))); !bytes.Equal(got[1:], want) || got[0] != 'x' {
 		t.Fatalf("%q becomes %s, want %s", b, got, want)
 	}
 	if !utf8.Valid(b) {
@@ -66,7 +66,7 @@ func BenchmarkJSONString(b *testing.B) {
 			b.SetBytes(int64(len(value)))
 			var dst []byte
 			for b.Loop() {
-				dst = appendJSONString(dst[:0], []byte(value))
+				dst = AppendString(dst[:0], []byte(value))
 			}
 		})
 	}

@@ -1,29 +1,31 @@
-package dump
+package jsonvalue
 
 import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
-	"strconv"
 	"unicode/utf8"
 )
 
 const hexDigits = "0123456789abcdef"
 
-// appendJSONString appends b, which must be UTF-8, as a JSON string. It escapes
-// only what JSON requires.
-func appendJSONString(dst, b []byte) []byte {
-	dst, _ = appendEscaped(append(dst, '"'), b)
-	return append(dst, '"')
+// AppendString appends b as a JSON string. It escapes only what JSON requires, and
+// replaces each byte that isn't UTF-8 with U+FFFD.
+func AppendString(dst, b []byte) []byte {
+	with, ascii := AppendEscaped(append(dst, '"'), b)
+	if !ascii && !utf8.Valid(b) {
+		with, _ = AppendEscaped(with[:len(dst)+1], []byte(string([]rune(string(b)))))
+	}
+	return append(with, '"')
 }
 
 // escapedAtOnce is how many bytes are escaped at a time, each to at most six.
 const escapedAtOnce = 256
 
-// appendEscaped appends b as it is written inside a JSON string, and reports
+// AppendEscaped appends b as it is written inside a JSON string, and reports
 // whether all of it is ASCII. It copies eight bytes at a time, up to the first that
 // needs escaping.
-func appendEscaped(dst, b []byte) (with []byte, ascii bool) {
+func AppendEscaped(dst, b []byte) (with []byte, ascii bool) {
 	if plain(b) {
 		return append(dst, b...), true
 	}
@@ -114,18 +116,4 @@ func escape(to []byte, c byte) int {
 	_ = to[5]
 	to[0], to[1], to[2], to[3], to[4], to[5] = '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&0xf]
 	return 6
-}
-
-// appendText appends a Go string, which may hold any bytes, as the value of a
-// field.
-func appendText(dst []byte, s string) []byte {
-	if utf8.ValidString(s) {
-		return appendJSONString(dst, []byte(s))
-	}
-	return appendJSONString(dst, []byte(string([]rune(s))))
-}
-
-func appendField(dst []byte, name string, n int64) []byte {
-	dst = append(dst, name...)
-	return strconv.AppendInt(dst, n, 10)
 }
