@@ -1,0 +1,70 @@
+package isolation
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func each(t *testing.T, s *batchtest.Segment, visit func(int, *recordbatch.Batch)) {
+	t.Helper()
+	i := 0
+	for b, err := range recordbatch.NewScanner(bytes.NewReader(s.Data), int64(len(s.Data)), recordbatch.Options{Base: s.Layout.BaseOffset}).Batches() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		visit(i, b)
+		i++
+	}
+}
+
+// The outcomes are those of the broker's index of aborted transactions. Whichever
+// batch is lost, an outcome may become unknown, but never wrong.
+func TestOutcomes(t *testing.T) {
+	for seed := range uint64(10) {
+		s := batchtest.Generate(seed, batchtest.Transactional())
+		var broker batchtest.Producers
+		for c := range s.Layout.All() {
+			broker.Append(c)
+		}
+		stable := int64(math.MaxInt64)
+		for _, p := range broker.Entries() {
+			if p.CurrentTxnFirstOffset >= 0 {
+				stable = min(stable, p.CurrentTxnFirstOffset-1)
+			}
+		}
+		for lost := -1; lost < len(s.Layout.Batches); lost++ {
+			var o Outcomes
+			each(t, s, func(i int, b *recordbatch.Batch) {
+				if i == lost {
+					o.Lose(b.LastOffset() + 1)
+				} else {
+					o.Add(b)
+				}
+			})
+			if _, last := o.Range(); lost < 0 && (last != stable || !o.Settled(last)) {
+				t.Fatalf("seed %d: a consumer reads up to %d, want %d", seed, last, stable)
+			}
+			undecided := int64(0)
+			each(t, s, func(i int, b *recordbatch.Batch) {
+				want := slices.ContainsFunc(broker.Aborted, func(a batchtest.AbortedTxn) bool {
+					return a.ProducerID == b.ProducerID && a.FirstOffset <= b.BaseOffset() && b.BaseOffset() <= a.LastOffset
+				})
+				switch got := o.Aborted(b); {
+				case i == lost, b.IsControl() && o.Hides(b):
+				case got == nil && (lost >= 0 || b.BaseOffset() > stable):
+					undecided += int64(b.Count)
+				case got == nil || *got != want || o.Hides(b) != want:
+					t.Fatalf("seed %d, batch %d lost: offset %d: want aborted %v", seed, lost, b.BaseOffset(), want)
+				}
+			})
+			if o.Undecided() != undecided {
+				t.Fatalf("seed %d, batch %d lost: %d records are undecided, want %d", seed, lost, o.Undecided(), undecided)
+			}
+		}
+	}
+}
