@@ -1,0 +1,141 @@
+package schemas
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/twmb/avro"
+)
+
+// avroType is a type of an Avro schema, with its references resolved.
+type avroType struct {
+	name    string // the full name, or that of a primitive or a collection
+	write   func(*writer, *avroType) *Error
+	members []avroMember // fields, branches, symbols, or the one type of all items
+	size    int          // of a fixed
+	logical logical
+}
+
+type avroMember struct {
+	name  string
+	label string // its JSON: a field's name with the colon, or a symbol
+	*avroType
+}
+
+// compileAvro compiles the last source, which may use the types of the others.
+func compileAvro(sources []source) (codec, error) {
+	var cache avro.SchemaCache
+	var schema *avro.Schema
+	parsed := map[string]bool{} // two references may name types of one schema
+	for _, s := range sources {
+		if parsed[s.text] {
+			continue
+		}
+		parsed[s.text] = true
+		var tree any
+		if err := json.Unmarshal([]byte(s.text), &tree); err != nil {
+			return nil, err
+		}
+		lenient(tree)
+		text, err := json.Marshal(tree)
+		if err == nil {
+			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	types := avroTypes{named: map[string]*avroType{}}
+	var root *avroType
+	types.build(&root, schema.Root(), "")
+	for _, use := range types.uses {
+		if *use.to = cmp.Or(types.named[use.namespace+"."+use.name], types.named[use.name]); *use.to == nil {
+			return nil, fmt.Errorf("unknown type %q", use.name)
+		}
+	}
+	return root, nil
+}
+
+// lenient removes what the library checks and Confluent's deserializer doesn't. None
+// of it changes how a writer's bytes are read.
+func lenient(schema any) {
+	switch node := schema.(type) {
+	case []any:
+		for _, item := range node {
+			lenient(item)
+		}
+	case map[string]any:
+		for _, key := range []string{"default", "aliases", "order", "doc"} {
+			delete(node, key)
+		}
+		// Java ignores a decimal with impossible parameters.
+		precision, _ := node["precision"].(float64)
+		scale, _ := node["scale"].(float64)
+		size, fixed := node["size"].(float64)
+		fits := precision >= 1 && (!fixed || precision <= (8*size-1)*math.Log10(2))
+		if node["logicalType"] == "decimal" && (!fits || scale < 0 || scale > min(precision, maxDecimal)) {
+			delete(node, "logicalType")
+		}
+		for _, key := range []string{"type", "fields", "items", "values"} {
+			lenient(node[key])
+		}
+	}
+}
+
+// avroTypes builds the types of one schema.
+type avroTypes struct {
+	named map[string]*avroType
+	uses  []avroUse
+}
+
+// avroUse is a reference to a named type, which may be defined later.
+type avroUse struct {
+	to              **avroType
+	namespace, name string
+}
+
+func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
+	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
+	if *to = t; t.write == nil {
+		a.uses = append(a.uses, avroUse{to, namespace, strings.TrimPrefix(n.Type, ".")})
+		return
+	}
+	var inner []avro.SchemaField
+	switch n.Type {
+	case "record", "error":
+		namespace, inner = a.define(t, n), n.Fields
+	case "enum", "fixed":
+		a.define(t, n)
+		for _, symbol := range n.Symbols {
+			t.members = append(t.members, avroMember{label: quote(symbol)})
+		}
+		return
+	case "array":
+		inner = []avro.SchemaField{{Type: *n.Items}}
+	case "map":
+		inner = []avro.SchemaField{{Type: *n.Values}}
+	case "union":
+		for _, branch := range n.Branches {
+			inner = append(inner, avro.SchemaField{Type: branch})
+		}
+	}
+	t.members = make([]avroMember, len(inner))
+	for i := range inner {
+		t.members[i] = avroMember{name: inner[i].Name, label: quote(inner[i].Name) + ":"}
+		a.build(&t.members[i].avroType, &inner[i].Type, namespace)
+	}
+}
+
+// define gives a named type its full name, and returns its namespace.
+func (a *avroTypes) define(t *avroType, n *avro.SchemaNode) string {
+	full := n.Name
+	if !strings.Contains(full, ".") {
+		full = n.Namespace + "." + full
+	}
+	t.name = strings.TrimPrefix(full, ".")
+	a.named[t.name] = t
+	return full[:strings.LastIndexByte(full, '.')]
+}

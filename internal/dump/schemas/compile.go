@@ -1,0 +1,100 @@
+package schemas
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"unicode/utf8"
+)
+
+// codec is a compiled schema.
+type codec interface {
+	// decode writes the JSON of w.data from w.at on, and returns the name of its
+	// type. indexes choose a message of a Protobuf schema.
+	decode(w *writer, indexes []int64) (name string, err *Error)
+}
+
+// source is the text of a schema, under the name by which others refer to it.
+type source struct{ name, text string }
+
+func (r *Registry) compile(s *stored) (codec, error) {
+	if s.Format == formatJSON {
+		var c jsonCodec
+		_ = json.Unmarshal([]byte(s.Text), &c) // only for the title: values aren't validated
+		return c, nil
+	}
+	all := closure{registry: r, seen: map[string]bool{}}
+	if err := all.add(fmt.Sprint("schema ", s.ID), s); err != nil {
+		return nil, err
+	}
+	switch s.Format {
+	case formatAvro:
+		return compileAvro(all.sources)
+	case formatProtobuf:
+		return compileProtobuf(all.sources)
+	}
+	return nil, fmt.Errorf("the format %q is not supported", s.Format)
+}
+
+// closure collects a schema after all that it refers to.
+type closure struct {
+	registry *Registry
+	seen     map[string]bool
+	sources  []source
+	size     int
+}
+
+func (c *closure) add(name string, s *stored) error {
+	if c.size += len(s.Text); c.size > maxSchemaText || len(c.seen) > maxReferences {
+		return fmt.Errorf("it exceeds kafsck's limit of %d MiB or %d references", maxSchemaText>>20, maxReferences)
+	}
+	for _, ref := range s.References {
+		if c.seen[ref.Name] {
+			continue // the first reference of a name wins, as in the registry
+		}
+		c.seen[ref.Name] = true
+		named := parseSubject(ref.Subject)
+		named.context = cmp.Or(named.context, s.subject.context)
+		versions := c.registry.versions[named]
+		if ref.Version == -1 && len(versions) > 0 { // the latest
+			ref.Version = slices.Max(slices.Collect(maps.Keys(versions)))
+		}
+		if versions[ref.Version] == nil {
+			return fmt.Errorf("it refers to version %d of subject %q, which is missing", ref.Version, ref.Subject)
+		}
+		if err := c.add(ref.Name, versions[ref.Version]); err != nil {
+			return err
+		}
+	}
+	c.sources = append(c.sources, source{name, s.Text})
+	return nil
+}
+
+// jsonCodec parses JSON without validating it, like Java's deserializer by default.
+type jsonCodec struct {
+	Title string `json:"title"`
+}
+
+func (c jsonCodec) decode(w *writer, _ []int64) (string, *Error) {
+	data := w.data[w.at:]
+	if len(data) > maxText {
+		return c.Title, w.tooLong()
+	}
+	if !utf8.Valid(data) {
+		return c.Title, w.fail("the JSON is not UTF-8")
+	}
+	out := bytes.NewBuffer(w.out)
+	if err := json.Compact(out, data); err != nil {
+		// Only Unmarshal reports the place.
+		if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); ok {
+			w.at += max(int(syntax.Offset)-1, 0)
+		}
+		return c.Title, w.fail("%v", err)
+	}
+	w.out = out.Bytes()
+	return c.Title, nil
+}

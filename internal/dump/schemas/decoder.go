@@ -1,0 +1,170 @@
+package schemas
+
+import (
+	"encoding/binary"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// The first byte of a frame says how it names the schema.
+const (
+	magicID   = 0
+	magicGUID = 1
+)
+
+// Decoder decodes the records of one topic. It is for one goroutine.
+type Decoder struct {
+	key, value sideDecoder
+	record     Record
+}
+
+// sideDecoder decodes the keys or the values.
+type sideDecoder struct {
+	registry *Registry
+	subject  string // such as "orders-value"
+	expected bool   // whether data without a schema is an error
+	last     *stored
+	indexes  []int64
+	writer
+}
+
+// Decoder returns a decoder for a topic, whose name is "" if it is unknown. Keys or
+// values must decode if the topic has a subject for them; with allValues, values
+// always must. Other data is decoded only if every byte fits a known schema.
+func (r *Registry) Decoder(topic string, allValues bool) *Decoder {
+	return &Decoder{
+		key:   sideDecoder{registry: r, subject: topic + "-key", expected: r.has(topic + "-key")},
+		value: sideDecoder{registry: r, subject: topic + "-value", expected: allValues || r.has(topic+"-value")},
+	}
+}
+
+// Decode decodes a record. It returns nil if neither side has a schema or should
+// have one. The result is valid until the next call.
+func (d *Decoder) Decode(r *recordbatch.Record) *Record {
+	var keyHeader, valueHeader recordbatch.Header
+	if r.HeaderCount > 0 {
+		for h := range r.Headers() {
+			switch string(h.Key) {
+			case "__key_schema_id":
+				keyHeader = h
+			case "__value_schema_id":
+				valueHeader = h
+			}
+		}
+	}
+	d.record = Record{}
+	if r.HasKey {
+		d.key.decode(&d.record.Key, r.Key, &keyHeader)
+	}
+	if r.HasValue {
+		d.value.decode(&d.record.Value, r.Value, &valueHeader)
+	}
+	if d.record.Key.Format == "" && d.record.Value.Format == "" && !d.record.Failed() {
+		return nil
+	}
+	return &d.record
+}
+
+// decode decodes data, whose frame is in header if that has a value.
+func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
+	guess := !d.expected && !header.HasValue
+	// Many a plain long is also a frame and a small record.
+	if guess && (len(data) < 5 || len(data) == 8 || data[0] > magicGUID) {
+		return
+	}
+	s, err := d.begin(data, header)
+	if s != nil {
+		to.ID, to.Format = s.ID, s.Format
+	}
+	if err == nil {
+		to.Name, err = d.body(s)
+	}
+	switch {
+	case guess && (err != nil || d.unused):
+		*to = Side{}
+	case err != nil:
+		to.Err = err
+	case s.gone:
+		d.at = 0
+		to.JSON, to.Err = d.out, d.fail("schema %d was deleted permanently, so consumers can't get it", s.ID)
+	default:
+		to.JSON = d.out
+	}
+}
+
+// begin reads the frame, and leaves the writer at the start of the encoded data.
+func (d *sideDecoder) begin(data []byte, header *recordbatch.Header) (*stored, *Error) {
+	if !header.HasValue {
+		d.reset(data)
+		return d.frame()
+	}
+	d.reset(header.Value)
+	s, err := d.frame()
+	if err != nil {
+		err.Byte, err.Reason = 0, "header "+string(header.Key)+": "+err.Reason
+	}
+	d.reset(data)
+	return s, err
+}
+
+// frame reads the id or the GUID of a schema, and Protobuf's message indexes.
+func (d *sideDecoder) frame() (s *stored, err *Error) {
+	switch b := d.data; {
+	case len(b) == 0:
+		return nil, d.fail("no schema id: it is empty")
+	case b[0] > magicGUID:
+		return nil, d.fail("no schema id: unknown magic byte 0x%02x", b[0])
+	case b[0] == magicID && len(b) >= 5:
+		id := int32(binary.BigEndian.Uint32(b[1:]))
+		if d.last == nil || d.last.ID != id {
+			d.last = d.registry.find(id, d.subject)
+		}
+		if s, d.at = d.last, 1; s == nil {
+			return nil, d.fail("schema %d is not among the schemas", id)
+		}
+		d.at += 4
+	case b[0] == magicGUID && len(b) > len(guid{}):
+		id := guid(b[1:])
+		if s, d.at = pick(d.registry.byGUID[id], func(*stored) bool { return true }), 1; s == nil {
+			return nil, d.fail("schema %v is not among the schemas", id)
+		}
+		d.at += len(id)
+	default:
+		d.at = len(b)
+		return nil, d.fail("it ends inside the schema id")
+	}
+	if s.Format == formatProtobuf {
+		err = d.messageIndexes()
+	}
+	return s, err
+}
+
+// messageIndexes reads a count and that many indexes. They are zigzag varints, as
+// Avro's longs are. No index means the first message.
+func (d *sideDecoder) messageIndexes() *Error {
+	d.indexes = d.indexes[:0]
+	count, err := d.long()
+	for err == nil && count <= maxDepth && int64(len(d.indexes)) < count {
+		var index int64
+		index, err = d.long()
+		d.indexes = append(d.indexes, index)
+	}
+	if err != nil || int64(len(d.indexes)) != count {
+		return d.fail("the message indexes are malformed")
+	}
+	if count == 0 {
+		d.indexes = append(d.indexes, 0)
+	}
+	return nil
+}
+
+func (d *sideDecoder) body(s *stored) (name string, err *Error) {
+	c, invalid := s.codec()
+	if invalid != nil {
+		return "", d.fail("kafsck can't use schema %d: %v", s.ID, invalid)
+	}
+	if name, err = c.decode(&d.writer, d.indexes); err == nil && len(d.out) > maxText {
+		err = d.tooLong()
+	}
+	return name, err
+}

@@ -1,0 +1,47 @@
+package schemas
+
+import (
+	"bytes"
+	"encoding/json"
+	"runtime/metrics"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+func allocated() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// Any schema and any value give one line of JSON or an error with a place, within
+// 256 MiB, and leave nothing that changes the next record.
+func FuzzDecode(f *testing.F) {
+	formats := []string{formatAvro, formatProtobuf, formatJSON}
+	for _, c := range avroCases {
+		f.Add(uint8(0), c.schema, []byte(framed(1, c.data)))
+	}
+	for _, c := range protobufCases {
+		f.Add(uint8(1), c.schema, []byte(framed(1, c.data[:min(len(c.data), 2000)])))
+	}
+	f.Add(uint8(2), `{"title":"T"}`, []byte(framed(1, "{\"a\":\n[1]}")))
+	f.Fuzz(func(t *testing.T, format uint8, schema string, value []byte) {
+		before := allocated()
+		d := single(formats[int(format)%len(formats)], " "+schema)
+		r := d.Decode(&recordbatch.Record{HasValue: true, Value: value})
+		if used := allocated() - before; used > 256<<20 {
+			t.Fatalf("%d bytes were allocated", used)
+		}
+		if err := r.Value.Err; (err == nil) == (r.Value.JSON == nil) || err != nil && (err.Byte < 0 || err.Byte > len(value)) {
+			t.Fatalf("JSON %q, error %+v", r.Value.JSON, err)
+		}
+		if line := r.AppendJSON(nil); !json.Valid(line) || !utf8.Valid(line) || bytes.Contains(line, []byte("\n")) {
+			t.Fatalf("not a line of JSON: %q", line)
+		}
+		if first := string(r.Value.JSON) + r.Failure(); shown(d, string(value)) != first {
+			t.Fatalf("the second result differs from %s", first)
+		}
+	})
+}

@@ -1,0 +1,132 @@
+package schemas
+
+import (
+	"math/big"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/avro"
+)
+
+// logical is what the number or the bytes of an Avro type mean. A value that its
+// logical type can't express is written as that of the base type.
+type logical struct {
+	kind  logicalKind
+	scale int64 // digits after the point of a decimal; units in a second of a time
+}
+
+type logicalKind uint8
+
+const (
+	plain logicalKind = iota
+	decimal
+	uuid
+	duration
+	date
+	timeOfDay
+	timestamp
+	localTimestamp
+)
+
+const (
+	maxDecimal = 1000 // bytes and scale; printing a larger one takes too long
+	day        = 24 * 60 * 60
+	// The seconds of the years 1 to 9999, which RFC 3339 can express.
+	firstSecond, lastSecond = -62135596800, 253402300799
+)
+
+var logicalTypes = map[string]logical{
+	"decimal": {kind: decimal}, "uuid": {kind: uuid}, "duration": {kind: duration}, "date": {date, 1},
+	"time-millis": {timeOfDay, 1e3}, "time-micros": {timeOfDay, 1e6},
+	"timestamp-millis": {timestamp, 1e3}, "local-timestamp-millis": {localTimestamp, 1e3},
+	"timestamp-micros": {timestamp, 1e6}, "local-timestamp-micros": {localTimestamp, 1e6},
+	"timestamp-nanos": {timestamp, 1e9}, "local-timestamp-nanos": {localTimestamp, 1e9},
+}
+
+func logicalOf(n *avro.SchemaNode) logical {
+	if !n.OkLogicalType() {
+		return logical{}
+	}
+	l := logicalTypes[n.LogicalType]
+	if l.kind == decimal {
+		l.scale = int64(n.Scale)
+	}
+	return l
+}
+
+func (w *writer) logicalInteger(n int64, l logical) {
+	var seconds, fraction int64
+	switch l.kind {
+	case date:
+		seconds = n * day
+	case timeOfDay, timestamp, localTimestamp:
+		if seconds, fraction = n/l.scale, n%l.scale; fraction < 0 {
+			seconds, fraction = seconds-1, fraction+l.scale
+		}
+	}
+	if l.kind < date || seconds < firstSecond || seconds > lastSecond || l.kind == timeOfDay && (n < 0 || seconds >= day) {
+		w.out = strconv.AppendInt(w.out, n, 10)
+		return
+	}
+	w.moment(seconds, fraction, l)
+}
+
+// moment writes a date, a time or both, with all digits of the fraction's unit, so
+// that the texts sort as the times do.
+func (w *writer) moment(seconds, fraction int64, l logical) {
+	var buffer [len(time.RFC3339)]byte
+	text := time.Unix(seconds, 0).UTC().AppendFormat(buffer[:0], time.RFC3339)[:len(time.DateTime)]
+	switch l.kind {
+	case date:
+		text = text[:len(time.DateOnly)]
+	case timeOfDay:
+		text = text[len(text)-len(time.TimeOnly):]
+	}
+	w.out = append(append(w.out, '"'), text...)
+	if point := len(w.out); l.scale > 1 {
+		w.out = strconv.AppendInt(w.out, l.scale+fraction, 10) // a 1, then the digits with their zeros
+		w.out[point] = '.'
+	}
+	if l.kind == timestamp {
+		w.literal("Z")
+	}
+	w.literal(`"`)
+}
+
+func (w *writer) logicalBytes(b []byte, l logical) *Error {
+	switch {
+	case l.kind == decimal && len(b) > 0 && len(b) <= maxDecimal:
+		w.decimal(b, int(l.scale))
+	case l.kind == uuid && len(b) == len(guid{}):
+		w.literal(quote(guid(b).String()))
+	case l.kind == duration:
+		w.literal(quote(avro.DurationFromBytes(b).String()))
+	default:
+		return w.bytes(b)
+	}
+	return nil
+}
+
+// decimal writes a big-endian two's complement with scale digits after the point.
+func (w *writer) decimal(b []byte, scale int) {
+	w.literal(`"`)
+	digits := len(w.out) + int(b[0]>>7) // after the sign
+	if len(b) <= 8 {
+		n := int64(int8(b[0]))
+		for _, c := range b[1:] {
+			n = n<<8 | int64(c)
+		}
+		w.out = strconv.AppendInt(w.out, n, 10)
+	} else {
+		sign := new(big.Int).Lsh(big.NewInt(int64(b[0]>>7)), uint(8*len(b)))
+		w.out = sign.Sub(new(big.Int).SetBytes(b), sign).Append(w.out, 10)
+	}
+	for len(w.out)-digits <= scale {
+		w.out = slices.Insert(w.out, digits, '0')
+	}
+	if scale > 0 {
+		w.out = slices.Insert(w.out, len(w.out)-scale, '.')
+	}
+	w.literal(`"`)
+}

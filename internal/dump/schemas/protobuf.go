@@ -1,0 +1,301 @@
+package schemas
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+)
+
+// dynamicpb and protojson define the JSON of a message, but they have no limit on
+// memory, don't say where data is wrong, and take twenty times as long as a dump
+// without them. So every message is first walked with protowire, which finds the
+// faults and already gives that JSON for a plain message. The two write the others:
+// well-known types, and messages in which a later value replaces an earlier one.
+
+const (
+	maxDynamic = 256 << 10 // bytes for dynamicpb, which needs up to 300 times as many
+	maxSpans   = 1 << 20   // values that wait to be written
+)
+
+// protobufState is the part of a writer for Protobuf.
+type protobufState struct {
+	schema   *protoSchema
+	spans    []span // of all messages that are open
+	dynamic  bool   // dynamicpb will write a message around this one
+	unpacked int    // bytes of JSON that it will write for the contents of Any values
+}
+
+// span is one value on the wire: a number, or the bytes from start to end.
+type span struct {
+	field      int32
+	packed     bool
+	start, end int32
+	number     uint64
+}
+
+func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
+	m := s.choose(indexes)
+	if m == nil {
+		return "", w.fail("the schema has no message with the indexes %v", indexes)
+	}
+	w.protobuf = protobufState{schema: s, spans: w.protobuf.spans[:0]}
+	return m.name, w.message(m, span{start: int32(w.at), end: int32(len(w.data))})
+}
+
+// message writes the message that is in the bytes of whole.
+func (w *writer) message(m *protoMessage, whole span) *Error {
+	p, start := &w.protobuf, len(w.out)
+	open, inside := len(p.spans), p.dynamic
+	defer func() { p.spans, p.dynamic = p.spans[:open], inside }()
+	spans, replaced, err := w.split(m, whole)
+	if err != nil || m.name == "google.protobuf.Timestamp" && w.timestamp(spans) {
+		return err
+	}
+	dynamic := (replaced || m.wellKnown) && whole.end-whole.start <= maxDynamic
+	p.dynamic = inside || dynamic
+	if dynamic && m.name == "google.protobuf.Any" {
+		if err := w.tryAny(spans, inside); err != nil && inside {
+			return err
+		} else if err != nil {
+			dynamic = false
+		}
+	}
+	if err := w.fields(m, spans); err != nil {
+		return err
+	}
+	if dynamic && !inside {
+		w.rewrite(m, w.data[whole.start:whole.end], start)
+	}
+	return nil
+}
+
+// tryAny walks the content of an Any whose type is known, so that it is within the
+// limits before protojson unpacks it. With keep, its text counts toward the limit of
+// the message around it.
+func (w *writer) tryAny(spans []span, keep bool) *Error {
+	var last [2]span // type_url and value
+	for _, s := range spans {
+		last[s.field%2] = s
+	}
+	url := w.data[last[0].start:last[0].end]
+	m := w.protobuf.schema.messages[protoreflect.FullName(url[bytes.LastIndexByte(url, '/')+1:])]
+	if m == nil {
+		return nil
+	}
+	start, depth := len(w.out), w.depth
+	err := w.open('[')
+	if err == nil {
+		err = w.message(m, last[1])
+	}
+	if keep {
+		w.protobuf.unpacked += len(w.out) - start
+	}
+	w.out, w.depth = w.out[:start], depth
+	if err == nil && w.protobuf.unpacked > maxText {
+		return w.tooLong()
+	}
+	return err
+}
+
+// rewrite replaces the text from start on with that of protojson. The plain fields
+// stay if there is none, as for an Any of an unknown type: consumers read those.
+func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
+	defer func() { _ = recover() }() // protojson trusts a schema that defines a well-known type itself
+	value := dynamicpb.NewMessage(m.descriptor)
+	if proto.Unmarshal(data, value) != nil {
+		return
+	}
+	text, err := protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true, Resolver: w.protobuf.schema.types}.Marshal(value)
+	var compact bytes.Buffer
+	if err == nil && json.Compact(&compact, text) == nil {
+		w.out = append(w.out[:start], compact.Bytes()...)
+	}
+}
+
+// split returns the values of a message's known fields in the order of the schema,
+// and whether one may replace another.
+func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool, err *Error) {
+	p := &w.protobuf
+	first, oneofs, sorted := len(p.spans), uint64(0), true
+	for w.at = int(whole.start); w.at < int(whole.end); {
+		number, wire, n := protowire.ConsumeTag(w.data[w.at:whole.end])
+		if n < 0 || number > protowire.MaxValidNumber {
+			return nil, false, w.fail("a field's tag is malformed")
+		}
+		w.at += n
+		s, err := w.wireValue(number, wire, whole.end)
+		i, known := slices.BinarySearch(m.numbers, number)
+		if !known {
+			if w.unused = true; err != nil {
+				return nil, false, err
+			}
+			continue
+		}
+		f := m.byNumber[i]
+		s.field, s.packed = int32(f.index), wire != f.wire
+		switch {
+		case err != nil:
+			return nil, false, err.in(f.name)
+		case s.packed && (wire != protowire.BytesType || !f.list || f.message != nil):
+			w.unused = true // a value of another wire type is an unknown field
+			continue
+		case len(p.spans) == maxSpans:
+			return nil, false, w.fail("it exceeds kafsck's limit of %d values", maxSpans)
+		}
+		replaced, oneofs = replaced || oneofs&f.oneof != 0, oneofs|f.oneof
+		sorted = sorted && (len(p.spans) == first || p.spans[len(p.spans)-1].field <= s.field)
+		p.spans = append(p.spans, s)
+	}
+	if spans = p.spans[first:]; !sorted {
+		slices.SortStableFunc(spans, func(a, b span) int { return cmp.Compare(a.field, b.field) })
+	}
+	for i := 1; i < len(spans) && !replaced; i++ {
+		f := &m.fields[spans[i].field]
+		replaced = spans[i].field == spans[i-1].field && !f.list && !f.isMap
+	}
+	return spans, replaced, nil
+}
+
+// wireValue reads one value of a wire type.
+func (w *writer) wireValue(number protowire.Number, wire protowire.Type, end int32) (s span, err *Error) {
+	b, n := w.data[w.at:end], 0
+	var content []byte
+	switch wire {
+	case protowire.VarintType:
+		s.number, n = protowire.ConsumeVarint(b)
+	case protowire.Fixed64Type:
+		s.number, n = protowire.ConsumeFixed64(b)
+	case protowire.Fixed32Type:
+		var bits uint32
+		bits, n = protowire.ConsumeFixed32(b)
+		s.number = uint64(bits)
+	case protowire.BytesType:
+		content, n = protowire.ConsumeBytes(b)
+		s.start = int32(w.at + n - len(content))
+	case protowire.StartGroupType:
+		content, n = protowire.ConsumeGroup(number, b)
+		s.start = int32(w.at)
+	default:
+		return s, w.fail("no value has the wire type %d", wire)
+	}
+	if n < 0 {
+		return s, w.fail("the value is cut short or malformed")
+	}
+	w.at += n
+	s.end = s.start + int32(len(content))
+	return s, nil
+}
+
+// fields writes a message as an object. A field that is absent has its default,
+// unless the schema distinguishes the two.
+func (w *writer) fields(m *protoMessage, spans []span) *Error {
+	if err := w.open('{'); err != nil {
+		return err
+	}
+	for i := range m.fields {
+		f, n := &m.fields[i], 0
+		for n < len(spans) && int(spans[n].field) == i {
+			n++
+		}
+		if n == 0 && f.required && !w.protobuf.dynamic {
+			return w.fail("the required field is missing").in(f.name)
+		}
+		if n == 0 && f.optional {
+			continue
+		}
+		if err := w.field(f, spans[:n]); err != nil {
+			return err.in(f.name)
+		}
+		spans = spans[n:]
+	}
+	w.close('}')
+	return nil
+}
+
+func (w *writer) field(f *protoField, spans []span) (err *Error) {
+	w.literal(f.label)
+	switch {
+	case f.list:
+		return w.collection(f, spans, '[', ']')
+	case f.isMap:
+		return w.collection(f, spans, '{', '}')
+	case len(spans) == 0:
+		return w.item(f, span{})
+	}
+	for err = w.item(f, spans[0]); err == nil && len(spans) > 1; spans = spans[1:] {
+		w.literal(f.label) // in JSON too, the last value of a name counts
+		err = w.item(f, spans[1])
+	}
+	return err
+}
+
+func (w *writer) collection(f *protoField, spans []span, opening, closing byte) *Error {
+	err := w.open(opening)
+	for i := 0; err == nil && i < len(spans); i++ {
+		switch s := spans[i]; {
+		case f.isMap:
+			err = w.entry(f.message, s)
+		case s.packed:
+			if err := w.packed(f, s); err != nil {
+				return err
+			}
+		default:
+			err = w.item(f, s)
+		}
+		if err != nil {
+			return err.inItem(i)
+		}
+	}
+	w.close(closing)
+	return cmp.Or(err, w.next())
+}
+
+func (w *writer) packed(f *protoField, whole span) (err *Error) {
+	for w.at = int(whole.start); err == nil && w.at < int(whole.end); {
+		var s span
+		if s, err = w.wireValue(0, f.wire, whole.end); err == nil {
+			err = w.item(f, s)
+		}
+	}
+	return err
+}
+
+// entry writes the key and the value of a map's entry.
+func (w *writer) entry(m *protoMessage, whole span) *Error {
+	spans, _, err := w.split(m, whole)
+	var pair [2]span
+	key, open := len(w.out), len(w.protobuf.spans)-len(spans)
+	for i, s := range spans {
+		if err == nil && i > 0 && spans[i-1].field == s.field { // what is replaced must be valid too
+			err = w.value(&m.fields[s.field], pair[s.field])
+			w.out = w.out[:key]
+		}
+		pair[s.field] = s
+	}
+	w.protobuf.spans = w.protobuf.spans[:open]
+	if err == nil {
+		err = w.value(&m.fields[0], pair[0])
+	}
+	if err != nil {
+		return err
+	}
+	if w.out[key] != '"' {
+		w.out = append(slices.Insert(w.out, key, '"'), '"')
+	}
+	w.literal(":")
+	return w.item(&m.fields[1], pair[1])
+}
+
+func (w *writer) item(f *protoField, s span) *Error {
+	if err := w.value(f, s); err != nil {
+		return err
+	}
+	return w.next()
+}

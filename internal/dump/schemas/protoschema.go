@@ -1,0 +1,244 @@
+package schemas
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bufbuild/protocompile"
+	"github.com/bufbuild/protocompile/linker"
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
+	"github.com/bufbuild/protocompile/walk"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/dynamicpb"
+)
+
+// protoSchema is a compiled Protobuf schema.
+type protoSchema struct {
+	top      []*protoMessage // those that the first message index counts
+	messages map[protoreflect.FullName]*protoMessage
+	files    protoregistry.Files
+	types    *dynamicpb.Types
+	spelled  map[protoreflect.FullName]bool // entries of maps that the text has as messages
+}
+
+// protoMessage is what decoding needs of a message's descriptor, looked up once.
+type protoMessage struct {
+	descriptor protoreflect.MessageDescriptor
+	name       string
+	wellKnown  bool // of google.protobuf, where many types have a JSON form of their own
+	fields     []protoField
+	numbers    []protowire.Number // ascending
+	byNumber   []*protoField      // in the order of numbers
+	nested     []*protoMessage    // as the descriptor has them
+	written    []*protoMessage    // as the text has them: without the entries of map<> fields
+}
+
+type protoField struct {
+	name, label string
+	index       int
+	kind        protoreflect.Kind
+	wire        protowire.Type
+	oneof       uint64 // one bit for all fields of a oneof
+	message     *protoMessage
+	enum        protoreflect.EnumDescriptor
+
+	list, isMap, required, optional, utf8 bool
+}
+
+// compileProtobuf compiles the last source, which may import the others.
+func compileProtobuf(sources []source) (codec, error) {
+	s := &protoSchema{messages: map[protoreflect.FullName]*protoMessage{}, spelled: map[protoreflect.FullName]bool{}}
+	parsed := map[string]*descriptorpb.FileDescriptorProto{}
+	for _, src := range sources {
+		var err error
+		if parsed[src.name], err = s.parse(src); err != nil {
+			return nil, err
+		}
+	}
+	compiler := protocompile.Compiler{MaxParallelism: 1, Resolver: protocompile.WithStandardImports(
+		protocompile.ResolverFunc(func(path string) (protocompile.SearchResult, error) {
+			if file := parsed[path]; file != nil {
+				return protocompile.SearchResult{Proto: file}, nil
+			}
+			if text, ok := knownImport(path); ok {
+				return protocompile.SearchResult{Source: strings.NewReader(text)}, nil
+			}
+			return protocompile.SearchResult{}, fmt.Errorf("it imports %q without a reference", path)
+		}))}
+	files, err := compiler.Compile(context.Background(), sources[len(sources)-1].name)
+	if err != nil {
+		return nil, err
+	}
+	file, err := s.register(files[0])
+	if err != nil {
+		return nil, err
+	}
+	// A schema that only passes on one public import stands for that file.
+	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
+		file = file.Imports().Get(0)
+	}
+	s.top, s.types = s.all(file.Messages()), dynamicpb.NewTypes(&s.files)
+	return s, nil
+}
+
+// parse parses a file without its custom options, which don't change the encoding
+// and whose definitions the registry doesn't demand. It accepts the entry of a map
+// as a message with the option map_entry, as older registries wrote it.
+func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto, err error) {
+	defer func() { // the parser panics on some texts; the compiler guards it likewise
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%s: syntax error", src.name)
+		}
+	}()
+	handler := reporter.NewHandler(nil)
+	tree, err := parser.Parse(src.name, strings.NewReader(src.text), handler)
+	if err != nil {
+		return nil, err
+	}
+	result, err := parser.ResultFromAST(tree, false, handler)
+	if err != nil {
+		return nil, err
+	}
+	file = result.FileDescriptorProto()
+	file.Service = nil
+	dropOptions(file)
+	return file, walk.DescriptorProtos(file, func(name protoreflect.FullName, d proto.Message) error {
+		entry := dropOptions(d)
+		switch d := d.(type) {
+		case *descriptorpb.DescriptorProto:
+			if entry {
+				d.Options.MapEntry, s.spelled[name] = new(true), true
+			}
+		case *descriptorpb.FieldDescriptorProto:
+			d.Label = d.GetLabel().Enum()
+		}
+		return nil
+	})
+}
+
+// dropOptions removes custom options and map_entry, and returns the latter's value.
+func dropOptions(d proto.Message) (mapEntry bool) {
+	m := d.ProtoReflect()
+	options := m.Get(m.Descriptor().Fields().ByName("options")).Message()
+	list := options.Get(options.Descriptor().Fields().ByName("uninterpreted_option")).List()
+	kept := 0
+	for i := range list.Len() {
+		switch o := list.Get(i).Message().Interface().(*descriptorpb.UninterpretedOption); {
+		case slices.ContainsFunc(o.GetName(), (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension):
+		case o.GetName()[0].GetNamePart() == "map_entry":
+			mapEntry = o.GetIdentifierValue() == "true"
+		default:
+			list.Set(kept, list.Get(i))
+			kept++
+		}
+	}
+	if kept < list.Len() {
+		list.Truncate(kept)
+	}
+	return mapEntry
+}
+
+// register validates a file and its imports, and prepares all their messages.
+func (s *protoSchema) register(linked protoreflect.FileDescriptor) (protoreflect.FileDescriptor, error) {
+	if file, err := s.files.FindFileByPath(linked.Path()); err == nil {
+		return file, nil
+	}
+	for i := range linked.Imports().Len() {
+		if _, err := s.register(linked.Imports().Get(i).FileDescriptor); err != nil {
+			return nil, err
+		}
+	}
+	var described *descriptorpb.FileDescriptorProto
+	if result, ok := linked.(linker.Result); ok {
+		described = result.FileDescriptorProto()
+	} else {
+		described = protodesc.ToFileDescriptorProto(linked)
+	}
+	file, err := protodesc.NewFile(described, &s.files)
+	if err != nil {
+		return nil, err
+	}
+	s.all(file.Messages())
+	return file, s.files.RegisterFile(file)
+}
+
+func (s *protoSchema) all(list protoreflect.MessageDescriptors) []*protoMessage {
+	messages := make([]*protoMessage, list.Len())
+	for i := range messages {
+		messages[i] = s.message(list.Get(i))
+	}
+	return messages
+}
+
+func (s *protoSchema) message(d protoreflect.MessageDescriptor) *protoMessage {
+	if m := s.messages[d.FullName()]; m != nil {
+		return m
+	}
+	m := &protoMessage{descriptor: d, name: string(d.FullName()), wellKnown: d.FullName().Parent() == "google.protobuf"}
+	s.messages[d.FullName()] = m
+	for i := range d.Fields().Len() {
+		m.fields = append(m.fields, s.field(d.Fields().Get(i)))
+		m.numbers = append(m.numbers, d.Fields().Get(i).Number())
+	}
+	slices.Sort(m.numbers)
+	for _, n := range m.numbers {
+		m.byNumber = append(m.byNumber, &m.fields[d.Fields().ByNumber(n).Index()])
+	}
+	m.nested = s.all(d.Messages())
+	m.written = slices.DeleteFunc(slices.Clone(m.nested), func(n *protoMessage) bool {
+		return n.descriptor.IsMapEntry() && !s.spelled[n.descriptor.FullName()]
+	})
+	return m
+}
+
+func (s *protoSchema) field(d protoreflect.FieldDescriptor) protoField {
+	f := protoField{
+		name: d.TextName(), label: quote(d.TextName()) + ":", index: d.Index(), kind: d.Kind(), enum: d.Enum(),
+		list: d.IsList(), isMap: d.IsMap(), required: d.Cardinality() == protoreflect.Required,
+		optional: d.HasPresence(), utf8: d.Syntax() == protoreflect.Proto3,
+	}
+	if oneof := d.ContainingOneof(); oneof != nil && !oneof.IsSynthetic() {
+		f.oneof = 1 << (oneof.Index() % 64)
+	}
+	if d.Message() != nil {
+		f.message = s.message(d.Message())
+	}
+	switch f.kind {
+	case protoreflect.Fixed32Kind, protoreflect.Sfixed32Kind, protoreflect.FloatKind:
+		f.wire = protowire.Fixed32Type
+	case protoreflect.Fixed64Kind, protoreflect.Sfixed64Kind, protoreflect.DoubleKind:
+		f.wire = protowire.Fixed64Type
+	case protoreflect.StringKind, protoreflect.BytesKind, protoreflect.MessageKind:
+		f.wire = protowire.BytesType
+	case protoreflect.GroupKind:
+		f.wire = protowire.StartGroupType
+	}
+	return f
+}
+
+// choose returns the message that the indexes of a frame lead to, or nil. Java counts
+// nested messages in the text; other clients count in the descriptor, which has a
+// hidden message for each map. Java's count wins if it leads anywhere.
+func (s *protoSchema) choose(indexes []int64) (m *protoMessage) {
+	written, nested := s.top, s.top
+	for _, i := range indexes {
+		switch {
+		case i < 0 || i >= int64(len(nested)):
+			return nil
+		case i < int64(len(written)):
+			m = written[i]
+		default:
+			m = nested[i]
+		}
+		written, nested = m.written, m.nested
+	}
+	return m
+}

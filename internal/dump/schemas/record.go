@@ -1,0 +1,109 @@
+package schemas
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// Record is the decoded key and value of a record.
+type Record struct{ Key, Value Side }
+
+// Side is a key or a value. It has both JSON and Err if its schema was deleted for
+// good: kafsck can read it, and consumers can't.
+type Side struct {
+	JSON   []byte // one line; nil if it wasn't decoded
+	ID     int32  // of the schema
+	Format string // AVRO, PROTOBUF or JSON; "" without a known schema
+	Name   string // of the record or message; may be ""
+	Err    *Error
+}
+
+// Error says where and why a key or a value doesn't decode.
+type Error struct {
+	Byte   int    // counted from the start of the key or value, with its frame
+	Field  string // such as "items[2].price"; may be ""
+	Reason string // may quote a number or a byte of the contents
+}
+
+// in puts the name of a field, or an index in brackets, before the error's field.
+func (e *Error) in(outer string) *Error {
+	const longest, more = 200, "..."
+	switch {
+	case len(e.Field) > longest:
+		e.Field = more + strings.TrimPrefix(e.Field, more)
+	case e.Field == "" || e.Field[0] == '[':
+		e.Field = outer + e.Field
+	default:
+		e.Field = outer + "." + e.Field
+	}
+	return e
+}
+
+func (e *Error) inItem(i int) *Error { return e.in("[" + strconv.Itoa(i) + "]") }
+
+func (e *Error) describe(side string) string {
+	if e.Field == "" {
+		return fmt.Sprintf("%s, byte %d: %s", side, e.Byte, e.Reason)
+	}
+	return fmt.Sprintf("%s, byte %d, field %s: %s", side, e.Byte, e.Field, e.Reason)
+}
+
+// Failed reports whether the key or the value has an error.
+func (r *Record) Failed() bool { return r.Key.Err != nil || r.Value.Err != nil }
+
+// Failure describes the errors of both sides. It is "" if there are none.
+func (r *Record) Failure() string {
+	var parts []string
+	if r.Key.Err != nil {
+		parts = append(parts, r.Key.Err.describe("key"))
+	}
+	if r.Value.Err != nil {
+		parts = append(parts, r.Value.Err.describe("value"))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Redact removes all that comes from the contents. Errors keep their places.
+func (r *Record) Redact() {
+	for _, s := range []*Side{&r.Key, &r.Value} {
+		if s.JSON = nil; s.Err != nil {
+			s.Err.Reason = "undecodable"
+		}
+	}
+}
+
+// AppendJSON appends the record as an object. Its first fields are those of a
+// decoded record of Kafka's own topics.
+func (r *Record) AppendJSON(dst []byte) []byte {
+	dst = r.Key.appendContent(append(dst, `{"type":"SCHEMA_REGISTRY","typeId":null,"version":null,"key":`...))
+	dst = r.Value.appendContent(append(dst, `,"value":`...))
+	dst = r.Key.appendSchema(append(dst, `,"keySchema":`...))
+	dst = r.Value.appendSchema(append(dst, `,"valueSchema":`...))
+	return append(appendOrNull(append(dst, `,"error":`...), r.Failure()), '}')
+}
+
+func (s *Side) appendContent(dst []byte) []byte {
+	if s.JSON == nil {
+		return append(dst, "null"...)
+	}
+	return append(dst, s.JSON...)
+}
+
+func (s *Side) appendSchema(dst []byte) []byte {
+	if s.Format == "" {
+		return append(dst, "null"...)
+	}
+	dst = strconv.AppendInt(append(dst, `{"id":`...), int64(s.ID), 10)
+	dst = appendOrNull(append(dst, `,"format":`...), s.Format)
+	return append(appendOrNull(append(dst, `,"name":`...), s.Name), '}')
+}
+
+func appendOrNull(dst []byte, s string) []byte {
+	if s == "" {
+		return append(dst, "null"...)
+	}
+	return jsonvalue.AppendString(dst, []byte(s))
+}

@@ -1,0 +1,207 @@
+// Package schemas decodes keys and values that were written with a schema registry:
+// Avro, Protobuf and JSON in Confluent's framing. The schemas come from the records
+// of the registry's topic, or from an export; no registry is asked.
+package schemas
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// The limits. A record or a schema beyond one of them is an error on that record.
+const (
+	maxText       = 16 << 20 // bytes of JSON for one key or value
+	maxDepth      = 500      // levels of nesting in a key or value
+	maxSchemaText = 2 << 20  // bytes of a schema with all that it refers to
+	maxReferences = 1000     // schemas that a schema refers to, directly or not
+)
+
+// The formats, as the registry names them.
+const (
+	formatAvro     = "AVRO"
+	formatProtobuf = "PROTOBUF"
+	formatJSON     = "JSON"
+)
+
+// stored is one version of a subject, as the topic and the export have it.
+type stored struct {
+	Subject    string      `json:"subject"`
+	Version    int32       `json:"version"`
+	ID         int32       `json:"id"`
+	Format     string      `json:"schemaType"`
+	Text       string      `json:"schema"`
+	References []reference `json:"references"`
+	Deleted    bool        `json:"deleted"` // softly: the id still works
+	identity
+
+	subject subject
+	gone    bool // deleted for good: the registry no longer knows it
+	codec   func() (codec, error)
+}
+
+type reference struct {
+	Name    string `json:"name"`
+	Subject string `json:"subject"`
+	Version int32  `json:"version"`
+}
+
+// subject is a name in a context. The default context is "".
+type subject struct{ context, name string }
+
+// parseSubject splits a name such as ":.eu:orders-value".
+func parseSubject(s string) subject {
+	if rest, ok := strings.CutPrefix(s, ":."); ok {
+		context, name, _ := strings.Cut(rest, ":")
+		return subject{context, name}
+	}
+	return subject{"", s}
+}
+
+// Registry holds the schemas of a registry. Once it is filled, several goroutines
+// may use it. A schema is compiled at its first use.
+type Registry struct {
+	versions map[subject]map[int32]*stored
+	byID     map[int32][]*stored // of all contexts, oldest first
+	byGUID   map[guid][]*stored
+	byName   map[string][]*stored // by the subject's name without its context
+}
+
+// NewRegistry returns an empty registry.
+func NewRegistry() *Registry {
+	return &Registry{map[subject]map[int32]*stored{}, map[int32][]*stored{}, map[guid][]*stored{}, map[string][]*stored{}}
+}
+
+// Apply replays one record of the registry's topic, as KafkaStoreMessageHandler
+// does, and reports whether it held a schema. A nil value is a tombstone. Like the
+// registry, it skips a record that it doesn't understand.
+func (r *Registry) Apply(key, value []byte) bool {
+	var k struct {
+		Type    string `json:"keytype"`
+		Subject string `json:"subject"`
+		Version int32  `json:"version"`
+	}
+	s := new(stored)
+	if json.Unmarshal(key, &k) != nil || value != nil && json.Unmarshal(value, s) != nil {
+		return false
+	}
+	named := parseSubject(k.Subject)
+	switch {
+	case value == nil:
+		if old := r.versions[named][k.Version]; old != nil && k.Type == "SCHEMA" {
+			old.gone = true
+		}
+	case k.Type == "SCHEMA" && s.Text != "":
+		s.Subject, s.Version = k.Subject, k.Version
+		r.add(s)
+		return true
+	case k.Type == "DELETE_SUBJECT":
+		for version, old := range r.versions[named] {
+			old.Deleted = old.Deleted || version <= s.Version
+		}
+	case k.Type == "CLEAR_SUBJECT":
+		r.clear(named, k.Subject == "")
+	}
+	return false
+}
+
+// clear deletes for good what was deleted softly: in a subject, in a whole context
+// if the subject has no name, or everywhere.
+func (r *Registry) clear(named subject, everywhere bool) {
+	for s, versions := range r.versions {
+		if everywhere || s == named || named.name == "" && s.context == named.context {
+			for _, old := range versions {
+				old.gone = old.gone || old.Deleted
+			}
+		}
+	}
+}
+
+// Import adds the answer of GET /schemas?deleted=true, or several of its pages one
+// after the other, and returns the number of schemas.
+func (r *Registry) Import(export string) (n int, err error) {
+	for pages := json.NewDecoder(strings.NewReader(export)); pages.More(); {
+		var page []stored
+		if err := pages.Decode(&page); err != nil {
+			if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+				err = errors.New("the JSON is no list of schemas")
+			}
+			return n, fmt.Errorf("not an answer of GET /schemas: %w", err)
+		}
+		for i := range page {
+			if page[i].Text != "" {
+				r.add(&page[i])
+				n++
+			}
+		}
+	}
+	return n, nil
+}
+
+func (r *Registry) add(s *stored) {
+	s.subject, s.Format = parseSubject(s.Subject), cmp.Or(s.Format, formatAvro)
+	if old := r.living(s.subject.context, s.ID); old != nil && old.Text != s.Text {
+		return // the registry ignores a second schema under a living id
+	}
+	if old := r.versions[s.subject][s.Version]; old != nil && old.ID == s.ID && old.Text == s.Text {
+		old.Deleted, old.gone = s.Deleted, false
+		return
+	}
+	if r.versions[s.subject] == nil {
+		r.versions[s.subject] = map[int32]*stored{}
+	}
+	r.versions[s.subject][s.Version] = s
+	id := s.guid()
+	r.byID[s.ID] = append(r.byID[s.ID], s)
+	r.byGUID[id] = append(r.byGUID[id], s)
+	r.byName[s.subject.name] = append(r.byName[s.subject.name], s)
+	s.codec = sync.OnceValues(func() (codec, error) { return r.compile(s) })
+}
+
+// pick returns the first living schema that fits, or else the last deleted one.
+func pick(list []*stored, fits func(*stored) bool) (found *stored) {
+	for _, s := range list {
+		if fits(s) {
+			if found = s; !s.gone {
+				break
+			}
+		}
+	}
+	return found
+}
+
+// living returns the schema that has an id in a context now, or nil.
+func (r *Registry) living(context string, id int32) *stored {
+	return pick(r.byID[id], func(s *stored) bool { return !s.gone && s.subject.context == context })
+}
+
+// has reports whether any context has a subject of that name.
+func (r *Registry) has(name string) bool {
+	return slices.ContainsFunc(r.byName[name], func(s *stored) bool { return !s.gone })
+}
+
+// find returns the schema that a consumer gets for an id under a subject's name, or
+// nil. Ids repeat across contexts; the first three places are those of the
+// registry's getSchemaKeyUsingContexts.
+func (r *Registry) find(id int32, name string) *stored {
+	list := r.byID[id]
+	s := cmp.Or(
+		pick(list, func(s *stored) bool { return s.subject == subject{"", name} }),
+		pick(list, func(s *stored) bool { return s.subject.name == name }),
+		pick(list, func(s *stored) bool { return s.subject.context == "" }),
+	)
+	// Clients that name subjects after records have their context in the registry's
+	// address. It is known if only one context has the id.
+	if s == nil && len(list) > 0 && !r.has(name) &&
+		!slices.ContainsFunc(list, func(s *stored) bool { return s.subject.context != list[0].subject.context }) {
+		s = list[len(list)-1]
+	}
+	if s != nil && s.gone {
+		return cmp.Or(r.living(s.subject.context, id), s)
+	}
+	return s
+}

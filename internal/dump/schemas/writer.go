@@ -1,0 +1,100 @@
+package schemas
+
+import (
+	"encoding/base64"
+	"fmt"
+	"math"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// writer turns one key or value into JSON, within the limits. It keeps its memory
+// for the next one.
+type writer struct {
+	data   []byte
+	at     int // the next byte of data, or the one that is wrong
+	out    []byte
+	depth  int
+	unused bool // the schema doesn't explain every byte
+
+	avro     avroValues
+	protobuf protobufState
+}
+
+func (w *writer) reset(data []byte) {
+	w.data, w.at, w.out, w.depth, w.unused = data, 0, w.out[:0], 0, false
+}
+
+func (w *writer) fail(format string, args ...any) *Error {
+	return &Error{Byte: w.at, Reason: fmt.Sprintf(format, args...)}
+}
+
+func (w *writer) tooLong() *Error {
+	return w.fail("its JSON exceeds kafsck's limit of %d MiB", maxText>>20)
+}
+
+// open begins an object or an array.
+func (w *writer) open(bracket byte) *Error {
+	if w.depth++; w.depth > maxDepth {
+		return w.fail("it exceeds kafsck's limit of %d levels", maxDepth)
+	}
+	w.out = append(w.out, bracket)
+	return nil
+}
+
+// next ends a member or an item. Items that take no bytes still give text, so the
+// limit on text also bounds the time.
+func (w *writer) next() *Error {
+	if len(w.out) > maxText {
+		return w.tooLong()
+	}
+	w.out = append(w.out, ',')
+	return nil
+}
+
+// close ends an object or an array.
+func (w *writer) close(bracket byte) {
+	w.depth--
+	if last := &w.out[len(w.out)-1]; *last == ',' {
+		*last = bracket
+	} else {
+		w.out = append(w.out, bracket)
+	}
+}
+
+func (w *writer) literal(s string) { w.out = append(w.out, s...) }
+
+func (w *writer) text(b []byte) *Error {
+	if len(w.out)+len(b) > maxText {
+		return w.tooLong()
+	}
+	w.out = jsonvalue.AppendString(w.out, b)
+	return nil
+}
+
+func (w *writer) bytes(b []byte) *Error {
+	if len(w.out)+len(b) > maxText {
+		return w.tooLong()
+	}
+	w.out = append(base64.StdEncoding.AppendEncode(append(w.out, '"'), b), '"')
+	return nil
+}
+
+// float writes the shortest number that reads back as x. JSON has only finite ones.
+func (w *writer) float(x float64, bits int) {
+	switch size := math.Abs(x); {
+	case math.IsNaN(x):
+		w.literal(`"NaN"`)
+	case math.IsInf(x, 1):
+		w.literal(`"Infinity"`)
+	case math.IsInf(x, -1):
+		w.literal(`"-Infinity"`)
+	case size != 0 && (size < 1e-6 || size >= 1e21):
+		w.out = strconv.AppendFloat(w.out, x, 'e', -1, bits)
+	default:
+		w.out = strconv.AppendFloat(w.out, x, 'f', -1, bits)
+	}
+}
+
+func quote(s string) string { return string(jsonvalue.AppendString(nil, []byte(s))) }
