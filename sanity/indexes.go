@@ -98,15 +98,15 @@ func (x *indexes) end(s *segmentCheck) {
 	add := func(list []finding.Finding) {
 		for i := range list {
 			p.report.add(list[i])
-			if list[i].Code == finding.IndexBeyondLog && !t.here.any(damaged) {
-				// The log was longer: that explains other things past its end.
-				t.lose(damaged)
-				end.Damaged = true
-			}
 		}
 	}
 	if x.offsets != nil {
 		add(x.offsets.End(&end))
+		if !end.Damaged && x.offsets.Outlives() {
+			// The log was longer: that explains other things past its end.
+			t.lose(damaged)
+			end.Damaged = true
+		}
 		end.Interval = x.offsets.Distance()
 		x.displaced(s)
 		x.sparse(s)

@@ -192,7 +192,6 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	})
 	x.forgiveTail(end, x.due())
 	x.shifted(end)
-	x.doubtPastLog()
 	all := x.report(end, x.describe)
 	x.consequences(all, x.astray, x.tell)
 	return all

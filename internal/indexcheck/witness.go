@@ -103,11 +103,11 @@ func LastTimedOffset(r *indexfile.TimeReader) (offset int64, ok bool) {
 	return r.BaseOffset() + offsets.last, times.step > 0 && times.credible() && offsets.credible()
 }
 
-// doubtPastLog blames the index for its entries past the log, unless it is
-// otherwise sound.
-func (x *Offsets) doubtPastLog() {
+// Outlives reports after End whether the log was longer: the index has entries
+// past it, and is otherwise sound.
+func (x *Offsets) Outlives() bool {
 	if !slices.Contains(x.states, pastLog) {
-		return
+		return false
 	}
 	var all offsetSeries
 	sound := x.Layout.Remainder == 0
@@ -117,12 +117,5 @@ func (x *Offsets) doubtPastLog() {
 		straddles := s == offsetRange && i+1 < len(x.states) && x.states[i+1] == pastLog
 		sound = sound && (!s.wrong() || s == pastLog || straddles)
 	}
-	if sound && all.credible() {
-		return
-	}
-	for i, s := range x.states {
-		if s == pastLog {
-			x.states[i] = outside
-		}
-	}
+	return sound && all.credible()
 }
