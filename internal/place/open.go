@@ -32,6 +32,8 @@ type Options struct {
 	// System, if not nil, wraps each directory that this package opens. It is for
 	// tests.
 	System func(System) System
+
+	private bool // a new directory belongs to this user alone
 }
 
 // Dir is an open directory to write to. It is for one goroutine.
@@ -61,8 +63,8 @@ func Open(path string, o Options) (*Dir, error) {
 		own = nil
 	}
 	err = root.check(path, o.Sources, o.Needs, own)
-	var access Access
-	if err == nil && len(missing) > 0 {
+	access := Access{dirMode: 0o700, uid: -1, gid: -1}
+	if err == nil && len(missing) > 0 && !o.private {
 		access, err = AccessOf(o.Sources...)
 	}
 	for _, name := range missing {

@@ -118,3 +118,8 @@ func builtOn(device, whole string, depth int) bool {
 	return path == whole || filepath.Dir(path) == whole ||
 		slices.ContainsFunc(parts, func(part string) bool { return builtOn(part, whole, depth-1) })
 }
+
+// fileSystem identifies the file system of a file.
+func fileSystem(_ string, info fs.FileInfo) string {
+	return fmt.Sprint(info.Sys().(*syscall.Stat_t).Dev)
+}

@@ -50,3 +50,6 @@ func same(a, b entry) bool { return os.SameFile(a, b) }
 
 // onDisk returns false: disks can't be read on Windows.
 func onDisk(_, _ entry) bool { return false }
+
+// fileSystem identifies the file system of a file.
+func fileSystem(path string, _ fs.FileInfo) string { return filepath.VolumeName(path) }

@@ -1,0 +1,190 @@
+package place
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// EditorOptions describe what an [Editor] may change.
+type EditorOptions struct {
+	// Own reports whether the caller uses a name in the editor's own directory.
+	Own func(name string) bool
+	// Fault, if not nil, is called before each write and instead of each sync. Its
+	// error is that of the operation. It is for tests.
+	Fault func(operation, path string) error
+}
+
+// Editor changes log directories whose locks it holds, and a directory of its own
+// outside of them. All paths are absolute. Each change is durable when it returns.
+type Editor struct {
+	own     *Dir
+	logDirs []string
+	fault   func(operation, path string) error
+}
+
+// OpenEditor locks the log directories, and opens or creates the editor's own
+// directory. If errors.Is(err, ErrRefused) is true, nothing was changed.
+func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) {
+	locks, err := LockLogDirs(logDirs...)
+	if err != nil {
+		return nil, err
+	}
+	own, err := Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
+	if err != nil {
+		return nil, errors.Join(err, locks.Release())
+	}
+	own.locks = locks
+	return &Editor{own: own, logDirs: logDirs, fault: o.Fault}, nil
+}
+
+// Close releases all locks.
+func (e *Editor) Close() error { return e.own.Close() }
+
+// Below returns the path relative to dir, if it is dir itself or below it.
+func Below(dir, path string) (relative string, ok bool) {
+	relative, err := filepath.Rel(dir, path)
+	return relative, err == nil && filepath.IsLocal(relative)
+}
+
+// in opens a directory that the editor may change, and syncs it after the change.
+func (e *Editor) in(dir string, change func(rooted) error) error {
+	contains := func(top string) bool { _, ok := Below(top, dir); return ok }
+	if !contains(e.own.path) && !slices.ContainsFunc(e.logDirs, contains) {
+		return refuse(dir, "is in none of the locked log directories")
+	}
+	return within(dir, func(r rooted) error {
+		if err := change(r); err != nil {
+			return err
+		}
+		return e.sync(dir, r.Sync)
+	})
+}
+
+// do performs one write.
+func (e *Editor) do(operation, path string, write func() error) (err error) {
+	if e.fault != nil {
+		err = e.fault(operation, path)
+	}
+	if err == nil {
+		err = write()
+	}
+	if inner, ok := errors.AsType[*fs.PathError](err); ok {
+		err = inner.Err // it has only a part of the path
+	}
+	if err != nil {
+		return &fs.PathError{Op: operation, Path: path, Err: err}
+	}
+	return nil
+}
+
+func (e *Editor) sync(path string, sync func() error) error {
+	if e.fault != nil {
+		sync = func() error { return nil }
+	}
+	return e.do("sync", path, sync)
+}
+
+// MkdirAll creates a private directory and its parents.
+func (e *Editor) MkdirAll(path string) error {
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := e.MkdirAll(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return e.in(filepath.Dir(path), func(r rooted) error {
+		return e.do("mkdir", path, func() error { return r.Mkdir(filepath.Base(path)) })
+	})
+}
+
+// Rename renames an entry of a directory. It replaces a file of the new name.
+func (e *Editor) Rename(dir, from, to string) error {
+	return e.in(dir, func(r rooted) error {
+		return e.do("rename", filepath.Join(dir, to), func() error { return r.Rename(from, to) })
+	})
+}
+
+// RemoveAll removes a path with everything below it, if it exists.
+func (e *Editor) RemoveAll(path string) error {
+	tree, err := Scan(path)
+	if len(tree) == 0 {
+		return err
+	}
+	name := filepath.Base(path)
+	return e.in(filepath.Dir(path), func(r rooted) error {
+		return e.do("remove", path, func() error {
+			for _, n := range tree {
+				if n.Mode.IsDir() && n.Mode&0o200 == 0 {
+					_ = r.Chmod(n.In(name), 0o700) // or RemoveAll reports it
+				}
+			}
+			return r.RemoveAll(name)
+		})
+	})
+}
+
+// Record replaces everything from a position on in a file of the editor's own
+// directory. That drops the torn end of an earlier call.
+func (e *Editor) Record(name string, position int64, content []byte) error {
+	path := e.own.Path(name)
+	return e.in(e.own.path, func(r rooted) error {
+		f, err := r.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o600)
+		if err != nil {
+			return err
+		}
+		err = e.do("write", path, func() error {
+			if err := f.Truncate(position); err != nil {
+				return err
+			}
+			_, err := f.WriteAt(content, position)
+			return err
+		})
+		if err == nil {
+			err = e.sync(path, f.Sync)
+		}
+		return errors.Join(err, f.Close())
+	})
+}
+
+// SetAccess gives these nodes of a directory their owners and modes, in this order.
+// It skips those that don't exist.
+func (e *Editor) SetAccess(dir string, nodes []Node) error {
+	return e.in(dir, func(r rooted) error {
+		for _, n := range nodes {
+			n.Modified = 0
+			if err := e.conform(r, n.In("."), n); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// conform gives an entry the owner, mode and time of a node. It only sets what
+// differs, because only the owner may set anything.
+func (e *Editor) conform(r rooted, name string, want Node) error {
+	return e.do("set owner and mode of", filepath.Join(r.Name(), name), func() error {
+		info, err := r.Lstat(name)
+		if err != nil {
+			return err
+		}
+		is := NodeOf(info)
+		if is.UID != want.UID || is.GID != want.GID {
+			if err := r.Lchown(name, want.UID, want.GID); err != nil {
+				return fmt.Errorf("%w; run kafsck as root or as user %d", errors.Unwrap(err), want.UID)
+			}
+		}
+		if is.Mode != want.Mode && is.Mode.Type() != fs.ModeSymlink {
+			err = r.Chmod(name, want.Mode)
+		}
+		if err == nil && want.Modified != 0 && is.Modified != want.Modified {
+			err = r.Chtimes(name, time.Time{}, time.Unix(0, want.Modified))
+		}
+		return err
+	})
+}

@@ -1,0 +1,112 @@
+package journal
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// accessSteps returns one step for each change of owners or modes that has an effect.
+func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
+	planned := make(map[string]place.Node) // by path, after the steps so far
+	for _, c := range changes {
+		if !c.setsAccess() {
+			continue
+		}
+		at, err := j.locate(c.Path)
+		if err != nil {
+			return nil, err
+		}
+		tree, err := place.Scan(j.path(at))
+		if err != nil {
+			return nil, err
+		}
+		s := step{location: location{at.LogDir, path.Dir(at.Name)}, Access: true}
+		for _, n := range tree {
+			full := n.In(j.path(at))
+			if earlier, ok := planned[full]; ok {
+				n.Mode, n.UID, n.GID = earlier.Mode, earlier.UID, earlier.GID
+			}
+			n = place.Node{Name: path.Join(path.Base(at.Name), n.Name), Mode: n.Mode, UID: n.UID, GID: n.GID}
+			if after := c.access(n); after != n {
+				planned[full] = after
+				s.Before, s.After = append(s.Before, n), append(s.After, after)
+			}
+		}
+		if len(s.After) > 0 {
+			steps = append(steps, s)
+		}
+	}
+	return steps, nil
+}
+
+// access returns a node with the owner or mode that the change gives it.
+func (c Change) access(n place.Node) place.Node {
+	if c.uid >= 0 {
+		n.UID = c.uid
+	}
+	if c.gid >= 0 {
+		n.GID = c.gid
+	}
+	if c.Op == OpPermit {
+		n.Mode |= ownersBits(n.Mode)
+	}
+	return n
+}
+
+func ownersBits(mode fs.FileMode) fs.FileMode {
+	if mode.IsDir() {
+		return 0o700
+	}
+	return 0o600
+}
+
+// model returns the owner and mode for a new file or directory at a path: those of
+// what is there, or of the nearest one that the broker wrote.
+func model(at string, kind fs.FileMode) (place.Node, error) {
+	if info, err := os.Stat(at); err == nil && info.Mode().Type() == kind {
+		return place.NodeOf(info), nil
+	}
+	dir := filepath.Dir(at)
+	info, err := os.Stat(dir)
+	if err != nil {
+		return place.Node{}, err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.Type() == kind && brokerWrote(e) {
+			info, err = e.Info()
+			break
+		}
+	}
+	if err != nil {
+		return place.Node{}, err
+	}
+	n := place.NodeOf(info)
+	if n.Mode.Type() != kind {
+		n.Mode = fileMode(n.Mode)
+	}
+	n.Mode |= ownersBits(kind)
+	return n, nil
+}
+
+// fileMode returns the mode of files in a directory with this mode.
+func fileMode(dir fs.FileMode) fs.FileMode { return dir & 0o666 }
+
+// brokerWrote reports whether an entry is a broker's own. Another user may have
+// formatted the log directory.
+func brokerWrote(e fs.DirEntry) bool {
+	if e.IsDir() {
+		name, ok := logdir.ParsePartitionDir(e.Name())
+		return ok && name.Marker == logdir.NoMarker
+	}
+	kind := logdir.ParseName(e.Name()).Kind
+	return kind != logdir.KindUnknown && kind != logdir.KindMetaProperties && kind != logdir.KindBootstrapCheckpoint &&
+		!strings.HasPrefix(e.Name(), brokerlock.Name)
+}

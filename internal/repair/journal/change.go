@@ -1,0 +1,56 @@
+package journal
+
+// Op is a kind of change.
+type Op string
+
+// The kinds of change.
+const (
+	OpPut      Op = "put"
+	OpMoveAway Op = "move-away"
+	OpMakeDir  Op = "make-directory"
+	OpChown    Op = "chown"
+	OpPermit   Op = "permit"
+)
+
+// Change is one change to an entry of a log directory or of a partition's directory.
+// New files get the owner and mode of the file that they replace, or of their
+// neighbours.
+type Change struct {
+	Op   Op
+	Path string
+
+	from     string
+	length   int64 // of the part of from; −1 for all
+	data     []byte
+	uid, gid int
+}
+
+// Put makes path a copy of a file or of a directory. A missing directory around it
+// is made.
+func Put(path, from string) Change { return PutPrefix(path, from, -1) }
+
+// PutPrefix makes path a copy of the first bytes of a file, which may be path itself.
+func PutPrefix(path, from string, length int64) Change {
+	return Change{Op: OpPut, Path: path, from: from, length: length}
+}
+
+// Write makes path a file with this content.
+func Write(path string, data []byte) Change { return Change{Op: OpPut, Path: path, data: data} }
+
+// MoveAway moves a file or a directory to the journal's directory. What other
+// changes put at or below the path takes its place.
+func MoveAway(path string) Change { return Change{Op: OpMoveAway, Path: path} }
+
+// MakeDir makes a directory, unless it exists.
+func MakeDir(path string) Change { return Change{Op: OpMakeDir, Path: path} }
+
+// Chown changes the owner of a path and of everything below it. An id of −1 stays
+// as it is. The path may be a log directory itself.
+func Chown(path string, uid, gid int) Change {
+	return Change{Op: OpChown, Path: path, uid: uid, gid: gid}
+}
+
+// Permit lets the owner read and write a path and everything below it.
+func Permit(path string) Change { return Change{Op: OpPermit, Path: path, uid: -1, gid: -1} }
+
+func (c Change) setsAccess() bool { return c.Op == OpChown || c.Op == OpPermit }

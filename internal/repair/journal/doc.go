@@ -1,0 +1,21 @@
+// Package journal applies the changes of a repair, so that a killed run can go on or
+// back, and undoes them.
+//
+// The changes of one [Journal.Apply] are a round:
+//
+//  1. The round is recorded with all its steps, and with a stamp of every other file
+//     in the log directories.
+//  2. Old files are linked or copied to the journal's directory. New files are made
+//     beside their places, under names that a broker ignores. Only this part needs
+//     space, and it changes nothing that a broker uses.
+//  3. Each step is recorded, and then taken by one rename. After a kill only the last
+//     recorded step is in doubt, and the disk shows whether it was taken.
+//
+// An undo is a round of the opposite steps, so it survives a kill in the same way.
+//
+// The directory holds:
+//
+//	journal.jsonl             one JSON object a line; the first has the version
+//	old/ROUND/N-LOGDIR/…      what was replaced or moved away
+//	staged/                   new files, while a run builds them
+package journal

@@ -1,0 +1,152 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// Options are optional.
+type Options struct {
+	// Progress is called with the bytes of a round that are prepared so far.
+	Progress func(done, total int64)
+	// Fault is place.EditorOptions.Fault, for tests.
+	Fault func(operation, path string) error
+}
+
+// Journal changes log directories while it holds their locks. It is for one
+// goroutine.
+type Journal struct {
+	history
+	dir      string
+	editor   *place.Editor
+	progress func(done, total int64)
+	stages   int
+	linked   map[string]bool // staged files that have a name in a log directory
+}
+
+// Open locks the log directories and opens the journal in dir, which is new, empty,
+// or that of an earlier run on the same log directories.
+func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
+	j := &Journal{progress: o.Progress, linked: make(map[string]bool)}
+	if j.dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+	logDirs = slices.Clone(logDirs)
+	for i := range logDirs {
+		if logDirs[i], err = realPath(logDirs[i]); err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(logDirs)
+	logDirs = slices.Compact(logDirs)
+
+	_, noJournal := os.Stat(filepath.Join(dir, fileName))
+	j.editor, err = place.OpenEditor(j.dir, logDirs, place.EditorOptions{Fault: o.Fault, Own: func(name string) bool {
+		return name == "lost+found" || noJournal == nil && (name == fileName || name == oldName || name == stagedName)
+	}})
+	if err != nil {
+		return nil, err
+	}
+	if err := j.load(logDirs); err != nil {
+		return nil, errors.Join(err, j.editor.Close())
+	}
+	return j, nil
+}
+
+func realPath(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(path)
+}
+
+// load reads the journal, or begins it.
+func (j *Journal) load(logDirs []string) (err error) {
+	j.history, err = readHistory(j.dir)
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return err
+	case j.size == 0:
+		return j.write(record{Type: typeHeader, Version: Version, LogDirs: logDirs})
+	case !slices.Equal(j.logDirs, logDirs):
+		return fmt.Errorf("%s: %w: it belongs to a repair of %s; name these log dirs, or a new directory",
+			j.dir, place.ErrRefused, strings.Join(j.logDirs, ", "))
+	}
+	return j.editor.RemoveAll(j.staged())
+}
+
+func (j *Journal) staged() string { return filepath.Join(j.dir, stagedName) }
+
+// Close removes the staged files and releases the locks.
+func (j *Journal) Close() error {
+	return errors.Join(j.editor.RemoveAll(j.staged()), j.editor.Close())
+}
+
+// Stage returns a new, empty directory for files that will be put into place. They
+// must not change afterwards.
+func (j *Journal) Stage() (string, error) {
+	j.stages++
+	path := filepath.Join(j.staged(), strconv.Itoa(j.stages))
+	return path, j.editor.MkdirAll(path)
+}
+
+// Changed reports whether there is anything to undo.
+func (j *Journal) Changed() bool { return j.last() != nil || j.open != nil && j.open.prepared }
+
+// Resume finishes the round of a killed run, and returns the number of steps that
+// were left. A round that wasn't prepared is dropped. Plan the changes afterwards.
+func (j *Journal) Resume(ctx context.Context) (int, error) {
+	r := j.open
+	if r == nil {
+		return 0, j.sweep()
+	}
+	taken, err := j.settle()
+	if err != nil {
+		return 0, err
+	}
+	if !r.prepared || r.Undo || slices.ContainsFunc(r.Steps[taken:], j.lacksTemp) {
+		return 0, j.end(taken)
+	}
+	if r.Steps[r.taken].Access {
+		taken = r.taken // it may be half done
+	}
+	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
+}
+
+// Apply makes the changes, in the order that is safest if a broker starts between two
+// of them. It skips those that change nothing. After an error, Resume or [Undo] can
+// follow.
+func (j *Journal) Apply(ctx context.Context, changes []Change) error {
+	if j.open != nil {
+		return fmt.Errorf("%s: an interrupted repair must be resumed first", j.dir)
+	}
+	// Owners come first: new files get those of the old ones.
+	for _, plan := range []func([]Change) ([]step, error){j.accessSteps, j.fileSteps} {
+		steps, err := plan(changes)
+		if err != nil {
+			return err
+		}
+		if len(steps) == 0 {
+			continue
+		}
+		if last := j.last(); last != nil {
+			if err := j.verify(last, last.taken); err != nil {
+				return fmt.Errorf("%w; name a new directory for another repair", err)
+			}
+		}
+		if err := j.run(ctx, &round{Steps: steps}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

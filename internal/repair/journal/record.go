@@ -1,0 +1,174 @@
+package journal
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// Version is the version of the journal's format.
+const Version = 1
+
+// The names in the journal's directory.
+const (
+	fileName   = "journal.jsonl"
+	oldName    = "old"
+	stagedName = "staged"
+)
+
+// The types of records.
+const (
+	typeHeader = "repair-journal"
+	typeRound  = "round" // a round is about to be prepared
+	typeStep   = "step"  // so many steps are taken, and the next one is about to be
+	typeEnd    = "end"   // so many steps are taken, and no more will be
+)
+
+// record is one line of the journal.
+type record struct {
+	Type    string   `json:"type"`
+	Version int      `json:"version,omitempty"`
+	LogDirs []string `json:"log_dirs,omitempty"`
+	Round   *round   `json:"round,omitempty"`
+	Taken   int      `json:"taken,omitempty"`
+}
+
+// round is a list of steps that are prepared together.
+type round struct {
+	// Undo means that the steps take back those of the last round.
+	Undo  bool   `json:"undo,omitempty"`
+	Steps []step `json:"steps"`
+	// Stamps has for each log directory the state of all that no step replaces.
+	Stamps []stamps `json:"stamps"`
+
+	number   int
+	prepared bool
+	taken    int
+}
+
+// location is a path in one of the journal's log directories.
+type location struct {
+	LogDir int    `json:"log_dir"`
+	Name   string `json:"name"` // slash-separated
+}
+
+// step turns one tree into another by a single rename.
+type step struct {
+	location
+	Before place.Tree `json:"before,omitempty"`
+	After  place.Tree `json:"after,omitempty"`
+	// Temp is the other name in the rename, in the same directory.
+	Temp string `json:"temp,omitempty"`
+	// Access means that there is no rename: the nodes get other owners or modes.
+	Access bool `json:"access,omitempty"`
+
+	sources map[string]place.Source // of the files of After
+}
+
+// history is what the records of a journal add up to.
+type history struct {
+	logDirs []string
+	applied []*round // rounds that have ended, and have steps in effect
+	open    *round   // the round that hasn't ended, if any
+	rounds  int
+	size    int64 // of the complete records
+}
+
+// readHistory reads the journal in a directory. It ignores a torn last line: its
+// step was never begun.
+func readHistory(dir string) (h history, err error) {
+	path := filepath.Join(dir, fileName)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return h, err
+	}
+	for line := range bytes.Lines(data[:bytes.LastIndexByte(data, '\n')+1]) {
+		var r record
+		err := json.Unmarshal(line, &r)
+		if r.Version > Version {
+			return h, fmt.Errorf("%s: the journal has version %d, and this kafsck reads version %d; use the kafsck that wrote it", path, r.Version, Version)
+		}
+		if err == nil {
+			err = h.add(r)
+		}
+		if err != nil {
+			return h, fmt.Errorf("%s: the journal is damaged at position %d: %w", path, h.size, err)
+		}
+		h.size += int64(len(line))
+	}
+	return h, nil
+}
+
+// add takes a record into account.
+func (h *history) add(r record) error {
+	counts := h.open != nil && r.Taken >= h.open.taken && r.Taken <= len(h.open.Steps)
+	switch {
+	case r.Type == typeHeader && h.size == 0:
+		h.logDirs = r.LogDirs
+	case r.Type == typeRound && h.open == nil && h.fits(r.Round):
+		h.rounds++
+		h.open = r.Round
+		h.open.number = h.rounds
+	case r.Type == typeStep && counts && r.Taken < len(h.open.Steps):
+		h.open.prepared, h.open.taken = true, r.Taken
+	case r.Type == typeEnd && counts:
+		if h.open.taken = r.Taken; h.open.Undo {
+			h.last().taken -= r.Taken
+		} else {
+			h.applied = append(h.applied, h.open)
+		}
+		h.applied = slices.DeleteFunc(h.applied, func(r *round) bool { return r.taken == 0 })
+		h.open = nil
+	default:
+		return errors.New("the record doesn't follow from those before it")
+	}
+	return nil
+}
+
+// last returns the last round that is in effect, or nil.
+func (h *history) last() *round {
+	if len(h.applied) == 0 {
+		return nil
+	}
+	return h.applied[len(h.applied)-1]
+}
+
+// fits reports whether a round can follow, and stays inside the log directories.
+func (h *history) fits(r *round) bool {
+	if r == nil || len(r.Stamps) != len(h.logDirs) || r.Undo && (h.last() == nil || h.last().taken != len(r.Steps)) {
+		return false
+	}
+	outside := func(n place.Node) bool { return !filepath.IsLocal(n.Name) }
+	return !slices.ContainsFunc(r.Steps, func(s step) bool {
+		return s.LogDir < 0 || s.LogDir >= len(h.logDirs) || !filepath.IsLocal(s.Name) || !s.Access && !isTemp(s.Temp) ||
+			slices.ContainsFunc(s.Before, outside) || slices.ContainsFunc(s.After, outside)
+	})
+}
+
+// path returns the absolute path of a location.
+func (h *history) path(l location) string {
+	return filepath.Join(h.logDirs[l.LogDir], filepath.FromSlash(l.Name))
+}
+
+// write makes a record durable.
+func (j *Journal) write(r record) error {
+	line, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	line = append(line, '\n')
+	if err := j.editor.Record(fileName, j.size, line); err != nil {
+		return err
+	}
+	if err := j.add(r); err != nil {
+		return err
+	}
+	j.size += int64(len(line))
+	return nil
+}

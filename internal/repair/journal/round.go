@@ -1,0 +1,231 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// A broker ignores unknown files, but an unknown directory keeps it from starting. So
+// a temporary directory has the name of a partition that is being deleted.
+const (
+	tempFile      = "repair"
+	tempDirPrefix = "kafsck-repair-0.000000000000000000000000"
+)
+
+func tempName(s step, number uint32) string {
+	if s.Before.IsDir() || s.After.IsDir() {
+		return fmt.Sprintf("%s%08x-%s", tempDirPrefix, number, logdir.Delete)
+	}
+	return logdir.TempName(tempFile, number)
+}
+
+func isTemp(name string) bool {
+	original, ok := logdir.CutTemp(name)
+	return filepath.Base(name) == name && (ok && original == tempFile || strings.HasPrefix(name, tempDirPrefix))
+}
+
+func (j *Journal) tempPath(s step) string {
+	return filepath.Join(filepath.Dir(j.path(s.location)), s.Temp)
+}
+
+// lacksTemp reports whether a step has a new tree that isn't under its temporary name.
+func (j *Journal) lacksTemp(s step) bool {
+	if s.Access || len(s.After) == 0 {
+		return false
+	}
+	temp, err := place.Scan(j.tempPath(s))
+	return err != nil || stampOf(temp) != stampOf(s.After)
+}
+
+func (j *Journal) keptDir(round int) string {
+	return filepath.Join(j.dir, oldName, strconv.Itoa(round))
+}
+
+// keptPath returns where a round keeps what was at a location.
+func (j *Journal) keptPath(round int, l location) string {
+	logDir := fmt.Sprintf("%d-%s", l.LogDir+1, filepath.Base(j.logDirs[l.LogDir]))
+	return filepath.Join(j.keptDir(round), logDir, filepath.FromSlash(l.Name))
+}
+
+// linksTo returns the files of a tree as sources. Empty files need none.
+func linksTo(top string, t place.Tree) map[string]place.Source {
+	sources := make(map[string]place.Source)
+	for _, n := range t {
+		if n.Size > 0 {
+			sources[n.Name] = place.Source{Path: n.In(top), Link: true}
+		}
+	}
+	return sources
+}
+
+// run records a round, prepares it and takes its steps.
+func (j *Journal) run(ctx context.Context, r *round) (err error) {
+	copies := j.copiesFor(r)
+	if err := place.Room(copies); err != nil {
+		return err
+	}
+	r.Stamps = make([]stamps, len(j.logDirs))
+	for i := range r.Stamps {
+		if r.Stamps[i], err = j.stamp(i, r); err != nil {
+			return err
+		}
+	}
+	if err := j.write(record{Type: typeRound, Round: r}); err != nil {
+		return err
+	}
+	if err := j.prepare(ctx, copies); err != nil {
+		// The sweep makes room for the record. If either fails, the next run does it.
+		_, _ = j.sweep(), j.end(0)
+		return err
+	}
+	return j.takeSteps(ctx, 0)
+}
+
+// copiesFor gives the steps of the next round their temporary names, and returns the
+// copies that must exist before the first is taken.
+func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
+	kept, first := make(map[location]bool), rand.Uint32()
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		if s.Access {
+			continue
+		}
+		s.Temp = tempName(*s, first+uint32(i))
+		if !r.Undo && len(s.Before) > 0 && !kept[s.location] {
+			kept[s.location] = true
+			copies = append(copies, place.Copy{
+				Path: j.keptPath(j.rounds+1, s.location), Tree: s.Before,
+				Sources: linksTo(j.path(s.location), s.Before), Private: true,
+			})
+		}
+		if len(s.After) > 0 {
+			copies = append(copies, place.Copy{Path: j.tempPath(*s), Tree: s.After, Sources: s.sources})
+		}
+	}
+	return copies
+}
+
+func (j *Journal) prepare(ctx context.Context, copies []place.Copy) error {
+	var done, total int64
+	for _, c := range copies {
+		total += c.Tree.Size()
+	}
+	progress := func(bytes int64) {
+		if done += bytes; j.progress != nil {
+			j.progress(done, total)
+		}
+	}
+	for _, c := range copies {
+		if err := j.editor.MkdirAll(filepath.Dir(c.Path)); err != nil {
+			return err
+		}
+		if err := j.editor.Make(ctx, c, progress); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// takeSteps takes the steps of the open round from one on. They are quick, so an
+// interrupt doesn't stop them half way.
+func (j *Journal) takeSteps(ctx context.Context, from int) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	steps := j.open.Steps
+	for i := from; i < len(steps); i++ {
+		if err := j.write(record{Type: typeStep, Taken: i}); err != nil {
+			return err
+		}
+		if err := j.take(steps[i]); err != nil {
+			return err
+		}
+	}
+	return j.end(len(steps))
+}
+
+func (j *Journal) take(s step) error {
+	path := j.path(s.location)
+	dir, name := filepath.Dir(path), filepath.Base(path)
+	switch {
+	case s.Access:
+		return j.editor.SetAccess(path, s.After)
+	case len(s.After) > 0:
+		return j.editor.Rename(dir, s.Temp, name)
+	}
+	if err := j.editor.Rename(dir, name, s.Temp); err != nil {
+		return err
+	}
+	return j.editor.RemoveAll(j.tempPath(s))
+}
+
+// settle returns how many steps of the open round were taken, after checking that
+// nobody else has written since.
+func (j *Journal) settle() (taken int, err error) {
+	r := j.open
+	if !r.prepared {
+		return 0, nil
+	}
+	taken = r.taken
+	s := r.Steps[taken]
+	if s.Access {
+		// It may be half done. Either way an undo still has to restore it.
+		if !r.Undo {
+			taken++
+		}
+		return taken, j.verify(r, taken)
+	}
+	now, err := place.Scan(j.path(s.location))
+	if err != nil {
+		return 0, err
+	}
+	if stampOf(now) == stampOf(s.After) && (len(now) == 0 || j.lacksTemp(s)) {
+		taken++
+	}
+	return taken, j.verify(r, taken)
+}
+
+// end ends the open round.
+func (j *Journal) end(taken int) error {
+	if err := j.write(record{Type: typeEnd, Taken: taken}); err != nil {
+		return err
+	}
+	return j.sweep()
+}
+
+// sweep removes the temporary files of all runs, and the kept files of rounds that
+// aren't in effect: these are in their places.
+func (j *Journal) sweep() (err error) {
+	for number := 1; number <= j.rounds; number++ {
+		if !slices.ContainsFunc(j.applied, func(r *round) bool { return r.number == number }) {
+			err = errors.Join(err, j.editor.RemoveAll(j.keptDir(number)))
+		}
+	}
+	for _, dir := range j.logDirs {
+		err = errors.Join(err, j.sweepDir(dir, true))
+	}
+	return err
+}
+
+func (j *Journal) sweepDir(dir string, isLogDir bool) (err error) {
+	entries, _ := os.ReadDir(dir) // nothing was written where nothing can be listed
+	for _, e := range entries {
+		path := filepath.Join(dir, e.Name())
+		if isTemp(e.Name()) {
+			err = errors.Join(err, j.editor.RemoveAll(path))
+		} else if isLogDir && !e.Type().IsRegular() {
+			err = errors.Join(err, j.sweepDir(path, false))
+		}
+	}
+	return err
+}

@@ -1,0 +1,124 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// ErrWritten means that the log directories are not as the repair left them. Old or
+// prepared files would no longer fit, and could replace new records.
+var ErrWritten = errors.New("a broker or another program has written there since the repair")
+
+// stamps has a stamp for each entry of a log directory.
+type stamps map[string]string
+
+// unknown is the stamp of a directory that couldn't be listed.
+const unknown = "unknown"
+
+// stampOf returns a hash of the names, sizes and times of a tree, in any order.
+func stampOf(t place.Tree) string {
+	var sum uint64
+	for _, n := range t {
+		if n.Unread {
+			return unknown
+		}
+		h := fnv.New64a()
+		h.Write(fmt.Appendln(nil, n.Size, n.Modified, uint32(n.Mode.Type()), n.Name, n.Target))
+		sum += h.Sum64()
+	}
+	return strconv.FormatUint(sum, 16)
+}
+
+// expected returns the tree at each location of a round after so many steps.
+func (r *round) expected(taken int) map[location]place.Tree {
+	trees := make(map[location]place.Tree)
+	for i, s := range r.Steps {
+		switch _, seen := trees[s.location]; {
+		case s.Access:
+		case i < taken:
+			trees[s.location] = s.After
+		case !seen:
+			trees[s.location] = s.Before
+		}
+	}
+	return trees
+}
+
+// stamp returns the stamps of a log directory, without what a round replaces.
+func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
+	entries, err := os.ReadDir(j.logDirs[logDir])
+	if err != nil {
+		return nil, err
+	}
+	replaced, all := r.expected(0), make(stamps)
+	skipped := func(name string) bool {
+		_, ok := replaced[location{logDir, name}]
+		return ok || isTemp(filepath.Base(name)) || strings.HasPrefix(name, brokerlock.Name)
+	}
+	for _, e := range entries {
+		if skipped(e.Name()) {
+			continue
+		}
+		path := j.path(location{logDir, e.Name()})
+		if real, err := filepath.EvalSymlinks(path); err == nil {
+			path = real // a partition that was moved to another disk
+		}
+		tree, err := place.Scan(path)
+		if err != nil {
+			return nil, err
+		}
+		all[strings.ToValidUTF8(e.Name(), "?")] = stampOf(slices.DeleteFunc(tree, func(n place.Node) bool {
+			first, _, _ := strings.Cut(n.Name, "/")
+			return skipped(e.Name() + "/" + first)
+		}))
+	}
+	return all, nil
+}
+
+// verify returns ErrWritten unless the changed log directories are as the latest
+// round left them after so many steps.
+func (j *Journal) verify(r *round, taken int) error {
+	written := func(l location) error { return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten) }
+	changed := make(map[int]bool)
+	for _, r := range append(slices.Clone(j.applied), r) {
+		for _, s := range r.Steps {
+			changed[s.LogDir] = true
+		}
+	}
+	for _, logDir := range slices.Sorted(maps.Keys(changed)) {
+		then := r.Stamps[logDir]
+		now, err := j.stamp(logDir, r)
+		if err != nil {
+			return err
+		}
+		for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(then)), maps.Keys(now)) {
+			if now[name] != then[name] && then[name] != unknown {
+				return written(location{logDir, name})
+			}
+		}
+	}
+	expected := r.expected(taken)
+	for _, s := range r.Steps {
+		if s.Access {
+			continue
+		}
+		now, err := place.Scan(j.path(s.location))
+		if err != nil {
+			return err
+		}
+		if stampOf(now) != stampOf(expected[s.location]) {
+			return written(s.location)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,263 @@
+package journal
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// goal is what the changes want at one location.
+type goal struct {
+	clear bool             // nothing of what is there stays
+	file  *Change          // not nil if it is to be a file
+	dir   map[string]*goal // not nil if it is to be a directory
+}
+
+// at returns the goal of a slash-separated path below g.
+func (g *goal) at(name string) *goal {
+	for part := range strings.SplitSeq(name, "/") {
+		g.makeDir()
+		if g.dir[part] == nil {
+			g.dir[part] = new(goal)
+		}
+		g = g.dir[part]
+	}
+	return g
+}
+
+func (g *goal) makeDir() {
+	if g.dir == nil {
+		g.dir = make(map[string]*goal)
+	}
+}
+
+// locate returns the location of a path.
+func (j *Journal) locate(name string) (location, error) {
+	abs, err := filepath.Abs(name)
+	if err != nil {
+		return location{}, err
+	}
+	for dir, depth := abs, 0; depth <= 2; dir, depth = filepath.Dir(dir), depth+1 {
+		real, _ := filepath.EvalSymlinks(dir)
+		if i := slices.Index(j.logDirs, real); i >= 0 {
+			below, _ := place.Below(dir, abs)
+			return location{i, filepath.ToSlash(below)}, nil
+		}
+	}
+	return location{}, fmt.Errorf("%s: %w: it is neither in a log dir of this repair nor in one of its partitions", name, place.ErrRefused)
+}
+
+// fileSteps returns the renames that make the changes, in a safe order.
+func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
+	goals := make([]goal, len(j.logDirs))
+	for _, c := range changes {
+		if err := j.addGoal(goals, c); err != nil {
+			return nil, err
+		}
+	}
+	for i := range goals {
+		more, err := j.stepsIn(location{i, "."}, &goals[i])
+		if err != nil {
+			return nil, err
+		}
+		steps = append(steps, more...)
+	}
+	return j.ordered(steps), nil
+}
+
+func (j *Journal) addGoal(goals []goal, c Change) error {
+	if c.setsAccess() {
+		return nil
+	}
+	at, err := j.locate(c.Path)
+	if err != nil {
+		return err
+	}
+	if at.Name == "." {
+		return fmt.Errorf("%s: %w: a log dir itself is never replaced", c.Path, place.ErrRefused)
+	}
+	if _, err := os.Lstat(c.Path); c.Op == OpMoveAway && os.IsNotExist(err) {
+		return nil
+	}
+	g := goals[at.LogDir].at(at.Name)
+	switch {
+	case c.Op == OpMoveAway:
+		g.clear = true
+	case c.Op == OpMakeDir:
+		g.makeDir()
+	case isDir(c.from):
+		g.clear = true
+		g.makeDir()
+		entries, err := os.ReadDir(c.from)
+		for _, e := range entries {
+			if err == nil {
+				err = j.addGoal(goals, Put(filepath.Join(c.Path, e.Name()), filepath.Join(c.from, e.Name())))
+			}
+		}
+		return err
+	default:
+		g.file = &c
+	}
+	return nil
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// stepsIn returns the steps for the entries of a directory that stays. No rename
+// replaces a directory, and a broker must never find a partition missing.
+func (j *Journal) stepsIn(dir location, g *goal) (steps []step, err error) {
+	if g.clear {
+		entries, err := os.ReadDir(j.path(dir))
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			g.at(e.Name()).clear = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(g.dir)) {
+		more, err := j.stepsAt(location{dir.LogDir, path.Join(dir.Name, name)}, g.dir[name])
+		if err != nil {
+			return nil, err
+		}
+		steps = append(steps, more...)
+	}
+	return steps, nil
+}
+
+// stepsAt returns the steps that reach the goal of one location.
+func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
+	full := j.path(at)
+	if g.dir != nil && isDir(full) {
+		return j.stepsIn(at, g)
+	}
+	s := step{location: at, sources: make(map[string]place.Source)}
+	if s.Before, err = restorable(full); err != nil {
+		return nil, err
+	}
+	var kind fs.FileMode
+	switch {
+	case g.dir != nil:
+		kind = fs.ModeDir
+	case g.file == nil:
+		return []step{s}, nil
+	}
+	top, err := model(full, kind)
+	if err == nil {
+		err = j.addNodes(&s, top, g)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case len(s.Before) == 0:
+	case s.Before.IsDir() || s.After.IsDir():
+		away := step{location: at, Before: s.Before}
+		s.Before = nil
+		return []step{away, s}, nil
+	case s.Before[0].Mode.IsRegular() && s.Before.Size() == s.After.Size() && sameBytes(full, s.sources["."], s.After.Size()):
+		return nil, nil
+	}
+	return []step{s}, nil
+}
+
+// restorable describes what is at a path, if an undo can bring all of it back.
+func restorable(path string) (place.Tree, error) {
+	tree, err := place.Scan(path)
+	for _, n := range tree {
+		switch {
+		case n.Unread:
+			return nil, fmt.Errorf("%s: %w: this user can't read it, so it can't be kept; run kafsck as root", n.In(path), place.ErrRefused)
+		case n.Mode.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 || !utf8.ValidString(n.In(path)+n.Target):
+			return nil, fmt.Errorf("%q: %w: it is no plain file, or its name is no UTF-8; move it away yourself", n.In(path), place.ErrRefused)
+		}
+	}
+	return tree, err
+}
+
+// addNodes adds a goal to the new tree of a step. n has its name, owner and mode.
+func (j *Journal) addNodes(s *step, n place.Node, g *goal) error {
+	if g.dir == nil {
+		return j.addFile(s, n, g.file)
+	}
+	s.After = append(s.After, n)
+	for _, name := range slices.Sorted(maps.Keys(g.dir)) {
+		inner := n
+		if inner.Name = path.Join(n.Name, name); g.dir[name].dir == nil {
+			inner.Mode = fileMode(n.Mode)
+		}
+		if err := j.addNodes(s, inner, g.dir[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
+	if c == nil {
+		return nil
+	}
+	source, modified := place.Source{Path: c.from, Data: c.data}, time.Now()
+	n.Size = int64(len(c.data))
+	if c.from != "" {
+		info, err := os.Stat(c.from)
+		if err != nil {
+			return err
+		}
+		// Retention goes by the time of a log whose records have no timestamps.
+		n.Size, modified = info.Size(), info.ModTime()
+		if c.length >= 0 {
+			n.Size = c.length
+		}
+		source.Link = j.mayLink(c.from, n.Size)
+	}
+	n.Modified = modified.Truncate(2 * time.Second).UnixNano() // every file system can store that
+	s.After, s.sources[n.Name] = append(s.After, n), source
+	return nil
+}
+
+// mayLink reports whether a file is staged and has no other name, nor was promised
+// one. Two replicas must never share a file.
+func (j *Journal) mayLink(path string, size int64) bool {
+	name, staged := place.Below(j.staged(), path)
+	info, err := os.Lstat(path)
+	if !staged || j.linked[name] || err != nil || !info.Mode().IsRegular() || info.Size() != size {
+		return false
+	}
+	j.linked[name] = true
+	disk := logdir.StatOnDisk(info)
+	return disk.Known && disk.Shared == nil
+}
+
+// sameBytes reports whether a file can be read, and begins with the bytes of a source.
+func sameBytes(path string, source place.Source, size int64) bool {
+	same := true
+	err := source.Read(func(a io.ReaderAt) error {
+		return place.Source{Path: path}.Read(func(b io.ReaderAt) error {
+			const chunk = 1 << 16
+			x, y := make([]byte, min(size, chunk)), make([]byte, min(size, chunk))
+			for position := int64(0); same && position < size; position += chunk {
+				want := int(min(chunk, size-position))
+				n, _ := a.ReadAt(x[:want], position)
+				m, _ := b.ReadAt(y[:want], position)
+				same = n == want && bytes.Equal(x[:n], y[:m])
+			}
+			return nil
+		})
+	})
+	return same && err == nil
+}

@@ -1,0 +1,88 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// Undo takes back all changes of the journal in dir, also those of a killed run, and
+// returns the number of paths that it restored. If a broker has written to a changed
+// log directory since, it changes nothing and returns [ErrWritten].
+func Undo(ctx context.Context, dir string, o Options) (restored int, err error) {
+	h, err := readHistory(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, fmt.Errorf("%s holds no journal of a repair: %w", dir, err)
+	}
+	if err != nil || h.size == 0 {
+		return 0, err
+	}
+	j, err := Open(dir, h.logDirs, o)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, j.Close()) }()
+	return j.undo(ctx)
+}
+
+func (j *Journal) undo(ctx context.Context) (int, error) {
+	if j.open != nil {
+		taken, err := j.settle()
+		if err == nil {
+			err = j.end(taken)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	if last := j.last(); last != nil {
+		if err := j.verify(last, last.taken); err != nil {
+			return 0, err
+		}
+	}
+	var rounds []*round
+	for _, r := range slices.Backward(j.applied) {
+		back, err := j.opposite(r)
+		if err != nil {
+			return 0, err
+		}
+		rounds = append(rounds, back)
+	}
+	restored := make(map[location]bool)
+	for _, r := range rounds {
+		if err := j.run(ctx, r); err != nil {
+			return len(restored), err
+		}
+		for _, s := range r.Steps {
+			restored[s.location] = true
+		}
+	}
+	return len(restored), j.sweep()
+}
+
+// opposite returns the round that takes back r, if all old files are still kept.
+func (j *Journal) opposite(r *round) (*round, error) {
+	back := &round{Undo: true}
+	for _, s := range slices.Backward(r.Steps[:r.taken]) {
+		s.Before, s.After = s.After, slices.Clone(s.Before)
+		if s.Access {
+			slices.Reverse(s.After) // a directory may lock this user out
+		} else {
+			s.sources = linksTo(j.keptPath(r.number, s.location), s.After)
+		}
+		for _, n := range s.After {
+			if kept, ok := s.sources[n.Name]; ok {
+				if info, err := os.Lstat(kept.Path); err != nil || info.Size() != n.Size {
+					return nil, fmt.Errorf("%s: %w: this kept file is missing or was changed", kept.Path, place.ErrRefused)
+				}
+			}
+		}
+		back.Steps = append(back.Steps, s)
+	}
+	return back, nil
+}
