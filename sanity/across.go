@@ -15,7 +15,7 @@ import (
 type across struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one
-	dirs       []*dirState
+	dirs       []*logdir.Dir
 	apart      bool // each directory is compared only with itself
 }
 
@@ -46,13 +46,10 @@ func newAcross(apart bool) *across {
 
 // ownerOf returns the broker that a partition belongs to. Directories without a
 // usable meta.properties are treated as those of one broker.
-func ownerOf(d *dirState) owner {
-	o := owner{node: -1}
-	if d != nil && d.meta != nil {
-		o.node = d.meta.ID()
-		if d.meta.ClusterID != nil {
-			o.cluster = *d.meta.ClusterID
-		}
+func ownerOf(d *logdir.Dir) owner {
+	o := owner{node: d.Node()}
+	if id := d.Meta().Value.ClusterID; id != nil {
+		o.cluster = *id
 	}
 	return o
 }
@@ -62,11 +59,11 @@ func (a *across) see(r *unitResult) {
 	case r.partition != nil:
 		a.topic(r)
 		a.duplicate(r)
-	case r.dir != nil && r.report == r.dir.report:
+	case r.dir != nil:
 		if a.apart {
 			*a = *newAcross(true)
 		}
-		a.directory(r.dir)
+		a.directory(r.dir, r.report)
 	}
 }
 
@@ -77,8 +74,8 @@ func (a *across) topic(r *unitResult) {
 		p.env.marker == logdir.Delete || p.env.marker == logdir.Stray {
 		return
 	}
-	k := topicKey{ownerOf(r.dir).cluster, p.p.Dir.Topic}
-	if r.dir == nil {
+	k := topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}
+	if !r.member {
 		// Partitions given alone are compared only with those in the same
 		// directory.
 		k.cluster = filepath.Join(p.p.Path, "..")
@@ -100,10 +97,11 @@ func (a *across) topic(r *unitResult) {
 // duplicate reports a partition that a broker has twice.
 func (a *across) duplicate(r *unitResult) {
 	p := r.partition
-	if !p.p.HasName || r.dir == nil || p.env.marker != logdir.NoMarker {
+	// Partitions that were named one by one may be a copy and its original.
+	if !p.p.HasName || !r.member || p.env.marker != logdir.NoMarker {
 		return
 	}
-	k := partitionKey{ownerOf(r.dir), p.p.Dir.String()}
+	k := partitionKey{ownerOf(p.p.LogDir()), p.p.Dir.String()}
 	first, ok := a.partitions[k]
 	if !ok {
 		a.partitions[k] = p.p.Path
@@ -116,19 +114,21 @@ func (a *across) duplicate(r *unitResult) {
 }
 
 // directory compares meta.properties with those of the previous directories.
-func (a *across) directory(d *dirState) {
-	if d.meta == nil {
+func (a *across) directory(d *logdir.Dir, report *report) {
+	meta := d.Meta()
+	if !meta.OK() {
 		return
 	}
 	for _, o := range a.dirs {
-		text := d.meta.Conflict(o.meta)
+		other := o.Meta()
+		text := meta.Value.Conflict(&other.Value)
 		if text == "" {
 			continue
 		}
-		f := finding.At(finding.MetaPropertiesConflict, d.dir.MetaProperties.Path)
-		f.Message = fmt.Sprintf("%s, but %s has %s", text, o.dir.MetaProperties.Path, o.meta)
+		f := finding.At(finding.MetaPropertiesConflict, meta.Path)
+		f.Message = fmt.Sprintf("%s, but %s has %s", text, other.Path, &other.Value)
 		f.Broker = "a broker with both directories does not start"
-		d.report.add(f)
+		report.add(f)
 		break
 	}
 	a.dirs = append(a.dirs, d)

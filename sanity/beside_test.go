@@ -9,9 +9,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -32,9 +31,8 @@ func TestBatchThatIsBeingWritten(t *testing.T) {
 		comes int // the opening that finds all of it
 		bad   int
 	}{{true, 2, 0}, {true, 4, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
-		check := newChecker(t.Context(), Options{})
 		opens := 0
-		check.source = func(name string) (File, int64, error) {
+		open := func(name string) (File, int64, error) {
 			data := m.files[name]
 			if name == path {
 				if opens++; opens < c.comes {
@@ -47,7 +45,7 @@ func TestBatchThatIsBeingWritten(t *testing.T) {
 			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 		}
 		bad := 0
-		for _, f := range check.partition(t.Context(), m.listing, environment{live: c.live}, nil).report.sorted() {
+		for _, f := range m.through(c.live, open) {
 			if f.File == path && f.Severity == finding.Error {
 				bad++
 			}
@@ -69,21 +67,24 @@ func TestFileThatIsExchanged(t *testing.T) {
 		wrong int
 	}{{true, 1, 0}, {true, 2, 0}, {true, 1 << 30, 1}, {false, 2, 1}} {
 		path := filepath.Join(locktest.Partition(t, c.live, files), name)
-		check := newChecker(t.Context(), Options{})
-		disk, opens := check.source, 0
-		check.source = func(path string) (File, int64, error) {
+		opens := 0
+		open := func(path string) (File, int64, error) {
 			if filepath.Base(path) == name {
 				if opens++; opens < c.comes {
 					return memoryFile{bytes.NewReader(make([]byte, 7))}, 7, nil
 				}
 			}
-			return disk(path)
+			return readonly.Open(path)
 		}
 		wrong := 0
-		for _, f := range check.file(t.Context(), &logdir.Entry{Name: name, Path: path, File: logdir.ParseName(name)}).report.sorted() {
+		_, err := CheckPaths(t.Context(), []string{path}, Options{Open: open}, func(f *Finding) error {
 			if f.Severity > finding.Info {
 				wrong++
 			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
 		if wrong != c.wrong {
 			t.Errorf("%+v: %d findings", c, wrong)

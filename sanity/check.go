@@ -2,14 +2,14 @@ package sanity
 
 import (
 	"context"
+	"errors"
 	"iter"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/stream/budget"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
@@ -18,41 +18,17 @@ import (
 type checker struct {
 	options Options
 	onDisk  bool // paths are real, so other files can be found next to them
-	done    <-chan struct{}
+	store   *store.Store
 	left    atomic.Int64
 	// parallelFrom is the smallest log, in bytes, that is read by several
 	// workers.
 	parallelFrom int64
 	reads        *release // nil if no release is named
 	probers      sync.Pool
-	around       around
-	source       func(path string) (File, int64, error) // opens files; tests have their own
 }
 
-func newChecker(ctx context.Context, o Options) *checker {
-	if o.Workers < 1 {
-		o.Workers = 1
-	}
-	onDisk := o.Open == nil
-	if onDisk {
-		o.Open = func(path string) (File, int64, error) {
-			f, size, err := logdir.OpenFile(path)
-			if err != nil {
-				return nil, 0, err
-			}
-			return f, size, nil
-		}
-	}
-	return &checker{options: o, onDisk: onDisk, parallelFrom: 4 << 20, reads: newRelease(o.KafkaVersion), done: ctx.Done(), source: o.Open}
-}
-
-// open opens a file for checking.
-func (c *checker) open(path string) (*file, int64, error) {
-	f, size, err := c.source(path)
-	if err != nil {
-		return nil, 0, err
-	}
-	return &file{f: f, r: c.options.Reading.Of(f), size: size, c: c}, size, nil
+func newChecker(s *store.Store, o Options) *checker {
+	return &checker{options: o, store: s, onDisk: o.Open == nil, parallelFrom: 4 << 20, reads: newRelease(s.Version())}
 }
 
 func (c *checker) takeProber(file string) *prober {
@@ -77,8 +53,9 @@ type unitResult struct {
 	path      string
 	report    *report
 	partition *partitionCheck // nil if the unit isn't a partition
-	dir       *dirState       // of the partition, or of the unit itself
+	dir       *logdir.Dir     // nil if the unit isn't a log directory
 	env       environment
+	member    bool // the partition was reached through its log directory
 	stopped   bool // the run was interrupted before the unit was complete
 }
 
@@ -88,12 +65,28 @@ type unitResult struct {
 // its error, and the findings and the summary cover everything checked until
 // then, including unfinished units.
 func Check(ctx context.Context, targets []*logdir.Target, o Options, emit func(*finding.Finding) error) (Summary, error) {
+	return CheckStore(ctx, store.Of(ctx, targets, o.forStore()), o, emit)
+}
+
+// CheckPaths is Check for the paths of files, partitions, log directories, directories
+// above these, and archives. A path that can't be opened is an error, after the others
+// were checked.
+func CheckPaths(ctx context.Context, paths []string, o Options, emit func(*Finding) error) (Summary, error) {
+	s, err := store.Open(ctx, paths, o.forStore())
+	if err != nil {
+		return Summary{}, err
+	}
+	summary, err := CheckStore(ctx, s, o, emit)
+	return summary, errors.Join(err, errors.Join(s.Failed()...), s.Close())
+}
+
+// CheckStore is Check for kafsck's own commands. The store has the targets, and says how
+// they are read: its workers, filter, release and metadata count, not those of o.
+func CheckStore(ctx context.Context, s *store.Store, o Options, emit func(*finding.Finding) error) (Summary, error) {
 	ctx = budget.With(ctx, budget.Default)
-	c := newChecker(ctx, o)
-	var total Summary
-	c.load(ctx, targets)
-	units := c.plan(targets)
-	total.Paths = int64(len(targets))
+	c := newChecker(s, o)
+	units := c.plan(s.Targets())
+	total := Summary{Paths: int64(len(s.Targets()))}
 	c.left.Store(int64(len(units)))
 	source := iter.Seq2[unit, error](func(yield func(unit, error) bool) {
 		for _, u := range units {
@@ -102,7 +95,7 @@ func Check(ctx context.Context, targets []*logdir.Target, o Options, emit func(*
 			}
 		}
 	})
-	across := newAcross(o.Apart)
+	across := newAcross(o.Apart || s.Found())
 	work := func(share context.Context, _ int, u unit) *unitResult {
 		defer c.left.Add(-1)
 		if ctx.Err() != nil {
@@ -114,7 +107,7 @@ func Check(ctx context.Context, targets []*logdir.Target, o Options, emit func(*
 	}
 	// If ctx ends, unfinished units return what they have checked so far, which
 	// is reported too.
-	for r, err := range ordered.Map(context.WithoutCancel(ctx), c.options.Workers, source, work, nil) {
+	for r, err := range ordered.Map(context.WithoutCancel(ctx), c.store.Workers(), source, work, nil) {
 		if err != nil {
 			return total, err
 		}
@@ -155,7 +148,7 @@ func (r *unitResult) unit() Unit {
 
 // inner returns how many cores one log may use now.
 func (c *checker) inner() int {
-	return max(1, c.options.Workers/max(1, min(c.options.Workers, int(c.left.Load()))))
+	return max(1, c.store.Workers()/max(1, min(c.store.Workers(), int(c.left.Load()))))
 }
 
 // plan lists the work in order.
@@ -167,58 +160,60 @@ func (c *checker) plan(targets []*logdir.Target) []unit {
 		case t.File != nil:
 			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.file(ctx, t.File) }})
 		case t.Partition != nil:
-			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult {
-				return c.partition(ctx, t.Partition, environmentBeside(t.Partition), nil)
-			}})
+			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.partition(ctx, t.Partition) }})
 		case t.Dir != nil:
-			d := &dirState{dir: t.Dir}
-			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.directory(ctx, d) }})
+			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.directory(ctx, t.Dir) }})
 			if c.options.DirsOnly {
 				continue
 			}
-			for _, ref := range c.options.Filter.Select(t.Dir.Partitions) {
-				units = append(units, unit{ref.Path, func(ctx context.Context) *unitResult { return c.member(ctx, d, ref) }})
+			for _, ref := range c.store.Filter().Select(t.Dir.Partitions) {
+				units = append(units, unit{ref.Path, func(ctx context.Context) *unitResult { return c.member(ctx, ref) }})
 			}
 		}
 	}
 	return units
 }
 
-// partition checks a partition directory.
-func (c *checker) partition(ctx context.Context, p *logdir.Partition, env environment, dir *dirState) *unitResult {
-	if p.HasName {
-		env.marker = p.Dir.Marker
+// member checks a partition of a log directory.
+func (c *checker) member(ctx context.Context, ref logdir.PartitionRef) *unitResult {
+	p, err := ref.Open()
+	if err != nil {
+		return unlisted(ref.Path, err)
 	}
+	r := c.partition(ctx, p)
+	r.member = true
+	return r
+}
+
+// unlisted returns the result for a directory that can't be listed.
+func unlisted(path string, err error) *unitResult {
+	r := &unitResult{report: &report{}}
+	if _, gone := errors.AsType[*logdir.GoneError](err); !gone {
+		r.report.unreadable(path, -1, err)
+	}
+	return r
+}
+
+// partition checks a partition directory.
+func (c *checker) partition(ctx context.Context, p *logdir.Partition) *unitResult {
 	var check *partitionCheck
-	new(logdir.Patience).Until(ctx, func() bool { return env.live }, func() bool {
-		check = newPartitionCheck(ctx, c, p, env)
+	err := p.View(ctx, func(v *logdir.View) error {
+		check = newPartitionCheck(ctx, c, v.Partition, environmentOf(v.Partition))
 		check.inner = c.inner()
 		if ctx.Err() == nil {
 			check.all()
 		}
 		if ctx.Err() == nil {
 			check.evidence()
+			check.startPastEnd()
 		}
-		if !env.live || !check.report.alarms() || ctx.Err() != nil {
-			return true
+		if !check.report.alarms() {
+			return nil
 		}
-		now := check.listingNow()
-		if now != nil {
-			p = now
-		}
-		return now == nil
+		return v.Confirm()
 	})
-	return &unitResult{report: check.report, partition: check, dir: dir, env: env}
-}
-
-// environmentBeside returns what the log directory around a partition or file
-// shows, if only that partition or file was given. Faults of that directory are
-// not reported.
-func environmentBeside(p *logdir.Partition) environment {
-	env := environment{live: logdir.HeldAround(p.Path)}
-	if f, _, err := logdir.OpenFile(filepath.Join(logdir.Parent(p.Path), logdir.KindCleanShutdown.String())); err == nil {
-		env.closedCleanly = true
-		_ = f.Close()
+	if err != nil {
+		return unlisted(p.Path, err)
 	}
-	return env
+	return &unitResult{report: check.report, partition: check, env: check.env}
 }

@@ -28,7 +28,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	switch {
 	case f.Code == finding.LogTornTail || f.Code == finding.LogZeroTail:
 		s.tail(&f)
-	case s.next < 0 && p.env.live && p.beside.Passed(&f):
+	case s.next < 0 && p.env.live && p.p.Excuse(&f):
 		// The zeros were preallocated, and the broker was writing over them.
 	case keeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"

@@ -1,63 +1,21 @@
 package sanity
 
 import (
-	"context"
 	"errors"
-	"io"
+	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
-
-// around holds the log dirs around the checked partitions. Each is read once.
-type around struct {
-	mutex sync.Mutex
-	dirs  map[string]*evidence.Dir
-}
-
-// load reads the metadata logs in the log dirs of the targets, or around them.
-// Faults in them are reported when their own files are checked.
-func (c *checker) load(ctx context.Context, targets []*logdir.Target) {
-	if c.options.Clusters != nil {
-		return
-	}
-	var dirs []string
-	for _, t := range targets {
-		dir := t.Path
-		if t.Partition != nil {
-			dir = logdir.Parent(t.Path)
-		}
-		if t.File == nil && !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
-		}
-	}
-	c.options.Clusters, _ = evidence.Load(ctx, dirs)
-}
-
-// of returns the evidence from a log dir.
-func (a *around) of(c *checker, path string) (*evidence.Dir, error) {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	if d := a.dirs[path]; d != nil {
-		return d, nil
-	}
-	d, err := evidence.OpenDir(path, c.options.Clusters)
-	if a.dirs == nil {
-		a.dirs = make(map[string]*evidence.Dir)
-	}
-	a.dirs[path] = d
-	return d, err
-}
 
 // evidence reports what is missing from the partition, and what the next start
 // removes. It doesn't repeat what other checks report about missing offsets.
 func (p *partitionCheck) evidence() {
-	dir, err := p.c.around.of(p.c, logdir.Parent(p.p.Path))
-	account, unread := dir.Partition(p.p, evidence.Known{Policy: p.c.options.CleanupPolicy, Open: p.opener,
-		Damage: slices.Clone(p.report.findings)})
-	if err := errors.Join(err, unread); err != nil {
+	dir := p.c.store.Evidence(p.p)
+	account, unread := dir.Partition(p.p, evidence.Known{Policy: p.c.options.CleanupPolicy, Damage: slices.Clone(p.report.findings)})
+	if err := errors.Join(dir.Unread(), unread); err != nil {
 		p.report.unreadable(p.p.Path, -1, err)
 	}
 	p.report.drop(account.Explains)
@@ -66,25 +24,22 @@ func (p *partitionCheck) evidence() {
 	}
 }
 
-// absent reports partitions whose directories are missing.
-func (c *checker) absent(d *dirState) {
-	dir, err := c.around.of(c, d.dir.Path)
-	if err != nil {
-		return // reported with the files of the log dir
+// startPastEnd compares the checkpointed log start with the end of the log. Package
+// evidence compares the other checkpoints.
+func (p *partitionCheck) startPastEnd() {
+	m := p.env.marker
+	if p.endOffset < 0 || p.trust.partition.any(damaged) || m == logdir.Delete || m == logdir.Stray || p.env.live {
+		return
 	}
-	for _, account := range dir.Absent(d.dir.Partitions, c.options.Filter) {
-		for _, f := range account.Findings {
-			d.report.add(f)
-		}
+	offset, ok := p.p.Checkpointed(logdir.KindLogStarts)
+	if !ok || offset <= p.endOffset {
+		return
 	}
-}
-
-// opener opens files for evidence.
-func (p *partitionCheck) opener(path string) (io.ReaderAt, io.Closer, int64, error) {
-	f, size, err := p.c.open(path)
-	if err != nil {
-		return nil, nil, 0, err
-	}
-	f.live = p.env.live
-	return f, f.f, size, nil
+	f := finding.At(finding.CheckpointOffsetOutOfRange, p.p.LogDir().LogStarts.Path)
+	f.Offset, f.LastOffset = offset, offset
+	f.Message = fmt.Sprintf("the log start of %s is %d, but the log ends at %d", p.p.Dir.String(), offset, p.endOffset)
+	f.Broker = "the log would start after its end: the broker deletes all segments of the partition"
+	f.Detail.Topic = p.p.Dir.Topic
+	f.Detail.Partition = new(p.p.Dir.Partition)
+	p.report.add(f)
 }

@@ -3,7 +3,6 @@ package sanity
 import (
 	"context"
 	"path/filepath"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 
@@ -20,26 +19,22 @@ func CheckFile(ctx context.Context, entry logdir.Entry, o Options, emit func(*fi
 
 // file checks one file. If a broker is running, a fault must be found twice,
 // with the same files around it.
-func (c *checker) file(ctx context.Context, e *logdir.Entry) (r *unitResult) {
-	around := &logdir.Partition{Path: filepath.Dir(e.Path)}
-	env := environmentBeside(around)
-	var before *logdir.Partition
-	new(logdir.Patience).Until(ctx, func() bool { return env.live }, func() bool {
-		r = c.fileOnce(ctx, e, env)
-		if !env.live || !r.report.alarms() || ctx.Err() != nil {
-			return true
-		}
-		now, err := logdir.OpenPartition(around.Path)
-		same := err != nil || before != nil && slices.Equal(segmentFiles(before), segmentFiles(now))
-		before = now
-		return same
-	})
+func (c *checker) file(ctx context.Context, e *logdir.Entry) *unitResult {
+	r := c.fileOnce(ctx, e, e.Partition())
+	if r.env.live && r.report.alarms() {
+		// Without the directory, the first result stays.
+		_ = e.Partition().View(ctx, func(v *logdir.View) error {
+			if r = c.fileOnce(ctx, e, v.Partition); !r.report.alarms() {
+				return nil
+			}
+			return v.Confirm()
+		})
+	}
 	return r
 }
 
-func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, env environment) *unitResult {
-	around := &logdir.Partition{Path: filepath.Dir(e.Path)}
-	p := newPartitionCheck(ctx, c, around, env)
+func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, around *logdir.Partition) *unitResult {
+	p := newPartitionCheck(ctx, c, around, environmentOf(around))
 	p.single, p.inner = true, c.inner()
 	r := &unitResult{report: p.report, env: p.env}
 	base := logdir.Segment{BaseOffset: e.File.BaseOffset}
@@ -55,17 +50,17 @@ func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, env environment
 	case logdir.KindKRaftCheckpoint, logdir.KindBootstrapCheckpoint:
 		p.kraftCheckpoint(e)
 	case logdir.KindLeaderEpochCheckpoint:
-		around.LeaderEpochs = e
+		p.p = &logdir.Partition{LeaderEpochs: e}
 		p.leaderEpochs()
 	case logdir.KindPartitionMetadata:
-		around.Metadata = e
+		p.p = &logdir.Partition{Metadata: e}
 		p.partitionMetadata()
 	case logdir.KindQuorumState:
-		around.QuorumState = e
+		p.p = &logdir.Partition{QuorumState: e}
 		p.quorum()
 	case logdir.KindRecoveryPoints, logdir.KindHighWatermarks, logdir.KindLogStarts, logdir.KindCleanerOffsets,
 		logdir.KindMetaProperties, logdir.KindCleanShutdown, logdir.KindLock:
-		return c.rootFile(e)
+		return c.rootFile(ctx, e)
 	default:
 		f := finding.At(finding.Unsupported, e.Path)
 		f.Message = "kafsck doesn't know this kind of file"
@@ -76,26 +71,26 @@ func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, env environment
 }
 
 // rootFile checks a file of a log directory itself.
-func (c *checker) rootFile(e *logdir.Entry) *unitResult {
-	d := &dirState{dir: &logdir.Dir{Path: filepath.Dir(e.Path)}}
+func (c *checker) rootFile(ctx context.Context, e *logdir.Entry) *unitResult {
+	dir := &logdir.Dir{Path: filepath.Dir(e.Path)}
 	switch e.File.Kind {
 	case logdir.KindRecoveryPoints:
-		d.dir.RecoveryPoints = e
+		dir.RecoveryPoints = e
 	case logdir.KindHighWatermarks:
-		d.dir.HighWatermarks = e
+		dir.HighWatermarks = e
 	case logdir.KindLogStarts:
-		d.dir.LogStarts = e
+		dir.LogStarts = e
 	case logdir.KindCleanerOffsets:
-		d.dir.CleanerOffsets = e
+		dir.CleanerOffsets = e
 	case logdir.KindMetaProperties:
-		d.dir.MetaProperties = e
+		dir.MetaProperties = e
 	}
-	d.load(c)
+	d := c.dirFiles(ctx, dir)
 	if d.report.summary.Files == 0 {
 		// Only its presence matters.
 		d.report.summary.Files, d.report.summary.Bytes = 1, e.Size
 	}
-	return &unitResult{report: d.report, dir: d}
+	return &unitResult{report: d.report, dir: dir}
 }
 
 // loneLog checks a log without its indexes. The names of the files next to it
@@ -118,6 +113,5 @@ func (p *partitionCheck) nextBeside(log *logdir.Entry) int64 {
 	if log.File.Suffix != logdir.NoSuffix || !log.File.HasOffset {
 		return -1
 	}
-	next, _ := logdir.NextSegment(p.p.Path, log.File.BaseOffset)
-	return next
+	return p.p.Next(log.File.BaseOffset)
 }

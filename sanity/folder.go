@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,7 +30,7 @@ func (r *report) drop(gone func(*finding.Finding) bool) {
 
 // unreadable reports that a file or a part of it could not be checked.
 func (r *report) unreadable(file string, position int64, err error) {
-	if errors.Is(err, errStopped) {
+	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return // nothing is wrong with the file: the run was interrupted
 	}
 	f := finding.At(finding.IOError, file)

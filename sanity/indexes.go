@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // indexes checks a segment's indexes. Fields of missing indexes are nil.
@@ -117,10 +118,26 @@ func (x *indexes) end(s *segmentCheck) {
 	}
 	if x.txns != nil {
 		add(x.txns.End(&end))
-		if late := x.txns.Late(); late != nil && !(p.env.live && p.comesTrue(func() bool { return p.appended(x.txns.File, late.LastOffset) })) {
+		if late := x.txns.Late(); late != nil && !(p.env.live && p.p.Await(p.ctx, func() bool { return p.appended(x.txns.File, late.LastOffset) })) {
 			p.report.add(*late)
 		}
 	}
+}
+
+// appended reports whether a .txnindex now has the entry of the abort marker at
+// offset marker.
+func (p *partitionCheck) appended(index string, marker int64) bool {
+	f, size, err := p.p.FS().OpenFile(index)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	for e, err := range indexfile.NewTxnReader(f, size, 0).Entries() {
+		if err == nil && e.LastOffset == marker {
+			return true
+		}
+	}
+	return false
 }
 
 // displaced stores how many index entries are wrong only because the log is
@@ -140,7 +157,7 @@ func (x *indexes) displaced(s *segmentCheck) {
 // sparse reports a long part of the log without an index entry.
 func (x *indexes) sparse(s *segmentCheck) {
 	at, length := x.offsets.Gap()
-	if length <= 16*usualInterval+2*s.log.largestBatch || x.offsets.Count().Wrong > 0 || s.partition.trust.segment.any(damaged) {
+	if length <= 16*store.DefaultIndexInterval+2*s.log.largestBatch || x.offsets.Count().Wrong > 0 || s.partition.trust.segment.any(damaged) {
 		return
 	}
 	f := finding.At(finding.IndexSparse, x.offsets.File)

@@ -56,12 +56,12 @@ const kraftBroker = "a controller or broker that loads this snapshot fails to st
 // first and a footer record last, offsets from 0 on without a gap, and the
 // epoch of the name in every batch (RecordsSnapshotWriter, Snapshots).
 func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
-	f, size, err := p.c.open(e.Path)
+	f, size, err := e.Open()
 	if err != nil {
 		p.cantOpen(e.Path, err)
 		return
 	}
-	defer f.close()
+	defer f.Close()
 	p.looked(size)
 	fold := newFolder(p.report)
 	bad := func(position int64, format string, args ...any) {

@@ -77,7 +77,7 @@ func TestLive(t *testing.T) {
 		{"00000000000000000008.log", append(bytes.Clone(files["00000000000000000008.log"]), make([]byte, 300)...), finding.Info},
 		{"00000000000000000000.log", append(bytes.Clone(files["00000000000000000000.log"]), make([]byte, 300)...), finding.Error},
 	} {
-		findings, _ := m.checkIn(environment{live: true}, Options{}, map[string][]byte{c.name: c.data})
+		findings, _ := m.checkIn(true, Options{}, map[string][]byte{c.name: c.data})
 		i := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code == finding.LogTornTail || f.Code == finding.LogZeroTail })
 		if i < 0 || findings[i].Severity != c.want {
 			t.Errorf("%s: %v", c.name, findings)

@@ -2,7 +2,6 @@ package sanity
 
 import (
 	"bytes"
-	"context"
 	"maps"
 	"os"
 	"runtime"
@@ -22,8 +21,7 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 	const newest = "00000000000000000008"
 	for _, extension := range []string{".log", ".index", ".timeindex"} {
 		check := func(live bool) []*finding.Finding {
-			c := newChecker(context.Background(), Options{})
-			c.source = func(path string) (File, int64, error) {
+			open := func(path string) (File, int64, error) {
 				data := m.files[path]
 				size := int64(len(data))
 				if strings.HasSuffix(path, newest+extension) {
@@ -31,7 +29,7 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 				}
 				return memoryFile{bytes.NewReader(data)}, size, nil
 			}
-			return c.partition(context.Background(), m.listing, environment{live: live}, nil).report.sorted()
+			return m.through(live, open)
 		}
 		for _, f := range check(true) {
 			if f.Severity > finding.Info {
@@ -61,9 +59,8 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 		t.Fatalf("%d bytes", len(whole))
 	}
 	check := func(live bool, comes int) int {
-		c := newChecker(context.Background(), Options{})
 		opens := 0
-		c.source = func(path string) (File, int64, error) {
+		open := func(path string) (File, int64, error) {
 			data := m.files[path]
 			if path == m.path(index) {
 				if opens++; opens < comes {
@@ -73,7 +70,7 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 		}
 		missing := 0
-		for _, f := range c.partition(context.Background(), m.listing, environment{live: live}, nil).report.sorted() {
+		for _, f := range m.through(live, open) {
 			if f.Code == finding.TxnIndexEntryMissing {
 				missing++
 			}
@@ -97,9 +94,8 @@ func TestSnapshotThatIsBeingWritten(t *testing.T) {
 	m := newMemory(t, "small-0", smallV2().Build())
 	const name = "00000000000000000008.snapshot"
 	check := func(live bool, comes int) int {
-		c := newChecker(context.Background(), Options{})
 		opens := 0
-		c.source = func(path string) (File, int64, error) {
+		open := func(path string) (File, int64, error) {
 			data := m.files[path]
 			if path == m.path(name) {
 				if opens++; opens < comes {
@@ -109,7 +105,7 @@ func TestSnapshotThatIsBeingWritten(t *testing.T) {
 			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 		}
 		bad := 0
-		for _, f := range c.partition(context.Background(), m.listing, environment{live: live}, nil).report.sorted() {
+		for _, f := range m.through(live, open) {
 			if f.File == m.path(name) && f.Severity > finding.Info {
 				bad++
 			}
@@ -151,7 +147,7 @@ func TestFilesThatAListingMissed(t *testing.T) {
 				}
 			}
 			n := 0
-			findings, _ := m.checkIn(environment{live: live}, Options{}, nil)
+			findings, _ := m.checkIn(live, Options{}, nil)
 			for _, f := range findings {
 				if f.Code == c.code {
 					n++
@@ -172,15 +168,14 @@ func TestFilesThatAListingMissed(t *testing.T) {
 func TestUnreadableLogLeavesNothingOpen(t *testing.T) {
 	m := newMemory(t, "small-0", smallV2().Build())
 	check := func(refused error) {
-		c := newChecker(context.Background(), Options{})
-		c.source = func(path string) (File, int64, error) {
+		open := func(path string) (File, int64, error) {
 			if refused != nil && strings.HasSuffix(path, ".log") {
 				return nil, 0, refused
 			}
 			data := m.files[path]
 			return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 		}
-		c.partition(context.Background(), m.listing, environment{}, nil)
+		m.through(false, open)
 	}
 	check(nil)
 	before := runtime.NumGoroutine()

@@ -10,13 +10,15 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // memory is a partition directory whose files are in memory, so that it can
 // be checked many thousand times.
 type memory struct {
+	t       testing.TB
 	listing *logdir.Partition
 	files   map[string][]byte // by path
 }
@@ -32,7 +34,7 @@ func newMemory(t testing.TB, name string, files map[string][]byte) *memory {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	m := &memory{files: map[string][]byte{}}
+	m := &memory{t: t, files: map[string][]byte{}}
 	for name, data := range files {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, data, 0o644); err != nil {
@@ -51,10 +53,10 @@ func (m *memory) path(name string) string { return filepath.Join(m.listing.Path,
 
 // check checks the partition with the content of some files replaced.
 func (m *memory) check(o Options, changed map[string][]byte) ([]*finding.Finding, Summary) {
-	return m.checkIn(environment{}, o, changed)
+	return m.checkIn(false, o, changed)
 }
 
-func (m *memory) checkIn(env environment, o Options, changed map[string][]byte) ([]*finding.Finding, Summary) {
+func (m *memory) checkIn(live bool, o Options, changed map[string][]byte) ([]*finding.Finding, Summary) {
 	files := m.files
 	if len(changed) > 0 {
 		files = maps.Clone(files)
@@ -62,16 +64,32 @@ func (m *memory) checkIn(env environment, o Options, changed map[string][]byte) 
 			files[m.path(name)] = data
 		}
 	}
-	c := newChecker(context.Background(), o)
-	c.parallelFrom = 0
-	c.source = func(path string) (File, int64, error) {
+	o.Open = func(path string) (File, int64, error) {
 		data, ok := files[path]
 		if !ok {
 			return nil, 0, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist}
 		}
 		return memoryFile{bytes.NewReader(data)}, int64(len(data)), nil
 	}
-	r := c.partition(tight(), m.listing, env, nil)
+	return m.checkWith(live, o)
+}
+
+// checkWith checks the files that o.Open gives. With live, the broker's lock is held.
+func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
+	if live {
+		_, release := locktest.Hold(m.t, filepath.Dir(m.listing.Path))
+		defer release()
+	}
+	s := store.Of(context.Background(), []*logdir.Target{{Path: m.listing.Path, Partition: m.listing}}, o.forStore())
+	c := newChecker(s, o)
+	c.parallelFrom = 0
+	r := c.partition(tight(), s.Targets()[0].Partition)
 	c.reads.judge(r)
 	return r.report.sorted(), r.report.summary
+}
+
+// through returns the findings about the files that open gives.
+func (m *memory) through(live bool, open func(path string) (File, int64, error)) []*finding.Finding {
+	findings, _ := m.checkWith(live, Options{Open: open})
+	return findings
 }

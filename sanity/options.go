@@ -2,13 +2,14 @@ package sanity
 
 import (
 	"fmt"
-
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/ratelimit"
+	"os"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Depth is how thoroughly a check reads the logs. The zero value is Records.
@@ -52,6 +53,8 @@ type Options struct {
 	// Clusters are metadata logs. The partitions are compared with their topics
 	// and replicas. nil means the metadata logs in the log dirs.
 	Clusters evidence.Clusters
+	// Config is the path of the broker's server.properties, for CheckPaths.
+	Config string
 	// Workers is the number of cores to use; 0 or less means one.
 	Workers int
 	// Filter selects partitions of log directories, and segments of them.
@@ -72,6 +75,14 @@ type Options struct {
 	// Open opens the files to check and returns their sizes; nil opens them on
 	// disk.
 	Open func(path string) (File, int64, error)
+}
+
+// forStore returns the options that say how the files are read.
+func (o *Options) forStore() store.Options {
+	return store.Options{
+		FSOptions: logdir.FSOptions{Reading: o.Reading, Open: o.Open}, Filter: o.Filter, Workers: o.Workers, Archives: true, Stdin: os.Stdin,
+		Config: o.Config, Clusters: o.Clusters, Version: o.KafkaVersion, Typed: store.Typed{Policy: o.CleanupPolicy},
+	}
 }
 
 // Unit is a checked file or partition, or the files in a log directory outside

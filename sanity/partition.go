@@ -19,9 +19,11 @@ type environment struct {
 	closedCleanly bool // .kafka_cleanshutdown is there
 	cleaned       bool // cleaner-offset-checkpoint has the partition
 	marker        logdir.Marker
-	// recoveryPoint and logStart are the checkpointed offsets, 0 if there are
-	// none.
-	recoveryPoint, logStart int64
+}
+
+func environmentOf(p *logdir.Partition) environment {
+	_, cleaned := p.Checkpointed(logdir.KindCleanerOffsets)
+	return environment{live: p.Running(), closedCleanly: p.LogDir().Clean(), cleaned: cleaned, marker: p.Dir.Marker}
 }
 
 // partitionCheck checks one partition directory, or one file of it.
@@ -47,11 +49,9 @@ type partitionCheck struct {
 	cuts        []cut
 	gaps        []pendingGap
 	topicID     statefile.UUID
-	endOffset   int64           // offset after the last batch, −1 unknown
-	inner       int             // cores for one log
-	single      bool            // only one file is checked, not the directory around it
-	patience    logdir.Patience // with a running broker
-	beside      logdir.Beside
+	endOffset   int64 // offset after the last batch, −1 unknown
+	inner       int   // cores for one log
+	single      bool  // only one file is checked, not the directory around it
 }
 
 // cut is damage at which recovery truncates the log, with the number of intact
@@ -69,7 +69,7 @@ type pendingGap struct {
 }
 
 func newPartitionCheck(ctx context.Context, c *checker, p *logdir.Partition, env environment) *partitionCheck {
-	check := &partitionCheck{ctx: ctx, c: c, p: p, env: env, report: &report{}, last: -1, endOffset: -1, inner: 1, beside: logdir.Beside{Open: c.source}}
+	check := &partitionCheck{ctx: ctx, c: c, p: p, env: env, report: &report{}, last: -1, endOffset: -1, inner: 1}
 	check.epochs.last = -1
 	check.observers = []observer{&check.epochs, &check.producers}
 	return check
@@ -115,7 +115,7 @@ func (p *partitionCheck) all() {
 	}
 	p.leaderEpochs()
 	p.quorum()
-	chosen := p.c.options.Filter.Segments(p.p.Segments)
+	chosen := p.c.store.Filter().Segments(p.p.Segments)
 	p.logs(chosen)
 	if p.ctx.Err() == nil {
 		p.swapped()
@@ -139,12 +139,7 @@ func (p *partitionCheck) looksCompacted() bool {
 	if p.p.HasName && strings.HasPrefix(p.p.Dir.Topic, "__") && p.p.Dir.Topic != logdir.MetadataTopic {
 		return true
 	}
-	for i := range p.p.Leftovers {
-		if s := p.p.Leftovers[i].File.Suffix; s == logdir.Swap || s == logdir.Cleaned {
-			return true
-		}
-	}
-	return false
+	return p.p.Cleaning()
 }
 
 // logs checks the logs of the selected segments.
@@ -155,7 +150,6 @@ func (p *partitionCheck) logs(chosen []logdir.Segment) {
 			walk = append(walk, &chosen[i])
 		}
 	}
-	next := p.nextBases()
 	p.waiting = p.p.Snapshots
 	expected := int64(-1)
 	for i, segment := range walk {
@@ -167,7 +161,7 @@ func (p *partitionCheck) logs(chosen []logdir.Segment) {
 		} else if segment.BaseOffset != expected {
 			p.trust.lose(damaged) // segments between them weren't selected
 		}
-		expected = next[segment.BaseOffset]
+		expected = p.p.Next(segment.BaseOffset)
 		p.segment(segment, expected)
 	}
 	if p.walking && p.ctx.Err() == nil && expected < 0 {
@@ -182,25 +176,6 @@ func (p *partitionCheck) begin(first *logdir.Segment) {
 		p.trust.partition |= headless
 		p.seeded = p.producers.seed(p, first)
 	}
-}
-
-// nextBases maps the base offset of every segment with a log to that of the
-// next one, −1 for the newest.
-func (p *partitionCheck) nextBases() map[int64]int64 {
-	next := map[int64]int64{}
-	last := int64(-1)
-	for i := range p.p.Segments {
-		s := &p.p.Segments[i]
-		if s.Log == nil {
-			continue
-		}
-		if last >= 0 {
-			next[last] = s.BaseOffset
-		}
-		next[s.BaseOffset] = -1
-		last = s.BaseOffset
-	}
-	return next
 }
 
 // finish reports what is known only after the whole partition was read.

@@ -113,11 +113,11 @@ func (p *producers) seed(check *partitionCheck, segment *logdir.Segment) bool {
 	if segment.Snapshot == nil || segment.Log == nil {
 		return false
 	}
-	r, size, done, err := check.openSnapshot(segment.Snapshot.Path)
+	r, size, err := segment.Snapshot.OpenSnapshot(check.ctx)
 	if err != nil {
 		return false // reported when the snapshot itself is checked
 	}
-	defer done()
+	defer r.Close()
 	var open []statefile.ProducerEntry
 	_, err = statefile.ScanProducerSnapshot(r, size, func(e statefile.ProducerEntry) error {
 		if e.InTransaction() && len(open) < mostProducers {

@@ -33,7 +33,7 @@ func QuickIndexes(ctx context.Context, p *logdir.Partition, o Options) ([]findin
 // that can't be opened are left to the checks that need them.
 func (p *partitionCheck) screen(segment *logdir.Segment) bool {
 	base := segment.BaseOffset
-	s := indexcheck.Screen{Next: nextBase(p.p, base), Growing: p.growing()}
+	s := indexcheck.Screen{Next: p.p.Next(base), Growing: p.growing()}
 	if f := p.openEntry(segment.Index); f != nil {
 		defer f.close()
 		s.Offsets = indexfile.NewOffsetReader(f, f.size, base)

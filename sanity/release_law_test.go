@@ -6,7 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -73,7 +73,7 @@ func TestReadersHideNoDamage(t *testing.T) {
 // A log with nothing but batches that the reader can't read causes one finding,
 // and uses no memory for each batch. Without a reader there is no finding.
 func TestRefusedBatchesCostNothing(t *testing.T) {
-	c := newChecker(t.Context(), Options{KafkaVersion: mustParse(t, "0.10.2")})
+	c := newChecker(store.Of(t.Context(), nil, store.Options{Version: mustParse(t, "0.10.2")}), Options{})
 	p := newPartitionCheck(t.Context(), c, newMemory(t, "small-0", nil).listing, environment{})
 	s := newSegmentCheck(p, "x.log", 0, -1)
 	data := kv(0).Encode()

@@ -71,12 +71,12 @@ var metaRules = []struct {
 }
 
 // metaProperties reports what prevents the reader from using the directory.
-func (r *release) metaProperties(d *dirState) {
-	if r == nil || d.meta == nil {
+func (r *release) metaProperties(d *dirCheck) {
+	if r == nil {
 		return
 	}
 	for _, rule := range metaRules {
-		if !rule.releases.Has(r.version) || !rule.misses(d.meta) {
+		if !rule.releases.Has(r.version) || !rule.misses(new(d.dir.Meta().Value)) {
 			continue
 		}
 		f := finding.At(finding.MetaPropertiesMalformed, d.dir.MetaProperties.Path)

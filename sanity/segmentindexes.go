@@ -3,11 +3,11 @@ package sanity
 import (
 	"context"
 	"slices"
-	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Indexes is the result of checking the indexes of one segment. A field is nil
@@ -43,15 +43,16 @@ func CheckIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segm
 
 // newIndexCheck returns a check for single segments of a partition.
 func newIndexCheck(ctx context.Context, p *logdir.Partition, o Options) *partitionCheck {
-	c := newChecker(ctx, o)
-	check := newPartitionCheck(ctx, c, p, environmentBeside(p))
-	check.single, check.inner = true, c.options.Workers
+	c := newChecker(store.Of(ctx, []*logdir.Target{{Path: p.Path, Partition: p}}, o.forStore()), o)
+	p = c.store.Targets()[0].Partition
+	check := newPartitionCheck(ctx, c, p, environmentOf(p))
+	check.single, check.inner = true, c.store.Workers()
 	return check
 }
 
 func checkIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segment, o Options) *Indexes {
 	check := newIndexCheck(ctx, p, o)
-	s := check.segmentIndexes(segment)
+	s := check.segmentIndexes(new(segment.In(check.p)))
 	x := &Indexes{Offsets: s.indexes.offsets, Times: s.indexes.times, Txns: s.indexes.txns, Log: segment.Log, LogSize: s.size}
 	check.c.reads.judge(&unitResult{report: check.report, env: check.env})
 	for _, f := range check.report.sorted() {
@@ -81,26 +82,12 @@ func (p *partitionCheck) segmentIndexes(segment *logdir.Segment) *segmentCheck {
 		p.trust.partition |= thinned
 	}
 	p.begin(segment)
-	return p.segment(segment, nextBase(p.p, segment.BaseOffset))
-}
-
-// nextBase returns the base offset of the next segment with a log, −1 if there
-// is none.
-func nextBase(p *logdir.Partition, base int64) int64 {
-	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > base })
-	for _, s := range p.Segments[after:] {
-		if s.Log != nil {
-			return s.BaseOffset
-		}
-	}
-	return -1
+	return p.segment(segment, p.p.Next(segment.BaseOffset))
 }
 
 // loneIndex checks one index, with its log if there is one.
 func (p *partitionCheck) loneIndex(e *logdir.Entry) {
-	around, segment := logdir.Around(e)
-	p.p = around
-	segment = segment.Only(e.File.Kind)
+	segment := p.p.SegmentOf(e).Only(e.File.Kind)
 	p.segmentIndexes(&segment)
 	p.report.drop(func(f *finding.Finding) bool { return f.File != e.Path })
 	p.report.summary = Summary{Files: 1, Bytes: e.Size}

@@ -104,12 +104,12 @@ const snapshotBroker = "deleted at the next start; the broker loads the next old
 
 // readSnapshot reads a snapshot and reports what is wrong with the file.
 func (p *partitionCheck) readSnapshot(e *logdir.Entry, visit func(statefile.ProducerEntry) error) bool {
-	r, size, done, err := p.openSnapshot(e.Path)
+	r, size, err := e.OpenSnapshot(p.ctx)
 	if err != nil {
 		p.cantOpen(e.Path, err)
 		return false
 	}
-	defer done()
+	defer r.Close()
 	p.looked(size)
 	_, err = statefile.ScanProducerSnapshot(r, size, visit)
 	if err == nil {

@@ -1,16 +1,9 @@
 package sanity
 
 import (
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-)
-
-// The defaults of index.interval.bytes and segment.index.bytes.
-const (
-	usualInterval  = 4096
-	usualIndexSize = 10 << 20
 )
 
 // start checks with the model of a broker whether the partition loads. A failed
@@ -19,11 +12,8 @@ func (p *partitionCheck) start() {
 	if !p.c.onDisk || p.env.live || p.env.marker == logdir.Delete || p.env.marker == logdir.Stray || !p.walking {
 		return
 	}
-	o := startup.Options{Version: kafkaversion.Latest, Interval: usualInterval, MaxIndexSize: usualIndexSize, Clean: p.env.closedCleanly,
-		RecoveryPoint: p.env.recoveryPoint, LogStart: p.env.logStart, Brief: true, Reading: p.c.options.Reading}
-	if p.c.reads != nil {
-		o.Version = p.c.reads.version
-	}
+	o := p.c.store.Start(p.p)
+	o.Brief = true
 	plan, err := startup.Partition(p.ctx, p.p, o)
 	if err != nil || plan.Failure == nil {
 		return // unreadable files are reported where they were read

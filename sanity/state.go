@@ -1,53 +1,42 @@
 package sanity
 
 import (
+	"errors"
 	"fmt"
-	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// readState opens a small file and reads it.
-func readState[T any](p *partitionCheck, e *logdir.Entry, code finding.Code, broker string, read func(io.ReaderAt, int64) (T, error)) (T, bool) {
-	var none T
-	f, size, err := p.c.open(e.Path)
-	if err != nil {
-		p.cantOpen(e.Path, err)
-		return none, false
+// checkState reports what is wrong with a small file, and whether it is intact.
+func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Code, broker string) bool {
+	switch {
+	case file.OK():
+		p.looked(file.Size)
+	case errors.As(file.Err, new(*statefile.Error)):
+		p.looked(file.Size)
+		p.report.stateFault(code, file.Path, file.Err, broker)
+	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)): // issues come with the listing
+		p.cantOpen(file.Path, file.Err)
 	}
-	defer f.close()
-	p.looked(size)
-	v, err := read(f, size)
-	if err != nil {
-		p.report.stateFault(code, e.Path, err, broker)
-		return v, false
-	}
-	return v, true
+	return file.OK()
 }
 
 func (p *partitionCheck) partitionMetadata() {
-	if p.p.Metadata == nil {
-		return
-	}
-	m, ok := readState(p, p.p.Metadata, finding.PartitionMetadataMalformed, loadFails, statefile.ReadPartitionMetadata)
-	if ok {
-		p.topicID = m.TopicID
-		p.c.reads.partitionMetadata(p.report, p.p.Metadata.Path, &m)
+	if m := p.p.PartitionMetadata(); checkState(p, m, finding.PartitionMetadataMalformed, loadFails) {
+		p.topicID = m.Value.TopicID
+		p.c.reads.partitionMetadata(p.report, m.Path, &m.Value)
 	}
 }
 
 // leaderEpochs reads the checkpoint and keeps it if it can be trusted.
 func (p *partitionCheck) leaderEpochs() {
-	if p.p.LeaderEpochs == nil {
+	file := p.p.Epochs()
+	if !checkState(p, file, finding.CheckpointMalformed, loadFails) {
 		return
 	}
-	epochs, ok := readState(p, p.p.LeaderEpochs, finding.CheckpointMalformed, loadFails, statefile.ReadLeaderEpochs)
-	if !ok {
-		return
-	}
+	epochs := file.Value
 	if i := epochs.OutOfOrder(); i >= 0 {
 		a, b := epochs.Entries[i-1], epochs.Entries[i]
 		f := finding.At(finding.CheckpointEpochOrder, p.p.LeaderEpochs.Path)
@@ -90,11 +79,7 @@ func (p *partitionCheck) epochsBeyond() {
 }
 
 func (p *partitionCheck) quorum() {
-	if p.p.QuorumState == nil {
-		return
-	}
-	q, ok := readState(p, p.p.QuorumState, finding.QuorumStateMalformed, "the controller does not start", statefile.ReadQuorumState)
-	if ok {
-		p.c.reads.quorumState(p.report, p.p.QuorumState.Path, &q)
+	if q := p.p.Quorum(); checkState(p, q, finding.QuorumStateMalformed, "the controller does not start") {
+		p.c.reads.quorumState(p.report, q.Path, &q.Value)
 	}
 }

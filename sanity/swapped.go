@@ -19,7 +19,7 @@ func (p *partitionCheck) swapped() {
 		}
 	}
 	for _, e := range p.p.Swapped() {
-		q := newPartitionCheck(p.ctx, p.c, &logdir.Partition{Path: p.p.Path}, p.env)
+		q := newPartitionCheck(p.ctx, p.c, p.p, p.env)
 		q.single, q.inner = true, p.inner
 		q.trust.partition = thinned
 		q.loneLog(&logdir.Segment{BaseOffset: e.File.BaseOffset, Log: &e})

@@ -2,13 +2,11 @@ package sanity
 
 import (
 	"context"
-	"errors"
 	"io"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -18,14 +16,16 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 	if e == nil {
 		return nil
 	}
-	f, size, err := p.c.open(e.Path)
+	f, size, err := e.Open()
 	if err != nil {
 		p.cantOpen(e.Path, err)
 		return nil
 	}
-	f.live = p.env.live
+	if p.env.live {
+		size = f.Grown() // the indexes show what was appended since the view began
+	}
 	p.looked(size)
-	return f
+	return &file{f, size}
 }
 
 // segment reads one segment: its log, and its indexes in parallel.
@@ -114,13 +114,10 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	return nil
 }
 
-// file is an open file whose reads fail when the run is interrupted.
+// file is an open file with its size.
 type file struct {
-	f    File
-	r    io.ReaderAt // f, or the result of Options.Reading
+	*logdir.File
 	size int64
-	c    *checker
-	live bool // a broker may truncate it at any time
 }
 
 // File is an open file.
@@ -129,38 +126,4 @@ type File = interface {
 	io.Closer
 }
 
-func (f *file) close() { _ = f.f.Close() }
-
-// errStopped ends reading when the run is interrupted.
-var errStopped = errors.New("interrupted")
-
-func (f *file) ReadAt(b []byte, position int64) (int, error) {
-	if f.stopped() {
-		return 0, errStopped
-	}
-	n, err := f.r.ReadAt(b, position)
-	if err != nil && f.stopped() {
-		return 0, errStopped
-	}
-	if f.live && errors.Is(err, io.EOF) {
-		n, err = readonly.Pad(b, n, position, f.size)
-	}
-	return n, err
-}
-
-// NextData skips holes.
-func (f *file) NextData(position int64) (int64, error) {
-	if f.stopped() {
-		return position, errStopped
-	}
-	return readonly.NextData(f.r, position)
-}
-
-func (f *file) stopped() bool {
-	select {
-	case <-f.c.done:
-		return true
-	default:
-		return false
-	}
-}
+func (f *file) close() { _ = f.Close() }

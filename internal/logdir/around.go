@@ -89,3 +89,14 @@ func (s Segment) Only(kind Kind) Segment {
 	}
 	return one
 }
+
+// In returns the segment with entries that are read as those of the partition are.
+func (s Segment) In(p *Partition) Segment {
+	for _, slot := range []**Entry{&s.Log, &s.Index, &s.TimeIndex, &s.TxnIndex, &s.Snapshot} {
+		if *slot != nil {
+			*slot = new(**slot)
+			(*slot).in = p.in
+		}
+	}
+	return s
+}

@@ -118,7 +118,7 @@ func (fsys *FS) OpenFile(path string) (*File, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	f := &File{r: opened, opened: opened, size: size}
+	f := &File{r: opened, opened: opened, size: size, fs: fsys, path: path}
 	if fsys != nil {
 		fsys.opens.Add(1)
 		f.r = fsys.options.Reading.Of(fsys.limiter.ReaderAt(fsys.ctx, opened))
@@ -134,7 +134,6 @@ func (fsys *FS) open(path string) (Opened, int64, error) {
 	if err != nil {
 		return nil, 0, about(path, err)
 	}
-	f.PadWhile(func() bool { return fsys.RunningNear(path) })
 	if fsys != nil {
 		f.Count(&fsys.bytes, &fsys.reads)
 	}
@@ -146,11 +145,27 @@ type File struct {
 	r      io.ReaderAt
 	opened Opened
 	size   int64
+	fs     *FS
+	path   string
 	held   bool // a view closes it
 }
 
 // ReadAt implements io.ReaderAt.
-func (f *File) ReadAt(p []byte, position int64) (int, error) { return f.r.ReadAt(p, position) }
+func (f *File) ReadAt(p []byte, position int64) (int, error) {
+	n, err := f.r.ReadAt(p, position)
+	if err != nil && position+int64(n) < f.size && errors.Is(err, io.EOF) && f.fs.RunningNear(f.path) {
+		return readonly.Pad(p, n, position, f.size)
+	}
+	return n, err
+}
+
+// Grown returns the size with what a broker has appended since the file was opened.
+func (f *File) Grown() int64 {
+	if info, err := f.Stat(); err == nil {
+		return max(f.size, info.Size())
+	}
+	return f.size
+}
 
 // NextData returns the first position, from the given one on, that isn't in a hole.
 func (f *File) NextData(position int64) (int64, error) { return readonly.NextData(f.opened, position) }

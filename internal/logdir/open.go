@@ -21,6 +21,19 @@ type Target struct {
 	Dir       *Dir
 }
 
+// FS returns the FS from which the target comes.
+func (t *Target) FS() *FS {
+	switch {
+	case t.File != nil:
+		return t.File.FS()
+	case t.Partition != nil:
+		return t.Partition.FS()
+	case t.Dir != nil:
+		return t.Dir.FS()
+	}
+	return nil
+}
+
 // LogDir returns the log directory that the target is, or is in; nil if there is none.
 func (t *Target) LogDir() *Dir {
 	switch {
@@ -97,10 +110,12 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	return nil, fmt.Errorf("%s: %w: neither segments, nor a meta.properties, nor partition directories (TOPIC-PARTITION) with Kafka's files are in it", path, ErrNotKafka)
 }
 
-// Adopt returns a copy of a target whose files are read through this FS.
+// Adopt returns a target like t whose files are read through this FS.
 func (fsys *FS) Adopt(t *Target) *Target {
 	own := &Target{Path: t.Path}
 	switch {
+	case t.FS() == fsys:
+		return t
 	case t.File != nil:
 		own.File = new(*t.File)
 		own.File.in = newFolder(fsys)

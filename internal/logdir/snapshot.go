@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -34,4 +35,27 @@ func WholeSnapshot(ctx context.Context, path string, r io.ReaderAt, size int64) 
 		return whole || err != nil
 	})
 	return r, size
+}
+
+// OpenSnapshot is Open for a producer snapshot. A broker writes it in place
+// (ProducerStateManager.writeSnapshot). While one is running, the result is a copy in
+// memory, which is made again for a while until it is valid.
+func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err error) {
+	f, size, err = e.Open()
+	if err != nil || size > statefile.MostPictured || !e.Partition().Running() {
+		return f, size, err
+	}
+	source := f
+	e.Partition().Await(ctx, func() bool {
+		if source == nil {
+			if source, _, _ = e.FS().OpenFile(e.Path); source == nil {
+				return true // deleted: keep the previous content
+			}
+		}
+		picture, n, whole, failed := statefile.PictureSnapshot(source, source.size)
+		f, size, err = &File{r: picture, size: n, held: true}, n, errors.Join(failed, source.Close())
+		source = nil
+		return whole || err != nil
+	})
+	return f, size, err
 }

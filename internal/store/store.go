@@ -8,6 +8,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -77,9 +78,12 @@ func Open(ctx context.Context, paths []string, o Options) (*Store, error) {
 }
 
 // Of returns a store for targets that are already listed. It ignores the options that
-// name paths, and needs no Close.
+// name paths, and needs no Close. Without FSOptions it keeps the FS of the targets.
 func Of(ctx context.Context, targets []*logdir.Target, o Options) *Store {
 	s := newStore(ctx, o)
+	if len(targets) > 0 && o.Rate == 0 && o.Reading == nil && o.Open == nil {
+		s.fs = cmp.Or(targets[0].FS(), s.fs)
+	}
 	for _, t := range targets {
 		s.named, s.targets = append(s.named, t.Path), append(s.targets, s.fs.Adopt(t))
 	}
