@@ -35,6 +35,9 @@ var Out = Placeholder("OUT")
 // Pipe connects two programs within a Command.
 var Pipe = Word{syntax: "|"}
 
+// Into sends the output of a Command to the file that follows.
+var Into = Word{syntax: ">"}
+
 // Literal returns a word that reaches the program as it is.
 func Literal(s string) Word { return Word{text: s} }
 

@@ -1,0 +1,31 @@
+package logdir
+
+import (
+	"errors"
+	"math"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// FirstBase returns the base offset of the first log after a start, 0 if there is none.
+func (p *Partition) FirstBase() (first int64) {
+	for i, log := range append(p.Logs(), p.Swapped()...) {
+		if i == 0 || log.File.BaseOffset < first {
+			first = log.File.BaseOffset
+		}
+	}
+	return first
+}
+
+// End returns the offset after the last intact batch. It reads the newest log from the
+// last entry of its index on.
+func (v *View) End() (end int64, err error) {
+	for b, err := range v.Batches(ScanOptions{From: math.MaxInt64, Begin: func(log *Entry) { end = log.File.BaseOffset }}) {
+		if err == nil {
+			end = b.LastOffset() + 1
+		} else if _, damage := errors.AsType[*recordbatch.CorruptError](err); !damage {
+			return end, err
+		}
+	}
+	return end, nil
+}

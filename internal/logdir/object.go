@@ -1,0 +1,41 @@
+package logdir
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+)
+
+// Plugins for tiered storage may transform a log on its way to the bucket. Such an
+// object is not damaged, and must not be scanned as if it were.
+var (
+	errCompressed = errors.New("compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc")
+	errEncrypted  = errors.New("an object of tiered storage that is encrypted, says its .rsm-manifest: kafsck can't read it")
+)
+
+// transformed returns an error if the file at path is such an object.
+func (fsys *FS) transformed(path string, f io.ReaderAt) error {
+	stem, ok := strings.CutSuffix(path, ".log")
+	if !ok {
+		return nil
+	}
+	name := ParseName(baseName(path))
+	var magic [4]byte
+	_, _ = f.ReadAt(magic[:], 0) // an error comes again when the log is read
+	if name.HasOffset && string(magic[:]) == "\x28\xb5\x2f\xfd" {
+		return errCompressed
+	}
+	if name.RemoteID == "" {
+		return nil
+	}
+	var manifest struct{ Encryption *struct{} } // of Aiven's plugin
+	if m, size, err := fsys.OpenFile(stem + ".rsm-manifest"); err == nil {
+		defer m.Close()
+		_ = json.NewDecoder(io.NewSectionReader(m, 0, min(size, 1<<20))).Decode(&manifest)
+	}
+	if manifest.Encryption != nil {
+		return errEncrypted
+	}
+	return nil
+}

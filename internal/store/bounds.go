@@ -1,0 +1,52 @@
+package store
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Bounds say where a partition begins.
+type Bounds struct {
+	// LogStart is the first offset that a consumer can fetch, LocalStart the first one
+	// on this disk. They differ only for a tiered topic.
+	LogStart, LocalStart int64
+}
+
+// Remote reports whether an offset from first to last is only in remote storage. Such
+// offsets are not lost; kafsck can't see whether the bucket really has them.
+func (b Bounds) Remote(first, last int64) bool {
+	return max(first, b.LogStart) <= min(last, b.LocalStart-1)
+}
+
+// Tiered reports whether any offset is only in remote storage.
+func (b Bounds) Tiered() bool { return b.LogStart < b.LocalStart }
+
+// RemoteNote names the remote offsets of a partition that is Tiered.
+func (b Bounds) RemoteNote() string {
+	return fmt.Sprintf("offsets %d to %d are in remote storage (tiered topic), not on this disk", b.LogStart, b.LocalStart-1)
+}
+
+// Bounds returns where a partition begins. A broker raises the checkpointed log start
+// to its first segment, unless the topic is tiered (LogLoader.load).
+func (s *Store) Bounds(p *logdir.Partition) Bounds {
+	start, listed := p.Checkpointed(logdir.KindLogStarts)
+	if p.Dir.Marker == logdir.Delete || p.Dir.Marker == logdir.Stray {
+		start, listed = 0, false // the entry belongs to another directory of that name
+	}
+	start = max(start, 0)
+	b := Bounds{start, max(start, p.FirstBase())}
+	if b.Tiered() && !s.tiered(p, listed) {
+		b.LogStart = b.LocalStart
+	}
+	return b
+}
+
+// tiered asks the metadata. Without any, as with ZooKeeper, two signs must agree: the
+// broker has tiered storage, and its checkpoint lists a start before the first segment.
+func (s *Store) tiered(p *logdir.Partition, listed bool) bool {
+	if c := s.Config(p); c.Topic != nil {
+		return c.Remote.Value
+	}
+	return listed && p.LogDir().RemoteIndexCache != nil
+}

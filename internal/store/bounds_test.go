@@ -1,0 +1,52 @@
+package store_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// The bounds are what running brokers answered, also without their metadata log.
+func TestBoundsAreTheBrokers(t *testing.T) {
+	for state, dir := range map[string]string{"tiered": "a/d1", "deleterecords": "a/stopped"} {
+		root := fixture.State(t, state, dir, "a/truth.json")
+		var truth struct {
+			Topics map[string]struct {
+				Partitions map[int32]struct {
+					Start int64 `json:"log_start_offset"`
+					Local int64 `json:"earliest_local"`
+					End   int64 `json:"end_offset"`
+				}
+			}
+		}
+		data, _ := os.ReadFile(filepath.Join(root, "a/truth.json"))
+		if err := json.Unmarshal(data, &truth); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			s, err := store.Open(t.Context(), fixture.LogDirs(t, root), store.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for p := range s.Partitions() {
+				if p.Dir.IsMetadata() {
+					continue
+				}
+				want, got, end := truth.Topics[p.Dir.Topic].Partitions[p.Dir.Partition], s.Bounds(p), int64(0)
+				err := p.View(t.Context(), func(v *logdir.View) (err error) { end, err = v.End(); return err })
+				if err != nil || end != want.End || got != (store.Bounds{LogStart: want.Start, LocalStart: max(want.Start, want.Local)}) ||
+					got.Remote(0, want.Start) != (want.Local > want.Start) || got.Remote(want.Local, end) {
+					t.Errorf("%s: %+v to %d, %v; the broker said %+v", p.Path, got, end, err, want)
+				}
+			}
+			if err := os.RemoveAll(filepath.Join(s.Dirs()[0].Path, "__cluster_metadata-0")); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
