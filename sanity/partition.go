@@ -32,6 +32,7 @@ type partitionCheck struct {
 	c      *checker
 	env    environment
 	report *report
+	tap    Tap // may be nil
 	p      *logdir.Partition
 
 	// What the logs have shown so far.

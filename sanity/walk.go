@@ -104,12 +104,14 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	}
 	for r, err := range ordered.Map(p.ctx, workers, scanner.Chunks(), work, (*probed).release) {
 		if err != nil {
-			return err
+			return p.pass(s.file, nil, err)
 		}
 		for i := range r.chunk.Items {
 			s.item(&r.chunk.Items[i], &r.probes[i])
 		}
-		r.release()
+		if err := p.pass(s.file, r, nil); err != nil {
+			return err
+		}
 	}
 	return nil
 }

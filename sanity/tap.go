@@ -1,0 +1,73 @@
+package sanity
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Tap lets one of kafsck's own commands use the batches that a check reads, so that a
+// log is read once. It gets each chunk after the check and releases it, or the error
+// that ends the log. It returns whether to go on.
+type Tap func(log string, chunk *recordbatch.Chunk, err error) bool
+
+var errTapClosed = errors.New("the reading was stopped")
+
+// TapLogs checks the checksums of a partition's chosen logs with their indexes and
+// snapshots, or else those of one log. tap may be nil, and must be beside a running
+// broker, where a check may read a log again.
+func TapLogs(ctx context.Context, s *store.Store, p *logdir.Partition, one *logdir.Entry, tap Tap) (found []*finding.Finding, err error) {
+	err = p.View(ctx, func(v *logdir.View) error {
+		check := newTapped(ctx, s, v.Partition, tap)
+		if check.single = one != nil; check.single {
+			check.loneLog(&logdir.Segment{BaseOffset: one.File.BaseOffset, Log: one})
+		} else {
+			check.logs(s.Filter().Segments(v.Segments))
+			check.swapped()
+			check.finish()
+		}
+		if found = check.report.sorted(); !check.report.alarms() {
+			return nil
+		}
+		return v.Confirm()
+	})
+	return found, errors.Join(err, ctx.Err())
+}
+
+// TapSegment reads the log of a segment, and reports whether nothing is wrong with it
+// or its indexes. Otherwise CheckIndexes says what is.
+func TapSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment, tap Tap) bool {
+	check := newTapped(ctx, s, p, tap)
+	check.single = true
+	check.segmentIndexes(segment)
+	return !check.report.alarms() && ctx.Err() == nil
+}
+
+func newTapped(ctx context.Context, s *store.Store, p *logdir.Partition, tap Tap) *partitionCheck {
+	check := newPartitionCheck(ctx, newChecker(s, Options{Depth: Checksums}), p, environmentOf(p))
+	if check.tap = tap; check.looksCompacted() {
+		check.trust.partition |= thinned
+	}
+	return check
+}
+
+// pass hands a chunk that was checked, or an error, to the tap.
+func (p *partitionCheck) pass(log string, r *probed, err error) error {
+	switch {
+	case p.tap == nil:
+		r.release()
+	case err != nil:
+		p.tap(log, nil, err)
+	default:
+		chunk := r.chunk
+		r.chunk = nil
+		if probedPool.Put(r); !p.tap(log, chunk, nil) {
+			return errTapClosed
+		}
+	}
+	return err
+}
