@@ -3,44 +3,64 @@ package evidence
 import (
 	"iter"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// Absent returns the accounts of partitions whose directories are missing: the
-// cluster assigns them to this log dir, and a checkpoint has offsets of them.
-// The broker will create them again, empty. here lists the existing
-// directories.
-func (d *Dir) Absent(here []logdir.PartitionRef, filter logdir.Filter) []*Account {
+// Absent returns the accounts of the partitions that belong in this log dir, and that its
+// broker doesn't have. It will create them again, empty. An account has missing offsets if
+// a checkpoint proves any.
+func (d *Dir) Absent(_ []logdir.PartitionRef, filter logdir.Filter) (absent []*Account) {
 	if d.Live {
 		return nil
 	}
-	there := make(map[string]bool, len(here))
-	for _, ref := range here {
-		there[ref.Dir.String()] = true // with a marker too: it is being moved or deleted
-	}
-	var absent []*Account
-	for topic, n := range d.Assigned() {
-		dir := logdir.PartitionDir{Topic: topic.Name, Partition: n, Canonical: true}
-		if there[dir.String()] || !filter.Match(dir) {
-			continue
+	here := d.Broker.names()
+	add := func(topic string, n int32, known Account) {
+		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
+		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
+			return
 		}
-		p := d.Listing.Absent(dir)
-		a := &account{Account: &Account{Path: p.Path, ID: topic.ID, Topic: topic}, dir: d, p: p}
-		if a.tail(nil, -1); len(a.Missing) > 0 {
-			absent = append(absent, a.Account)
+		known.Path = filepath.Join(d.Path, name.String())
+		a := &account{Account: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
+		a.tail(nil, -1)
+		absent = append(absent, &known)
+	}
+	for topic, n := range d.Assigned() {
+		if d.placed(topic.Partitions[n]) || d.Offsets(topic.Name, n).HighWatermark >= 0 || len(d.Broker.Dirs) == 1 {
+			add(topic.Name, n, Account{ID: topic.ID, Topic: topic})
+		}
+	}
+	if d.Broker.Mode == ZooKeeper {
+		// One checkpoint alone may still name a partition that was deleted.
+		for _, e := range d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Sorted() {
+			if d.Offsets(e.Topic, e.Partition).HighWatermark >= 0 {
+				add(e.Topic, e.Partition, Account{})
+			}
 		}
 	}
 	return absent
+}
+
+// names returns the partitions in the broker's log dirs, also those that are being moved
+// or deleted.
+func (b *Broker) names() map[string]bool {
+	names := make(map[string]bool)
+	for _, d := range b.Dirs {
+		for _, ref := range d.Partitions {
+			names[ref.Dir.String()] = true
+		}
+	}
+	return names
 }
 
 // Assigned yields the partitions that belong in this log dir according to the
 // cluster's metadata, in order.
 func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 	return func(yield func(*cluster.Topic, int32) bool) {
-		if d.Cluster == nil || d.Meta == nil || d.Meta.NodeID == nil {
+		if d.Cluster == nil || d.Node() < 0 {
 			return
 		}
 		for _, topic := range d.Cluster.SortedTopics() {
@@ -56,9 +76,12 @@ func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 // has reports whether a partition belongs in this log dir. If the metadata
 // doesn't name a directory, it may: then only the checkpoints can show it.
 func (d *Dir) has(p *cluster.Partition) bool {
-	at := slices.Index(p.Replicas, *d.Meta.NodeID)
-	if at < 0 || d.Meta.DirectoryID == nil || at >= len(p.Directories) || p.Directories[at].ReservedDirectory() {
-		return at >= 0
-	}
-	return p.Directories[at] == *d.Meta.DirectoryID
+	at := slices.Index(p.Replicas, d.Node())
+	return at >= 0 && (!d.placed(p) || p.Directories[at] == *d.Meta.DirectoryID)
+}
+
+// placed reports whether the metadata names the log dir of this broker's replica.
+func (d *Dir) placed(p *cluster.Partition) bool {
+	at := slices.Index(p.Replicas, d.Node())
+	return at >= 0 && d.Meta.DirectoryID != nil && at < len(p.Directories) && !p.Directories[at].ReservedDirectory()
 }

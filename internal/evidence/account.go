@@ -37,9 +37,6 @@ func ParsePolicy(name string) (Policy, error) {
 // Known is what the caller already knows about a partition.
 type Known struct {
 	Policy Policy
-	// Ends are the ends of logs that the caller has read, by the base offsets
-	// of the segments. Partition reads the others.
-	Ends map[int64]End
 	// Unclean plans a start as after a crash, even if there is a clean-shutdown
 	// marker.
 	Unclean bool
@@ -76,6 +73,8 @@ type Account struct {
 	// Start and End are the first offset in the logs, and the one after the
 	// last.
 	Start, End int64
+	// Ends are the ends of the logs, by the base offsets of their segments.
+	Ends map[int64]End
 	// ID is the topic's id, zero if partition.metadata doesn't have it.
 	ID statefile.UUID
 	// Topic is what the cluster knows about the topic, nil if it is unknown.
@@ -109,14 +108,13 @@ type account struct {
 	p     *logdir.Partition
 	known Known
 
-	ends      map[int64]End
 	producers bool
 }
 
 // Partition returns the account of a partition. The error is about files that
 // could not be read; the account is still based on the others.
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
-	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1}, dir: d, p: p, known: known, ends: make(map[int64]End)}
+	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known}
 	var errs []error
 	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
@@ -128,17 +126,14 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 		if s.Log == nil {
 			continue
 		}
-		end, ok := known.Ends[s.BaseOffset]
-		if !ok {
-			var err error
-			if end, err = readEnd(s); err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
-				errs = append(errs, err)
-			}
-			for _, damage := range end.Damage {
-				a.Damage = append(a.Damage, new(finding.FromCorrupt(damage)))
-			}
+		end, err := readEnd(s)
+		if err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
+			errs = append(errs, err)
 		}
-		a.ends[s.BaseOffset] = end
+		for _, damage := range end.Damage {
+			a.Damage = append(a.Damage, new(finding.FromCorrupt(damage)))
+		}
+		a.Ends[s.BaseOffset] = end
 		a.producers = a.producers || end.Producers
 		if a.Start < 0 {
 			a.Start = s.BaseOffset
@@ -160,7 +155,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 
 // holds reports whether a log has a batch.
 func (a *account) holds() bool {
-	for base, end := range a.ends {
+	for base, end := range a.Ends {
 		if end.Next > base {
 			return true
 		}

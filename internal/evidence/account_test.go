@@ -1,9 +1,9 @@
 package evidence
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -150,25 +150,25 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// Files of another user are found, whichever user runs the test.
+// Files that the broker can't use are found, whichever user runs the test.
 func TestOwner(t *testing.T) {
-	broker := logdir.Access{UID: 1000, GID: 1000, Mode: 0o644, Known: true}
-	root := logdir.Access{Mode: 0o644, Known: true}
-	hidden := logdir.Access{Mode: 0o600, Known: true}
-	shared := logdir.Access{GID: 1000, Mode: 0o664, Known: true}
+	const log, snapshot = "00000000000000000000.log", "00000000000000000007-0000000001.checkpoint"
 	for _, c := range []struct {
-		file   logdir.Access
-		writes bool
-		want   int
+		name     string
+		uid, gid uint32
+		mode     fs.FileMode
+		denied   bool
 	}{
-		{broker, true, 0}, {root, true, 1}, {hidden, true, 1}, {shared, true, 0},
-		{root, false, 0}, {hidden, false, 1}, // the broker runs as another user
-		{logdir.Access{}, true, 0},
+		{log, 1000, 1000, 0o644, false}, {log, 0, 0, 0o644, true}, {log, 0, 1000, 0o664, false}, {log, 0, 2000, 0o664, false},
+		{log, 1000, 1000, 0o466, true}, {log + ".swap", 0, 0, 0o644, true}, {log + ".deleted", 0, 0, 0o600, false},
+		{snapshot, 1000, 1000, 0o400, false}, {snapshot, 0, 0, 0o400, true},
+		{"partition.metadata", 0, 0, 0o644, false}, {"leader-epoch-checkpoint.tmp", 0, 0, 0o644, true},
+		{".lock", 0, 0, 0o644, true}, {".kafka_cleanshutdown", 0, 0, 0o600, false}, {"notes.txt", 0, 0, 0o600, false},
 	} {
-		a := account{Account: &Account{}, dir: &Dir{user: user{Access: broker, writes: c.writes}}, p: &logdir.Partition{Path: "t-0", Leftovers: []logdir.Entry{{Name: "x", Access: c.file}}}}
-		a.owner()
-		if len(a.Findings) != c.want || slices.ContainsFunc(a.Findings, func(f finding.Finding) bool { return f.Code != finding.OwnerMismatch }) {
-			t.Errorf("%+v, writes %v: %+v", c.file, c.writes, a.Findings)
+		d := NewDir(new(logdir.Dir), Setup{User: &User{1000, []uint32{1000, 2000}}})
+		f := d.denied("", []logdir.Entry{{File: logdir.ParseName(c.name), Access: logdir.Access{UID: c.uid, GID: c.gid, Mode: c.mode, Known: true}}}, 0)
+		if (f != nil) != c.denied || f != nil && (f.Code != finding.OwnerMismatch || f.Severity != finding.Error) {
+			t.Errorf("%+v: %+v", c, f)
 		}
 	}
 }

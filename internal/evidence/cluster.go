@@ -54,10 +54,15 @@ func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
 }
 
 func (c *Cluster) newerThan(o *Cluster) bool {
-	if c.LastEpoch != o.LastEpoch {
+	switch { // a damaged copy counts only up to its damage
+	case c.Whole && !o.Whole:
+		return c.LastOffset >= o.IntactOffset
+	case o.Whole && !c.Whole:
+		return c.IntactOffset > o.LastOffset
+	case c.LastEpoch != o.LastEpoch:
 		return c.LastEpoch > o.LastEpoch
 	}
-	return c.LastOffset > o.LastOffset || c.LastOffset == o.LastOffset && c.Whole && !o.Whole
+	return c.LastOffset > o.LastOffset
 }
 
 // MetadataDir is the name of the directory of the metadata log.

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -19,19 +20,29 @@ type Dir struct {
 	Meta *statefile.MetaProperties
 	// Cluster is the content of the metadata log, nil if none is available.
 	Cluster *Cluster
+	// Broker is who starts on the log dir.
+	Broker Broker
 
-	policy func(*logdir.Partition) Policy
-	user   user
+	setup  Setup
+	runner runner
 }
 
-// NewDir joins a log dir with the newest metadata of its cluster. policy returns the
-// cleanup policy of a partition in it.
-func NewDir(listing *logdir.Dir, clusters Clusters, policy func(*logdir.Partition) Policy) *Dir {
-	d := &Dir{Listing: listing, Path: listing.Path, Clean: listing.Clean(), Live: listing.Running(), policy: policy, user: newUser(listing)}
+// NewDir joins a log dir with its broker and the newest metadata of its cluster.
+func NewDir(listing *logdir.Dir, s Setup) *Dir {
+	if !slices.Contains(s.Dirs, listing) {
+		s.Dirs = append(slices.Clip(s.Dirs), listing)
+	}
+	d := &Dir{Listing: listing, Path: listing.Path, Clean: listing.Clean(), Live: listing.Running(), Broker: s.brokerOf(listing), setup: s, runner: runnerOf(listing, s.User)}
 	if m := listing.Meta(); m.OK() {
 		d.Meta = &m.Value
 	}
-	d.Cluster = clusters.Of(d.Path, d.Meta)
+	// After a reverted migration the metadata log remains, and nothing reads it.
+	if b := &d.Broker; b.Config == nil || !b.Config.UsesZooKeeper() {
+		if d.Cluster = s.Clusters.Of(d.Path, d.Meta); d.Cluster != nil && b.Mode == ZooKeeper {
+			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
+		}
+	}
+	d.findRole()
 	return d
 }
 

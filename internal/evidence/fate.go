@@ -7,6 +7,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics"
 )
 
 // fate finds out what the next start does with the directory
@@ -17,6 +19,7 @@ func (a *account) fate() {
 	}
 	switch a.p.Dir.Marker {
 	case logdir.Stray:
+		a.strayed()
 		return
 	case logdir.Delete:
 		a.Fate = Delete
@@ -35,6 +38,12 @@ func (a *account) fate() {
 	f := a.at(finding.PartitionStray)
 	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
 	f.Broker = "renames it to " + filepath.Base(a.p.Path) + ".ID-stray at the next start; Kafka 3.3 to 3.6 delete it"
+	if a.dir.Broker.Release.Before(3, 7) {
+		f.Broker = "deletes it about a minute after the next start"
+	}
+	if a.dir.Broker.ModeGuessed {
+		f.Severity, f.Broker = finding.Warning, "unless the migration to KRaft was reverted (--config shows that), it "+f.Broker
+	}
 	a.Findings = append(a.Findings, f)
 }
 
@@ -61,13 +70,14 @@ func (a *account) at(code finding.Code) finding.Finding {
 // or the answer is unknown.
 func (a *account) unknown() string {
 	d := a.dir
-	if d.Cluster == nil || !d.Cluster.Whole || d.Live || d.Meta == nil || d.Meta.NodeID == nil {
-		return ""
-	}
-	node := *d.Meta.NodeID
+	node := d.Node()
 	switch {
-	case a.p.Metadata == nil:
+	case d.Broker.Mode != KRaft || d.Live || node < 0:
+		return ""
+	case a.p.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
 		return "partition.metadata is missing, so the broker doesn't know the topic id"
+	case !d.knowsTopics() || a.ID == statefile.ZeroUUID:
+		return ""
 	case a.Topic == nil:
 		return "the cluster has no topic with the id " + a.ID.String()
 	}
@@ -92,4 +102,44 @@ func (a *account) snapshots() {
 	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
 	f.Broker = "forgets all producers and open transactions at the next start: aborted records can become visible"
 	a.Findings = append(a.Findings, f)
+}
+
+// knowsTopics reports whether the metadata at hand proves that a topic doesn't exist. A
+// broker's own copy may have been emptied: then it lacks even the broker's registration.
+func (d *Dir) knowsTopics() bool {
+	c := d.Cluster
+	if c == nil || !c.Whole {
+		return false
+	}
+	own := c.NodeID != nil && *c.NodeID == d.Node()
+	return !own || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil
+}
+
+// strayed reports the records that an earlier start has set aside, unless other brokers
+// have the partition. That is an error unless somebody may have deleted the topic.
+func (a *account) strayed() {
+	f := a.at(finding.StrayRecords)
+	f.Message = fmt.Sprintf("an earlier start set the offsets %d to %d aside", a.Start, a.End-1)
+	f.Broker = "keeps the directory, and serves nothing of it"
+	var replicas []int32
+	if a.Topic != nil && a.Topic.Partitions[a.p.Dir.Partition] != nil {
+		replicas = a.Topic.Partitions[a.p.Dir.Partition].Replicas
+	}
+	switch {
+	case slices.ContainsFunc(replicas, func(node int32) bool { return node != a.dir.Node() }):
+		return
+	case len(replicas) > 0:
+		f.Severity, f.Message = finding.Error, f.Message+"; this was the only replica"
+	case a.dir.knowsTopics() && a.dir.lostTopics():
+		f.Severity, f.Message = finding.Error, f.Message+"; the cluster has lost its metadata"
+	}
+	a.Findings = append(a.Findings, f)
+}
+
+// lostTopics reports whether the cluster has begun anew. Its clients may have created
+// topics again, but nobody deletes __consumer_offsets.
+func (d *Dir) lostTopics() bool {
+	return len(d.Cluster.Topics) == 0 || slices.ContainsFunc(d.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+		return ref.Dir.Marker == logdir.Stray && topics.IsInternal(ref.Dir.Topic) && d.Listing.Has(ref.Dir.Topic, ref.Dir.Partition)
+	})
 }

@@ -25,7 +25,7 @@ func (a *account) missing() {
 	}
 	policy := a.known.Policy
 	if policy == PolicyUnknown {
-		policy = a.dir.policy(a.p)
+		policy = a.dir.setup.Policy(a.p)
 	}
 	next := int64(-1) // the offset after the records found so far, −1 if there are none
 	var gap *Missing  // the gap that is open now
@@ -53,7 +53,7 @@ func (a *account) missing() {
 			a.close(gap, s.BaseOffset-1)
 		}
 		gap = nil
-		end := a.ends[s.BaseOffset]
+		end := a.Ends[s.BaseOffset]
 		next = max(next, end.Next)
 		if claims := a.indexed(s, end); len(claims) > 0 {
 			gap = a.gapAt(end.Next)
@@ -67,7 +67,7 @@ func (a *account) missing() {
 // there too early, or in the one that should begin there.
 func (a *account) gapAt(next int64) *Missing {
 	gap := &Missing{First: next, File: a.logAt(next), Position: -1}
-	for base, end := range a.ends {
+	for base, end := range a.Ends {
 		if end.Next == next && base < next && !a.rolledAt(next) {
 			gap.File, gap.Position = a.logAt(base), end.Position
 		}
@@ -109,7 +109,7 @@ func (a *account) tail(gap *Missing, next int64) {
 	if gap == nil {
 		gap = a.gapAt(next)
 		if newest := a.newest(); newest != nil {
-			gap.File, gap.Position = newest.Log.Path, a.ends[newest.BaseOffset].Position
+			gap.File, gap.Position = newest.Log.Path, a.Ends[newest.BaseOffset].Position
 		}
 	}
 	later := func(file, says string, offset int64) {

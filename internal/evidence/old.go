@@ -21,7 +21,7 @@ type Opener func(path string) (io.ReaderAt, io.Closer, int64, error)
 
 // OpenDir is Store.DirEvidence.
 func OpenDir(path string, clusters Clusters) (d *Dir, err error) {
-	d = NewDir((*logdir.FS)(nil).Dir(path), clusters, func(p *logdir.Partition) Policy {
+	d = NewDir((*logdir.FS)(nil).Dir(path), Setup{Clusters: clusters, Policy: func(p *logdir.Partition) Policy {
 		_, cleaned := d.Listing.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(p.Dir.Topic, p.Dir.Partition)
 		switch {
 		case cleaned || p.Cleaning():
@@ -32,7 +32,7 @@ func OpenDir(path string, clusters Clusters) (d *Dir, err error) {
 			return PolicyCompact
 		}
 		return PolicyDelete
-	})
+	}})
 	return d, d.Unread()
 }
 

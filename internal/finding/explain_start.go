@@ -125,13 +125,13 @@ var startExplanations = []Explanation{
 	},
 	{
 		Code:     StrayRecords,
-		Severity: Warning,
+		Severity: Info,
 		Title:    "records are in a -stray directory",
 		Meaning:  "An earlier start renamed the partition, because the cluster didn't know it. The records are still on the disk, but no consumer can read them.",
 		Cause:    "The metadata log or partition.metadata was lost, or a ZooKeeper log dir was started under KRaft.",
 		Broker:   "It keeps the directory and never serves it. If the topic exists, new records get the same offsets.",
 		Legal:    "If the topic was deleted while the broker was down. A partition that was moved to other brokers isn't reported.",
-		Rule:     "error if the cluster has no topics, or if this was the only replica of a topic that still exists",
+		Rule:     "error if the cluster has lost its metadata, or if this was the only replica of a topic that still exists",
 		Next: []Step{
 			{"if the metadata was lost, bring the topics back", "kafsck rebuild-metadata LOGDIR --out-dir OUT"},
 			{"or copy the records of one partition", "kafsck salvage DIR --out-dir OUT"},

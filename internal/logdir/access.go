@@ -29,26 +29,3 @@ func (fsys *FS) Access(path string) Access {
 	}
 	return AccessOf(path)
 }
-
-// Allows reports whether a process with the owner and group o may read this file,
-// and also write it if write is set. For a directory it also reports whether the
-// process may use its content. If it is unknown, the result is true.
-func (a Access) Allows(o Access, write bool) bool {
-	if !a.Known || !o.Known || o.UID == 0 {
-		return true
-	}
-	need := fs.FileMode(0o4)
-	if write {
-		need |= 0o2
-	}
-	if a.Mode.IsDir() {
-		need |= 0o1
-	}
-	switch {
-	case a.UID == o.UID:
-		need <<= 6
-	case a.GID == o.GID:
-		need <<= 3
-	}
-	return a.Mode&need == need
-}

@@ -1,6 +1,7 @@
 package statefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -53,6 +54,18 @@ func (c OffsetCheckpoint) ByPartition() PartitionOffsets {
 func (o PartitionOffsets) Lookup(topic string, partition int32) (offset int64, ok bool) {
 	offset, ok = o[topicPartition{topic, partition}]
 	return offset, ok
+}
+
+// Sorted returns the entries by topic and partition.
+func (o PartitionOffsets) Sorted() []CheckpointEntry {
+	entries := make([]CheckpointEntry, 0, len(o))
+	for k, offset := range o {
+		entries = append(entries, CheckpointEntry{Topic: k.topic, Partition: k.partition, Offset: offset})
+	}
+	slices.SortFunc(entries, func(a, b CheckpointEntry) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	return entries
 }
 
 // ReadOffsetCheckpoint reads an offset checkpoint (CheckpointFile,

@@ -42,7 +42,8 @@ func (m *MetaProperties) Conflict(o *MetaProperties) string {
 	case m.DirectoryID != nil && o.DirectoryID != nil && *m.DirectoryID == *o.DirectoryID:
 		return fmt.Sprintf("directory.id %s is already used", m.DirectoryID)
 	case m.ID() < 0 || m.ID() != o.ID():
-	case m.ClusterID != nil && o.ClusterID != nil && *m.ClusterID != *o.ClusterID, m.Version != o.Version:
+	case m.ClusterID != nil && o.ClusterID != nil && *m.ClusterID != *o.ClusterID,
+		m.Version != o.Version && (m.DirectoryID == nil || o.DirectoryID == nil): // a migrated broker may get a new disk
 		return m.String()
 	}
 	return ""

@@ -33,6 +33,38 @@ func (s *ServerProperties) Dirs() []string {
 	return append(slices.Clone(s.LogDirs), s.MetadataLogDir)
 }
 
+// Roles returns process.roles; there are none with ZooKeeper.
+func (s *ServerProperties) Roles() []string { return s.list("process.roles") }
+
+// UsesZooKeeper reports whether the broker gets its metadata from ZooKeeper.
+func (s *ServerProperties) UsesZooKeeper() bool {
+	return s.Settings["process.roles"] == "" && s.Settings["zookeeper.connect"] != ""
+}
+
+// Migrates reports whether the node takes part in a migration from ZooKeeper to KRaft.
+func (s *ServerProperties) Migrates() bool {
+	return strings.EqualFold(s.Settings["zookeeper.metadata.migration.enable"], "true")
+}
+
+// Voters returns the ids in controller.quorum.voters.
+func (s *ServerProperties) Voters() (ids []int32) {
+	for _, voter := range s.list("controller.quorum.voters") {
+		id, _, _ := strings.Cut(voter, "@")
+		if n, err := strconv.ParseInt(id, 10, 32); err == nil {
+			ids = append(ids, int32(n))
+		}
+	}
+	return ids
+}
+
+// list returns the items of a value, or none if a config provider decides them.
+func (s *ServerProperties) list(key string) []string {
+	if strings.Contains(s.Settings[key], "${") {
+		return nil
+	}
+	return strings.Fields(strings.ReplaceAll(s.Settings[key], ",", " "))
+}
+
 // ReadServerProperties reads a server.properties file (AbstractKafkaConfig.logDirs,
 // KafkaConfig.populateSynonyms). If a required value comes from a config provider,
 // such as ${env:DATA}, it is a fault, because the file doesn't contain it.

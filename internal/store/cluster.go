@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
-	"slices"
-	"sync"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"io/fs"
+	"slices"
+	"sync"
 )
 
 // knowledge is what the store has read about clusters and log dirs.
@@ -125,7 +123,10 @@ func (s *Store) DirEvidence(d *logdir.Dir) *evidence.Dir {
 				clusters = append(slices.Clip(clusters), own)
 			}
 		}
-		return evidence.NewDir(cmp.Or(d, new(logdir.Dir)), clusters, func(p *logdir.Partition) evidence.Policy { return s.Config(p).Policy() })
+		return evidence.NewDir(cmp.Or(d, new(logdir.Dir)), evidence.Setup{
+			Dirs: s.Dirs(), Clusters: clusters, Found: s.found, Config: s.properties, Version: s.Version(), User: s.options.User,
+			Policy: func(p *logdir.Partition) evidence.Policy { return s.Config(p).Policy() },
+		})
 	}))()
 }
 
@@ -136,7 +137,7 @@ func (s *Store) Evidence(p *logdir.Partition) *evidence.Dir { return s.DirEviden
 // partition that is alone is loaded as after an unclean stop.
 func (s *Store) Start(p *logdir.Partition) startup.Options {
 	config := s.Config(p)
-	o := startup.Options{Version: cmp.Or(s.Version(), kafkaversion.Latest), Interval: config.IndexInterval.Value, MaxIndexSize: int(config.MaxIndexSize.Value)}
+	o := startup.Options{Version: s.Evidence(p).Broker.Release, Tiered: config.Remote.Value, Interval: config.IndexInterval.Value, MaxIndexSize: int(config.MaxIndexSize.Value)}
 	if p.Dir.IsMetadata() {
 		return o // always opened as after an unclean stop
 	}

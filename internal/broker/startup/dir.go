@@ -48,7 +48,7 @@ func (l *load) open(f *file) (io.ReaderAt, func(), error) {
 	if f.source == "" {
 		return zeros{f.size}, func() {}, nil
 	}
-	r, size, err := l.picture.Open(f.source)
+	r, size, err := l.view.OpenFile(f.source)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -61,6 +61,17 @@ func (l *load) open(f *file) (io.ReaderAt, func(), error) {
 		return io.NewSectionReader(l.reading(r), f.from, f.size), closeFile, nil
 	}
 	return l.reading(r), closeFile, nil
+}
+
+// parse reads a small file. Unlike logdir.Parse it returns the content of a faulty one,
+// which some releases accept.
+func parse[T any](l *load, f *file, read func(io.ReaderAt, int64) (T, error)) (value T, err error) {
+	r, closeFile, err := l.open(f)
+	if err != nil {
+		return value, err
+	}
+	defer closeFile()
+	return read(r, f.size)
 }
 
 // reading wraps r with Options.Reading, and ends reads when the context ends.
@@ -94,7 +105,7 @@ type directory struct {
 	odd       bool      // there is or was a snapshot with a name that no broker writes
 }
 
-func newDirectory(p *logdir.Picture) *directory {
+func newDirectory(p *logdir.View) *directory {
 	d := &directory{path: p.Path, files: make(map[string]*file), before: make(map[string]int64)}
 	for _, e := range p.Files() {
 		size := p.Size(&e)
@@ -215,6 +226,7 @@ const (
 	classInvalidRecord  = "org.apache.kafka.common.InvalidRecordException"
 	classOffsetOverflow = "org.apache.kafka.storage.internals.log.LogSegmentOffsetOverflowException"
 	classNullPointer    = "java.lang.NullPointerException"
+	classTopicID        = "org.apache.kafka.common.errors.InconsistentTopicIdException"
 	classStorage        = "org.apache.kafka.common.errors.KafkaStorageException"
 	classCorruptIndex   = "org.apache.kafka.storage.internals.log.CorruptIndexException"
 )

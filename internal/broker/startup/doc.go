@@ -45,8 +45,7 @@
 // loaded, and before 2.0 offsets that don't fit were handled differently.
 // TestEarlierKafkaLoads compares it with the real releases from 0.8.1 to 3.9.
 // The model does not include the expiry of producers (it has no effect on the
-// result since 2.3), tiered storage (no file shows whether a topic is tiered),
-// strays (the cluster's metadata decides), snapshots of the metadata log, and
-// releases before 0.10.2 whose heap is too small for a length in a damaged
-// batch.
+// result since 2.3), and releases before 0.10.2 whose heap is too small for a
+// length in a damaged batch. What depends on the cluster's metadata is in
+// package evidence.
 package startup

@@ -23,7 +23,7 @@ func (l *load) readEpochs() error {
 		l.dir.create(epochsName, 0)
 		return nil
 	}
-	read, err := statefile.ReadFile(f.source, statefile.ReadLeaderEpochs)
+	read, err := parse(l, f, statefile.ReadLeaderEpochs)
 	if errors.Is(err, statefile.ErrNegativeEpoch) && l.options.Version.Before(2, 7) {
 		err = nil
 	}

@@ -21,9 +21,9 @@ import (
 type load struct {
 	ctx       context.Context
 	options   Options
-	picture   *logdir.Picture // opens the files
-	partition string          // name used in Kafka's messages
-	deleting  bool            // the directory is marked for deletion
+	view      *logdir.View // opens the files
+	partition string       // name used in Kafka's messages
+	deleting  bool         // the directory is marked for deletion
 
 	dir      *directory
 	segments []*segment // by base offset
@@ -114,6 +114,9 @@ func (l *load) begin() error {
 func (l *load) finish(end, recoveryPoint int64) error {
 	first := l.segments[0].base
 	start := max(l.options.LogStart, first)
+	if l.options.Tiered {
+		start = l.options.LogStart
+	}
 	if l.epochs != nil {
 		l.epochs.TruncateFromEnd(end)
 		l.epochs.TruncateFromStart(l.options.LogStart)
@@ -149,6 +152,9 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	return l.readTopicID()
 }
 
+// metadataTopicID is Uuid.METADATA_TOPIC_ID.
+var metadataTopicID = statefile.UUID{15: 1}
+
 // readTopicID reads partition.metadata (UnifiedLog.initializeTopicId). Releases
 // up to 3.6 know only one version of it.
 func (l *load) readTopicID() error {
@@ -156,10 +162,13 @@ func (l *load) readTopicID() error {
 	if f == nil || l.options.Version.Before(2, 8) {
 		return nil
 	}
-	m, err := statefile.ReadFile(f.source, statefile.ReadPartitionMetadata)
+	m, err := parse(l, f, statefile.ReadPartitionMetadata)
 	path := l.dir.abs(f.name)
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
+	}
+	if err == nil && l.plan.Metadata && m.TopicID != metadataTopicID {
+		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", metadataTopicID, l.partition, m.TopicID)
 	}
 	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)
 }

@@ -110,7 +110,7 @@ func (l *load) lose(p *logPlan) error {
 	case size > maxSegment && !l.plan.Loads:
 		return nil
 	}
-	r, now, err := l.picture.Open(p.File)
+	r, now, err := l.view.OpenFile(p.File)
 	if err != nil {
 		return err
 	}

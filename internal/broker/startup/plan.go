@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -26,6 +27,8 @@ type Options struct {
 	Clean bool
 	// RecoveryPoint and LogStart are the checkpointed offsets, or 0.
 	RecoveryPoint, LogStart int64
+	// Tiered means that older segments may be in remote storage.
+	Tiered bool
 	// Brief limits a plan to Loads, Failure, offsets, epochs and producers. It
 	// is then made only from what a broker reads: after a clean stop the end of
 	// the last segment and the small files.
@@ -174,34 +177,28 @@ const (
 
 // Partition returns what a broker does with the listed partition. An error
 // means that this can't be determined, because a file can't be read or the
-// context ended. If a broker is running, the plan is made from a consistent
-// picture of the partition. It is made again if what was read contradicts
-// itself, for example because a log was truncated.
-func Partition(ctx context.Context, p *logdir.Partition, o Options) (*Plan, error) {
-	plan, picture, err := Pictured(ctx, p, o)
-	picture.Close()
-	return plan, err
+// context ended. Within a view of the partition, the plan describes that view.
+func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan, err error) {
+	gone := p.View(ctx, func(v *logdir.View) error {
+		plan, err = planOf(ctx, v, o)
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errShrunk) || errors.As(err, new(*indexfile.KafkaError)) {
+			return logdir.ErrChanged
+		}
+		return nil
+	})
+	return plan, cmp.Or(gone, err)
 }
 
-// Pictured is like Partition, and also returns the picture from which the plan was
-// made, for reading the log up to the same end. The caller closes it. It is nil if
-// the directory can't be listed.
+// Pictured goes with its last caller: call Partition within a view.
 func Pictured(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan, picture *logdir.Picture, err error) {
-	live := func() bool { return logdir.HeldAround(p.Path) }
-	new(logdir.Patience).Until(ctx, live, func() bool {
-		picture.Close()
-		if picture, err = p.Hold((*logdir.Partition).Files); err != nil {
-			plan, picture = nil, nil
-			return true
-		}
-		plan, err = planOf(ctx, picture, o)
-		return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errShrunk) && !errors.As(err, new(*indexfile.KafkaError))
-	})
+	if picture, err = p.Hold((*logdir.Partition).Files); err == nil {
+		plan, err = Partition(ctx, picture.Partition, o)
+	}
 	return plan, picture, err
 }
 
-func planOf(ctx context.Context, picture *logdir.Picture, o Options) (*Plan, error) {
-	p := picture.Partition
+func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
+	p := v.Partition
 	for _, issue := range p.Issues {
 		if issue.Kind == logdir.Unreadable || issue.Kind == logdir.Vanished {
 			return nil, issue
@@ -211,7 +208,7 @@ func planOf(ctx context.Context, picture *logdir.Picture, o Options) (*Plan, err
 		o.LogStart = 0 // there is no such checkpoint
 	}
 	l := &load{
-		ctx: ctx, options: o, picture: picture, partition: partitionOf(p), dir: newDirectory(picture), logs: make(map[string]*logPlan),
+		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logPlan),
 		deleting: strings.HasSuffix(baseOf(p.Path), "-delete"),
 		plan: &Plan{
 			Path: p.Path, Partition: partitionOf(p), Options: o, Lost: noLoss(), PastEnd: noLoss(), Producers: producerstate.New(o.Version, 0),

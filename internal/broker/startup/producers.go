@@ -86,7 +86,7 @@ func (p *producers) loadSnapshot(logStart int64) error {
 			p.state.Restore(f.producers, newest.offset)
 			return nil
 		}
-		snapshot, err := statefile.ReadFile(f.source, statefile.ReadProducerSnapshot)
+		snapshot, err := parse(p.l, f, statefile.ReadProducerSnapshot)
 		if statefile.Damage(err) != nil {
 			p.remove(newest, "snapshot-corrupt")
 			continue

@@ -1,0 +1,104 @@
+// Package retention models a broker's retention pass: which segments of a log it
+// deletes (UnifiedLog.deleteOldSegments). The first pass is 30 seconds after a start.
+package retention
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Segment is what retention knows about a segment.
+type Segment struct {
+	End     int64 // the base offset of the next segment; unused for the last one
+	Size    int64 // of its batches, without preallocated zeros
+	Largest int64 // see Largest
+}
+
+// Limits are the log start offset, retention.ms and retention.bytes. A negative
+// retention keeps everything.
+type Limits struct{ LogStart, Ms, Bytes int64 }
+
+// Expired reports whether a segment with this largest timestamp is too old.
+func (l Limits) Expired(largest int64, now time.Time) bool {
+	return l.Ms >= 0 && now.UnixMilli()-largest > l.Ms
+}
+
+// Due returns how many of the oldest segments a pass deletes. That includes the active
+// segment, unless it is empty: the broker rolls a new one first.
+func Due(segments []Segment, l Limits, now time.Time) int {
+	n := 0
+	for n < len(segments)-1 && segments[n].End <= l.LogStart {
+		n++
+	}
+	if last := len(segments) - 1; last >= 0 && segments[last].Size == 0 {
+		segments = segments[:last]
+	}
+	surplus := -l.Bytes
+	for _, s := range segments[n:] {
+		surplus += s.Size
+	}
+	for ; l.Bytes >= 0 && n < len(segments) && surplus >= segments[n].Size; n++ {
+		surplus -= segments[n].Size
+	}
+	for n < len(segments) && l.Expired(segments[n].Largest, now) {
+		n++
+	}
+	return n
+}
+
+// Largest returns the time by which retention judges a segment, in epoch milliseconds
+// (LogSegment.largestTimestamp): that of the last entry of its time index, else the
+// largest one of its batches, else that of the file.
+func Largest(s *logdir.Segment) (int64, error) {
+	largest, err := lastIndexed(s.TimeIndex)
+	if largest >= 0 || err != nil {
+		return largest, err
+	}
+	f, size, err := s.Log.Open()
+	if err != nil {
+		return -1, err
+	}
+	defer f.Close()
+	for b, err := range recordbatch.Headers(f, size, 0) {
+		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
+			break
+		} else if err != nil {
+			return -1, fmt.Errorf("%s: %w", s.Log.Path, err)
+		}
+		largest = max(largest, b.MaxTimestamp)
+	}
+	if largest < 0 {
+		return s.Log.ModTime.UnixMilli(), nil
+	}
+	return largest, nil
+}
+
+// lastIndexed returns the time of the last entry of a .timeindex, −1 if it has none.
+func lastIndexed(e *logdir.Entry) (int64, error) {
+	if e == nil {
+		return -1, nil
+	}
+	f, size, err := e.Open()
+	if err != nil {
+		return -1, err
+	}
+	defer f.Close()
+	r := indexfile.NewTimeReader(f, size, e.File.BaseOffset)
+	if r.Slots() == 0 {
+		return -1, nil
+	}
+	entry, err := r.Entry(r.Slots() - 1)
+	if err == nil && entry.Timestamp == 0 && entry.RelativeOffset == 0 { // preallocated
+		var layout indexfile.Layout
+		if layout, err = r.Layout(); err != nil || layout.Entries == 0 {
+			return -1, err
+		}
+		entry, err = r.Entry(layout.Entries - 1)
+	}
+	return entry.Timestamp, err
+}

@@ -1,0 +1,194 @@
+package evidence
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
+
+// used reports whether a broker has run on a log dir: it isn't just a place with copies
+// of partitions.
+func used(d *logdir.Dir) bool { return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean() }
+
+// formatted reports a log dir without meta.properties. With ZooKeeper the broker writes
+// the file, and takes any empty directory for a new disk.
+func (f *fit) formatted() {
+	empty := len(f.Listing.Partitions) == 0 && !used(f.Listing)
+	switch b := &f.Broker; {
+	case !f.Listing.Meta().Absent():
+	case b.Mode == KRaft:
+		f.report(b.Config != nil || used(f.Listing), finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties", f.Path)
+	case empty:
+		f.report(false, finding.LogDirMissing, f.Path, "creates the partitions of this disk again, empty", "%s is empty: is its disk mounted?", f.Path)
+	case b.Mode != ZooKeeper:
+		f.report(false, finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
+	}
+}
+
+// nodeID holds the log dir's node against the configuration (MetaPropertiesEnsemble.verify)
+// and against the registrations (ClusterControlManager.registerBroker).
+func (f *fit) nodeID() {
+	node := f.Node()
+	if node < 0 {
+		return
+	}
+	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "the configuration is that of node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
+	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "%s says node %d, but broker %d has registered its directory.id", f.Path, node, owner)
+	}
+}
+
+// ownerOf returns the broker that has registered a directory id, or −1. Both may be nil.
+func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
+	if c != nil && id != nil {
+		for _, b := range c.SortedBrokers() {
+			if slices.Contains(b.LogDirs, *id) {
+				return b.ID
+			}
+		}
+	}
+	return -1
+}
+
+// otherDisks compares meta.properties with those of the log dirs before this one.
+func (f *fit) otherDisks() {
+	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
+		why := conflict(f.Listing, o)
+		if why == "" && slices.Contains(f.Broker.Dirs, o) && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node() && f.Broker.Config.NodeID < 0 {
+			why = f.Meta.String()
+		}
+		if why != "" {
+			f.report(!f.setup.Found, finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
+				"one broker can't use both %s (%s) and %s (%s)", f.Path, why, o.Path, new(o.Meta().Value))
+			return
+		}
+	}
+}
+
+// ClusterID returns the cluster.id of a log dir, "" if it is unknown.
+func ClusterID(d *logdir.Dir) string {
+	if id := d.Meta().Value.ClusterID; id != nil {
+		return *id
+	}
+	return ""
+}
+
+// clusterID reports a node whose id differs from that of most nodes of its cluster.
+func (f *fit) clusterID() {
+	own := ClusterID(f.Listing)
+	for _, o := range f.setup.Dirs {
+		other := ClusterID(o)
+		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.prevails(other, own) {
+			continue
+		}
+		same := shareTopic(f.Listing, o)
+		if same || f.setup.expects(other, f.Node()) || f.setup.expects(own, o.Node()) {
+			f.report(same, finding.ClusterIDMismatch, f.metaPath(), "the node can't join the cluster: INCONSISTENT_CLUSTER_ID",
+				"node %d has the cluster id %s, but node %d has %s", f.Node(), own, o.Node(), other)
+			return
+		}
+	}
+}
+
+// hasNode reports whether a log dir at hand is that of a node of a cluster.
+func (s *Setup) hasNode(clusterID string, node int32) bool {
+	return slices.ContainsFunc(s.Dirs, func(d *logdir.Dir) bool { return ClusterID(d) == clusterID && d.Node() == node })
+}
+
+// expects reports whether the metadata of a cluster has a node that isn't at hand.
+func (s *Setup) expects(clusterID string, node int32) bool {
+	return !s.hasNode(clusterID, node) && slices.ContainsFunc(s.Clusters, func(c *Cluster) bool {
+		return c.ClusterID != nil && *c.ClusterID == clusterID && (c.Brokers[node] != nil || slices.Contains(c.voterIDs(), node))
+	})
+}
+
+// prevails reports whether more nodes have the cluster id a than b. Among equals, the
+// one that was named first prevails.
+func (s *Setup) prevails(a, b string) bool {
+	nodes := map[string]map[int32]bool{a: {}, b: {}}
+	first := ""
+	for _, d := range slices.Backward(s.Dirs) {
+		if id := ClusterID(d); nodes[id] != nil {
+			nodes[id][d.Node()], first = true, id
+		}
+	}
+	return len(nodes[a]) > len(nodes[b]) || len(nodes[a]) == len(nodes[b]) && first == a
+}
+
+// shareTopic reports whether two log dirs have the same id for their first common topic.
+// Ids are random, so one cluster has written both.
+func shareTopic(a, b *logdir.Dir) bool {
+	topicID := func(ref logdir.PartitionRef) statefile.UUID {
+		p, _ := ref.Open() // its own check reports the error
+		return p.TopicID().Value
+	}
+	topics := make(map[string]logdir.PartitionRef)
+	for _, ref := range b.Partitions {
+		topics[ref.Dir.Topic] = ref
+	}
+	for _, ref := range a.Partitions {
+		if other, ok := topics[ref.Dir.Topic]; ok && !ref.Dir.IsMetadata() {
+			id := topicID(ref)
+			return id != statefile.ZeroUUID && id == topicID(other)
+		}
+	}
+	return false
+}
+
+// voterID reports a controller that a dynamic quorum knows by another directory id
+// (VoterSet.isVoter).
+func (f *fit) voterID() {
+	if f.Cluster == nil || f.Meta == nil || f.Meta.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
+		return
+	}
+	voters := f.Cluster.Voters
+	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
+	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
+		f.report(len(voters) == 1, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
+			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
+	}
+}
+
+// Elsewhere returns the ids of the log dirs that the broker has registered, and that
+// aren't at hand.
+func (d *Dir) Elsewhere() []statefile.UUID {
+	if d.Cluster == nil || d.Cluster.Brokers[d.Node()] == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[d.Node()].LogDirs), func(id statefile.UUID) bool {
+		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
+			own := o.Meta().Value.DirectoryID
+			return own != nil && *own == id
+		})
+	})
+}
+
+// missingDisk reports partitions on a disk that the configuration doesn't lead to. The
+// broker creates them again in another log dir (Partition.createLogInAssignedDirectoryId).
+func (f *fit) missingDisk() {
+	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
+		return
+	}
+	for _, id := range f.Elsewhere() {
+		here, lost := f.Broker.names(), 0
+		for _, topic := range f.Cluster.Topics {
+			for n, p := range topic.Partitions {
+				if slices.Contains(p.Directories, id) && !here[logdir.PartitionDir{Topic: topic.Name, Partition: n}.String()] {
+					lost++
+				}
+			}
+		}
+		if lost > 0 {
+			f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
+				"the disk with the directory.id %s and %s is in none of log.dirs", id, text.Count(lost, "partition"))
+		}
+	}
+}
