@@ -5,14 +5,18 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage/heal"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // logFile is a source.
 type logFile struct {
-	path string
-	base int64 // from its name
+	path  string
+	entry *logdir.Entry // nil if it is carved
+	fs    *logdir.FS
+	base  int64 // from its name
+	next  int64 // the base of the next segment; −1 if there is none
 	// named means that the file has the name of a segment. Otherwise base is 0.
 	named bool
 	// number is its index among the files of its replica.
@@ -20,6 +24,13 @@ type logFile struct {
 	// parts are the ranges of files that it consists of; nil means all of path.
 	// If there are two, they hold one batch.
 	parts []Range
+}
+
+func (l *logFile) open() (*logdir.File, int64, error) {
+	if l.entry != nil {
+		return l.entry.Open()
+	}
+	return l.fs.OpenFile(l.path)
 }
 
 // candidate is an intact or repaired batch, held until it is kept or left out.
@@ -41,8 +52,16 @@ type candidate struct {
 	// afterLoss means that there is damage before it in the file, or at the end
 	// of the previous file.
 	afterLoss bool
-	chunk     *heldChunk
+	// framed, if all of that damage is whole batches, is the range of their base offsets.
+	framed *span
+	// room is the offsets between its neighbors.
+	room   span
+	marker *Marker // set if it is in no source
+	chunk  *heldChunk
 }
+
+// loose reports whether neither neighbor confirms the offset of the batch.
+func (c *candidate) loose() bool { return c.first != c.room.first && c.last != c.room.last }
 
 // island is the batches between two damaged places of a file whose content is
 // unknown.
@@ -58,27 +77,36 @@ const maxPayload = 16 << 20
 // the value of a record look the same, and everything around them is damaged.
 func (i *island) alone() bool { return i != nil && i.after && i.ends && i.bytes < maxPayload }
 
-// release frees the memory of a batch; c may be nil.
+// release frees the batch and its memory; c may be nil.
 func (c *candidate) release() {
 	if c != nil && c.chunk != nil {
 		c.chunk.release()
+		c.chunk, c.stream.spare = nil, append(c.stream.spare, c)
 	}
 }
 
 // proved reports whether a checksum that a broker wrote proves the records.
-func (c *candidate) proved() bool { return c.doubt() < 2 && !c.island.alone() }
+func (c *candidate) proved() bool { return c.doubt() < rescued && !c.island.alone() }
+
+// How reliable a batch is, the best first.
+const (
+	untouched = iota
+	restored
+	rescued
+	unproved
+)
 
 // doubt returns a smaller number for a batch that is more reliable.
 func (c *candidate) doubt() int {
 	switch {
 	case c.healed == nil:
-		return 0
+		return untouched
 	case c.unproved():
-		return 3
+		return unproved
 	case c.healed.How == heal.Records:
-		return 2
+		return rescued
 	}
-	return 1
+	return restored
 }
 
 // giveWay drops a batch that was repaired, or is damaged, because another
@@ -88,7 +116,7 @@ func (c *candidate) giveWay(to *candidate) bool {
 		return false
 	}
 	for _, l := range c.damage {
-		c.stream.left(c.stream, l)
+		c.stream.left(l)
 	}
 	c.release()
 	return true

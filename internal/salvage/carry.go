@@ -4,28 +4,34 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"iter"
-	"path/filepath"
-	"slices"
-
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage/rescue"
 	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/store/packed"
 	"github.com/kafsck/kafsck/sanity"
+	"io"
+	"path/filepath"
+	"slices"
 )
 
 // carry writes the small files of the partition: the leader epochs of the kept
 // batches, and the topic id. If the id is unknown, the topic gets a new one:
 // Kafka loads no partition without one.
 func (r *run) carry() error {
-	batches := r.batches.History()
-	var known leaderepoch.History
-	if !r.restarts() {
-		known = r.bestHistory()
+	var id statefile.UUID
+	if r.job.Fit != nil {
+		id = r.job.Fit.TopicID
+	}
+	for i := range r.job.Replicas {
+		if p := r.job.Replicas[i].partition; p != nil {
+			r.passOverUnusable(i, p.LeaderEpochs, p.Epochs().Err)
+			r.passOverUnusable(i, p.Metadata, p.TopicID().Err)
+			id = cmp.Or(id, r.job.Replicas[i].topicID())
+		}
+	}
+	known, batches := r.lineage.history, r.batches.History()
+	if r.restarts() {
+		known = nil
 	}
 	if len(batches) > 0 || len(known) > 0 {
 		entries := checkpointFor(known, batches, max(r.writer.start, 0), r.writer.end)
@@ -33,69 +39,30 @@ func (r *run) carry() error {
 			return err
 		}
 	}
-	if fit := r.job.Fit; fit != nil {
-		return r.writer.file(logdir.KindPartitionMetadata.String(), statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: fit.TopicID}))
-	}
-	metadata := func(p *logdir.Partition) *logdir.Entry { return p.Metadata }
-	for m := range stateFiles(r, metadata, statefile.ReadPartitionMetadata) {
-		made := func(replica Replica) bool { return madeUp(replica.partition, m.TopicID) }
-		if slices.ContainsFunc(r.job.Replicas, made) {
-			continue
-		}
-		return r.writer.file(logdir.KindPartitionMetadata.String(), statefile.AppendPartitionMetadata(nil, m))
-	}
-	name, ok := logdir.ParsePartitionDir(r.job.Name)
-	if !ok {
+	if r.job.Fit != nil && r.job.Fit.TopicID == statefile.ZeroUUID {
 		return nil
 	}
-	return r.writer.file(logdir.KindPartitionMetadata.String(), statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: rescue.TopicID(name.Topic)}))
+	name, _ := logdir.ParsePartitionDir(r.job.Name)
+	metadata := statefile.PartitionMetadata{TopicID: cmp.Or(id, rescue.TopicID(name.Topic))}
+	return r.writer.file(logdir.KindPartitionMetadata.String(), statefile.AppendPartitionMetadata(nil, metadata))
 }
 
-// stateFiles yields the content of the replicas' files of one kind, in the
-// order of the replicas. It reports unusable files.
-func stateFiles[T any](r *run, file func(*logdir.Partition) *logdir.Entry, read func(io.ReaderAt, int64) (T, error)) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for i := range r.job.Replicas {
-			p := r.job.Replicas[i].partition
-			if p == nil || file(p) == nil {
-				continue
-			}
-			value, err := statefile.ReadFile(file(p).Path, read)
-			fault := statefile.Damage(err)
-			switch {
-			case err == nil:
-				if !yield(value) {
-					return
-				}
-			case fault != nil:
-				r.passOver(i, file(p), Malformed, cmp.Or(fault.Cause, fault.Kind).Error())
-			default:
-				r.merger.streams[i].fail(err)
-				r.passOver(i, file(p), Unreadable, err.Error())
-			}
-		}
+// passOverUnusable reports a small file, which may be nil, if reading it failed.
+func (r *run) passOverUnusable(replica int, e *logdir.Entry, err error) {
+	switch fault := statefile.Damage(err); {
+	case e == nil || err == nil:
+	case fault != nil:
+		r.passOver(replica, e, Malformed, cmp.Or(fault.Cause, fault.Kind).Error())
+	default:
+		r.streams[replica].fail(err)
+		r.passOver(replica, e, Unreadable, err.Error())
 	}
-}
-
-// bestHistory returns the history of the authoritative replica, or of the first
-// one that has a valid checkpoint.
-func (r *run) bestHistory() leaderepoch.History {
-	if r.merger.authority != nil {
-		return r.merger.history
-	}
-	checkpoint := func(p *logdir.Partition) *logdir.Entry { return p.LeaderEpochs }
-	for epochs := range stateFiles(r, checkpoint, statefile.ReadLeaderEpochs) {
-		if leaderepoch.Sound(epochs.Entries) {
-			return epochs.Entries
-		}
-	}
-	return nil
 }
 
 // carryController copies what a controller has besides the log. Without the
 // checkpoints its log can't be loaded. They are copied unchanged, except those
 // that would prevent a controller from starting.
-func (r *run) carryController(ctx context.Context) error {
+func (r *run) carryController() error {
 	p := r.job.Replicas[0].partition
 	if p == nil {
 		return nil
@@ -106,7 +73,7 @@ func (r *run) carryController(ctx context.Context) error {
 	}
 	for i := range files {
 		e := &files[i]
-		fault, err := firstFault(ctx, e)
+		fault, err := firstFault(r.ctx, e)
 		switch {
 		case err != nil:
 			return err
@@ -116,7 +83,7 @@ func (r *run) carryController(ctx context.Context) error {
 			}
 			r.passOver(0, e, Rebuilt, "copied unchanged")
 		case fault.Code.Unchecked():
-			r.merger.streams[0].fail(fmt.Errorf("%s: %s", e.Path, fault.Message))
+			r.streams[0].fail(fmt.Errorf("%s: %s", e.Path, fault.Message))
 			r.passOver(0, e, Unreadable, fault.Message)
 		default:
 			r.passOver(0, e, Malformed, fault.Message)
@@ -137,7 +104,7 @@ func firstFault(ctx context.Context, e *logdir.Entry) (first *finding.Finding, e
 }
 
 func (r *run) copyFile(e *logdir.Entry) error {
-	source, size, err := r.job.Replicas[0].picture.Open(e.Path)
+	source, size, err := e.Open()
 	if err != nil {
 		return err
 	}
@@ -158,14 +125,22 @@ func (r *run) copyFile(e *logdir.Entry) error {
 
 // otherFiles lists the files that were not read.
 func (r *run) otherFiles() {
+	read := map[string]bool{} // logs, and their directories
+	for _, s := range r.streams {
+		for _, log := range s.logs {
+			read[log.path], read[filepath.Dir(log.path)] = true, true
+		}
+	}
 	for i := range r.job.Replicas {
 		p := r.job.Replicas[i].partition
 		if p == nil {
 			continue
 		}
+		chosen := cmp.Or(r.job.Replicas[i].filter, new(logdir.Filter)).Chosen(p)
 		for _, e := range p.Files() {
 			switch {
-			case r.reads(e.Path):
+			case !chosen(e):
+			case read[e.Path]:
 				// Its batches are reported elsewhere.
 			case e.File.Suffix != logdir.NoSuffix:
 				r.passOver(i, &e, NotInUse, "the broker doesn't use it as part of the log")
@@ -184,36 +159,21 @@ func (r *run) otherFiles() {
 			}
 		}
 		for _, issue := range p.Issues {
-			if issue.Kind == logdir.NotAFile && !r.reads(issue.Path) {
+			if issue.Kind == logdir.NotAFile && !read[issue.Path] {
 				r.passOver(i, &logdir.Entry{Path: issue.Path}, Unknown, fmt.Sprint(issue.Err))
 			}
 		}
 		for _, issue := range p.UnreadIssues() {
-			r.merger.streams[i].fail(issue)
+			r.streams[i].fail(issue)
 			r.report.left(i, &Left{File: issue.Path, FirstOffset: -1, LastOffset: -1, Reason: Unreadable, Message: fmt.Sprint(issue.Err)})
 		}
 	}
 }
 
-// reads reports whether the batches of this file, or of a file in this directory, are
-// read.
-func (r *run) reads(path string) bool {
-	return slices.ContainsFunc(r.merger.streams, func(s *stream) bool {
-		return slices.ContainsFunc(s.logs, func(log *logFile) bool { return log.path == path || filepath.Dir(log.path) == path })
-	})
-}
-
 func (r *run) passOver(replica int, e *logdir.Entry, reason, message string) {
-	if r.passed == nil {
-		r.passed = make(map[string]bool)
-	}
 	r.passed[e.Path] = true
 	l := &Left{File: e.Path, EndPosition: e.Size, FirstOffset: -1, LastOffset: -1, Reason: reason, Message: message}
-	switch {
-	case !l.MayHaveBatches():
-	case packed.Is(e.Path):
-		l.Message += "; if it has batches, unpack it and name it with --from"
-	default:
+	if l.MayHaveBatches() {
 		l.Message += "; if it has batches, name it with --from"
 	}
 	r.report.left(replica, l)

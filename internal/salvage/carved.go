@@ -2,99 +2,110 @@ package salvage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
-
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/salvage/carve"
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch"
+	"io/fs"
+	"os"
+	"path/filepath"
 )
 
-// Searched is the name of the file in the output directory that stores the
+// searched is the name of the file in the output directory that stores the
 // progress of a search for partitions.
-const Searched = "carve.searched"
+const searched = "carve.searched"
 
-// Files lists the files to search: for a directory such as lost+found, the files in
-// it and in its directories.
-func Files(paths []string) (files []string, err error) {
-	for _, path := range paths {
-		if info, err := os.Stat(path); err != nil || !info.IsDir() {
-			files = append(files, path) // opening it will report the error
+// listImages lists the files to search: for a directory such as lost+found, and for an
+// archive, all files in it.
+func (n *session) listImages() error {
+	fsys := n.store.FS()
+	for _, typed := range n.Carve {
+		path, err := n.store.Unpack(typed)
+		if err != nil {
+			if _, missing := fsys.Stat(typed); missing != nil || errors.Is(err, context.Canceled) {
+				return err
+			}
+			n.listener.Failed(fmt.Errorf("%w; its bytes are searched as they are", err))
+			path = typed
+		}
+		n.sources = append(n.sources, path)
+		if info, err := fsys.Stat(path); err != nil || !info.IsDir() {
+			n.images = append(n.images, path) // opening it will report the error
 			continue
 		}
-		before := len(files)
+		before := len(n.images)
+		root := filepath.Clean(fsys.Actual(path))
 		// The separator follows a symbolic link.
-		err := filepath.WalkDir(path+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
+		err = filepath.WalkDir(root+string(filepath.Separator), func(file string, e fs.DirEntry, err error) error {
 			if err == nil && e.Type().IsRegular() {
-				files = append(files, path)
+				file, err = filepath.Rel(root, file)
+				n.images = append(n.images, filepath.Join(path, file))
 			}
 			return err
 		})
-		if err != nil {
-			return nil, err
-		}
-		if len(files) == before {
-			return nil, fmt.Errorf("%s: has no files", path)
+		if err != nil || len(n.images) == before {
+			return cmp.Or(err, fmt.Errorf("%s: has no files", path))
 		}
 	}
-	return files, nil
+	return nil
 }
 
-// Carve looks for partitions in the request's files that aren't logs, such as
-// images of disks. Each candidate is a separate job, the largest first. jobs
-// are the ones found by Plan. If out isn't nil, the search stores its progress
-// there, until the file Searched is removed from it.
-func Carve(ctx context.Context, request *Request, jobs []Job, out *place.Dir, o Options) ([]Job, error) {
-	sources := make([]carve.Source, len(request.Carve))
-	for i, path := range request.Carve {
-		file, size, err := logdir.OpenFile(path)
+// carve adds the partitions in files that aren't logs, such as images of disks, the
+// largest first. If out isn't nil, the search stores its progress there.
+func (n *session) carve(ctx context.Context, out *place.Dir) error {
+	sources := make([]carve.Source, len(n.images))
+	for i, path := range n.images {
+		file, size, err := n.store.FS().OpenFile(path)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		defer func() { _ = file.Close() }()
-		sources[i] = carve.Source{Path: path, Reader: newTolerant(file, o.Reading), Size: size}
+		defer file.Close()
+		n.listener.MoreToRead(file.Stored())
+		sources[i] = carve.Source{Path: path, Reader: &tolerant{r: file}, Size: size}
 	}
 	var memory *carve.Memory
 	if out != nil {
-		saved, err := os.ReadFile(out.Path(Searched))
+		saved, err := os.ReadFile(out.Path(searched))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
+			return err
 		}
-		memory = &carve.Memory{Saved: saved, Save: func(data []byte) error { return out.WriteFile(Searched, data, 0o600) }}
+		if err := carve.CheckVersion(saved); err != nil {
+			return fmt.Errorf("%s: %w", out.Path(searched), err)
+		}
+		memory = &carve.Memory{Saved: saved, Save: func(data []byte) error { return out.WriteFile(searched, data, 0o600) }}
 	}
 	found, err := carve.Find(ctx, sources, memory)
-	if err != nil {
-		return nil, err
+	if err != nil || len(found)+len(n.jobs) == 0 {
+		return cmp.Or(err, ErrNoBatches)
 	}
 	for i := range found {
-		job := Job{Name: fmt.Sprintf("%s-%d", defaultTopic, i), LogStart: -1}
-		if i == 0 && request.As != "" && len(request.Paths) == 0 {
-			job.Name = request.As
+		name := fmt.Sprintf("%s-%d", defaultTopic, i)
+		if len(n.jobs) == 0 {
+			name = cmp.Or(n.As, name)
 		}
-		for n, layer := range found[i].Layers {
-			replica := Replica{Path: request.Carve[layer[0].Extents[0].Source], further: n > 0}
+		var replicas []Replica
+		for k, layer := range found[i].Layers {
+			replica := Replica{Path: n.images[layer[0].Extents[0].Source], further: k > 0}
 			for _, stretch := range layer {
-				replica.carved = append(replica.carved, carvedLog(request.Carve, &stretch, len(replica.carved)))
+				replica.carved = append(replica.carved, n.carvedLog(&stretch, len(replica.carved)))
 			}
-			job.Replicas = append(job.Replicas, replica)
+			replicas = append(replicas, replica)
 		}
-		if jobs, err = addJob(jobs, job); err != nil {
-			return nil, err
+		if err := n.add(name, replicas...); err != nil {
+			return err
 		}
 	}
-	return jobs, addReplicas(jobs, request.From)
+	return n.addReplicas(n.from)
 }
 
-func carvedLog(paths []string, s *carve.Stretch, number int) *logFile {
-	log := &logFile{path: paths[s.Extents[0].Source], number: number}
+func (n *session) carvedLog(s *carve.Stretch, number int) *logFile {
+	log := &logFile{path: n.images[s.Extents[0].Source], fs: n.store.FS(), number: number, next: -1}
 	for _, e := range s.Extents {
-		log.parts = append(log.parts, Range{paths[e.Source], e.From, e.To})
+		log.parts = append(log.parts, Range{n.images[e.Source], e.From, e.To})
 	}
 	return log
 }
@@ -103,10 +114,10 @@ func carvedLog(paths []string, s *carve.Stretch, number int) *logFile {
 func (s *stream) readCut(ctx context.Context, log *logFile, yield func(*candidate, error) bool) bool {
 	var data []byte
 	for _, p := range log.parts {
-		f, _, err := s.picture.Open(p.File)
+		f, _, err := log.fs.OpenFile(p.File)
 		if err == nil {
 			piece := make([]byte, p.EndPosition-p.Position)
-			err = blocks.ReadFull(newTolerant(f, s.reading), piece, p.Position)
+			err = blocks.ReadFull(&tolerant{r: f}, piece, p.Position)
 			data = append(data, piece...)
 			err = errors.Join(err, f.Close(), ctx.Err())
 		}

@@ -1,69 +1,76 @@
 package salvage
 
 import (
-	"context"
+	"cmp"
 	"fmt"
-	"sync"
-
-	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"slices"
 )
 
 // Fit makes the result match a partition of an existing log dir.
 type Fit struct {
-	Path    string // of the existing partition; the result gets its owner
-	TopicID statefile.UUID
+	Path    string         // of the existing partition; the result gets its owner
+	TopicID statefile.UUID // zero: the result gets none
 	// Restart means that the existing topic is another one, which was created
 	// again: its leader epochs begin at 0. With the old epochs, all records
 	// could be read, but followers would permanently drop out of sync.
 	Restart bool
 }
 
-// FitInto matches jobs with the partitions of a log dir. absent are the jobs
-// without a partition there.
-func FitInto(ctx context.Context, path string, jobs []Job) (fitted, absent []Job, err error) {
-	target, err := logdir.Open(path)
-	if err == nil && target.Dir == nil {
-		err = fmt.Errorf("%s: is not a log dir", path)
+// fit matches the jobs with the partitions of a log dir, and drops those without one.
+func (n *session) fit() error {
+	targets, err := n.store.Also(n.For)
+	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
+		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))
 	}
-	if err != nil {
-		return nil, nil, err
-	}
-	there := map[string]string{}
-	for _, ref := range target.Dir.Partitions {
-		if ref.Dir.Marker == logdir.NoMarker {
-			there[ref.Dir.String()] = ref.Path
-		}
-	}
-	metadata := sync.OnceValue(func() *evidence.Cluster { return openAround(ctx, path).Cluster })
-	for _, job := range jobs {
-		at, ok := there[job.Name]
-		if !ok {
-			absent = append(absent, job)
+	topics := map[string]bool{}
+	var absent []logdir.PartitionDir
+	for _, job := range n.jobs {
+		name, _ := logdir.ParsePartitionDir(job.Name)
+		ref, ok := targets[0].Dir.Ref(name.Topic, name.Partition)
+		if !ok || name.Marker != logdir.NoMarker {
+			absent = append(absent, name)
 			continue
 		}
-		p, err := logdir.OpenPartition(at)
+		p, err := ref.Open()
+		if err == nil {
+			err = job.fitTo(p)
+		}
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		id := evidence.TopicID(p)
-		if id == statefile.ZeroUUID && metadata() != nil {
-			// A crash can leave an empty partition.metadata.
-			if topic := metadata().Topic(p.Dir.Topic, id); topic != nil {
-				id = topic.ID
-			}
-		}
-		if id == statefile.ZeroUUID {
-			return nil, nil, fmt.Errorf("%s: has no usable partition.metadata, and no metadata log knows the topic, so its id is unknown", at)
-		}
-		job.Fit = &Fit{Path: at, TopicID: id, Restart: true}
-		for i := range job.Replicas {
-			if r := &job.Replicas[i]; logdir.Same(r.Path, at) || evidence.TopicID(r.partition) == id {
-				job.Fit.Restart = false
-			}
-		}
-		fitted = append(fitted, job)
+		topics[name.Topic] = true
 	}
-	return fitted, absent, nil
+	for _, name := range absent {
+		if topics[name.Topic] {
+			n.listener.Note("%s: has no %s; another broker must have it, or the topic was created with too few partitions", n.For, name)
+		} else {
+			n.listener.Failed(fmt.Errorf("%s: has no %s: create the topic first, with as many partitions as it had", n.For, name))
+		}
+	}
+	n.jobs = slices.DeleteFunc(n.jobs, func(job *Job) bool { return job.Fit == nil })
+	return nil
+}
+
+func (j *Job) fitTo(p *logdir.Partition) error {
+	config, id := j.store.Config(p), p.TopicID().Value
+	if config.Topic != nil {
+		// A crash can leave an empty partition.metadata.
+		j.config.IndexInterval, id = config.IndexInterval, cmp.Or(id, config.Topic.ID)
+	}
+	// With ZooKeeper, the controller tells the broker the id, if the topic has one.
+	meta := p.LogDir().Meta()
+	if zooKeeper := meta.OK() && meta.Value.Version == 0; id == statefile.ZeroUUID && !zooKeeper {
+		return fmt.Errorf("%s: has no usable partition.metadata, and no metadata log knows the topic, so its id is unknown", p.Path)
+	}
+	// Without ids, only the epochs show that a topic was created again.
+	epoch := leaderepoch.History(p.SoundEpochs()).Latest()
+	same := func(r Replica) bool {
+		return logdir.Same(r.Path, p.Path) || r.partition != nil && r.partition.TopicID().Value == id &&
+			(id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.SoundEpochs()).Latest())
+	}
+	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, same)}
+	return nil
 }

@@ -39,15 +39,7 @@ func TestFitInto(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			jobs, unread, err := Plan(&Request{Paths: []string{dir}})
-			if err != nil || unread != nil {
-				t.Fatal(err, unread)
-			}
-			jobs, absent, err := FitInto(t.Context(), logDir, append(jobs, Job{Name: "u-0"}))
-			if err != nil || absent == nil || len(jobs) != 1 || jobs[0].Fit.Restart != c.restart {
-				t.Fatalf("%+v, %v, %v", jobs, absent, err)
-			}
-			out := runJobs(t, jobs, DefaultOptions()).dir
+			out := salvage(t, call{Paths: []string{dir}, Request: Request{For: logDir}}).dir
 			m, err := statefile.ReadFile(filepath.Join(out, "partition.metadata"), statefile.ReadPartitionMetadata)
 			if err != nil || m.TopicID != id {
 				t.Errorf("%v, %v", m, err)

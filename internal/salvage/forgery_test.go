@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/recordbatch"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // original is a log as written by brokers.
@@ -140,20 +138,8 @@ func forged(t testing.TB, dir string, log []byte, o *original, heal bool) (found
 	if err := os.WriteFile(filepath.Join(source, "00000000000000000000.log"), log, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	request := Request{Paths: []string{source}}
-	jobs, _, err := Plan(&request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := place.Open(target, place.Options{Sources: request.Sources(), Own: Owns(&request, jobs)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = out.Close() }()
 	var marks []span
-	options := DefaultOptions()
-	options.Heal = heal
-	options.Tell = func(object any) error {
+	tell := func(object Event) error {
 		switch o := object.(type) {
 		case *Healed:
 			marks = append(marks, span{int64(o.FirstOffset), int64(o.LastOffset)})
@@ -164,7 +150,8 @@ func forged(t testing.TB, dir string, log []byte, o *original, heal bool) (found
 		}
 		return nil
 	}
-	if _, err := Run(t.Context(), &jobs[0], out, options); err != nil {
+	c := call{Paths: []string{source}, Request: Request{OutDir: target, Options: Options{Heal: heal}}}
+	if err := c.run(t.Context(), nil, tell); err != nil {
 		t.Fatal(err)
 	}
 	logs, err := filepath.Glob(filepath.Join(target, "t-0", "*.log"))

@@ -47,7 +47,7 @@ func (s *stream) healDamage(log *logFile, disk *tolerant, next int64, yield func
 			continue
 		}
 		if b.How == heal.Unproved {
-			if !s.unproved || next >= 0 && c.last >= next {
+			if !s.options.unproved || next >= 0 && c.last >= next {
 				continue
 			}
 			s.healed(c, b.How, b.Detail, b.Lost)
@@ -56,7 +56,10 @@ func (s *stream) healDamage(log *logFile, disk *tolerant, next int64, yield func
 			}
 			continue
 		}
-		if !s.heal {
+		if b.How == heal.Records && s.options.wholeBatches {
+			continue
+		}
+		if !s.options.Heal {
 			s.healable.Batches++
 			s.healable.Records += c.records
 			continue
@@ -64,7 +67,7 @@ func (s *stream) healDamage(log *logFile, disk *tolerant, next int64, yield func
 		s.healed(c, b.How, b.Detail, b.Lost)
 		c.damage = s.covered(log, c.from, c.to)
 		c.afterLoss = c.from > w.from
-		w.from, s.lost = c.to, c.to < w.to
+		w.from, s.lost, s.framed = c.to, c.to < w.to, nil
 		s.damage.due = c.last + 1
 		if !yield(c, nil) {
 			return false
@@ -119,24 +122,26 @@ func followsOn(a, b *recordbatch.Batch) bool {
 // flipped bit of the base offset, if the batch then fits exactly between its
 // neighbors, or of the leader epoch, if both neighbors have the same one.
 func (s *stream) healHeader() {
-	if len(s.window) < 2 {
-		return
-	}
-	c, next := s.window[0], s.window[1]
+	c := s.window[0]
 	if c.healed != nil || c.batch.IsLegacy() {
 		return
 	}
-	offset, epoch, detail := c.first, c.batch.PartitionLeaderEpoch, ""
-	if fits := next.first - (c.last - c.first) - 1; c.first != s.due && fits == s.due && followsOn(&s.last, &c.batch) && followsOn(&c.batch, &next.batch) && bits.OnesCount64(uint64(c.first^s.due)) == 1 {
-		offset, detail = s.due, "base offset"
+	var next *candidate
+	if len(s.window) > 1 {
+		next = s.window[1]
 	}
-	if around := s.last.PartitionLeaderEpoch; s.due > 0 && epoch != around && around == next.batch.PartitionLeaderEpoch && bits.OnesCount32(uint32(epoch^around)) == 1 {
+	offset, epoch, detail := c.first, c.batch.PartitionLeaderEpoch, ""
+	if due := s.dueIn(c.log); oneBitApart(c.first, due) && followsOn(&s.last, &c.batch) &&
+		(next != nil && next.first-due == c.last+1-c.first && followsOn(&c.batch, &next.batch) || s.strayed(c)) {
+		offset, detail = due, "base offset"
+	}
+	if around := s.last.PartitionLeaderEpoch; s.due > 0 && next != nil && around == next.batch.PartitionLeaderEpoch && bits.OnesCount32(uint32(epoch^around)) == 1 {
 		epoch, detail = around, "leader epoch"
 	}
 	if detail == "" {
 		return
 	}
-	if !s.heal {
+	if !s.options.Heal {
 		if offset != c.first {
 			s.healable.Batches++
 			s.healable.Records += c.records

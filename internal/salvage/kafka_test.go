@@ -34,7 +34,7 @@ func TestKafkaLoadsWhatWasSalvaged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := salvage(t, Request{Paths: []string{dir}}, DefaultOptions())
+		r := salvage(t, call{Paths: []string{dir}})
 		for _, clean := range []bool{true, false} {
 			l := k.Load(r.dir, oracle.LoadOpts{Clean: clean})
 			if !l.Loaded {
@@ -82,11 +82,11 @@ func TestBrokerServesWhatWasSalvaged(t *testing.T) {
 	}
 	want[merged] = damageEvery(t, filepath.Join(root, merged), 1<<30, -1)
 	for _, name := range partitions {
-		request := Request{Paths: []string{filepath.Join(damagedRoot, name)}}
+		request := call{Paths: []string{filepath.Join(damagedRoot, name)}}
 		if name == merged {
 			request.From = []string{filepath.Join(twinRoot, name)}
 		}
-		r := salvage(t, request, DefaultOptions())
+		r := salvage(t, request)
 		if err := os.RemoveAll(filepath.Join(root, name)); err != nil {
 			t.Fatal(err)
 		}

@@ -16,33 +16,27 @@ import (
 func TestPartitionThatIsInUse(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		path, logs := locktest.Logs(t, live, batchtest.OneRecord(0), slices.Concat(batchtest.OneRecord(1), batchtest.OneRecord(2)[:50]))
-		jobs, _, err := Plan(&Request{Paths: []string{path}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := call{Paths: []string{path}}
+		c.Store.Reading = func(r io.ReaderAt) io.ReaderAt { return onRead{r, func() { locktest.Remove(t, logs[1]) }} }
+		n := 0
+		r := visitRecords(t, c, false, func(*Found) error { n++; return nil })
 		var left []string
-		o := DefaultOptions()
-		o.Exit = exit
-		o.Tell = func(object any) error {
-			if l, ok := object.(*Left); ok {
-				left = append(left, l.Reason)
-			}
-			return nil
+		for _, l := range r.left {
+			left = append(left, l.Reason)
 		}
-		o.Reading = func(r io.ReaderAt) io.ReaderAt {
-			locktest.Remove(t, logs[1])
-			return r
-		}
-		records := 0
-		s, err := Records(t.Context(), &jobs[0], 0, 9, false, o, func(*Found) error {
-			records++
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if live && (records != 2 || s.Exit != 0 || !slices.Equal(left, []string{BeingWritten})) || !live && (records != 1 || s.Exit != 1) {
-			t.Errorf("broker %v: %d records, left %q, %+v", live, records, left, s)
+		s := r.summaries[0]
+		if live && (n != 2 || s.Exit != 0 || left != nil) || !live && (n != 1 || s.Exit != 1) {
+			t.Errorf("broker %v: %d records, left %q, %+v", live, n, left, s)
 		}
 	}
+}
+
+type onRead struct {
+	io.ReaderAt
+	do func()
+}
+
+func (r onRead) ReadAt(p []byte, position int64) (int, error) {
+	r.do()
+	return r.ReaderAt.ReadAt(p, position)
 }

@@ -3,72 +3,76 @@ package salvage
 import (
 	"fmt"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// merger merges the streams of several replicas into one log.
+// What decides between replicas.
+const (
+	byEpoch      = "leader-epoch"
+	byMajority   = "majority"
+	byDamage     = "undamaged"
+	byOrder      = "order"
+	byCompaction = "compaction"
+)
+
+var overruledBy = map[string]string{
+	byEpoch:    "another replica has a batch with the right leader epoch at the same offsets",
+	byMajority: "most replicas have other bytes at the same offsets",
+	byDamage:   "another replica has other bytes at the same offsets, and no damage before them",
+	byOrder:    "another replica, named first, has other bytes at the same offsets",
+}
+
+// merger merges the streams of several replicas into one log. Of the versions that
+// compaction has made of a batch, it takes the fullest.
 type merger struct {
 	streams []*stream
-	heads   []*candidate
-	// history is that of the replica with the highest leader epoch, which the
-	// others would follow. authority is the stream of that replica.
-	history   leaderepoch.History
-	authority *stream
-	due       int64
-	kept      recent
-	left      func(*stream, *Left)
-	decided   func(*Decision)
+	lineage *lineage
+	report  *reporter
+	due     int64
+	kept    recent
 }
 
-// chooseAuthority chooses the replica with the highest leader epoch; among
-// several the one that was named first.
-func (m *merger) chooseAuthority() {
-	if len(m.streams) < 2 {
-		return
-	}
-	for _, s := range m.streams {
-		if m.authority == nil || s.history.Latest() > m.authority.history.Latest() {
-			m.authority = s
-		}
-	}
-	m.history = m.authority.history
-}
-
-// next returns the next batch of the merged log, or nil at its end.
+// next returns the next batch of the merged log, or nil at its end. If there are several
+// streams, it sets their stances.
 func (m *merger) next() (*candidate, error) {
-	if m.heads == nil {
-		m.heads = make([]*candidate, len(m.streams))
-	}
-	best := -1
-	for i := range m.streams {
-		if err := m.advance(i); err != nil {
-			return nil, err
+	for {
+		var best *candidate
+		for _, s := range m.streams {
+			if err := m.advance(s); err != nil {
+				return nil, err
+			}
 		}
-	}
-	for i := range m.streams {
-		if h := m.heads[i]; h != nil && (best < 0 || m.before(h, m.heads[best])) {
-			best = i
+		for _, s := range m.streams {
+			if h := s.head; h != nil && (best == nil || m.before(h, best)) {
+				best = h
+			}
 		}
+		if best == nil {
+			return nil, nil
+		}
+		if len(m.streams) > 1 {
+			if m.dropTwin(best) {
+				continue
+			}
+			m.settle(best)
+			m.kept.add(&best.batch)
+		}
+		best.stream.head, m.due = nil, best.last+1
+		return best, nil
 	}
-	if best < 0 {
-		return nil, nil
-	}
-	c := m.heads[best]
-	if len(m.streams) > 1 {
-		m.settle(c)
-		m.kept.add(&c.batch)
-	}
-	m.heads[best] = nil
-	m.due = c.last + 1
-	return c, nil
 }
 
 // before reports whether a comes before b: it has the smaller offset, or the
-// same offset and the better claim.
+// same offset and the better claim. What stands in for a loss never displaces a batch.
 func (m *merger) before(a, b *candidate) bool {
+	if x, y := a.standsIn(), b.standsIn(); x != y && a.first <= b.last && b.first <= a.last {
+		return y
+	}
 	if a.first != b.first {
 		return a.first < b.first
+	}
+	if a.records != b.records && versions(a, b) {
+		return a.records > b.records
 	}
 	better, _ := m.better(a, b)
 	return better
@@ -77,26 +81,28 @@ func (m *merger) before(a, b *candidate) bool {
 // better reports whether a has the better claim to offsets that b has too, and
 // the reason. The criteria, in this order, are: the right leader epoch, the
 // smaller doubt, the number of replicas with the same batch, no damage directly
-// before it (after damage, an apparent batch may be part of a record), and the
-// order of the replicas.
+// before it (after damage, an apparent batch may be part of a record), a neighbor
+// that confirms its offset, and the order of the replicas.
 func (m *merger) better(a, b *candidate) (better bool, by string) {
 	right := func(c *candidate) bool {
-		epoch, known := m.history.At(c.first)
+		epoch, known := m.lineage.history.At(c.first)
 		return known && epoch == c.batch.PartitionLeaderEpoch
 	}
 	switch x, y := right(a), right(b); {
 	case x != y:
-		return x, "leader-epoch"
+		return x, byEpoch
 	case a.doubt() != b.doubt():
-		return a.doubt() < b.doubt(), "undamaged"
+		return a.doubt() < b.doubt(), byDamage
 	}
-	if x, y := m.votes(a), m.votes(b); x != y && max(x, y) > 1 {
-		return x > y, "majority"
+	switch x, y := m.votes(a), m.votes(b); {
+	case x != y && max(x, y) > 1:
+		return x > y, byMajority
+	case a.afterLoss != b.afterLoss:
+		return b.afterLoss, byDamage
+	case a.loose() != b.loose():
+		return b.loose(), byDamage
 	}
-	if a.afterLoss != b.afterLoss {
-		return b.afterLoss, "undamaged"
-	}
-	return a.stream.number < b.stream.number, "order"
+	return a.stream.number < b.stream.number, byOrder
 }
 
 // equal reports whether two replicas have the same batch. If a batch can't be
@@ -111,8 +117,8 @@ func equal(a, b *candidate) bool {
 
 // votes returns how many replicas have the batch c.
 func (m *merger) votes(c *candidate) (n int) {
-	for _, h := range m.heads {
-		if h != nil && (h == c || h.healed == nil && !h.stream.further && equal(h, c)) {
+	for _, s := range m.streams {
+		if h := s.head; h != nil && (h == c || h.healed == nil && !s.replica.further && equal(h, c)) {
 			n++
 		}
 	}
@@ -120,81 +126,100 @@ func (m *merger) votes(c *candidate) (n int) {
 }
 
 // advance reads the next usable batch of a stream.
-func (m *merger) advance(i int) error {
-	for m.heads[i] == nil {
-		c, err := m.streams[i].next()
+func (m *merger) advance(s *stream) error {
+	if c := s.stance.thinned; c != nil && !c.giveWay(nil) {
+		s.leave(c, Duplicate, "another replica has the same batch, with all its records")
+	}
+	s.stance.thinned = nil
+	for s.head == nil {
+		c, err := s.next()
 		if c == nil || err != nil {
 			return err
 		}
-		s := m.streams[i]
-		switch {
-		case s != m.authority && m.authority != nil && diverged(&c.batch, m.history, s.history):
-			right, _ := m.history.At(c.first)
-			m.decided(&Decision{
-				FirstOffset: Offset(c.first), LastOffset: Offset(c.last),
-				Kept: m.authority.name, KeptEpoch: right, Left: c.log.path, LeftEpoch: c.batch.PartitionLeaderEpoch, DecidedBy: "leader-epoch",
-			})
-			s.leave(c, Diverged, fmt.Sprintf("the leader epoch is %d, but the history of %s has %d", c.batch.PartitionLeaderEpoch, m.authority.name, right))
+		switch right, diverged := m.lineage.contradicts(c); {
+		case diverged:
+			m.decide(c, m.lineage.authority, right, byEpoch)
+			s.overrule(c, Diverged, fmt.Sprintf("the leader epoch is %d, but the history of %s has %d", c.batch.PartitionLeaderEpoch, m.lineage.authority, right))
 		case c.first >= m.due:
-			m.heads[i] = c
+			s.head = c
 		case c.giveWay(nil):
 		case m.kept.has(&c.batch):
 			s.leave(c, Duplicate, "another replica has the same batch")
 		default:
-			m.decided(&Decision{
-				FirstOffset: Offset(c.first), LastOffset: Offset(c.last),
-				KeptEpoch: c.batch.PartitionLeaderEpoch, Left: c.log.path, LeftEpoch: c.batch.PartitionLeaderEpoch, DecidedBy: "order",
-			})
-			s.leave(c, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.due-1))
+			m.decide(c, "", c.batch.PartitionLeaderEpoch, byOrder)
+			s.overrule(c, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.due-1))
 		}
 	}
 	return nil
 }
 
-// settle drops the next batches of the other streams that have offsets of c.
-func (m *merger) settle(c *candidate) {
-	reasons := make([]string, len(m.heads)) // determined while all of them can still vote
-	for i, h := range m.heads {
-		switch {
-		case h == nil || h == c || h.first > c.last:
-		case equal(h, c):
-			reasons[i] = Duplicate
-		default:
-			_, reasons[i] = m.better(c, h)
+// decide reports that a batch gives way to what another file or replica has.
+func (m *merger) decide(left *candidate, kept string, keptEpoch int32, by string) {
+	m.report.decided(&Decision{
+		FirstOffset: Offset(left.first), LastOffset: Offset(left.last),
+		Kept: kept, KeptEpoch: keptEpoch, Left: left.log.path, LeftEpoch: left.batch.PartitionLeaderEpoch, DecidedBy: by,
+	})
+}
+
+// dropTwin drops a head that is c at another offset, or c if its own offset is the wrong
+// one. It reports whether it dropped a batch.
+func (m *merger) dropTwin(c *candidate) bool {
+	for _, s := range m.streams {
+		h := s.head
+		if h == nil || h.first == c.first && h.batch.CRC == c.batch.CRC {
+			continue
+		}
+		wrong, right := c, s.twin(c)
+		if c.stream.twin(h) == c {
+			if better, _ := m.better(c, h); better || right == nil {
+				wrong, right = h, c
+			}
+		}
+		if right != nil && m.votes(wrong) == 1 {
+			wrong.stream.head = nil
+			wrong.stream.overrule(wrong, OutOfPlace, fmt.Sprintf("%s has the same batch at offset %d", right.log.path, right.first))
+			return true
 		}
 	}
-	for i, by := range reasons {
-		if by == "" {
+	return false
+}
+
+// settle sets the stances towards c, and drops the heads that have offsets of it.
+func (m *merger) settle(c *candidate) {
+	for _, s := range m.streams { // while all of them can still vote
+		switch h := s.head; {
+		case h == nil || h.first > c.last:
+			s.stance = stance{kind: s.without(c)}
+		case h == c || equal(h, c):
+			s.stance, s.overruled = stance{kind: holds, records: h.records, afterLoss: h.afterLoss}, false
+		case versions(h, c):
+			s.stance, s.overruled = stance{kind: holds, records: h.records, afterLoss: h.afterLoss, thinned: h}, false
+		default:
+			_, by := m.better(c, h)
+			s.stance = stance{kind: lacks, overruledBy: by}
+		}
+	}
+	for _, s := range m.streams {
+		h := s.head
+		if h == nil || h == c || h.first > c.last {
 			continue
 		}
-		h := m.heads[i]
-		m.heads[i] = nil
-		if h.giveWay(c) {
-			continue
+		switch s.head = nil; {
+		case s.stance.thinned != nil || h.giveWay(c):
+		case s.stance.kind == holds:
+			s.leave(h, Duplicate, "another replica has the same batch")
+		case h.standsIn():
+			s.overrule(h, Duplicate, "it stood in for a loss, and another replica has the batch")
+		default:
+			m.decide(h, c.log.path, c.batch.PartitionLeaderEpoch, s.stance.overruledBy)
+			s.overrule(h, Conflict, overruledBy[s.stance.overruledBy])
 		}
-		if by == Duplicate {
-			h.stream.leave(h, Duplicate, "another replica has the same batch")
-			continue
-		}
-		why := map[string]string{
-			"leader-epoch": "another replica has a batch with the right leader epoch at the same offsets",
-			"majority":     "most replicas have other bytes at the same offsets",
-			"undamaged":    "another replica has other bytes at the same offsets, and no damage before them",
-			"order":        "another replica, named first, has other bytes at the same offsets",
-		}[by]
-		m.decided(&Decision{
-			FirstOffset: Offset(h.first), LastOffset: Offset(h.last),
-			Kept: c.log.path, KeptEpoch: c.batch.PartitionLeaderEpoch, Left: h.log.path, LeftEpoch: h.batch.PartitionLeaderEpoch, DecidedBy: by,
-		})
-		h.stream.leave(h, Conflict, why)
 	}
 }
 
-// finish releases everything after an error.
-func (m *merger) finish() {
+// close releases everything.
+func (m *merger) close() {
 	for _, s := range m.streams {
-		if s.stop != nil {
-			s.stop()
-		}
+		s.stop()
 	}
 }

@@ -53,7 +53,7 @@ func TestDisjointDamageMerges(t *testing.T) {
 		return data
 	})
 	for _, order := range [][2]int{{0, 1}, {1, 0}} {
-		r := salvage(t, Request{Paths: []string{dirs[order[0]]}, From: []string{dirs[order[1]]}}, DefaultOptions())
+		r := salvage(t, call{Paths: []string{dirs[order[0]]}, From: []string{dirs[order[1]]}})
 		for _, s := range p.Segments {
 			got, err := os.ReadFile(filepath.Join(r.dir, batchtest.FileName(s.Layout.BaseOffset, ".log")))
 			if err != nil || !bytes.Equal(got, s.Data) {
@@ -77,7 +77,7 @@ func TestMissingSegmentsMerge(t *testing.T) {
 	if err := errors.Join(os.Remove(filepath.Join(a, base(1))), os.Remove(filepath.Join(b, base(2)))); err != nil {
 		t.Fatal(err)
 	}
-	r := salvage(t, Request{Paths: []string{a}, From: []string{b}}, DefaultOptions())
+	r := salvage(t, call{Paths: []string{a}, From: []string{b}})
 	var want, got []byte
 	for _, s := range p.Segments {
 		want = append(want, s.Data...)
@@ -99,8 +99,8 @@ func TestUncleanElectionMerges(t *testing.T) {
 	for _, b := range batches(t, now) {
 		want = append(want, b...)
 	}
-	for _, request := range []Request{{Paths: []string{old}, From: []string{now}}, {Paths: []string{now}, From: []string{old}}} {
-		r := salvage(t, request, DefaultOptions())
+	for _, request := range []call{{Paths: []string{old}, From: []string{now}}, {Paths: []string{now}, From: []string{old}}} {
+		r := salvage(t, request)
 		var got []byte
 		for _, b := range batches(t, r.dir) {
 			got = append(got, b...)
@@ -146,7 +146,7 @@ func TestDamagedEpochIsNoElection(t *testing.T) {
 				}
 			}
 		}
-		r := salvage(t, Request{Paths: []string{dirs[1]}, From: []string{dirs[0]}}, DefaultOptions())
+		r := salvage(t, call{Paths: []string{dirs[1]}, From: []string{dirs[0]}})
 		got := batches(t, r.dir)
 		n := 0
 		for _, s := range p.Segments {
@@ -180,13 +180,13 @@ func TestOtherTopicsAreNoReplicas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Plan(&Request{Paths: dirs[:1], From: []string{other}}); err == nil || !strings.Contains(err.Error(), "topic ids") {
+	if _, err := planned(t, call{Paths: dirs[:1], From: []string{other}}); err == nil || !strings.Contains(err.Error(), "topic ids") {
 		t.Error(err)
 	}
-	if _, _, err := Plan(&Request{Paths: []string{dirs[0], other}}); err == nil || !strings.Contains(err.Error(), "--from") {
+	if _, err := planned(t, call{Paths: []string{dirs[0], other}}); err == nil || !strings.Contains(err.Error(), "--from") {
 		t.Error(err)
 	}
-	if jobs, _, err := Plan(&Request{Paths: dirs[:]}); err != nil || len(jobs) != 1 || len(jobs[0].Replicas) != 2 {
+	if jobs, err := planned(t, call{Paths: dirs[:]}); err != nil || len(jobs) != 1 || len(jobs[0].Replicas) != 2 {
 		t.Errorf("%+v, %v", jobs, err)
 	}
 }
@@ -204,7 +204,7 @@ func TestStrayBesidePartitionInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, paths := range [][]string{{dirs[0], marked}, {marked, dirs[0]}} {
-		jobs, _, err := Plan(&Request{Paths: paths})
+		jobs, err := planned(t, call{Paths: paths})
 		if err != nil || len(jobs) != 2 {
 			t.Fatalf("%d partitions, %v", len(jobs), err)
 		}

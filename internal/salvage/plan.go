@@ -1,66 +1,16 @@
 package salvage
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/salvage/rescue"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 )
-
-// Replica is one copy of a partition.
-type Replica struct {
-	Path string
-	// partition is the listing of its directory; nil for single files.
-	partition *logdir.Partition
-	files     []logdir.Entry // single files
-	carved    []*logFile     // found by Carve
-	// further means that this is a part of the previous replica: files that a
-	// broker is going to put in place in its directory, or additional data on a
-	// disk.
-	further bool
-
-	filter  *logdir.Filter  // of the segments; nil selects all, including those to be swapped in
-	picture *logdir.Picture // opens the files; nil: from the disk
-}
-
-// Job is a partition to salvage.
-type Job struct {
-	Name     string // of the directory to create
-	Replicas []Replica
-	// LogStart is the log start offset in the log directory's checkpoint; −1 if
-	// there is none.
-	LogStart int64
-	Fit      *Fit // nil: the result belongs to no log dir
-
-	around *evidence.Dir // see Prove
-}
-
-// Request is what the user asks for.
-type Request struct {
-	Paths []string // files, partition directories, log directories, also of several brokers
-	From  []string // more replicas of the same partitions
-	Carve []string // files with any name, to be searched for batches
-	As    string   // name of the result, if given
-	// Filter selects partitions of log directories, and segments.
-	Filter logdir.Filter
-}
-
-// Sources returns all paths that are read.
-func (r *Request) Sources() []string { return slices.Concat(r.Paths, r.From, r.Carve) }
-
-// Validate reports what is wrong with the name of the result.
-func (r *Request) Validate() error {
-	if _, ok := logdir.ParsePartitionDir(r.As); r.As != "" && (!ok || filepath.Base(r.As) != r.As) {
-		return fmt.Errorf("--as %q isn't the name of a partition, such as orders-0", r.As)
-	}
-	return nil
-}
 
 // defaultName is the result's name if no path contains one.
 const (
@@ -68,109 +18,113 @@ const (
 	defaultName  = defaultTopic + "-0"
 )
 
-// Plan finds the partitions and their replicas. unread joins the errors of
-// partitions in log directories that could not be read. The others can still be
-// salvaged.
-func Plan(r *Request) (jobs []Job, unread, err error) {
-	for _, path := range r.Paths {
-		target, err := logdir.Open(path)
-		if err != nil {
-			return nil, nil, err
-		}
-		if e := target.File; e != nil && e.File.Kind != logdir.KindLog {
-			return nil, nil, fmt.Errorf("%s: isn't a .log; --carve finds batches in any file", path)
-		}
-		var failed error
-		if jobs, failed, err = addTarget(jobs, target, &r.Filter); err != nil {
-			return nil, nil, err
-		}
-		unread = errors.Join(unread, failed)
-	}
-	if r.As != "" && len(r.Paths) > 0 {
-		if len(jobs) != 1 {
-			return nil, nil, fmt.Errorf("--as %s names one partition, but there are %d", r.As, len(jobs))
-		}
-		jobs[0].Name = r.As
-	}
-	if len(r.Carve) > 0 {
-		return jobs, unread, nil // Carve finds more
-	}
-	return jobs, unread, addReplicas(jobs, r.From)
+// plan is the partitions to salvage, with their replicas.
+type plan struct {
+	store *store.Store
+	jobs  []*Job
+	// unread joins the errors of partitions that could not be listed. The others can
+	// still be salvaged.
+	unread error
+
+	byName map[string]*Job
+	byID   map[partitionID][]*Job
 }
 
-func addTarget(jobs []Job, target *logdir.Target, filter *logdir.Filter) (all []Job, unread, err error) {
+// partitionID is the same for all replicas of a partition.
+type partitionID struct {
+	name    string
+	topicID statefile.UUID
+	cluster string // instead of the topic id, which is missing before Kafka 2.8
+}
+
+// newPlan finds the partitions among the targets of the store.
+func newPlan(s *store.Store, r *Request) (*plan, error) {
+	p := &plan{store: s, byName: map[string]*Job{}, byID: map[partitionID][]*Job{}}
+	for _, target := range s.Targets() {
+		if err := p.addTarget(target); err != nil {
+			return nil, err
+		}
+	}
+	if r.As != "" && len(s.Targets()) > 0 {
+		if len(p.jobs) != 1 {
+			return nil, fmt.Errorf("--as %s names one partition, but there are %d", r.As, len(p.jobs))
+		}
+		p.rename(p.jobs[0], r.As)
+	}
+	return p, nil
+}
+
+func (p *plan) addTarget(target *logdir.Target) error {
 	switch {
 	case target.File != nil:
-		name := partitionOf(target.Path)
-		// Several segments of one directory are one replica.
-		for i := range jobs {
-			if r := &jobs[i].Replicas[0]; jobs[i].Name == name && r.files != nil && filepath.Dir(r.files[0].Path) == filepath.Dir(target.Path) {
-				r.files = append(r.files, *target.File)
-				return jobs, nil, nil
-			}
-		}
-		jobs, err = addJob(jobs, Job{Name: name, LogStart: -1, Replicas: []Replica{{Path: target.Path, files: []logdir.Entry{*target.File}}}})
-		return jobs, nil, err
+		return p.addFile(target.File)
 	case target.Partition != nil:
-		return addPartition(jobs, target.Partition, filter)
+		return p.addPartition(target.Partition)
 	}
+	filter := p.store.Filter()
 	for _, ref := range filter.Select(target.Dir.Partitions) {
 		if ref.Dir.Topic == logdir.MetadataTopic && !filter.ChoosesPartitions() {
-			continue // the cluster's id; the result gets its own
+			continue // see addMetadata
 		}
-		p, failed := ref.Open()
-		if failed != nil {
-			unread = errors.Join(unread, failed)
-			continue
-		}
-		if jobs, failed, err = addPartition(jobs, p, filter); err != nil {
-			return nil, nil, err
-		}
-		unread = errors.Join(unread, failed)
-	}
-	return jobs, unread, nil
-}
-
-func addPartition(jobs []Job, p *logdir.Partition, filter *logdir.Filter) (all []Job, unread, err error) {
-	job := Job{Name: defaultName, LogStart: -1, Replicas: replicasOf(p)}
-	if filter.Newest > 0 || !filter.ModifiedSince.IsZero() {
-		p.Segments = filter.Segments(p.Segments)
-		job.Replicas = job.Replicas[:1]
-		job.Replicas[0].filter = filter
-	}
-	if other := replicaIn(jobs, p); other != nil {
-		other.Replicas = append(other.Replicas, job.Replicas...)
-		return jobs, nil, nil
-	}
-	if p.HasName {
-		job.Name = nameFor(jobs, p)
-	}
-	offset, _, ok, unread := logdir.LogStart(p.Path)
-	if ok {
-		job.LogStart = offset
-	}
-	jobs, err = addJob(jobs, job)
-	return jobs, unread, err
-}
-
-// replicaIn returns the job whose partition has a replica p on another broker, or in
-// the log dir to which it was being moved, by the id of the topic, or nil.
-func replicaIn(jobs []Job, p *logdir.Partition) *Job {
-	id := evidence.TopicID(p)
-	for i := range jobs {
-		o := jobs[i].Replicas[0].partition
-		if id == statefile.ZeroUUID || o == nil || o.Dir.String() != p.Dir.String() {
-			continue
-		}
-		moves := o.Dir.Marker == logdir.NoMarker && p.Dir.Marker == logdir.Future || o.Dir.Marker == logdir.Future && p.Dir.Marker == logdir.NoMarker
-		if !moves && (o.Dir.Marker != p.Dir.Marker || logdir.Parent(o.Path) == logdir.Parent(p.Path)) {
-			continue
-		}
-		if evidence.TopicID(o) == id {
-			return &jobs[i]
+		if partition, err := ref.Open(); err != nil {
+			p.unread = errors.Join(p.unread, err)
+		} else if err := p.addPartition(partition); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (p *plan) addFile(e *logdir.Entry) error {
+	if e.File.Kind != logdir.KindLog {
+		return fmt.Errorf("%s: isn't a .log; --carve finds batches in any file", e.Path)
+	}
+	name := partitionOf(e.Path)
+	// Several segments of one directory are one replica.
+	if job := p.byName[name]; job != nil && job.Replicas[0].takes(e) {
+		return nil
+	}
+	return p.add(name, Replica{Path: e.Path, files: []logdir.Entry{*e}})
+}
+
+// takes adds a file to a replica of single files from the same directory.
+func (r *Replica) takes(e *logdir.Entry) bool {
+	same := r.files != nil && filepath.Dir(r.Path) == filepath.Dir(e.Path)
+	if same {
+		r.files = append(r.files, *e)
+	}
+	return same
+}
+
+func (p *plan) addPartition(partition *logdir.Partition) error {
+	replica := Replica{Path: partition.Path, partition: partition}
+	if filter := p.store.Filter(); filter.Newest > 0 || !filter.ModifiedSince.IsZero() {
+		replica.filter = filter
+	}
+	id := partitionID{name: partition.Dir.String(), topicID: partition.TopicID().Value}
+	if cluster := partition.LogDir().Meta().Value.ClusterID; cluster != nil && partition.Metadata == nil && partition.Dir.Marker == logdir.NoMarker {
+		id.cluster = *cluster
+	}
+	for _, job := range p.byID[id] {
+		if replicates(job.Replicas[0].partition, partition) {
+			job.Replicas = append(job.Replicas, replica)
+			return nil
+		}
+	}
+	name := p.nameFor(partition)
+	err := p.add(name, replica)
+	if err == nil && (id.topicID != statefile.ZeroUUID || id.cluster != "") {
+		p.byID[id] = append(p.byID[id], p.byName[name])
+	}
+	return err
+}
+
+// replicates reports whether two directories of one partition are replicas on two brokers,
+// or the source and the target of a move.
+func replicates(a, b *logdir.Partition) bool {
+	x, y := a.Dir.Marker, b.Dir.Marker
+	return x == logdir.NoMarker && y == logdir.Future || x == logdir.Future && y == logdir.NoMarker ||
+		x == y && logdir.Parent(a.Path) != logdir.Parent(b.Path)
 }
 
 // nameFor returns the name of the result for a directory. If the broker marked
@@ -178,21 +132,24 @@ func replicaIn(jobs []Job, p *logdir.Partition) *Job {
 // the plain name of its partition; otherwise the next start would treat it in the
 // same way again. If a partition in use has that name, which may be found later, the
 // result is marked as stray, which is not deleted.
-func nameFor(jobs []Job, p *logdir.Partition) string {
-	plain := p.Dir.String()
-	same := slices.IndexFunc(jobs, func(job Job) bool { return job.Name == plain })
-	if p.Dir.Marker != logdir.NoMarker {
-		if same >= 0 || p.Dir.MaybeTruncated() {
-			return strayName(p)
+func (p *plan) nameFor(partition *logdir.Partition) string {
+	if !partition.HasName {
+		return defaultName
+	}
+	plain := partition.Dir.String()
+	same := p.byName[plain]
+	if partition.Dir.Marker != logdir.NoMarker {
+		if same != nil || partition.Dir.MaybeTruncated() {
+			return strayName(partition)
 		}
 		return plain
 	}
-	if same >= 0 {
-		if o := jobs[same].Replicas[0].partition; o != nil && o.Dir.Marker != logdir.NoMarker {
-			jobs[same].Name = strayName(o)
+	if same != nil {
+		if o := same.Replicas[0].partition; o != nil && o.Dir.Marker != logdir.NoMarker {
+			p.rename(same, strayName(o))
 		}
 	}
-	return baseName(p.Path)
+	return plain
 }
 
 // strayName returns the name of a marked directory with the marker for strays.
@@ -200,87 +157,117 @@ func strayName(p *logdir.Partition) string {
 	return strings.TrimSuffix(baseName(p.Path), string(p.Dir.Marker)) + string(logdir.Stray)
 }
 
-// replicasOf returns the segments of a partition directory. After them come
-// logs with the suffix .log.swap, left by a cleaning or a split, if the
-// segments that they replace are already deleted: no other file has their
-// records, and a broker's next start turns them into segments. If the segment
-// with the same base still exists, it has everything that the .swap file has.
-func replicasOf(p *logdir.Partition) []Replica {
-	inUse := make(map[int64]bool)
-	for i := range p.Segments {
-		inUse[p.Segments[i].BaseOffset] = p.Segments[i].Log != nil
-	}
-	swapped := Replica{further: true}
-	for _, e := range p.Swapped() {
-		if !inUse[e.File.BaseOffset] {
-			swapped.Path, swapped.files = e.Path, append(swapped.files, e)
+// addMetadata adds the metadata logs of whole log dirs. The result is a cluster of its
+// own, so they get names that a broker passes over. Each stays apart: a log that was lost
+// and begun again has the same offsets.
+func (p *plan) addMetadata() {
+	for i, target := range p.store.Targets() {
+		ref, ok := target.Dir.Ref(logdir.MetadataTopic, 0)
+		if !ok || p.store.Filter().ChoosesPartitions() {
+			continue
 		}
+		partition, err := ref.Open()
+		if err == nil && len(partition.Logs()) > 0 {
+			err = p.add(savedMetadata(i+1), Replica{Path: ref.Path, partition: partition})
+		}
+		p.unread = errors.Join(p.unread, err)
 	}
-	replicas := []Replica{{Path: p.Path, partition: p}}
-	if swapped.files != nil {
-		replicas = append(replicas, swapped)
-	}
-	return replicas
 }
 
-func addJob(jobs []Job, job Job) ([]Job, error) {
-	for i := range jobs {
-		if jobs[i].Name == job.Name {
-			return nil, fmt.Errorf("%s and %s are both %s, but their topics may differ: give one of them with --from to merge them", jobs[i].Replicas[0].Path, job.Replicas[0].Path, job.Name)
-		}
-	}
-	return append(jobs, job), nil
+func savedMetadata(number int) string {
+	return fmt.Sprintf("%s-0.%032d-stray", logdir.MetadataTopic, number)
 }
 
-// logs returns the files of a replica that contain batches, by offset.
-func (r *Replica) logs() []*logFile {
-	if r.carved != nil {
-		return r.carved
+func (p *plan) add(name string, replicas ...Replica) error {
+	if other := p.byName[name]; other != nil {
+		return fmt.Errorf("%s and %s are both %s, but their topics may differ: give one of them with --from to merge them", other.Replicas[0].Path, replicas[0].Path, name)
 	}
-	var logs []*logFile
-	add := func(e *logdir.Entry) {
-		// No segment begins below 0, although a broker parses such a name.
-		named := e.File.Kind == logdir.KindLog && e.File.HasOffset && e.File.BaseOffset >= 0 && e.File.RemoteID == ""
-		l := &logFile{path: e.Path, number: len(logs), named: named}
-		if named {
-			l.base = e.File.BaseOffset
+	job := &Job{Name: name, Replicas: replicas}
+	p.jobs, p.byName[name] = append(p.jobs, job), job
+	return nil
+}
+
+func (p *plan) rename(job *Job, name string) {
+	delete(p.byName, job.Name)
+	job.Name, p.byName[name] = name, job
+}
+
+// addReplicas adds to each partition its replicas among the targets of --from.
+func (p *plan) addReplicas(from []source) error {
+	for _, source := range from {
+		found := false
+		for _, target := range source.targets {
+			has, err := p.addReplicasIn(target)
+			if err != nil {
+				return err
+			}
+			found = found || has
 		}
-		logs = append(logs, l)
+		if !found {
+			return fmt.Errorf("%s: has no replica of the partitions to salvage", source.path)
+		}
 	}
-	if r.partition != nil {
-		for i := range r.partition.Segments {
-			if e := r.partition.Segments[i].Log; e != nil {
-				add(e)
+	for _, job := range p.jobs {
+		if err := job.sameTopic(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *plan) addReplicasIn(target *logdir.Target) (found bool, err error) {
+	if target.Dir != nil {
+		for _, ref := range target.Dir.Partitions {
+			if job := p.byName[filepath.Base(ref.Path)]; job != nil {
+				partition, err := ref.Open()
+				if err != nil {
+					return false, err
+				}
+				job.Replicas, found = append(job.Replicas, Replica{Path: ref.Path, partition: partition}), true
 			}
 		}
-		return logs
+		return found, nil
 	}
-	files := slices.Clone(r.files)
-	slices.SortStableFunc(files, func(a, b logdir.Entry) int { return cmp.Compare(a.File.BaseOffset, b.File.BaseOffset) })
-	for i := range files {
-		add(&files[i])
+	replica, name := Replica{Path: target.Path, partition: target.Partition}, baseName(target.Path)
+	if target.File != nil {
+		replica.files, name = []logdir.Entry{*target.File}, partitionOf(target.Path)
 	}
-	return logs
+	job := p.byName[name]
+	// If there is no other partition, the replica may have any name.
+	if len(p.jobs) == 1 {
+		job = p.jobs[0]
+	}
+	if job != nil {
+		job.Replicas = append(job.Replicas, replica)
+	}
+	return job != nil, nil
 }
 
-// bases returns the base offsets of a replica's segments, rising. It includes
-// segments that have only an index left.
-func (r *Replica) bases() []int64 {
-	var bases []int64
-	if r.partition != nil {
-		for i := range r.partition.Segments {
-			if base := r.partition.Segments[i].BaseOffset; base >= 0 {
-				bases = append(bases, base)
-			}
-		}
-		return bases
+func (j *Job) savesMetadata() bool { return strings.HasPrefix(j.Name, logdir.MetadataTopic+"-0.") }
+
+// topicID returns the id of a replica's topic. It is zero if it is unknown, also if an
+// earlier salvage made one up.
+func (r *Replica) topicID() statefile.UUID {
+	if p := r.partition; p != nil && p.TopicID().Value != rescue.TopicID(p.Dir.Topic) {
+		return p.TopicID().Value
 	}
-	for _, log := range r.logs() {
-		if log.named {
-			bases = append(bases, log.base)
+	return statefile.ZeroUUID
+}
+
+// sameTopic refuses replicas of different topics with the same name.
+func (j *Job) sameTopic() error {
+	var known *Replica
+	for i := range j.Replicas {
+		switch r := &j.Replicas[i]; {
+		case r.topicID() == statefile.ZeroUUID:
+		case known == nil:
+			known = r
+		case r.topicID() != known.topicID():
+			return fmt.Errorf("%s and %s: the topic ids %s and %s differ: these aren't replicas of one partition",
+				known.partition.Metadata.Path, r.partition.Metadata.Path, known.topicID(), r.topicID())
 		}
 	}
-	return bases
+	return nil
 }
 
 // partitionOf returns the name of the partition whose directory contains a

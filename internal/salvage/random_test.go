@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // wreck changes a log at random places: flipped bits, runs of zeros and noise,
@@ -52,7 +50,7 @@ func TestRandomDamage(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			p := batchtest.GeneratePartition(seed, profiles[seed%5], 1+r.IntN(3))
 			p.Topic, p.TopicID = "t", [16]byte{1}
-			var request Request
+			var request call
 			var sources []byte
 			for i := range 1 + r.IntN(3) {
 				p.Files = map[string][]byte{}
@@ -71,9 +69,10 @@ func TestRandomDamage(t *testing.T) {
 					request.From = append(request.From, dir)
 				}
 			}
-			result := salvage(t, request, Options{SegmentBytes: 1 + r.Int64N(100_000), Interval: 4096, MaxIndexSize: 10 << 20})
+			request.Store.Typed.SegmentBytes = new(1 + r.Int64N(100_000))
+			result := salvage(t, request)
 			kept := map[string]bool{}
-			for _, b := range batches(t, result.dir) {
+			for _, b := range result.copied(t) {
 				kept[string(b)] = true
 				if !bytes.Contains(sources, b) {
 					t.Fatalf("a batch of %d bytes from nowhere", len(b))
@@ -107,21 +106,11 @@ func TestInterrupted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request := Request{Paths: []string{dir}}
 	for at := 1; ; at++ {
-		jobs, _, err := Plan(&request)
-		if err != nil {
-			t.Fatal(err)
-		}
 		base := filepath.Join(t.TempDir(), "out")
-		out, err := place.Open(base, place.Options{Sources: request.Sources(), Own: Owns(&Request{}, jobs)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithCancel(context.Background())
-		o := DefaultOptions()
+		ctx, cancel := context.WithCancel(t.Context())
 		n := 0
-		o.Tell = func(any) error {
+		err := call{Paths: []string{dir}, Request: Request{OutDir: base}}.run(ctx, nil, func(Event) error {
 			if n++; n == at {
 				if at%2 == 0 {
 					cancel()
@@ -130,22 +119,20 @@ func TestInterrupted(t *testing.T) {
 				}
 			}
 			return nil
-		}
-		_, err = Run(ctx, &jobs[0], out, o)
+		})
 		cancel()
-		_ = out.Close()
 		entries, readErr := os.ReadDir(base)
 		if readErr != nil {
 			t.Fatal(readErr)
 		}
-		if err == nil {
-			if len(entries) != 2 {
-				t.Errorf("done, with %v", entries)
+		if n < at {
+			if err != nil || len(entries) < 2 {
+				t.Errorf("done, with %v: %v", entries, err)
 			}
-			if n < at {
-				return
-			}
-			continue // cancelled too late to matter
+			return
+		}
+		if errors.Is(err, context.Canceled) && len(entries) == 2 && entries[0].Name() == "t-0" {
+			continue // cancelled when the partition was complete
 		}
 		if len(entries) != 0 {
 			t.Errorf("stopped at object %d (%v): %v is left", at, err, entries)

@@ -35,12 +35,8 @@ func TestCommittedAreWhatConsumersGet(t *testing.T) {
 	served := k.BrokerCheck(root, oracle.BrokerOpts{Topics: []string{"transactions", "compacted", "stamped"}, ReadCommitted: true})
 	aborted, open := 0, 0
 	for name, want := range served.Partitions {
-		jobs, _, err := Plan(&Request{Paths: []string{filepath.Join(root, name)}})
-		if err != nil {
-			t.Fatal(err)
-		}
 		digest, records := sha256.New(), int64(0)
-		_, err = Records(t.Context(), &jobs[0], 0, 1<<62, false, DefaultOptions(), func(f *Found) error {
+		visitRecords(t, call{Paths: []string{filepath.Join(root, name)}}, false, func(f *Found) error {
 			switch {
 			case f.Batch.IsControl() || f.Record.Offset < want.BeginningOffset:
 			case f.Aborted == nil:
@@ -53,9 +49,6 @@ func TestCommittedAreWhatConsumersGet(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		if sum := hex.EncodeToString(digest.Sum(nil)); records != want.Records || sum != want.Digest {
 			t.Errorf("%s: %d records, digest %s, want %+v", name, records, sum, want)
 		}

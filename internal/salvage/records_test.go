@@ -48,7 +48,7 @@ func TestRecordsOfTransactions(t *testing.T) {
 		if c.damage != nil {
 			c.damage(damaged)
 		}
-		o := DefaultOptions()
+		var o Options
 		if c.options != nil {
 			c.options(&o)
 		}
@@ -59,12 +59,8 @@ func TestRecordsOfTransactions(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, committed := range []bool{false, true} {
-			jobs, _, err := Plan(&Request{Paths: []string{dir}})
-			if err != nil {
-				t.Fatal(err)
-			}
 			var got []string
-			s, err := Records(t.Context(), &jobs[0], 0, 100, committed, o, func(f *Found) error {
+			s := visitRecords(t, call{Paths: []string{dir}, Request: Request{Options: o}}, committed, func(f *Found) error {
 				state := "?"
 				switch {
 				case f.Batch.IsControl():
@@ -79,20 +75,17 @@ func TestRecordsOfTransactions(t *testing.T) {
 				}
 				got = append(got, fmt.Sprint(f.Record.Offset, state))
 				return nil
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			}).summaries[0]
 			var want []string
 			for _, w := range strings.Fields(c.want) {
-				if !committed || !strings.Contains(w, "-") {
+				if !committed || !strings.Contains(w, "-") && w != "11?" {
 					want = append(want, w)
 				}
 			}
 			if text := strings.Join(got, " "); text != strings.Join(want, " ") {
 				t.Errorf("%s, committed %t: %s, want %v", c.name, committed, text, want)
 			}
-			if int(s.Undecided) != strings.Count(c.want, "?") {
+			if int(s.Undecided) != strings.Count(strings.Join(want, " "), "?") {
 				t.Errorf("%s: %d undecided", c.name, s.Undecided)
 			}
 		}

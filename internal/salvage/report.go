@@ -21,6 +21,12 @@ const (
 	Diverged = "diverged"
 	// Conflict: another replica has other data at the same offsets.
 	Conflict = "conflict"
+	// Compacted: the cleaner has removed it, or records of it, from another replica.
+	Compacted = "compacted"
+	// Deleted: it is below the log start, and the first replica doesn't have it.
+	Deleted = "deleted"
+	// NoMarker: its transaction may have been aborted, and there is no room for a marker.
+	NoMarker = "no-marker"
 	// Refused: a broker would not load the log with it.
 	Refused = "broker-refuses"
 	// Unreadable: it could not be read from disk.
@@ -42,7 +48,7 @@ const (
 // Lossless reports whether bytes left out for this reason are no loss.
 func Lossless(reason string) bool {
 	switch reason {
-	case Duplicate, BeingWritten, NotInUse, Rebuilt, Unknown:
+	case Duplicate, Compacted, Deleted, BeingWritten, NotInUse, Rebuilt, Unknown:
 		return true
 	}
 	return false
@@ -50,6 +56,19 @@ func Lossless(reason string) bool {
 
 // Offset is an offset, or −1 if there is none, which JSON shows as null.
 type Offset = jsonvalue.Offset
+
+// Event is a line of a manifest.
+type Event interface{ event() }
+
+func (*Salvaged) event() {}
+func (*Left) event()     {}
+func (*Decision) event() {}
+func (*Healed) event()   {}
+func (*Marked) event()   {}
+func (*Gap) event()      {}
+func (*Sample) event()   {}
+func (*Written) event()  {}
+func (*Summary) event()  {}
 
 // Salvaged is a run of batches that was copied.
 type Salvaged struct {
@@ -114,7 +133,7 @@ type Decision struct {
 	KeptEpoch   int32  `json:"keptEpoch"`
 	Left        string `json:"left"`
 	LeftEpoch   int32  `json:"leftEpoch"`
-	DecidedBy   string `json:"decidedBy"` // leader-epoch, majority, undamaged or order
+	DecidedBy   string `json:"decidedBy"` // leader-epoch, majority, undamaged, compaction or order
 }
 
 // Healed is a damaged batch that was repaired, or recovered in part.
@@ -130,6 +149,13 @@ type Healed struct {
 	Detail      string `json:"detail"`
 	RecordsKept int64  `json:"recordsKept"`
 	RecordsLost int64  `json:"recordsLost"`
+}
+
+// Marked is a marker that was written in place of a lost one.
+type Marked struct {
+	Type      string `json:"type"` // marker
+	Partition string `json:"partition"`
+	Marker
 }
 
 // Healable counts what --heal would recover.
@@ -204,6 +230,15 @@ type Summary struct {
 	// Undecided is how many records belong to transactions whose end marker
 	// isn't in the log, or may have been in a damaged part.
 	Undecided int64 `json:"undecided"`
+	// Assumed is how many of them count as Options.Undecided says, for want of evidence.
+	Assumed int64 `json:"assumed"`
+	// Markers is how many markers were written in place of lost ones.
+	Markers int64 `json:"markers"`
+	// RemoteBelow is the first local offset of a tiered topic, if its remote storage has
+	// earlier ones.
+	RemoteBelow Offset `json:"remoteBelow"`
+	// Version is that of the manifest.
+	Version int `json:"version"`
 	// Healed is how many batches were repaired; Healable what could be.
 	Healed   int64    `json:"healed"`
 	Healable Healable `json:"healable"`

@@ -11,7 +11,7 @@ import (
 // reporter combines consecutive batches and ranges, reports them, and counts.
 type reporter struct {
 	name     string
-	tell     func(object any) error
+	tell     func(Event) error
 	err      error
 	summary  Summary
 	run      *Salvaged
@@ -19,14 +19,20 @@ type reporter struct {
 	decision *Decision
 }
 
-func (r *reporter) say(object any) {
+func (r *reporter) say(e Event) {
 	if r.err == nil && r.tell != nil {
-		r.err = r.tell(object)
+		r.err = r.tell(e)
 	}
 }
 
 // salvaged records a batch that was copied.
 func (r *reporter) salvaged(c *candidate, written string, position int64) {
+	if c.marker != nil {
+		r.summary.Markers++
+		r.flushRun()
+		r.say(&Marked{"marker", r.name, *c.marker})
+		return
+	}
 	r.summary.Batches++
 	r.summary.Records += c.records
 	r.summary.Bytes += c.batch.Size

@@ -1,278 +1,266 @@
 package salvage
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
-	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/metadata"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/salvage/rescue"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Options configure how segments are written.
+// Request is what the user asks for, besides the paths in the store.
+type Request struct {
+	From   []string // more replicas of the same partitions
+	Carve  []string // files with any name, to be searched for batches
+	As     string   // name of the result, if given
+	OutDir string
+	For    string // a log dir into which the result must fit
+	Resume bool
+	Options
+}
+
+// Options say what is kept of a partition, and who is told.
 type Options struct {
-	// SegmentBytes is segment.bytes: the size at which a segment is rolled.
-	SegmentBytes int64
-	// Interval is index.interval.bytes, MaxIndexSize segment.index.bytes.
-	Interval     int64
-	MaxIndexSize int
 	// Heal repairs damaged batches if the result can be proved.
 	Heal bool
-	// unproved also yields damaged batches whose records can all be read.
-	unproved bool
-	// Reading, if not nil, wraps each log that a salvage reads.
-	Reading ratelimit.Reading
-	// Tell is called with each object of the report: *Salvaged, *Left,
-	// *Decision, *Gap, *Written, *Summary.
-	Tell func(object any) error
-	// Exit returns the exit code for the summary. It depends on whether a part
+	// Undecided is the outcome of a transaction whose marker may be lost without a trace.
+	Undecided Outcome
+	// Tell is called with each event.
+	Tell func(Event) error
+	// Exit returns the exit code for a summary. It depends on whether a part
 	// could not be read, and whether anything was damaged or is missing.
 	Exit func(unread, damaged bool) int
+
+	unproved     bool // also yield damaged batches whose records can all be read
+	wholeBatches bool // never rescue a part of a batch
 }
 
-// DefaultOptions returns the broker's defaults.
-func DefaultOptions() Options {
-	return Options{SegmentBytes: 1 << 30, Interval: 4096, MaxIndexSize: 10 << 20, Exit: func(bool, bool) int { return 0 }}
+// Listener is told what concerns the whole run.
+type Listener interface {
+	Note(format string, args ...any)
+	NoteRunning(path string)
+	// Failed gets what could not be done while the run goes on, or nil.
+	Failed(error)
+	MoreToRead(bytes int64)
 }
 
-// manifestSuffix is the suffix of a partition's manifest.
-const manifestSuffix = ".manifest.ndjson"
-
-// Owns reports whether a name in the output directory is one that a salvage of
-// these partitions uses.
-func Owns(request *Request, jobs []Job) func(name string) bool {
-	return func(name string) bool {
-		if name := strings.TrimSuffix(name, manifestSuffix); len(request.Carve) > 0 &&
-			(name == request.As || name == Searched || strings.HasPrefix(name, defaultTopic+"-")) {
-			return true
-		}
-		for i := range jobs {
-			if name == jobs[i].Name || name == jobs[i].Name+manifestSuffix {
-				return true
-			}
-		}
-		return rescue.Owns(name)
+// Validate reports what is wrong with the name of the result.
+func (r *Request) Validate() error {
+	if _, ok := logdir.ParsePartitionDir(r.As); r.As != "" && (!ok || filepath.Base(r.As) != r.As) {
+		return fmt.Errorf("--as %q isn't the name of a partition, such as orders-0", r.As)
 	}
-}
-
-// ErrDone means that an earlier run completed the partition.
-var ErrDone = errors.New("done by an earlier run")
-
-// Run salvages one partition into out. If it fails or is interrupted, nothing
-// of the partition remains. The summary is reported last.
-func Run(ctx context.Context, job *Job, out *place.Dir, o Options) (*Summary, error) {
-	if done, err := out.Has(job.Name); err != nil || done {
-		if done {
-			err = ErrDone
-		}
-		return nil, err
-	}
-	if err := out.Drop(job.Name + manifestSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	set, err := out.Begin(job.paths()...)
-	if err != nil {
-		return nil, err
-	}
-	manifest, err := set.Create(job.Name + manifestSuffix)
-	if err != nil {
-		return nil, errors.Join(err, set.Discard())
-	}
-	r := newRun(job, set, o)
-	r.report.tell = func(object any) error {
-		line, err := json.Marshal(object)
-		if err != nil {
-			return err
-		}
-		if _, err := manifest.Write(append(line, '\n')); err != nil {
-			return err
-		}
-		if o.Tell != nil {
-			return o.Tell(object)
-		}
-		return nil
-	}
-	if err = r.run(ctx); err == nil {
-		err = set.Commit(nil)
-	}
-	if err != nil {
-		return nil, errors.Join(err, set.Discard())
-	}
-	return &r.report.summary, nil
-}
-
-// paths returns the paths of all copies; the result gets the owner of the
-// first.
-func (j *Job) paths() []string {
-	var paths []string
-	if j.Fit != nil {
-		paths = append(paths, j.Fit.Path)
-	}
-	for i := range j.Replicas {
-		paths = append(paths, j.Replicas[i].Path)
-	}
-	return paths
-}
-
-// run is the work on one partition.
-type run struct {
-	job     *Job
-	set     *place.Set
-	report  *reporter
-	writer  *writer
-	merger  *merger
-	batches leaderepoch.Builder
-	passed  map[string]bool // files already reported as left out
-	samples sampler         // of a carved partition
-	ended   outcomes        // of transactions
-	missing []evidence.Missing
-}
-
-// restarts reports whether the leader epochs begin at 0 again.
-func (r *run) restarts() bool { return r.job.Fit != nil && r.job.Fit.Restart }
-
-// carved reports whether it is unknown whose log it is.
-func (j *Job) carved() bool { return j.Replicas[0].carved != nil }
-
-// replicas returns how many copies of the partition there are.
-func (j *Job) replicas() int {
-	n := 0
-	for i := range j.Replicas {
-		if !j.Replicas[i].further {
-			n++
-		}
-	}
-	return n
-}
-
-func newRun(job *Job, set *place.Set, o Options) *run {
-	r := &run{job: job, set: set, report: &reporter{name: job.Name}}
-	directory := ""
-	if set != nil {
-		directory = set.Path(job.Name)
-	}
-	r.report.summary = Summary{
-		Type: "salvage-summary", Partition: job.Name, Directory: directory,
-		Replicas: job.replicas(), FirstOffset: -1, LogEndOffset: -1, LogStartOffset: Offset(job.LogStart),
-	}
-	r.writer = newWriter(set, job.Name, o, r.report)
-	return r
-}
-
-func (r *run) run(ctx context.Context) error {
-	defer r.close()
-	if err := r.open(ctx); err != nil {
-		return err
-	}
-	r.writer.bases = r.job.Replicas[0].bases()
-	if logs := r.merger.streams[0].logs; len(logs) > 0 && logs[len(logs)-1].named {
-		r.writer.newest = logs[len(logs)-1].base
-	}
-	r.missing = r.job.missing()
-	if err := r.copyBatches(); err != nil {
-		return err
-	}
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := r.writer.finish(); err != nil {
-		return err
-	}
-	if err := errors.Join(r.carry(), r.carryController(ctx)); err != nil {
-		return err
-	}
-	r.otherFiles()
-	r.report.flush()
-	r.summarize()
-	return r.report.err
-}
-
-// open opens the files as they are now.
-func (r *run) open(ctx context.Context) error {
-	r.merger = new(merger)
-	if err := r.job.hold(); err != nil {
-		return err
-	}
-	return r.openStreams(ctx)
-}
-
-// close closes everything that open opened, even if that failed.
-func (r *run) close() {
-	r.merger.finish()
-	closeAll(r.job.Replicas)
-}
-
-func (r *run) openStreams(ctx context.Context) error {
-	r.merger = &merger{
-		left:    func(s *stream, l *Left) { r.report.left(s.number, l) },
-		decided: r.report.decided,
-	}
-	logs := 0
-	for i := range r.job.Replicas {
-		replica := &r.job.Replicas[i]
-		s := &stream{name: replica.Path, number: i, logs: replica.logs(), further: replica.further, picture: replica.picture, left: r.merger.left, reading: r.writer.options.Reading, heal: r.writer.options.Heal, unproved: r.writer.options.unproved}
-		logs += len(s.logs)
-		if len(r.job.Replicas) > 1 {
-			var checkpoint *logdir.Entry
-			if replica.partition != nil {
-				checkpoint = replica.partition.LeaderEpochs
-			}
-			var err error
-			if s.history, err = readHistory(ctx, checkpoint, s); err != nil {
-				return err
-			}
-		}
-		r.merger.streams = append(r.merger.streams, s)
-	}
-	if logs == 0 {
-		return noSegments(&r.job.Replicas[0])
-	}
-	r.merger.chooseAuthority()
-	for _, s := range r.merger.streams {
-		s.start(ctx)
+	if r.For != "" && len(r.Carve) > 0 && r.As == "" {
+		return errors.New("--carve with --for needs --as: the names of partitions on a disk are lost")
 	}
 	return nil
 }
 
-// noSegments returns the error for a replica without logs, with a hint what to
-// read instead.
-func noSegments(r *Replica) error {
-	waiting := func(e logdir.Entry) bool { return e.File.Kind == logdir.KindLog && e.File.Suffix == logdir.Deleted }
-	if r.partition != nil && slices.ContainsFunc(r.partition.Leftovers, waiting) {
-		return fmt.Errorf("%s: has no segments in use; to salvage deleted segments, name the files: *.log.deleted", r.Path)
-	}
-	return fmt.Errorf("%s: has no segments", r.Path)
+// Result says how to use what was saved.
+type Result struct {
+	Broker *rescue.Broker // nil unless Kafka can start on the directory
+	Steps  []advice.Step  // put the partitions into the log dir of Request.For
 }
 
-func (r *run) summarize() {
-	s := &r.report.summary
-	s.Segments = r.writer.segments
-	if r.writer.start >= 0 {
-		s.LogEndOffset = Offset(r.writer.end)
+// ErrNoBatches means that carving found nothing.
+var ErrNoBatches = errors.New("there are no batches in the carved files")
+
+// source is the path of a flag, with what it means.
+type source struct {
+	path    string
+	targets []*logdir.Target
+}
+
+// session is one call of Save or Records.
+type session struct {
+	*plan
+	*Request
+	listener Listener
+	from     []source
+	images   []string // the files to carve
+	sources  []string // all paths that are read
+}
+
+func begin(s *store.Store, r *Request, l Listener) (*session, error) {
+	p, err := newPlan(s, r)
+	if err != nil {
+		return nil, err
 	}
-	s.TailDamaged = true
-	unread := false
-	for i, stream := range r.merger.streams {
-		s.TailDamaged = s.TailDamaged && (stream.lost || r.job.Replicas[i].further)
-		s.Unreadable += stream.ioErrors
-		s.Healable.Batches += stream.healable.Batches
-		s.Healable.Records += stream.healable.Records
-		unread = unread || stream.failure != nil
+	if len(p.jobs)+len(r.Carve) == 0 {
+		return nil, cmp.Or(p.unread, errors.New("there is no partition to salvage"))
 	}
-	if r.writer.start >= 0 && !s.TailDamaged {
-		r.lost(r.writer.end, math.MaxInt64, false)
+	n, targets := &session{plan: p, Request: r, listener: l}, slices.Clip(s.Targets())
+	for _, path := range r.From {
+		found, err := s.Also(path)
+		if err != nil {
+			return nil, err
+		}
+		n.from, targets = append(n.from, source{path, found}), append(targets, found...)
 	}
-	r.ended.lose(math.MaxInt64)
-	s.Undecided = r.ended.undecided
-	s.Exit = r.writer.options.Exit(unread, s.Left.Ranges > 0 || s.Conflicts > 0 || s.Gaps > 0 || s.Healed > 0)
-	r.report.say(s)
+	for _, t := range targets {
+		n.sources = append(n.sources, t.Path)
+	}
+	if len(r.Carve) > 0 {
+		return n, n.listImages()
+	}
+	return n, p.addReplicas(n.from)
+}
+
+// complete adds what carving finds, and the settings. out may be nil.
+func (n *session) complete(ctx context.Context, out *place.Dir) error {
+	n.listener.Failed(n.unread)
+	if len(n.images) > 0 {
+		if err := n.carve(ctx, out); err != nil {
+			return err
+		}
+	}
+	for _, job := range n.jobs {
+		n.listener.Failed(job.configure(n.store))
+	}
+	return nil
+}
+
+// Save salvages the partitions of the store into a directory.
+func Save(ctx context.Context, s *store.Store, r Request, l Listener) (*Result, error) {
+	r.Undecided = cmp.Or(r.Undecided, Abort)
+	n, err := begin(s, &r, l)
+	if err != nil {
+		return nil, err
+	}
+	if r.For == "" && r.As == "" {
+		n.addMetadata()
+	}
+	out, err := n.open()
+	if err != nil {
+		return nil, err
+	}
+	defer out.Close()
+	for _, path := range n.sources {
+		if s.FS().RunningNear(path) {
+			l.NoteRunning(path)
+		}
+	}
+	todo, err := n.prepare(ctx, out)
+	if err != nil {
+		return nil, err
+	}
+	for _, job := range todo {
+		if l.Failed(job.save(ctx, out, &r.Options)); ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+	}
+	if len(n.images) > 0 {
+		if err := out.Drop(searched); err != nil {
+			return nil, err
+		}
+	}
+	return n.result(ctx, out)
+}
+
+func (n *session) open() (*place.Dir, error) {
+	o := place.Options{Sources: actual(n.store, n.sources), Resume: n.Resume, Own: n.owns}
+	path := place.OnNewDisk(n.OutDir, defaultTopic)
+	if path != n.OutDir {
+		n.listener.Note("note: no broker starts beside lost+found, so the result is in %s", path)
+	}
+	for _, job := range n.jobs {
+		if !n.Resume {
+			o.Needs += job.needs()
+		} else if err := checkManifest(n.store.FS(), filepath.Join(path, job.Name+manifestSuffix)); err != nil {
+			return nil, err
+		}
+	}
+	return place.Open(path, o)
+}
+
+// owns reports whether this salvage uses a name in the output directory.
+func (n *session) owns(name string) bool {
+	name = strings.TrimSuffix(name, manifestSuffix)
+	carved := len(n.images) > 0 && (name == n.As || name == searched || strings.HasPrefix(name, defaultTopic+"-"))
+	return carved || n.byName[name] != nil || name == savedMetadata(0) || rescue.Owns(name)
+}
+
+// prepare returns the partitions that are still to be written.
+func (n *session) prepare(ctx context.Context, out *place.Dir) (todo []*Job, err error) {
+	if err := n.complete(ctx, out); err != nil {
+		return nil, err
+	}
+	if n.For != "" {
+		if err := n.fit(); err != nil {
+			return nil, err
+		}
+	}
+	var needs int64
+	for _, job := range n.jobs {
+		switch done, err := out.Has(job.Name); {
+		case err != nil:
+			return nil, err
+		case done:
+			n.listener.Note("%s: done by an earlier run", job.Name)
+		default:
+			todo, needs = append(todo, job), needs+job.needs()
+			n.listener.MoreToRead(job.needs() * int64(job.copies()))
+		}
+	}
+	return todo, out.Room(needs)
+}
+
+func (n *session) result(ctx context.Context, out *place.Dir) (*Result, error) {
+	var result Result
+	var saved []rescue.Partition
+	for _, job := range n.jobs {
+		switch there, err := out.Has(job.Name); {
+		case err != nil:
+			return nil, err
+		case !there || job.savesMetadata():
+		case job.Fit != nil:
+			result.Steps = append(result.Steps, advice.ReplaceDir(job.Fit.Path, out.Path(job.Name), out.Path(job.Name)+".replaced"))
+		default:
+			saved = append(saved, rescue.Partition{Name: job.Name, LogStart: job.LogStart})
+		}
+	}
+	if saved == nil || n.byName[metadata.Directory] != nil {
+		return &result, nil
+	}
+	err := n.keepOldMetadata(ctx, out)
+	if err == nil {
+		result.Broker, err = rescue.Write(ctx, n.store, out, actual(n.store, n.sources), saved)
+	}
+	return &result, err
+}
+
+// keepOldMetadata copies a metadata log that an earlier run saved under its own name,
+// before the new cluster takes that name.
+func (n *session) keepOldMetadata(ctx context.Context, out *place.Dir) error {
+	const manifest = metadata.Directory + manifestSuffix
+	if there, err := out.Has(manifest); !there || err != nil {
+		return err
+	}
+	copied, err := out.Has(savedMetadata(0))
+	if old, missing := n.store.FS().Partition(out.Path(metadata.Directory)); !copied && err == nil && !errors.Is(missing, fs.ErrNotExist) {
+		job := &Job{Name: savedMetadata(0), Replicas: []Replica{{Path: old.Path, partition: old}}}
+		err = errors.Join(missing, job.configure(n.store), job.save(ctx, out, &n.Options))
+	}
+	if err != nil {
+		return err
+	}
+	return out.Drop(manifest)
+}
+
+// actual returns where the system has paths that may be in archives.
+func actual(s *store.Store, paths []string) []string {
+	all := make([]string, len(paths))
+	for i, path := range paths {
+		all[i] = s.FS().Actual(path)
+	}
+	return all
 }

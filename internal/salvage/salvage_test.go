@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -25,6 +27,7 @@ type result struct {
 	kept      []*Salvaged
 	decisions []*Decision
 	gaps      []*Gap
+	markers   []*Marked
 }
 
 // exit returns the exit code of the command.
@@ -38,48 +41,93 @@ func exit(unread, damaged bool) int {
 	return 0
 }
 
-// salvage runs a request into a new directory.
-func salvage(t *testing.T, request Request, o Options) result {
-	t.Helper()
-	jobs, _, err := Plan(&request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return runJobs(t, jobs, o, request.Sources()...)
+// call is a command line.
+type call struct {
+	Paths, From []string
+	Request     Request
+	Store       store.Options
 }
 
-func runJobs(t *testing.T, jobs []Job, o Options, sources ...string) result {
-	t.Helper()
-	var r result
-	o.Exit = exit
-	o.Tell = func(object any) error {
-		switch v := object.(type) {
-		case *Left:
-			r.left = append(r.left, v)
-		case *Salvaged:
-			r.kept = append(r.kept, v)
-		case *Decision:
-			r.decisions = append(r.decisions, v)
-		case *Gap:
-			r.gaps = append(r.gaps, v)
-		}
-		return nil
+// failures collects what a run could not do.
+type failures struct{ err error }
+
+func (*failures) Note(string, ...any) {}
+func (*failures) NoteRunning(string)  {}
+func (*failures) MoreToRead(int64)    {}
+func (f *failures) Failed(err error)  { f.err = errors.Join(f.err, err) }
+
+// run saves into Request.OutDir or, with a query, visits records.
+func (c call) run(ctx context.Context, q *Query, tell func(Event) error) error {
+	s, err := store.Open(ctx, c.Paths, c.Store)
+	if err != nil {
+		return err
 	}
-	base := filepath.Join(t.TempDir(), "out")
-	out, err := place.Open(base, place.Options{Sources: sources, Own: Owns(&Request{}, jobs)})
+	defer s.Close()
+	var f failures
+	c.Request.From, c.Request.Tell, c.Request.Exit = c.From, tell, exit
+	if q != nil {
+		err = Records(ctx, s, c.Request, *q, &f)
+	} else {
+		_, err = Save(ctx, s, c.Request, &f)
+	}
+	return errors.Join(err, f.err, errors.Join(s.Failed()...))
+}
+
+func (r *result) tell(e Event) error {
+	switch v := e.(type) {
+	case *Left:
+		r.left = append(r.left, v)
+	case *Salvaged:
+		r.kept = append(r.kept, v)
+	case *Decision:
+		r.decisions = append(r.decisions, v)
+	case *Gap:
+		r.gaps = append(r.gaps, v)
+	case *Marked:
+		r.markers = append(r.markers, v)
+	case *Summary:
+		r.summaries, r.dir = append(r.summaries, v), v.Directory
+	}
+	return nil
+}
+
+// salvage saves into a new directory.
+func salvage(t testing.TB, c call) (r result) {
+	t.Helper()
+	c.Request.OutDir = filepath.Join(t.TempDir(), "out")
+	if err := c.run(t.Context(), nil, r.tell); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func visitRecords(t *testing.T, c call, committed bool, visit func(*Found) error) (r result) {
+	t.Helper()
+	if err := c.run(t.Context(), &Query{Last: math.MaxInt64, Committed: committed, Visit: visit}, r.tell); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func planned(t *testing.T, c call) ([]*Job, error) {
+	t.Helper()
+	s, err := store.Open(t.Context(), c.Paths, c.Store)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer out.Close()
-	for i := range jobs {
-		summary, err := Run(context.Background(), &jobs[i], out, o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.summaries = append(r.summaries, summary)
-		r.dir = filepath.Join(base, jobs[i].Name)
+	n, err := begin(s, &Request{From: c.From}, new(failures))
+	if err != nil {
+		return nil, err
 	}
-	return r
+	return n.jobs, nil
+}
+
+// copied returns the batches of a result, without the markers that it reports as new.
+func (r *result) copied(t *testing.T) [][]byte {
+	t.Helper()
+	return slices.DeleteFunc(batches(t, r.dir), func(b []byte) bool {
+		return slices.ContainsFunc(r.markers, func(m *Marked) bool { return bytes.Equal(withoutEpoch(m.Batch), withoutEpoch(b)) })
+	})
 }
 
 // batches splits the logs of a directory into batches, only by their lengths,
@@ -197,8 +245,8 @@ func checkSalvage(t *testing.T, dir string, p *batchtest.Partition, segment int,
 			want = append(want, withoutEpoch(s.Layout.Bytes(s.Data, k.Batch)))
 		}
 	}
-	r := salvage(t, Request{Paths: []string{dir}}, DefaultOptions())
-	got := batches(t, r.dir)
+	r := salvage(t, call{Paths: []string{dir}})
+	got := r.copied(t)
 	for i := range got {
 		got[i] = withoutEpoch(got[i])
 	}

@@ -3,13 +3,10 @@ package salvage
 import (
 	"context"
 	"fmt"
+	"github.com/kafsck/kafsck/recordbatch"
 	"iter"
 	"math"
-
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/recordbatch"
+	"math/bits"
 )
 
 // windowBytes limits the size of the batches that are held while their order is
@@ -19,43 +16,54 @@ const windowBytes = 8 << 20
 // stream yields the intact batches of one replica by rising offsets, and
 // reports what it leaves out.
 type stream struct {
-	name       string // of the replica: its path
-	number     int    // among the replicas
-	logs       []*logFile
-	further    bool            // a part of the previous replica: it has no vote
-	picture    *logdir.Picture // opens the logs
-	beside     logdir.Beside
-	history    leaderepoch.History
-	left       func(*stream, *Left)
-	reading    ratelimit.Reading // nil: read directly
-	pull       func() (*candidate, error, bool)
-	stop       func()
+	replica *Replica
+	number  int // among the replicas
+	logs    []*logFile
+	options *Options
+	report  *reporter
+	decoder recordbatch.Decoder
+
+	// The reading of the files, which runs ahead.
+	pull     func() ([]*candidate, error, bool)
+	stop     func()
+	read     []*candidate // not yet in the window
+	spare    []*candidate // released
+	ended    bool
+	lost     bool  // damage since the last batch
+	framed   *span // see candidate
+	damage   damage
+	island   *island
+	claimed  int64 // last offset of the damaged batches since the last intact one
+	healable Healable
+	waiting  []waitingLeft
+	ioErrors int64 // bytes
+	failure  error // the first I/O error
+
+	// The order of the batches.
 	window     []*candidate
 	spans      []span
 	bytes      int64
 	breaks     int
 	due        int64
 	last       recordbatch.Batch // its header
-	ended      bool
-	lost       bool // damage since the last batch
-	damage     damage
-	island     *island
-	claimed    int64 // last offset of the damaged batches since the last intact one
-	heal       bool  // yield repaired batches, instead of counting them
-	healable   Healable
-	unproved   bool // also yield damaged batches whose records can all be read
-	outOfPlace bool // there was a batch out of place since the last one in order
-	waiting    []waitingLeft
-	decoder    recordbatch.Decoder
-	ioErrors   int64 // bytes
-	failure    error // the first I/O error
+	outOfPlace bool              // there was a batch out of place since the last one in order
 	kept       recent
+	// gapsBelow is the end of the last segment that was written with gaps or thinned batches.
+	gapsBelow int64
+
+	// Its part in a merge.
+	head      *candidate
+	stance    stance
+	overruled bool // its last batch gave way, so the offsets after that say nothing
+	cleanedTo int64
 }
 
-func (s *stream) start(ctx context.Context) {
+func newStream(ctx context.Context, r *Replica, logs []*logFile, o *Options, report *reporter) *stream {
+	s := &stream{replica: r, logs: logs, options: o, report: report}
 	s.decoder.Within(ctx)
 	s.last.BaseSequence = -1
-	s.pull, s.stop = iter.Pull2(s.read(ctx))
+	s.pull, s.stop = iter.Pull2(s.readAll(ctx))
+	return s
 }
 
 // next returns the next batch, or nil at the end.
@@ -71,6 +79,9 @@ func (s *stream) next() (*candidate, error) {
 		if verdict == inOrder && c.last-c.log.base > math.MaxInt32 && !s.supported(c) {
 			verdict = outOfPlace
 		}
+		if verdict == inOrder && (c.first < c.log.base && c.from == 0 || s.strayed(c)) {
+			verdict = outOfPlace
+		}
 		s.remove(i)
 		if i == 0 {
 			s.reportBefore(c.log.number, c.from)
@@ -78,15 +89,11 @@ func (s *stream) next() (*candidate, error) {
 		switch verdict {
 		case inOrder, moved:
 			c.moved = verdict == moved
-			c.afterLoss = c.afterLoss || s.outOfPlace
-			s.outOfPlace = false
-			s.due, s.last = c.last+1, c.batch
-			s.last.Data = nil
-			s.kept.add(&c.batch)
+			s.take(c)
 			return c, nil
 		case outOfPlace:
 			s.outOfPlace = true
-			s.leave(c, OutOfPlace, "later batches contradict its base offset")
+			s.leave(c, OutOfPlace, "what comes after it contradicts its base offset")
 		case tooLow:
 			switch {
 			case s.kept.has(&c.batch):
@@ -101,6 +108,46 @@ func (s *stream) next() (*candidate, error) {
 	}
 }
 
+// take makes c the last batch in order.
+func (s *stream) take(c *candidate) {
+	if s.outOfPlace {
+		c.afterLoss, c.framed, s.outOfPlace = true, nil, false
+	}
+	if c.room = (span{s.dueIn(c.log), math.MaxInt64}); len(s.window) > 0 {
+		c.room.last = s.window[0].first - 1
+	}
+	if c.first > c.room.first && !c.afterLoss && c.log.named || c.healed == nil && c.rewritten() {
+		s.gapsBelow = max(c.last+1, c.log.next)
+	}
+	s.due, s.last = c.last+1, c.batch
+	s.last.Data = nil
+	s.kept.add(&c.batch)
+}
+
+// dueIn returns the offset with which the next batch begins if none is missing in its file.
+func (s *stream) dueIn(log *logFile) int64 { return max(s.due, log.base) }
+
+// strayed reports whether the other files of the partition contradict the offset of c, the
+// first batch in the window, where no batch after it does.
+func (s *stream) strayed(c *candidate) bool {
+	due := s.dueIn(c.log)
+	if c.first == due || c.afterLoss || s.outOfPlace || s.replica.partition == nil || !c.log.named || c.batch.IsLegacy() ||
+		len(s.window) > 1 && s.window[1].first == c.last+1 || s.replica.endsAt(c.last+1) {
+		return false
+	}
+	if c.first < due || c.log.next >= 0 && c.last >= c.log.next {
+		return s.replica.endsAt(due + c.last + 1 - c.first)
+	}
+	// Only compaction and a salvage leave gaps. The cleaner spares the active segment, and
+	// a salvage ends with a snapshot.
+	if c.log.next >= 0 || len(s.window) > 1 || s.gapsBelow > c.log.base {
+		return false
+	}
+	return s.replica.endsAt(due+c.last+1-c.first) || oneBitApart(c.first, due) && followsOn(&s.last, &c.batch)
+}
+
+func oneBitApart(a, b int64) bool { return bits.OnesCount64(uint64(a^b)) == 1 }
+
 // supported reports whether the batch after c in the file also has an offset
 // that is too large for the segment. Then the segment really grew that way; a
 // single such offset is damage.
@@ -110,13 +157,21 @@ func (s *stream) supported(c *candidate) bool {
 
 // leave reports a candidate that isn't kept.
 func (s *stream) leave(c *candidate, reason, message string) {
-	s.left(s, &Left{
+	s.left(&Left{
 		File: c.log.path, Position: c.from, EndPosition: c.to,
 		FirstOffset: Offset(c.first), LastOffset: Offset(c.last), Batches: 1, Records: c.records,
 		Reason: reason, Message: message,
 	})
 	c.release()
 }
+
+// overrule leaves out a batch that other replicas contradict.
+func (s *stream) overrule(c *candidate, reason, message string) {
+	s.overruled = true
+	s.leave(c, reason, message)
+}
+
+func (s *stream) left(l *Left) { s.report.left(s.number, l) }
 
 // reportBefore reports the waiting ranges before a place.
 func (s *stream) reportBefore(number int, position int64) {
@@ -126,22 +181,23 @@ func (s *stream) reportBefore(number int, position int64) {
 		if w.number > number || w.number == number && w.left.Position >= position {
 			break
 		}
-		s.left(s, w.left)
+		s.left(w.left)
 		n++
 	}
-	s.waiting = append(s.waiting[:0], s.waiting[n:]...)
+	s.waiting = s.waiting[n:]
 }
 
 func (s *stream) fill() error {
 	for !s.ended && len(s.window) < windowBatches && (s.bytes < windowBytes || len(s.window) < 2) {
-		c, err, ok := s.pull()
-		switch {
-		case !ok:
-			s.ended = true
-			return nil
-		case err != nil:
-			return err
+		if len(s.read) == 0 {
+			read, err, ok := s.pull()
+			if s.read, s.ended = read, !ok; err != nil {
+				return err
+			}
+			continue
 		}
+		c := s.read[0]
+		s.read = s.read[1:]
 		if n := len(s.spans); n > 0 && broken(s.spans[n-1], c.span) {
 			s.breaks++
 		}

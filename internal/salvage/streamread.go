@@ -18,15 +18,60 @@ type waitingLeft struct {
 	left   *Left
 }
 
-// read yields the intact batches of all files in order.
-func (s *stream) read(ctx context.Context) iter.Seq2[*candidate, error] {
-	return func(yield func(*candidate, error) bool) {
+// readAll yields the intact batches of all files in order, some at a time: handing each
+// over by itself costs more than reading a small one.
+func (s *stream) readAll(ctx context.Context) iter.Seq2[[]*candidate, error] {
+	return func(yield func([]*candidate, error) bool) {
+		var some []*candidate
+		var bytes int64
+		add := func(c *candidate, err error) bool {
+			if err != nil {
+				return yield(nil, err)
+			}
+			if some, bytes = append(some, c), bytes+c.batch.Size; bytes < 32<<10 {
+				return true
+			}
+			full := some
+			some, bytes = some[:0], 0
+			return yield(full, nil)
+		}
 		for _, log := range s.logs {
-			if !s.readLog(ctx, log, yield) {
+			if !s.readLog(ctx, log, add) {
 				return
 			}
 		}
+		yield(some, nil)
 	}
+}
+
+func (s *stream) newCandidate() (c *candidate) {
+	if n := len(s.spare); n > 0 {
+		c, s.spare = s.spare[n-1], s.spare[:n-1]
+		return c
+	}
+	return new(candidate)
+}
+
+// isFramed reports whether damage is exactly one batch, b, with a wrong checksum.
+func isFramed(b *recordbatch.Batch, damage *recordbatch.CorruptError) bool {
+	if b == nil || damage == nil {
+		return false
+	}
+	f := finding.FromCorrupt(damage)
+	return f.Code == finding.BatchCRCMismatch && f.EndPosition <= b.EndPosition()
+}
+
+// lose records damage before the next batch.
+func (s *stream) lose(item *recordbatch.Item) {
+	switch base := item.Batch.BaseOffset(); {
+	case !item.IsBatch() || !isFramed(&item.Batch, item.Err) || base < s.damage.due:
+		s.framed = nil
+	case !s.lost:
+		s.framed = &span{base, base}
+	case s.framed != nil:
+		s.framed.last = max(s.framed.last, base)
+	}
+	s.lost = true
 }
 
 func (s *stream) readLog(ctx context.Context, log *logFile, yield func(*candidate, error) bool) bool {
@@ -36,16 +81,17 @@ func (s *stream) readLog(ctx context.Context, log *logFile, yield func(*candidat
 	if len(log.parts) > 1 {
 		return s.readCut(ctx, log, yield)
 	}
-	f, size, err := s.picture.Open(log.path)
+	f, size, err := log.open()
 	if err != nil {
 		// A whole file that can't be read must not hide the others.
 		s.fail(err)
+		s.lost, s.framed = true, nil
 		s.wait(log, &Left{File: log.path, FirstOffset: -1, LastOffset: -1, Reason: Unreadable, Message: err.Error()})
 		return true
 	}
 	open := &openLog{file: f, users: 1}
 	defer open.release()
-	disk := newTolerant(f, s.reading)
+	disk := &tolerant{r: f}
 	defer func() { s.fail(disk.first) }()
 	options := recordbatch.Options{File: log.path, Base: log.base}
 	if len(log.parts) == 1 {
@@ -81,27 +127,27 @@ func (s *stream) readChunk(log *logFile, open *openLog, disk *tolerant, chunk *r
 			return false
 		}
 		held.users++
-		c := &candidate{batch: item.Batch, log: log, stream: s, chunk: held, afterLoss: s.lost}
+		c := s.newCandidate()
+		*c = candidate{batch: item.Batch, log: log, stream: s, chunk: held, afterLoss: s.lost, framed: s.framed}
 		c.from, c.to = c.batch.Position, c.batch.EndPosition()
-		// Data between two parts of a carved log is lost.
-		s.lost = s.lost || log.parts != nil && log.number > 0
 		if len(log.parts) > 1 {
 			c.from, c.to, c.rest = log.parts[0].Position, log.parts[0].EndPosition, &log.parts[1]
 		}
 		c.first, c.last, c.records = s.decoder.Span(&c.batch)
 		if c.first <= s.claimed { // one of the two offsets is wrong
 			s.leaveIsland()
+			c.framed = nil
 		}
 		s.island.bytes += c.batch.Size
 		c.island, s.claimed = s.island, -1
-		s.lost = false
+		s.lost, s.framed = false, nil
 		// The surrounding batches show a wrong base offset; only the first
 		// batch has none before it.
 		between := s.damage.due > log.base
 		if c.first >= s.damage.due {
 			s.damage.due = c.last + 1
 		}
-		if c.first < log.base && !between {
+		if c.first < log.base && !between && (c.from > 0 || !oneBitApart(c.first, log.base)) {
 			s.wait(log, &Left{
 				File: log.path, Position: c.from, EndPosition: c.to,
 				FirstOffset: Offset(c.first), LastOffset: Offset(c.last), Batches: 1, Records: c.records,
@@ -129,7 +175,9 @@ func (s *stream) leaveIsland() {
 func (s *stream) damaged(log *logFile, disk *tolerant, item *recordbatch.Item) {
 	finding := finding.FromCorrupt(item.Err)
 	severity := finding.Severity
-	s.beside.Judge(&finding)
+	if p := s.replica.listing(); p != nil {
+		p.Excuse(&finding)
+	}
 	l := &Left{
 		File: log.path, Position: finding.Position, EndPosition: finding.EndPosition,
 		FirstOffset: Offset(finding.Offset), LastOffset: Offset(finding.LastOffset),
@@ -142,9 +190,7 @@ func (s *stream) damaged(log *logFile, disk *tolerant, item *recordbatch.Item) {
 	if finding.Severity < severity {
 		l.Reason, l.Message = BeingWritten, finding.Broker
 	} else {
-		s.lost = true
-	}
-	if l.Reason != BeingWritten {
+		s.lose(item)
 		s.damage.add(l)
 	}
 	if item.IsBatch() {

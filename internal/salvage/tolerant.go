@@ -3,11 +3,9 @@ package salvage
 import (
 	"context"
 	"errors"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"io"
 	"sort"
-
-	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // sector is the unit, in bytes, in which disk reads fail.
@@ -22,11 +20,6 @@ type tolerant struct {
 }
 
 type extent struct{ from, to int64 }
-
-// newTolerant returns a reader of r, wrapped by reading if that isn't nil.
-func newTolerant(r io.ReaderAt, reading ratelimit.Reading) *tolerant {
-	return &tolerant{r: reading.Of(r)}
-}
 
 // ReadAt fails only at the end of the file and when the run is interrupted.
 func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {

@@ -8,6 +8,8 @@ const windowBatches = 64
 // span is the first and the last offset of a batch.
 type span struct{ first, last int64 }
 
+func (s span) has(offset int64) bool { return s.first <= offset && offset <= s.last }
+
 // verdict is the decision about a batch in the window.
 type verdict uint8
 

@@ -12,12 +12,14 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // writer writes the segments of the result.
 type writer struct {
 	set      *place.Set
-	options  Options
+	config   *store.TopicConfig
+	rollAt   int64 // bytes
 	name     string
 	report   *reporter
 	bases    []int64 // of the segments of the first source, rising
@@ -27,10 +29,8 @@ type writer struct {
 	base     int64 // of the newest segment
 	end      int64 // offset after the last batch, or base of an empty segment
 
-	// accepts replays each batch before it is written: batches that a broker
-	// would not replay are left out. replayed is the state from recovering the
-	// written segments.
-	accepts, replayed *producerstate.State
+	// replayed is the state from recovering the written segments.
+	replayed *producerstate.State
 
 	segment *segment
 }
@@ -40,7 +40,7 @@ type writer struct {
 type segment struct {
 	file     *place.File
 	recovery *logsegment.Recovery
-	name     string
+	path     string
 	base     int64
 	size     int64
 	batches  int64
@@ -49,20 +49,17 @@ type segment struct {
 	last     int64
 }
 
-func newWriter(set *place.Set, name string, o Options, report *reporter) *writer {
-	w := &writer{set: set, name: name, options: o, report: report, start: -1, newest: -1}
-	w.accepts = producerstate.New(kafkaversion.Latest, 0)
-	w.replayed = producerstate.New(kafkaversion.Latest, 0)
-	return w
-}
-
-// accept replays a batch like a broker. Its error is why a broker would not
-// load a log with this batch, or would truncate the log before it.
-func (w *writer) accept(c *candidate) (producerstate.Outcome, error) {
-	if c.batch.IsLegacy() {
-		return producerstate.Outcome{}, nil
+func newWriter(set *place.Set, job *Job, report *reporter) *writer {
+	w := &writer{
+		set: set, name: job.Name, config: &job.config, rollAt: job.segmentBytes(), report: report,
+		bases: job.Replicas[0].bases(), start: -1, newest: -1, replayed: producerstate.New(kafkaversion.Latest, 0),
 	}
-	return w.accepts.Append(&c.batch)
+	for _, log := range job.Replicas[0].logs() {
+		if log.named && log.base <= job.Replicas[0].divergence {
+			w.newest = log.base
+		}
+	}
+	return w
 }
 
 // add writes a batch.
@@ -76,15 +73,13 @@ func (w *writer) add(c *candidate) error {
 		}
 	}
 	s := w.segment
-	path := w.path(s.name)
-	w.report.salvaged(c, path, s.size)
+	w.report.salvaged(c, s.path, s.size)
 	if _, err := c.batch.WriteTo(s.file); err != nil {
 		return fmt.Errorf("%s: %w", c.log.path, err)
 	}
-	written := c.batch
-	written.Position = s.size
-	if more, err := s.recovery.Add(&written); err != nil || !more {
-		_, refused := s.recovered(path)
+	c.batch.Position = s.size
+	if more, err := s.recovery.Add(&c.batch); err != nil || !more {
+		_, refused := s.recovered()
 		return errors.Join(err, refused)
 	}
 	if s.batches == 0 {
@@ -110,7 +105,7 @@ func (w *writer) rolls(c *candidate) bool {
 		return true
 	}
 	base, ok := w.sourceBase(c)
-	return s.batches > 0 && (s.size > w.options.SegmentBytes-c.batch.Size || ok && base > s.base)
+	return s.batches > 0 && (s.size > w.rollAt-c.batch.Size || ok && base > s.base)
 }
 
 // baseFor returns the base offset of the segment that begins with a batch: that
@@ -151,9 +146,9 @@ func (w *writer) open(base int64) error {
 	}
 	recovery := logsegment.Start(logsegment.Options{
 		File: w.path(name), BaseOffset: base, Version: kafkaversion.Latest,
-		Interval: w.options.Interval, MaxIndexSize: w.options.MaxIndexSize, Producers: w.replayed,
+		Interval: w.config.IndexInterval.Value, MaxIndexSize: int(max(w.config.MaxIndexSize.Value, store.DefaultMaxIndexSize)), Producers: w.replayed,
 	})
-	w.segment = &segment{file: file, recovery: recovery, name: name, base: base, first: -1, last: -1}
+	w.segment = &segment{file: file, recovery: recovery, path: w.path(name), base: base, first: -1, last: -1}
 	w.segments++
 	w.base = base
 	return nil
@@ -161,14 +156,14 @@ func (w *writer) open(base int64) error {
 
 // recovered returns the indexes, or an error if a broker would not keep the whole
 // segment.
-func (s *segment) recovered(path string) (*logsegment.Result, error) {
+func (s *segment) recovered() (*logsegment.Result, error) {
 	result, err := s.recovery.End()
 	switch {
 	case err != nil:
 	case result.Failure != nil:
-		err = fmt.Errorf("%s: a broker can't load the result: %w", path, result.Failure)
+		err = fmt.Errorf("%s: a broker can't load the result: %w", s.path, result.Failure)
 	case result.Caught != nil:
-		err = fmt.Errorf("%s: a broker would truncate the result at position %d: %w", path, result.StopPosition, result.Caught)
+		err = fmt.Errorf("%s: a broker would truncate the result at position %d: %w", s.path, result.StopPosition, result.Caught)
 	}
 	return result, err
 }
@@ -181,7 +176,7 @@ func (w *writer) finishSegment() error {
 	}
 	w.segment = nil
 	w.report.flushRun()
-	result, err := s.recovered(w.path(s.name))
+	result, err := s.recovered()
 	if err != nil {
 		return err
 	}
@@ -189,7 +184,7 @@ func (w *writer) finishSegment() error {
 		return err
 	}
 	w.report.say(&Written{
-		Type: "written", Partition: w.name, File: w.path(s.name), Bytes: s.size, Batches: s.batches, Records: s.records,
+		Type: "written", Partition: w.name, File: s.path, Bytes: s.size, Batches: s.batches, Records: s.records,
 		FirstOffset: Offset(s.first), LastOffset: Offset(s.last), SHA256: hex.EncodeToString(s.file.SHA256()),
 	})
 	stem := fmt.Sprintf("%020d", s.base)

@@ -52,11 +52,7 @@ func (p *Printer) StartProgress(total, read func() int64) {
 
 // MoreToRead adds to the total of the bar.
 func (p *Printer) MoreToRead(bytes int64) {
-	p.bar.update(func(b *progress) {
-		if b.total > 0 {
-			b.total += bytes
-		}
-	})
+	p.bar.update(func(b *progress) { b.total += bytes })
 }
 
 // Found counts one more finding in the bar.

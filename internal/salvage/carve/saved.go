@@ -1,8 +1,10 @@
 package carve
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"hash/crc32"
 	"time"
 )
@@ -18,6 +20,22 @@ type Memory struct {
 	Saved []byte
 	Save  func([]byte) error
 	every time.Duration // 0: saveEvery
+}
+
+// Saved progress is a line with its version, the numbers in the order of finder.code, and
+// a CRC-32 of both. Progress without that line has the layout of version 1.
+const (
+	header  = "kafsck carve progress, version %d\n"
+	version = 1
+)
+
+// CheckVersion refuses progress that a newer release has saved.
+func CheckVersion(saved []byte) error {
+	var found int
+	if _, err := fmt.Fscanf(bytes.NewReader(saved), header, &found); err == nil && found > version {
+		return fmt.Errorf("carve progress of version %d, but this kafsck reads up to version %d: use a newer kafsck, or remove the file to search again", found, version)
+	}
+	return nil
 }
 
 // coder writes numbers to data, or reads them from it. One description of a
@@ -131,7 +149,7 @@ func (f *finder) save(at place, now bool) error {
 	if f.memory == nil || !now && time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery) {
 		return nil
 	}
-	var c coder
+	c := coder{data: fmt.Appendf(nil, header, version)}
 	f.code(&c, &at)
 	err := f.memory.Save(binary.BigEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data)))
 	f.saved = time.Now()
@@ -145,8 +163,9 @@ func (f *finder) restore() (at place) {
 	}
 	end := len(f.memory.Saved) - 4
 	data := f.memory.Saved[:end]
+	numbers := bytes.TrimPrefix(data, fmt.Appendf(nil, header, version))
 	before := *f
-	if crc32.ChecksumIEEE(data) != binary.BigEndian.Uint32(f.memory.Saved[end:]) || !f.code(&coder{data: data, reading: true}, &at) {
+	if crc32.ChecksumIEEE(data) != binary.BigEndian.Uint32(f.memory.Saved[end:]) || !f.code(&coder{data: numbers, reading: true}, &at) {
 		*f, at = before, place{}
 		f.copies = newCopies()
 	}

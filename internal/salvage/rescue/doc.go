@@ -10,5 +10,6 @@
 //   - __cluster_metadata-0: the topics with their ids
 //   - .kafka_cleanshutdown: every segment has just been checked, so the broker
 //     needn't do it again
+//   - log-start-offset-checkpoint: what DeleteRecords has deleted stays hidden
 //   - server.properties, mirror.properties, README.txt
 package rescue

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -12,13 +13,12 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/metadata"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
 // node is the id of the only broker.
@@ -48,16 +48,30 @@ func newID() (id statefile.UUID) {
 // without the second.
 var names = []string{
 	logdir.KindMetaProperties.String(), metadata.Directory, logdir.KindCleanShutdown.String(),
-	serverProperties, mirrorProperties, readmeText,
+	logdir.KindLogStarts.String(), serverProperties, mirrorProperties, readmeText,
 }
 
 // Owns reports whether Write creates a file of this name.
 func Owns(name string) bool { return slices.Contains(names, name) }
 
-// Write completes a directory of salvaged partitions. sources are the paths from
-// which they come: their log dirs may have settings of the topics. It returns the
-// topics of the broker.
-func Write(ctx context.Context, out *place.Dir, sources []string, workers int) ([]metadata.Topic, error) {
+// Partition is a directory that was salvaged.
+type Partition struct {
+	Name     string
+	LogStart int64 // −1 if unknown
+}
+
+// Broker says that Kafka can start on a directory.
+type Broker struct {
+	Type      string `json:"type"` // salvage-broker
+	Directory string `json:"directory"`
+	Topics    int    `json:"topics"`
+	Server    string `json:"server"` // its configuration
+	Readme    string `json:"readme"`
+}
+
+// Write completes a directory of partitions that were salvaged from a store. The new
+// files are no more public than the sources.
+func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []string, saved []Partition) (*Broker, error) {
 	path, err := filepath.Abs(out.Path(""))
 	if err != nil {
 		return nil, err
@@ -71,30 +85,35 @@ func Write(ctx context.Context, out *place.Dir, sources []string, workers int) (
 			}
 		}
 	}
-	if err := write(out, sources, func(set *place.Set) error {
+	if err := out.Write(sources, func(set *place.Set) error {
 		return add(set, logdir.KindCleanShutdown.String(), nil)
 	}); err != nil {
 		return nil, err
 	}
-	target, err := logdir.Open(path)
+	written, err := store.Open(ctx, []string{path}, store.Options{Workers: from.Workers()})
 	if err != nil {
 		return nil, err
 	}
+	defer written.Close()
+	if err := errors.Join(written.Failed()...); err != nil {
+		return nil, err
+	}
 	dir := &metadata.LogDir{Path: path, Node: node, ID: newID(), ClusterID: newID().String(), ProducerID: -1}
-	if err := dir.Read(ctx, target.Dir, workers); err != nil {
+	if err := dir.Read(ctx, written.Targets()[0].Dir, from.Workers()); err != nil {
 		return nil, err
 	}
 	// Directories that are still marked as stray have the name of another topic, or
 	// none.
 	dir.Replicas = slices.DeleteFunc(dir.Replicas, func(r metadata.Replica) bool { return r.Stray })
-	plan, err := metadata.New([]*metadata.LogDir{dir}, metadata.Options{Version: kafkaversion.Latest, Settings: settingsOf(ctx, sources)})
+	plan, err := metadata.New([]*metadata.LogDir{dir}, metadata.Options{Version: kafkaversion.Latest, Settings: func(topic string) map[string]string { return settingsOf(from, topic) }})
 	if err != nil {
 		return nil, err
 	}
 	copied, left := mirrored(plan.Topics)
-	err = write(out, sources, func(set *place.Set) error {
+	err = out.Write(sources, func(set *place.Set) error {
 		return errors.Join(
 			plan.Write(ctx, func(name string) (io.WriteCloser, error) { return set.Create(name) }),
+			add(set, logdir.KindLogStarts.String(), logStarts(dir, saved)),
 			add(set, serverProperties, server(path)),
 			add(set, mirrorProperties, mirror(copied)),
 			add(set, readmeText, readme(left)),
@@ -103,26 +122,12 @@ func Write(ctx context.Context, out *place.Dir, sources []string, workers int) (
 	if err != nil {
 		return nil, err
 	}
+	broker := &Broker{"salvage-broker", filepath.Clean(out.Path("")), len(plan.Topics), out.Path(serverProperties), out.Path(readmeText)}
 	// Write this last: with it alone, a broker would mark all partitions as stray.
-	return plan.Topics, write(out, sources, func(set *place.Set) error {
+	return broker, out.Write(sources, func(set *place.Set) error {
 		return add(set, logdir.KindMetaProperties.String(), properties("",
 			"version", "1", "cluster.id", dir.ClusterID, "node.id", strconv.Itoa(node), "directory.id", dir.ID.String()))
 	})
-}
-
-// write writes a set of files.
-func write(out *place.Dir, sources []string, add func(*place.Set) error) error {
-	set, err := out.Begin(sources...)
-	if err != nil {
-		return err
-	}
-	if err = add(set); err == nil {
-		err = set.Commit(nil)
-	}
-	if err != nil {
-		return errors.Join(err, set.Discard())
-	}
-	return nil
 }
 
 func add(set *place.Set, name string, content []byte) error {
@@ -138,48 +143,32 @@ func add(set *place.Set, name string, content []byte) error {
 // min.insync.replicas or tiered storage, depend on the old cluster.
 var carried = []string{"cleanup.policy", "compression.type", "max.message.bytes", "message.timestamp.type"}
 
-// settingsOf returns the configs of topics from copies of the metadata log next to
-// the sources, if there are any.
-func settingsOf(ctx context.Context, sources []string) func(topic string) map[string]string {
-	var images []*cluster.Image
-	for _, path := range logDirsOf(sources) {
-		result, err := cluster.Load(ctx, path, topiclog.All, func(finding.Finding) {})
-		if err == nil && result != nil {
-			images = append(images, result.Image)
-		}
-	}
-	return func(topic string) map[string]string {
-		values := map[string]string{}
-		for _, im := range images {
-			for _, name := range carried {
-				if value, ok := im.Configs[cluster.Resource{Type: "topic", Name: topic}][name]; ok {
-					values[name] = value
-				}
+// settingsOf returns the configs that the metadata logs around the sources have for a topic.
+func settingsOf(s *store.Store, topic string) map[string]string {
+	values := map[string]string{}
+	for _, d := range append(s.Dirs(), nil) {
+		c := s.Cluster(d)
+		for i := 0; c != nil && i < len(carried); i++ {
+			if value, ok := c.Configs[cluster.Resource{Type: "topic", Name: topic}][carried[i]]; ok {
+				values[carried[i]] = value
 			}
 		}
-		return values
 	}
+	return values
 }
 
-// logDirsOf returns the sources that are log dirs, and the log dirs that contain
-// the others.
-func logDirsOf(sources []string) []string {
-	seen := map[string]bool{}
-	var dirs []string
-	for _, path := range sources {
-		target, err := logdir.Open(path)
-		switch {
-		case err != nil:
-			continue
-		case target.File != nil:
-			path = logdir.Parent(logdir.Parent(path))
-		case target.Partition != nil:
-			path = logdir.Parent(path)
-		}
-		if !seen[path] {
-			dirs = append(dirs, path)
-		}
-		seen[path] = true
+// logStarts returns the checkpoint that hides deleted records.
+// A broker would empty a log that ends before its start.
+func logStarts(dir *metadata.LogDir, saved []Partition) []byte {
+	starts := map[string]int64{}
+	for _, p := range saved {
+		starts[p.Name] = p.LogStart
 	}
-	return dirs
+	var lines []string
+	for _, r := range dir.Replicas {
+		if start := starts[filepath.Base(r.Path)]; start > 0 && start <= r.LogEnd {
+			lines = append(lines, fmt.Sprintf("%s %d %d\n", r.Topic, r.Partition, start))
+		}
+	}
+	return fmt.Appendf(nil, "0\n%d\n%s", len(lines), strings.Join(lines, ""))
 }

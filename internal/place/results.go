@@ -1,0 +1,34 @@
+package place
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// OnNewDisk returns the directory for results that the user means by path. If that is
+// the root of a new file system, with nothing but lost+found, it is name below it.
+func OnNewDisk(path, name string) string {
+	entries, _ := os.ReadDir(path) // Open reports the error
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == name })
+	if len(entries) == 1 && entries[0].Name() == "lost+found" && entries[0].IsDir() {
+		return filepath.Join(path, name)
+	}
+	return path
+}
+
+// Write commits the set that add fills, or discards it after an error. See Begin.
+func (d *Dir) Write(sources []string, add func(*Set) error) error {
+	set, err := d.Begin(sources...)
+	if err != nil {
+		return err
+	}
+	if err = add(set); err == nil {
+		err = set.Commit(nil)
+	}
+	if err != nil {
+		return errors.Join(err, set.Discard())
+	}
+	return nil
+}

@@ -1,0 +1,209 @@
+package salvage
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Hole is a range of offsets that no replica has any more.
+type Hole struct{ First, Last int64 }
+
+// Undecided is a transaction whose marker may be lost, while no file shows its outcome.
+type Undecided struct {
+	Transaction
+	Hole Hole // the first that may have had the marker
+	// Otherwise is the outcome without a new marker: that of the producer's next
+	// transaction, or "" if there is none.
+	Otherwise Outcome
+	// Abort and Commit carry out a decision. They have no Batch if other markers take
+	// all offsets of the holes.
+	Abort, Commit Marker
+}
+
+// LostMarkers returns the markers to write into the holes of a log, by offset, so that no
+// transaction changes its outcome: without its marker, it would share that of the
+// producer's next one. The evidence is in the old files of the replicas, which must not
+// have diverged from the log. A marker may also lie past the end.
+func LostMarkers(ctx context.Context, log iter.Seq2[Kept, error], holes []Hole, replicas []*logdir.Partition) ([]Marker, []Undecided, error) {
+	n, end := newInterruptions(), int64(0)
+	holesBefore := func(offset int64) {
+		for ; len(holes) > 0 && holes[0].First < offset; holes = holes[1:] {
+			n.hole(hole{span: span{holes[0].First, holes[0].Last}, lost: true})
+			end = max(end, holes[0].Last+1)
+		}
+	}
+	for k, err := range log {
+		if err != nil {
+			return nil, nil, err
+		}
+		holesBefore(k.First)
+		n.add(k)
+		end = k.Last + 1
+	}
+	holesBefore(math.MaxInt64)
+	var all []Replica
+	for _, p := range replicas {
+		all = append(all, Replica{partition: p, divergence: math.MaxInt64})
+	}
+	e := decide(n.end(end), all)
+	return e.markers, e.undecided, ctx.Err()
+}
+
+// endings says how the transactions end whose markers may be lost.
+type endings struct {
+	markers   []Marker // by offset
+	undecided []Undecided
+	withheld  map[int64][]span // by producer: to be aborted, but no offset is free
+
+	witnesses *witnesses
+	taken     map[int64]bool // offsets given to markers whose own is unknown
+}
+
+func decide(found []*interrupted, replicas []Replica) *endings {
+	e := &endings{taken: map[int64]bool{}, withheld: map[int64][]span{}}
+	if len(found) > 0 {
+		e.witnesses = newWitnesses(replicas)
+	}
+	for _, t := range found {
+		e.decide(t)
+	}
+	slices.SortFunc(e.undecided, func(a, b Undecided) int { return cmp.Compare(a.FirstOffset, b.FirstOffset) })
+	e.sort()
+	return e
+}
+
+func (e *endings) sort() {
+	slices.SortFunc(e.markers, func(a, b Marker) int { return cmp.Compare(a.Offset, b.Offset) })
+}
+
+// decide goes backwards, because a stretch without a marker ends like the one after it.
+func (e *endings) decide(t *interrupted) {
+	var mayEnd []stretch
+	var goesOn *Transaction
+	for _, s := range t.stretches {
+		if goesOn != nil {
+			s.FirstOffset, s.Records = goesOn.FirstOffset, s.Records+goesOn.Records
+		}
+		if goesOn = &s.Transaction; e.narrow(&s) {
+			mayEnd, goesOn = append(mayEnd, s), nil
+		}
+	}
+	then := t.outcome
+	for _, s := range slices.Backward(mayEnd) {
+		then = e.end(&s, t, then)
+	}
+}
+
+// narrow keeps the holes of s that may have had its marker, and reports whether there are any.
+func (e *endings) narrow(s *stretch) bool {
+	w := e.witnesses
+	if abort, ok := w.nextAbort(s.ProducerID, s.LastOffset); ok && abort.FirstOffset <= s.LastOffset {
+		return slices.ContainsFunc(s.holes, func(h hole) bool { return h.has(abort.LastOffset) })
+	}
+	var holes []hole
+	for _, h := range s.holes {
+		if !h.lost || s.goesOn {
+			continue
+		}
+		if h.isTail() {
+			// The transaction may simply be open, unless a snapshot knows better.
+			at, _, ok := w.openAt(s.ProducerID, h.first+1)
+			if !ok {
+				continue
+			}
+			h.last = at - 1
+		}
+		if _, first, _ := w.openAt(s.ProducerID, h.last+1); (first < 0 || first > s.LastOffset) && !w.onlyData(h.span) {
+			holes = append(holes, h)
+		}
+	}
+	s.holes = holes
+	_, free := e.free(s, nil)
+	return free
+}
+
+// unknown is the outcome of what an undecided transaction follows.
+const unknown Outcome = "unknown"
+
+// end adds the marker that s needs, and returns its outcome. then is the outcome that it
+// would have without one.
+func (e *endings) end(s *stretch, t *interrupted, then Outcome) Outcome {
+	w := e.witnesses
+	abort, aborts := w.nextAbort(s.ProducerID, s.LastOffset)
+	if aborts && abort.FirstOffset <= s.LastOffset {
+		e.markers = append(e.markers, s.marker(abort.LastOffset, Abort, true))
+		return Abort
+	}
+	offset, free := e.free(s, e.taken)
+	if !slices.ContainsFunc(s.holes, func(h hole) bool { return !w.cover(h.span) }) {
+		// It wasn't aborted in the holes: it was committed there, or it goes on.
+		at, _, known := w.openAt(s.ProducerID, s.holes[len(s.holes)-1].last+1)
+		ended := known && at <= s.next || aborts && (abort.FirstOffset <= s.next || abort.LastOffset == t.marker && then == Abort)
+		switch {
+		case then == Commit || then == "" && !ended:
+			return then
+		case ended && free:
+			e.taken[offset], e.markers = true, append(e.markers, s.marker(offset, Commit, true))
+			return Commit
+		}
+	}
+	u := Undecided{Transaction: s.Transaction, Hole: Hole{s.holes[0].first, s.holes[0].last}}
+	if then != unknown {
+		u.Otherwise = then
+	}
+	if free {
+		e.taken[offset], u.Abort, u.Commit = true, s.marker(offset, Abort, false), s.marker(offset, Commit, false)
+	}
+	e.undecided = append(e.undecided, u)
+	return unknown
+}
+
+// free returns an offset in the holes of s that no other marker has.
+func (e *endings) free(s *stretch, taken map[int64]bool) (offset int64, ok bool) {
+	for _, h := range s.holes {
+		for offset = h.first; offset <= h.last; offset++ {
+			if !e.witnesses.markers[offset] && !taken[offset] {
+				return offset, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// assume gives all undecided transactions one outcome.
+func (e *endings) assume(outcome Outcome) {
+	for i := range e.undecided {
+		u := &e.undecided[i]
+		marker := u.Abort
+		if outcome == Commit {
+			marker = u.Commit
+		}
+		switch {
+		case u.Otherwise == outcome:
+		case marker.Batch != nil:
+			e.markers = append(e.markers, marker)
+		case u.Otherwise == Commit:
+			e.withheld[u.ProducerID] = append(e.withheld[u.ProducerID], span{u.FirstOffset, u.LastOffset})
+		}
+	}
+	e.sort()
+}
+
+// within returns the markers in a range of offsets; e may be nil.
+func (e *endings) within(s span) []Marker {
+	if e == nil {
+		return nil
+	}
+	from := sort.Search(len(e.markers), func(i int) bool { return e.markers[i].Offset >= s.first })
+	return e.markers[from:sort.Search(len(e.markers), func(i int) bool { return e.markers[i].Offset > s.last })]
+}
+
+func (e *endings) withholds(c *candidate) bool {
+	return e != nil && slices.ContainsFunc(e.withheld[c.batch.ProducerID], func(s span) bool { return s.has(c.first) })
+}

@@ -1,0 +1,115 @@
+package salvage
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// stretch is batches of a transaction that holes separate from the producer's next batch.
+// Their marker may have been in a hole.
+type stretch struct {
+	Transaction
+	last             recordbatch.Batch // its header
+	coordinatorEpoch int32             // of the producer's marker before it
+	holes            []hole
+	next             int64 // the offset of the producer's next batch
+	// goesOn means that the producer's sequence accounts for every offset of the holes.
+	goesOn bool
+}
+
+// interrupted is what looks like one transaction in a log with holes.
+type interrupted struct {
+	stretches []stretch
+	outcome   Outcome // of its marker; "" if it has none
+	marker    int64
+
+	current stretch
+	seen    int // how many holes lie before its last batch
+}
+
+// interruptions collects the transactions of a log that are open at a hole.
+type interruptions struct {
+	found       []*interrupted
+	holes       []hole
+	open        map[int64]*interrupted // by producer
+	coordinator map[int64]int32        // epochs above 0, by producer
+	decoder     recordbatch.Decoder
+}
+
+func newInterruptions() *interruptions {
+	return &interruptions{open: map[int64]*interrupted{}, coordinator: map[int64]int32{}}
+}
+
+func (n *interruptions) hole(h hole) {
+	if len(n.open) > 0 {
+		n.holes = append(n.holes, h)
+	}
+}
+
+func (n *interruptions) add(k Kept) {
+	b := k.Batch
+	if !b.IsTransactional() || k.Records == 0 {
+		return
+	}
+	t := n.open[b.ProducerID]
+	if !b.IsControl() {
+		if t == nil {
+			t = &interrupted{seen: len(n.holes)}
+			n.open[b.ProducerID] = t
+		}
+		t.add(k, n.holes)
+		t.current.coordinatorEpoch = n.coordinator[b.ProducerID]
+		return
+	}
+	outcome, epoch, ok := endMarker(b, &n.decoder)
+	if ok && epoch > 0 {
+		n.coordinator[b.ProducerID] = epoch
+	}
+	if ok && t != nil {
+		delete(n.open, b.ProducerID)
+		t.outcome, t.marker = outcome, k.First
+		if t.cut(n.holes, k.First); t.stretches != nil {
+			n.found = append(n.found, t)
+		}
+	}
+}
+
+// end returns the transactions of a log that ends before an offset.
+func (n *interruptions) end(offset int64) []*interrupted {
+	n.hole(hole{span: span{offset, math.MaxInt64}, lost: true})
+	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
+		n.open[producer].cut(n.holes, math.MaxInt64)
+		n.found = append(n.found, n.open[producer])
+	}
+	return n.found
+}
+
+// cut ends the current stretch if holes have come since, and returns it, or nil.
+func (t *interrupted) cut(holes []hole, next int64) *stretch {
+	if t.seen == len(holes) {
+		return nil
+	}
+	t.current.holes, t.current.next = holes[t.seen:], next
+	t.stretches, t.current, t.seen = append(t.stretches, t.current), stretch{}, len(holes)
+	return &t.stretches[len(t.stretches)-1]
+}
+
+func (t *interrupted) add(k Kept, holes []hole) {
+	b := k.Batch
+	if s := t.cut(holes, k.First); s != nil {
+		offsets := int64(0)
+		for _, h := range s.holes {
+			offsets += h.last - h.first + 1
+		}
+		s.goesOn = s.last.ProducerEpoch == b.ProducerEpoch && int64(b.BaseSequence)-int64(s.last.LastSequence())-1 == offsets
+	}
+	s := &t.current
+	if s.Records == 0 {
+		s.ProducerID, s.FirstOffset = b.ProducerID, k.First
+	}
+	s.LastOffset, s.Records, s.last = k.Last, s.Records+k.Records, *b
+	s.last.Data = nil
+}

@@ -1,0 +1,140 @@
+package salvage
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics"
+)
+
+// Job is a partition to salvage.
+type Job struct {
+	Name     string // of the directory to create
+	Replicas []Replica
+	// LogStart is the highest log start offset in the checkpoints around the replicas; −1
+	// if there is none.
+	LogStart int64
+	Policy   evidence.Policy
+	Fit      *Fit // nil: the result belongs to no log dir
+
+	store  *store.Store
+	config store.TopicConfig
+
+	// What readings of the held files have found.
+	lineage lineage
+	seams   map[seamID]*seam
+	endings *endings
+}
+
+// configure asks the store about the partition. The error is about log start offsets
+// that are unknown; the job can still run.
+func (j *Job) configure(s *store.Store) (unread error) {
+	j.store, j.LogStart = s, -1
+	configured := false
+	for i := range j.Replicas {
+		p := j.Replicas[i].listing()
+		if p == nil {
+			continue
+		}
+		config := s.Config(p)
+		if !configured || j.config.Topic == nil && config.Topic != nil {
+			j.config, configured = config, true
+		}
+		if j.Policy = max(j.Policy, config.Policy()); j.Policy == evidence.PolicyUnknown && compactedByKafka(p) {
+			j.Policy = evidence.PolicyCompact
+		}
+		if p.Dir.Marker != logdir.NoMarker || p.Dir.IsMetadata() {
+			continue // an entry under its name is another log's
+		}
+		if offset, ok := p.Checkpointed(logdir.KindLogStarts); ok {
+			j.LogStart = max(j.LogStart, offset)
+		}
+		if starts := p.LogDir().Checkpoint(logdir.KindLogStarts); i == 0 && !starts.OK() && !starts.Absent() {
+			unread = errors.Join(unread, fmt.Errorf("which records were deleted is unknown: %w", starts.Err))
+		}
+	}
+	if !configured {
+		j.config = s.Config(new(logdir.Partition))
+	}
+	return unread
+}
+
+func compactedByKafka(p *logdir.Partition) bool {
+	return p.Dir.Topic == topics.ConsumerOffsets.String() || p.Dir.Topic == topics.TransactionState.String()
+}
+
+// segmentBytes returns the size at which a segment is rolled. Unless the user asks for it,
+// no segment is split because the topic's setting was lowered after it was written.
+func (j *Job) segmentBytes() int64 {
+	size := j.config.SegmentBytes.Value
+	if j.config.SegmentBytes.Source != store.FromFlag {
+		for _, log := range j.Replicas[0].logs() {
+			size = max(size, min(log.stored(), store.DefaultSegmentBytes))
+		}
+	}
+	return size
+}
+
+// paths returns the paths of all copies; the result gets the owner of the first.
+func (j *Job) paths() (paths []string) {
+	if j.Fit != nil {
+		paths = append(paths, j.Fit.Path)
+	}
+	for i := range j.Replicas {
+		paths = append(paths, j.Replicas[i].Path)
+	}
+	return actual(j.store, paths)
+}
+
+// carved reports whether it is unknown whose log it is.
+func (j *Job) carved() bool { return j.Replicas[0].carved != nil }
+
+// copies returns how many replicas of the partition there are.
+func (j *Job) copies() (n int) {
+	for i := range j.Replicas {
+		if !j.Replicas[i].further {
+			n++
+		}
+	}
+	return n
+}
+
+// missing returns the offsets that the first replica has lost, with a proof. Other offsets
+// without a batch count as lost only next to damage: compaction removes whole batches too.
+func (j *Job) missing() []evidence.Missing {
+	first := &j.Replicas[0]
+	if p := first.partition; p != nil && p.HasName && first.filter == nil && !p.Running() {
+		account, _ := j.store.Evidence(p).Partition(p, evidence.Known{}) // what can't be read proves nothing
+		return account.Missing
+	}
+	return nil
+}
+
+// needs returns about how many bytes the result has: the size of the largest replica.
+func (j *Job) needs() (largest int64) {
+	var size int64
+	for i := range j.Replicas {
+		if !j.Replicas[i].further {
+			size = 0
+		}
+		for _, log := range j.Replicas[i].logs() {
+			size += log.stored()
+		}
+		largest = max(largest, size)
+	}
+	return largest
+}
+
+// stored returns how many bytes of the log are stored on the disk.
+func (l *logFile) stored() (n int64) {
+	if l.entry != nil {
+		return l.entry.Stored
+	}
+	for _, p := range l.parts {
+		n += p.EndPosition - p.Position
+	}
+	return n
+}

@@ -1,0 +1,64 @@
+package salvage
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+const (
+	manifestSuffix = ".manifest.ndjson"
+	// manifestVersion is in the summary, which is the last line. A manifest without a
+	// version is read like version 1.
+	manifestVersion = 1
+)
+
+// manifest writes the events of a partition, and tells them.
+type manifest struct {
+	tell    func(Event) error
+	encoder *json.Encoder
+	// provisional holds events back while the partition may be begun again: see errWithheld.
+	provisional bool
+	held        []Event
+	added, told int
+}
+
+func (m *manifest) begin(set *place.Set, name string) error {
+	file, err := set.Create(name + manifestSuffix)
+	*m = manifest{tell: m.tell, encoder: json.NewEncoder(file), told: m.told}
+	return err
+}
+
+func (m *manifest) add(e Event) error {
+	if m.added++; m.added > m.told {
+		m.held = append(m.held, e)
+	}
+	err := m.encoder.Encode(e)
+	for ; err == nil && !m.provisional && len(m.held) > 0; m.held = m.held[1:] {
+		m.told++
+		err = m.tell(m.held[0])
+	}
+	return err
+}
+
+// checkManifest refuses the manifest of a newer release, whose result this one may not
+// be able to complete. It accepts one that is missing or damaged.
+func checkManifest(fsys *logdir.FS, path string) error {
+	var summary struct {
+		Version int `json:"version"`
+	}
+	if f, size, err := fsys.OpenFile(path); err == nil {
+		defer f.Close()
+		tail := make([]byte, min(size, 64<<10))
+		n, _ := f.ReadAt(tail, size-int64(len(tail)))
+		tail = bytes.TrimSpace(tail[:n])
+		_ = json.Unmarshal(tail[bytes.LastIndexByte(tail, '\n')+1:], &summary)
+	}
+	if summary.Version > manifestVersion {
+		return fmt.Errorf("%s: a salvage manifest of version %d, but this kafsck reads up to version %d: use a newer kafsck", path, summary.Version, manifestVersion)
+	}
+	return nil
+}

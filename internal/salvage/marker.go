@@ -1,0 +1,80 @@
+package salvage
+
+import (
+	"encoding/binary"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Outcome is how a transaction ends.
+type Outcome string
+
+// The outcomes.
+const (
+	Abort  Outcome = "abort"
+	Commit Outcome = "commit"
+)
+
+// Transaction is the records of a producer before lost offsets, among which their marker
+// may have been.
+type Transaction struct {
+	ProducerID  int64 `json:"producerId"`
+	FirstOffset int64 `json:"firstOffset"`
+	LastOffset  int64 `json:"lastOffset"`
+	Records     int64 `json:"records"`
+}
+
+// Marker is a transaction marker to write in place of a lost one.
+type Marker struct {
+	Transaction
+	Offset  int64   `json:"offset"`
+	Outcome Outcome `json:"outcome"`
+	// Proved means that a transaction index shows the outcome.
+	Proved bool `json:"proved"`
+	// Batch is the encoded marker, with the leader epoch of the transaction's last batch.
+	Batch []byte `json:"-"`
+}
+
+// markerSize is the size of a batch with an end marker.
+const markerSize = 78
+
+// marker encodes the end of a stretch (EndTransactionMarker). A broker gives the record
+// the base timestamp of its batch. This one is a millisecond later: see standsIn.
+func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
+	const transactional = 1 << 4
+	time := max(s.last.MaxTimestamp, 1)
+	b := recordbatch.Batch{
+		Offset: offset, PartitionLeaderEpoch: s.last.PartitionLeaderEpoch, Attributes: recordbatch.ControlBatch | transactional,
+		BaseTimestamp: time - 1, MaxTimestamp: time, ProducerID: s.ProducerID, ProducerEpoch: s.last.ProducerEpoch, BaseSequence: -1, Count: 1,
+	}
+	kind := recordbatch.ControlAbort
+	if outcome == Commit {
+		kind = recordbatch.ControlCommit
+	}
+	record := recordbatch.Record{
+		Offset: offset, Timestamp: time, HasKey: true, HasValue: true,
+		Key:   binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(kind)),
+		Value: binary.BigEndian.AppendUint32([]byte{0, 0}, uint32(s.coordinatorEpoch)),
+	}
+	return Marker{s.Transaction, offset, outcome, proved, recordbatch.AppendBatch(nil, &b, recordbatch.AppendRecord(nil, &b, &record))}
+}
+
+// standsIn reports whether kafsck wrote the batch in place of lost ones: a marker, or an
+// empty batch that closes a loss. A merge prefers any real batch at its offsets.
+func (c *candidate) standsIn() bool {
+	b := &c.batch
+	return b.Size == markerSize && b.IsControl() && b.BaseTimestamp == b.MaxTimestamp-1 ||
+		b.Count == 0 && b.ProducerID < 0 && b.MaxTimestamp < 0
+}
+
+// endMarker decodes a control batch; ok is false if it doesn't end a transaction.
+func endMarker(b *recordbatch.Batch, decoder *recordbatch.Decoder) (outcome Outcome, coordinatorEpoch int32, ok bool) {
+	if decoder.Reset(b); !decoder.Next() {
+		return "", 0, false
+	}
+	marker, err := recordbatch.ParseControl(decoder.Record())
+	if outcome = Commit; marker.Type == recordbatch.ControlAbort {
+		outcome = Abort
+	}
+	return outcome, marker.CoordinatorEpoch, err == nil && marker.IsEndTransaction
+}

@@ -1,0 +1,149 @@
+package salvage
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"math"
+
+	"github.com/kafsck/kafsck/internal/broker/isolation"
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// save salvages one partition into out. If it fails or is interrupted, nothing of the
+// partition remains. The summary is reported last.
+func (j *Job) save(ctx context.Context, out *place.Dir, o *Options) error {
+	if err := out.Drop(j.Name + manifestSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	m := &manifest{tell: o.Tell}
+	attempt := func(held *Job) error {
+		return out.Write(j.paths(), func(set *place.Set) error {
+			if err := m.begin(set, j.Name); err != nil {
+				return err
+			}
+			r := newRun(ctx, held, o, m.add)
+			defer r.close()
+			r.manifest, r.writer = m, newWriter(set, held, r.report)
+			r.report.summary.Directory = set.Path(j.Name)
+			return r.copy()
+		})
+	}
+	return j.view(ctx, func(held *Job) error {
+		if err := attempt(held); !errors.Is(err, errWithheld) {
+			return err
+		}
+		return attempt(held)
+	})
+}
+
+// run is the work on one partition.
+type run struct {
+	*pass
+	writer   *writer
+	manifest *manifest
+	batches  leaderepoch.Builder
+	passed   map[string]bool // files already reported as left out
+	samples  sampler         // of a carved partition
+	outcomes isolation.Outcomes
+	missing  []evidence.Missing
+}
+
+func newRun(ctx context.Context, job *Job, o *Options, tell func(Event) error) *run {
+	report := &reporter{name: job.Name, tell: tell, summary: Summary{
+		Type: "salvage-summary", Version: manifestVersion, Partition: job.Name, Replicas: job.copies(),
+		FirstOffset: -1, LogEndOffset: -1, LogStartOffset: Offset(job.LogStart), RemoteBelow: -1,
+	}}
+	return &run{pass: newPass(ctx, job, o, report), passed: map[string]bool{}}
+}
+
+// restarts reports whether the leader epochs begin at 0 again.
+func (r *run) restarts() bool { return r.job.Fit != nil && r.job.Fit.Restart }
+
+func (r *run) copy() error {
+	r.missing = r.job.missing()
+	if err := r.walk(r.hole, r.batch); err != nil {
+		return err
+	}
+	r.manifest.provisional = false
+	if err := r.writer.finish(); err != nil {
+		return err
+	}
+	if err := errors.Join(r.carry(), r.carryController()); err != nil {
+		return err
+	}
+	r.otherFiles()
+	s := &r.report.summary
+	s.Segments, s.Undecided = r.writer.segments, r.outcomes.Undecided()
+	if r.writer.start >= 0 {
+		s.LogEndOffset = Offset(r.writer.end)
+	}
+	if r.job.endings != nil {
+		for i := range r.job.endings.undecided {
+			s.Assumed += r.job.endings.undecided[i].Records
+		}
+		s.Undecided += s.Assumed
+	}
+	return r.summarize()
+}
+
+func (r *run) batch(c *candidate) error {
+	r.manifest.provisional = r.job.endings == nil && (r.manifest.provisional || c.batch.IsTransactional())
+	r.outcomes.Add(&c.batch)
+	if c.healed != nil {
+		r.report.healed(c.healed)
+	}
+	if r.restarts() && !c.batch.IsLegacy() {
+		if err := c.rewrite(c.first, 0); err != nil {
+			return err
+		}
+	}
+	r.batches.Add(&c.batch)
+	if r.job.carved() {
+		if sample := r.samples.sample(r.job.Name, &c.batch); sample != nil {
+			r.report.say(sample)
+		}
+	}
+	return r.writer.add(c)
+}
+
+// hole reports the offsets that are lost: all if there is damage in their place,
+// otherwise those with a proof.
+func (r *run) hole(h hole) {
+	if h.damaged {
+		if !h.isTail() {
+			r.report.gap(h.first, h.last)
+		}
+		return
+	}
+	for _, m := range r.missing {
+		if from, to := max(h.first, m.First), min(h.last, m.Last); from <= to {
+			r.report.gap(from, to)
+		}
+	}
+}
+
+// summarize ends the report.
+func (r *run) summarize() error {
+	r.report.flush()
+	s := &r.report.summary
+	s.TailDamaged = r.tailDamaged()
+	tiered, local := false, int64(math.MaxInt64)
+	for _, stream := range r.streams {
+		s.Unreadable += stream.ioErrors
+		s.Healable.Batches += stream.healable.Batches
+		s.Healable.Records += stream.healable.Records
+		if p := stream.replica.listing(); p != nil && len(p.Segments) > 0 {
+			bounds := r.job.store.Bounds(p)
+			tiered, local = tiered || bounds.Tiered(), min(local, bounds.LocalStart)
+		}
+	}
+	if tiered && local > max(r.job.LogStart, 0) {
+		s.RemoteBelow = Offset(local)
+	}
+	s.Exit = r.options.Exit(r.unread() != nil, s.Left.Ranges+s.Conflicts+s.Gaps+s.Healed+s.Markers+s.Assumed > 0)
+	r.report.say(s)
+	return r.report.err
+}

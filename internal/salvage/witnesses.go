@@ -1,0 +1,215 @@
+package salvage
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// witnesses are the files that know of markers after a log has lost them: transaction
+// indexes, producer snapshots, and the headers of damaged batches.
+type witnesses struct {
+	replicas []witness
+	// aborts are the aborted transactions of each producer, by the offset of the marker.
+	aborts  map[int64][]indexfile.TxnEntry
+	markers map[int64]bool // the offsets of those markers
+
+	snapshot *logdir.Entry   // the last that was read
+	open     map[int64]int64 // its open transactions: the first offset by producer
+}
+
+// witness is a replica, as far as it shares the history of the partition.
+type witness struct {
+	*logdir.Partition
+	divergence int64
+	segments   []testimony
+}
+
+// testimony is what the files of one segment say.
+type testimony struct {
+	span // up to the next segment
+	log  *logdir.Entry
+	// lastAbort is the last marker in its index. whole means that the index is sound to its
+	// end. A missing index proves nothing: it may be lost too.
+	lastAbort int64
+	whole     bool
+
+	scanned bool
+	data    []span // of damaged batches that were no markers
+}
+
+func newWitnesses(replicas []Replica) *witnesses {
+	w := &witnesses{aborts: map[int64][]indexfile.TxnEntry{}, markers: map[int64]bool{}}
+	for i := range replicas {
+		r := witness{Partition: replicas[i].listing(), divergence: replicas[i].divergence}
+		if r.Partition == nil {
+			continue
+		}
+		for k, s := range r.Segments {
+			t := testimony{span: span{s.BaseOffset, r.divergence - 1}, log: s.Log, lastAbort: s.BaseOffset - 1}
+			if k+1 < len(r.Segments) {
+				t.last = min(t.last, r.Segments[k+1].BaseOffset-1)
+			}
+			t.whole = s.TxnIndex != nil && w.read(s.TxnIndex, &t)
+			r.segments = append(r.segments, t)
+		}
+		w.replicas = append(w.replicas, r)
+	}
+	for _, list := range w.aborts {
+		slices.SortFunc(list, func(a, b indexfile.TxnEntry) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
+	}
+	return w
+}
+
+// read adds the entries of an index up to the first that is impossible, and reports
+// whether that is all of it.
+func (w *witnesses) read(file *logdir.Entry, t *testimony) bool {
+	f, size, err := file.Open()
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	index := indexfile.NewTxnReader(f, size, t.first)
+	for e, err := range index.Entries() {
+		if err != nil || e.LastOffset <= t.lastAbort || e.LastOffset > t.last || e.LastOffset-t.first > math.MaxInt32 ||
+			e.FirstOffset < 0 || e.FirstOffset > e.LastOffset || e.LastStableOffset <= 0 && e.LastOffset == 0 || e.LastStableOffset > e.LastOffset+1 {
+			return false
+		}
+		t.lastAbort = e.LastOffset
+		w.aborts[e.ProducerID], w.markers[e.LastOffset] = append(w.aborts[e.ProducerID], e), true
+	}
+	return size > 0 && index.Remainder() == 0
+}
+
+// at returns the testimony of the segment to which an offset belongs, or nil.
+func (r *witness) at(offset int64) *testimony {
+	i := sort.Search(len(r.segments), func(i int) bool { return r.segments[i].first > offset })
+	if i == 0 {
+		return nil
+	}
+	t := &r.segments[i-1]
+	if !t.scanned && t.log != nil {
+		t.scan()
+	}
+	return t
+}
+
+// scan finds the damaged batches of the log. If that ends with an intact one, so does the
+// testimony: the replica may lag, or the next segment may be gone with all its files.
+func (t *testimony) scan() {
+	t.scanned = true
+	f, size, err := t.log.Open()
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	due, intact, data := t.first, false, int64(-1)
+	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: t.first}).Batches() {
+		if data >= 0 && b != nil {
+			t.data, due = append(t.data, span{data, min(t.last, b.BaseOffset()-1)}), b.BaseOffset()
+		}
+		data, intact = -1, err == nil
+		damage, _ := errors.AsType[*recordbatch.CorruptError](err)
+		switch {
+		case intact:
+			due = b.LastOffset() + 1
+		case isFramed(b, damage) && b.BaseOffset() == due && b.Size != markerSize && !b.IsControl():
+			if data = due; b.EndPosition() == size && b.LastOffsetDelta+1 == b.Count {
+				t.data = append(t.data, span{due, min(t.last, b.LastOffset())})
+			}
+		}
+	}
+	if intact {
+		t.last = min(t.last, due-1)
+	}
+}
+
+// nextAbort returns the producer's first aborted transaction that ends after an offset.
+func (w *witnesses) nextAbort(producer, offset int64) (indexfile.TxnEntry, bool) {
+	list := w.aborts[producer]
+	i, _ := slices.BinarySearchFunc(list, offset+1, func(e indexfile.TxnEntry, at int64) int { return cmp.Compare(e.LastOffset, at) })
+	if i == len(list) {
+		return indexfile.TxnEntry{}, false
+	}
+	return list[i], true
+}
+
+// cover reports whether all abort markers within a range are known.
+func (w *witnesses) cover(s span) bool {
+	return w.vouch(s, func(t *testimony, _ int64) int64 {
+		if t.whole {
+			return max(t.last, t.lastAbort)
+		}
+		return t.lastAbort
+	})
+}
+
+// onlyData reports whether damaged batches that were no markers fill a range.
+func (w *witnesses) onlyData(s span) bool {
+	return w.vouch(s, func(t *testimony, from int64) int64 {
+		if i := sort.Search(len(t.data), func(i int) bool { return t.data[i].first > from }); i > 0 {
+			return t.data[i-1].last
+		}
+		return -1
+	})
+}
+
+// vouch reports whether the segments together vouch for a range. upTo returns the last
+// offset for which one does, from a given offset on.
+func (w *witnesses) vouch(s span, upTo func(t *testimony, from int64) int64) bool {
+	for from := int64(-1); s.first != from; {
+		from = s.first
+		for i := range w.replicas {
+			if t := w.replicas[i].at(s.first); t != nil {
+				s.first = max(s.first, upTo(t, s.first)+1)
+			}
+			if s.first > s.last {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// openAt returns the number of the first snapshot from an offset on, and where the
+// transaction begins that the producer has open in it, or −1. ok is false without one.
+func (w *witnesses) openAt(producer, from int64) (at, first int64, ok bool) {
+	var later []*logdir.Entry
+	for _, r := range w.replicas {
+		if e := snapshotFrom(r.Partition, from); e != nil && e.File.BaseOffset <= r.divergence {
+			later = append(later, e)
+		}
+	}
+	slices.SortStableFunc(later, func(a, b *logdir.Entry) int { return cmp.Compare(a.File.BaseOffset, b.File.BaseOffset) })
+	if !slices.ContainsFunc(later, w.load) {
+		return 0, -1, false
+	}
+	if first, ok = w.open[producer]; !ok {
+		first = -1
+	}
+	return w.snapshot.File.BaseOffset, first, true
+}
+
+func (w *witnesses) load(e *logdir.Entry) bool {
+	if e == w.snapshot {
+		return true
+	}
+	snapshot := logdir.Parse(e, statefile.ReadProducerSnapshot)
+	if !snapshot.OK() {
+		return false
+	}
+	w.snapshot, w.open = e, map[int64]int64{}
+	for _, p := range snapshot.Value.Entries {
+		if p.InTransaction() {
+			w.open[p.ProducerID] = p.CurrentTxnFirstOffset
+		}
+	}
+	return true
+}
