@@ -30,6 +30,9 @@ type Source struct {
 // and deletes them: a replayed state is wrong if a part of the log is missing. The error
 // is a logdir.GoneError if the partition was deleted.
 func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error {
+	if s.partition == nil {
+		return nil // of another topic, which Sources has reported
+	}
 	err := s.partition.View(ctx, func(v *logdir.View) error {
 		if !s.single {
 			s.list(v.Partition)
