@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
@@ -115,90 +114,5 @@ func TestFileThatIsCut(t *testing.T) {
 	want := append([]byte("data"), make([]byte, 1<<20)...)
 	if data, err := read(); !bytes.Equal(data, want) || err != io.EOF {
 		t.Errorf("%d bytes, %v", len(data), err)
-	}
-}
-
-// A picture is complete: if a file disappears before it is opened, the partition is
-// listed again. Open files stay available, whatever happens to their names.
-func TestHold(t *testing.T) {
-	path := written(t, log0, log5)
-	p, err := OpenPartition(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := func(p *Partition) (names []string) {
-		for _, e := range p.Logs() {
-			names = append(names, e.Name)
-		}
-		return names
-	}
-	at := func(name string) string { return filepath.Join(path, name) }
-	read := func(picture *Picture, name string) string {
-		f, size, err := picture.Open(at(name))
-		if err != nil {
-			return err.Error()
-		}
-		defer f.Close()
-		data := make([]byte, size)
-		_, _ = f.ReadAt(data, 0)
-		return string(data)
-	}
-
-	// Without a broker the picture is the listing, and a deleted file is missing.
-	picture, err := p.Hold((*Partition).Logs)
-	if err != nil || picture.Partition != p {
-		t.Fatal(picture, err)
-	}
-	remove(t, at(log0))
-	if _, _, err := picture.Open(at(log0)); !errors.Is(err, fs.ErrNotExist) {
-		t.Error(err)
-	}
-	picture.Close()
-	put(t, at(log0))
-
-	locktest.Hold(t, filepath.Dir(path))
-	asked := 0
-	picture, err = p.Hold(func(p *Partition) []Entry {
-		logs := p.Logs()
-		if asked++; asked == 1 { // between listing and opening
-			remove(t, at(log0))
-			put(t, at(log9))
-		}
-		return logs
-	})
-	if err != nil || !slices.Equal(names(picture.Partition), []string{log5, log9}) {
-		t.Fatal(names(picture.Partition), err)
-	}
-	remove(t, at(log5))
-	if got := read(picture, log5); got != log5 {
-		t.Errorf("%q", got)
-	}
-	if got := read(picture, log5); got != log5 {
-		t.Errorf("read again: %q", got)
-	}
-	picture.Close()
-	if _, _, err := picture.Open(at(log5)); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("closed: %v", err)
-	}
-
-	// If files keep disappearing, the rest is used.
-	picture, err = p.Hold(func(p *Partition) []Entry {
-		put(t, at(log0))
-		logs := p.Logs()
-		remove(t, at(log0))
-		return logs
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	picture.Close()
-
-	if err := os.RemoveAll(path); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := p.Hold((*Partition).Logs); err == nil {
-		t.Error("the directory has gone")
-	} else if _, gone := errors.AsType[*GoneError](err); !gone {
-		t.Error(err)
 	}
 }

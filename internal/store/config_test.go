@@ -1,0 +1,116 @@
+package store
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+func write(t *testing.T, path, content string) string {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// configOf opens a partition by itself.
+func configOf(t *testing.T, path string, o Options) (TopicConfig, *Store) {
+	t.Helper()
+	s, err := Open(t.Context(), []string{path}, o)
+	if err != nil || len(s.Failed()) > 0 {
+		t.Fatal(path, err)
+	}
+	return s.Config(s.Targets()[0].Partition), s
+}
+
+// Whichever sources have a value, the first in Kafka's order wins.
+func TestSettingsComeInKafkasOrder(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	path := filepath.Join(dir, "many-0")
+	_, s := configOf(t, path, Options{})
+	clusters, err := s.Clusters()
+	if err != nil {
+		t.Fatal(err)
+	}
+	order := []Source{FromFlag, FromTopic, FromBroker, FromCluster, FromConfig}
+	for present := range 1 << len(order) {
+		o, properties := Options{Clusters: clusters}, "node.id=1\nprocess.roles=broker\n"
+		configs := clusters[0].Configs
+		clear(configs)
+		want := Setting[int64]{DefaultIndexInterval, FromDefault, true}
+		for i, source := range slices.Backward(order) {
+			if present&(1<<i) == 0 {
+				continue
+			}
+			want.Value, want.Source = int64(i), source
+			switch value := strconv.Itoa(i); source {
+			case FromFlag:
+				o.Typed.IndexInterval = new(int64(i))
+			case FromTopic:
+				configs[cluster.Resource{Type: "topic", Name: "many"}] = map[string]string{"index.interval.bytes": value}
+			case FromBroker:
+				configs[cluster.Resource{Type: "broker", Name: "1"}] = map[string]string{"log.index.interval.bytes": value}
+			case FromCluster:
+				configs[cluster.Resource{Type: "broker"}] = map[string]string{"log.index.interval.bytes": value}
+			case FromConfig:
+				properties += "log.index.interval.bytes=" + value
+			}
+		}
+		o.Config = write(t, filepath.Join(t.TempDir(), "server.properties"), properties)
+		if got, _ := configOf(t, path, o); got.IndexInterval != want {
+			t.Errorf("sources %05b: %+v, want %+v", present, got.IndexInterval, want)
+		}
+	}
+}
+
+func TestPropertiesMustFit(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	other := filepath.Dir(write(t, filepath.Join(t.TempDir(), "meta.properties"), "version=1\nnode.id=1\ncluster.id=other\n"))
+	dirs := func(path string) string { return "\nlog.dirs=" + filepath.ToSlash(path) }
+	const hour, week = 3_600_000, 168 * 3_600_000
+	for properties, want := range map[string]Setting[int64]{
+		"node.id=1" + dirs(dir): {hour, FromConfig, true},
+		dirs(dir):               {hour, FromConfig, true},
+		"node.id=1" + dirs("/"+filepath.Base(dir)): {hour, FromConfig, true}, // mounted below another directory
+		"node.id=1\nlog.retention.minutes=2":       {120_000, FromConfig, true},
+		"node.id=1\nlog.retention.ms=-1":           {-1, FromConfig, true},
+		"node.id=1\nlog.retention.ms=${env:KEEP}":  {hour, FromConfig, false},
+		"node.id=1" + dirs("/nowhere/sample-logs"): {hour, FromConfig, false},
+		"":                        {hour, FromConfig, false},
+		"node.id=2" + dirs(dir):   {week, FromDefault, false},
+		"node.id=1" + dirs(other): {week, FromDefault, false},
+	} {
+		file := write(t, filepath.Join(t.TempDir(), "server.properties"), "log.retention.hours=1\n"+properties)
+		if got, _ := configOf(t, filepath.Join(dir, "many-0"), Options{Config: file}); got.RetentionMs != want {
+			t.Errorf("%q: %+v, want %+v", properties, got.RetentionMs, want)
+		}
+	}
+	for _, content := range []string{"", "KAFKA_NODE_ID=1\n", "bootstrap.servers=a:1\n", "version=1\nnode.id=1\ncluster.id=x\n", "\x00\x00\x01"} {
+		if _, err := Open(t.Context(), []string{dir}, Options{Config: write(t, filepath.Join(t.TempDir(), "x"), content)}); err == nil {
+			t.Errorf("%q passes for a broker's configuration", content)
+		}
+	}
+}
+
+func TestUnknownStaysUnknown(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	path := filepath.Join(dir, "full-index-0")
+	if c, _ := configOf(t, path, Options{}); c.RetentionBytes.Known || c.Cleanup.Known || c.IndexInterval != (Setting[int64]{64, FromTopic, true}) {
+		t.Errorf("without server.properties: %+v", c)
+	}
+	if err := os.RemoveAll(filepath.Join(dir, evidence.MetadataDir)); err != nil {
+		t.Fatal(err)
+	}
+	file := write(t, filepath.Join(t.TempDir(), "server.properties"), "node.id=1\nlog.retention.hours=1")
+	if c, _ := configOf(t, path, Options{Config: file}); c.RetentionMs.Known || !c.BrokerKnown || c.Policy() != evidence.PolicyUnknown {
+		t.Errorf("without the topic's config: %+v", c)
+	}
+}
