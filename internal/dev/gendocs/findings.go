@@ -25,7 +25,7 @@ wrote, and that nothing has damaged since, cause no errors and no warnings.
 
 With ` + "`--kafka-version`" + `, the findings are about the release that will read the files:
 an error if it can't read a file, a warning if it rebuilds the file, an info if it
-doesn't use the file ([details](cli.md#which-release-is-going-to-read-the-files)).
+doesn't use the file ([details](releases.md#which-release-is-going-to-read-the-files)).
 
 In commands, ` + "`FILE`" + ` is the file of the finding, ` + "`DIR`" + ` its partition directory,
 ` + "`LOGDIR`" + ` the log dir of the partition, and ` + "`OUT`" + ` a new directory on another disk.
