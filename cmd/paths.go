@@ -72,7 +72,7 @@ func resolvePaths(global *globalOptions, root *cobra.Command) {
 
 // unpack unpacks an archive for this run. Its paths are shown as if it were a directory.
 func unpack(c *cobra.Command, global *globalOptions, path string) (*packed.Unpacked, error) {
-	unpacked, err := packed.Open(c.Context(), path, global.streams.In)
+	unpacked, err := packed.Open(c.Context(), nil, path, global.streams.In)
 	if err != nil {
 		return nil, err
 	}

@@ -3,11 +3,9 @@ package place
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 )
 
@@ -49,22 +47,49 @@ func (s *Scratch) Close() error { return errors.Join(s.root.Close(), os.RemoveAl
 // lead out of the scratch directory.
 func (s *Scratch) Mkdir(name string) error { return s.root.MkdirAll(filepath.FromSlash(name), 0o700) }
 
-// Create creates a file that must not exist. The name is slash-separated, and can't
-// lead out of the scratch directory.
-func (s *Scratch) Create(name string) (*ScratchFile, error) {
-	if i := strings.LastIndexByte(name, '/'); i > 0 {
-		if err := s.Mkdir(name[:i]); err != nil {
-			return nil, err
-		}
-	}
-	f, err := s.root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("%q is there twice", name)
+// make calls create for a name, and once more after it has made the missing parents or
+// removed an earlier file of that name.
+func (s *Scratch) make(name string, create func(name string) error) error {
+	name = filepath.FromSlash(name)
+	err := create(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		err = s.root.MkdirAll(filepath.Dir(name), 0o700)
+	case errors.Is(err, fs.ErrExist):
+		err = s.root.Root.Remove(name)
+	default:
+		return err
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &ScratchFile{s: s, name: name, f: f}, nil
+	return create(name)
+}
+
+// Create creates a file, in place of an earlier one. Names are as for Mkdir.
+func (s *Scratch) Create(name string) (*ScratchFile, error) {
+	f := &ScratchFile{s: s, name: name}
+	return f, s.make(name, func(name string) (err error) {
+		f.f, err = s.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		return err
+	})
+}
+
+// Link gives a file a second name.
+func (s *Scratch) Link(first, name string) error {
+	return s.make(name, func(name string) error { return s.root.Root.Link(filepath.FromSlash(first), name) })
+}
+
+// Symlink creates a link to a file or directory that exists in the scratch directory.
+func (s *Scratch) Symlink(target, name string) error {
+	if _, err := s.root.Root.Stat(filepath.FromSlash(target)); err != nil {
+		return err
+	}
+	target, err := filepath.Abs(s.Path(target))
+	if err != nil {
+		return err
+	}
+	return s.make(name, func(name string) error { return s.root.Root.Symlink(target, name) })
 }
 
 // ScratchFile is a new file of a Scratch. Zeros cost no space in it.
@@ -75,22 +100,23 @@ type ScratchFile struct {
 	size int64
 }
 
-// Write appends p.
-func (f *ScratchFile) Write(p []byte) (n int, err error) {
-	for n < len(p) {
-		part := p[n:min(len(p), n+block-int((f.size)%block))]
-		if !IsZero(part) {
-			if err := f.s.room(int64(len(part))); err != nil {
-				return n, err
+// Append appends p, and returns how many of its bytes were stored, not left as holes.
+func (f *ScratchFile) Append(p []byte) (stored int64, err error) {
+	for len(p) > 0 {
+		n := min(len(p), block-int(f.size%block))
+		if !IsZero(p[:n]) {
+			for n < len(p) && !IsZero(p[n:min(len(p), n+block)]) {
+				n = min(len(p), n+block)
 			}
-			if _, err := f.f.WriteAt(part, f.size); err != nil {
-				return n, err
+			if _, err := f.f.WriteAt(p[:n], f.size); err != nil {
+				return stored, err
 			}
+			stored += int64(n)
 		}
-		n += len(part)
-		f.size += int64(len(part))
+		p = p[n:]
+		f.size += int64(n)
 	}
-	return n, nil
+	return stored, f.s.room(stored)
 }
 
 // Close closes the file and sets its modification time to that of the original.

@@ -12,6 +12,9 @@ import (
 // must not look like an answer.
 func (s *Store) Notes() (notes []string) {
 	for _, a := range s.archives {
+		if n := a.Unpacked.AppleFiles; n > 0 {
+			notes = append(notes, fmt.Sprintf("%s: %s of macOS skipped; keep them off a broker's disk", a.Path, text.Count(n, "._ file")))
+		}
 		if n := a.Unpacked.LeftOut; n > 0 {
 			notes = append(notes, fmt.Sprintf("%s: %s left out", a.Path, text.Count(n, "link or device")))
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
@@ -40,6 +42,8 @@ func (s *Store) open(paths []string) error {
 		for _, dir := range s.properties.Dirs() {
 			if filepath.IsAbs(dir) {
 				paths = append(slices.Clip(paths), dir)
+			} else if len(s.named) == 0 && len(dir) > 1 && dir[1] == ':' {
+				return fmt.Errorf("%s: the log dir %q is on a drive of Windows: give its place here as a PATH", s.options.Config, dir)
 			} else if len(s.named) == 0 {
 				return fmt.Errorf("%s: the log dir %q begins at the broker's working directory, which isn't known here: give it as a PATH", s.options.Config, dir)
 			}
@@ -83,7 +87,7 @@ func (s *Store) Unpack(path string) (string, error) {
 	if s.fs.Packed(path) || !packed.Is(path) {
 		return path, nil
 	}
-	unpacked, err := packed.Open(s.ctx, path, s.options.Stdin)
+	unpacked, err := packed.Open(s.ctx, s.fs, path, s.options.Stdin)
 	if err != nil {
 		return "", err
 	}
@@ -92,6 +96,10 @@ func (s *Store) Unpack(path string) (string, error) {
 	}
 	s.fs.Mount(path, unpacked.Path)
 	s.archives = append(s.archives, Archive{path, unpacked})
+	for _, name := range unpacked.Missing {
+		link := filepath.Join(path, name)
+		s.failed = append(s.failed, &PathError{link, fmt.Errorf("%s: is a link to something that isn't in the archive: pack it with tar -h", link)})
+	}
 	return path, nil
 }
 
@@ -123,4 +131,18 @@ func (s *Store) choosesSomething() error {
 		paths = append(paths, t.Path)
 	}
 	return fmt.Errorf("%s: no partition in it matches --topic and --partition", strings.Join(paths, ", "))
+}
+
+// SettingFlags returns the flags with which another command sees the same settings.
+func (s *Store) SettingFlags() (words []advice.Word) {
+	if s.options.Config != "" {
+		words = append(words, advice.Literal("--config"), advice.Path(s.options.Config))
+	}
+	if s.options.Metadata != "" {
+		words = append(words, advice.Literal("--metadata"), advice.Path(s.options.Metadata))
+	}
+	if s.Version() != (kafkaversion.Version{}) {
+		words = append(words, advice.Literal("--kafka-version"), advice.Literal(s.Version().Name()))
+	}
+	return words
 }

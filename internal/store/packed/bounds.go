@@ -2,60 +2,79 @@ package packed
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"io"
+	"math"
+	"path"
 
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
-// counted counts the bytes read, and stops when the run ends.
-type counted struct {
-	ctx context.Context
-	r   io.Reader
-	n   int64
+// limits bound what one archive may unpack to. Tests lower them.
+var limits = struct {
+	spare, ratio int64 // of data: spare bytes, and ratio times the size of the archive
+	// preallocated is for the zeros in logs and indexes, which compress far better than
+	// data. A broker keeps 20 MiB of them for each partition.
+	preallocated int64
+	members      int
+	depth        int   // of directories
+	zipDirectory int64 // bytes of the list of members, which is kept in memory
+}{
+	spare: budget.Default.Spare, ratio: budget.Default.Ratio,
+	preallocated: 256 << 30, members: 1_000_000, depth: 64, zipDirectory: 32 << 20,
 }
 
-func (c *counted) Read(p []byte) (int, error) {
-	if err := c.ctx.Err(); err != nil {
-		return 0, err
-	}
-	n, err := c.r.Read(p)
-	c.n += int64(n)
-	return n, err
+// zerosPerByte is how many other zeros count as one byte of data. They cost no space,
+// only the time to decompress them.
+const zerosPerByte = 4
+
+func beyondLimit(format string, args ...any) error {
+	return refusal(fmt.Sprintf(format, args...) + ", far more than a broker's files do: unpack it yourself if you trust it")
 }
 
-// cheap is how many zeros count as one byte: brokers fill 10 MiB of each open index
-// with them. They cost no space, only time to decompress.
-const cheap = 4
-
-var limits = budget.Default
-
-var errTooMuch = errors.New("it unfolds to far more than any real data: unpack it yourself if you trust it")
-
-// bounded ends when the content is out of proportion to the compressed input.
-type bounded struct {
-	r  io.Reader
-	in *counted
-	n  int64 // in quarters of a byte
+// meter holds what is unpacked against the limits, and stops when the run ends.
+type meter struct {
+	ctx          context.Context
+	input        int64 // the size of a file, or what came from a pipe so far
+	data         int64
+	preallocated int64
+	members      int
 }
 
-func (b *bounded) Read(p []byte) (int, error) {
-	if err := b.in.ctx.Err(); err != nil {
-		return 0, err
-	}
-	n, err := b.r.Read(p)
-	for part := p[:n]; len(part) > 0; {
-		size := min(len(part), 4096)
-		if place.IsZero(part[:size]) {
-			b.n += int64(size)
-		} else {
-			b.n += cheap * int64(size)
+// pipe returns a reader that counts an input of unknown size.
+func (m *meter) pipe(r io.Reader) io.Reader {
+	return readerFunc(func(p []byte) (int, error) {
+		if r == nil {
+			return 0, io.EOF
 		}
-		part = part[size:]
-	}
-	if b.n/cheap > limits.Spare+limits.Ratio*b.in.n {
-		return 0, errTooMuch
-	}
-	return n, err
+		n, err := r.Read(p)
+		m.input += int64(n)
+		return n, err
+	})
 }
+
+// room returns an error if so many more bytes of data would be too many.
+func (m *meter) room(bytes int64) error {
+	if most := limits.spare + limits.ratio*m.input; bytes > most-m.data {
+		return beyondLimit("unpacks to more than %s (%d MiB and %s times its size)", text.Size(most), limits.spare>>20, text.Number(limits.ratio))
+	}
+	return m.ctx.Err()
+}
+
+func (m *meter) addData(bytes int64) error {
+	m.data += bytes
+	return m.room(0)
+}
+
+// addZeros counts zeros that end at a position of a file.
+func (m *meter) addZeros(bytes int64, inSegment bool, end int64) error {
+	if inSegment && end <= math.MaxInt32 && m.preallocated < limits.preallocated {
+		m.preallocated += bytes
+		return m.ctx.Err()
+	}
+	return m.addData(bytes / zerosPerByte)
+}
+
+func isSegmentFile(name string) bool { return logdir.ParseName(path.Base(name)).Kind.IsSegment() }

@@ -1,65 +1,77 @@
-// Package packed opens archives and compressed files as if they were unpacked:
-// .tar, .tar.gz, .tar.zst, and single files such as 00000000000000000000.log.gz,
-// from disk or from standard input.
+// Package packed opens archives and compressed files as if they were unpacked: tar and
+// zip, gzip, zstd, bzip2 and xz, from disk or from a pipe. It knows them by content.
 //
-// Readers of Kafka's files need random access, so everything is unpacked into a
-// private directory, which is deleted afterwards. The size of the output is limited
-// in proportion to the input, whatever the archive claims; links and devices are
-// left out.
+// Readers of Kafka's files need random access, so everything is unpacked into a private
+// directory, which is deleted afterwards. What is unpacked is limited, whatever the
+// archive claims.
 package packed
 
 import (
-	"archive/tar"
 	"bufio"
-	"bytes"
-	"compress/gzip"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // Stdin is the path for standard input.
 const Stdin = "-"
 
-// mostMembers is the maximum number of files and directories in an archive.
-const mostMembers = 1_000_000
+var archiveExtensions = []string{"tar", "zip", "tgz", "tzst", "tbz", "tbz2", "txz"}
 
-// Extensions are those of the files that Open accepts.
-var Extensions = []string{"tar", "tgz", "gz", "zst"}
+// Extensions are the usual ones of the files that Open accepts.
+var Extensions = append([]string{"gz", "zst", "zstd", "bz2", "xz"}, archiveExtensions...)
 
-// Is reports whether Open accepts path.
+// Is reports whether path is for Open. A file with a name that a broker writes never
+// is: an archive in its place is damage.
 func Is(path string) bool {
 	if path == Stdin {
 		return true
 	}
-	if !slices.Contains(Extensions, strings.TrimPrefix(filepath.Ext(path), ".")) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return false
+	case info.Mode()&fs.ModeNamedPipe != 0: // only that of <(command): others may never open
+		return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
+	case !info.Mode().IsRegular(), logdir.ParseName(info.Name()).Canonical:
+		return false
+	case slices.Contains(Extensions, extension(path)):
+		return true
+	}
+	f, err := os.Open(path)
+	if err != nil {
 		return false
 	}
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
+	defer f.Close()
+	head, _ := bufio.NewReader(f).Peek(tarBlock)
+	return isTar(head) || isZip(head) || codecOf(head) != nil
 }
 
 // Unpacked is the content of an archive.
 type Unpacked struct {
-	// Path is the file, or the directory with all files.
+	// Path is the file, or the directory with all files. It has the name of the archive
+	// without its extensions.
 	Path string
 	// Archive means that Path is a directory.
 	Archive bool
-	// LeftOut counts the links and devices that were left out.
+	// LeftOut counts devices, and links that lead to nothing in the archive.
 	LeftOut int
+	// Missing are those among them that are named like a partition or a broker's file.
+	Missing []string
+	// AppleFiles counts the ._ members in which macOS stores attributes. They are skipped.
+	AppleFiles int
 
 	scratch *place.Scratch
 }
@@ -68,138 +80,135 @@ type Unpacked struct {
 func (u *Unpacked) Close() error { return u.scratch.Close() }
 
 // Open unpacks a file for which Is returns true. stdin is read for the path "-".
-func Open(ctx context.Context, name string, stdin io.Reader) (*Unpacked, error) {
-	in, last, err := source(name, stdin)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = in.Close() }()
+func Open(ctx context.Context, fsys *logdir.FS, name string, stdin io.Reader) (*Unpacked, error) {
 	scratch, err := place.NewScratch()
 	if err != nil {
 		return nil, err
 	}
-	u := &Unpacked{scratch: scratch}
-	if err := u.unpack(ctx, name, in, last); err != nil {
-		if ctx.Err() == nil {
-			err = fmt.Errorf("%s: %w", name, err)
-		}
-		return nil, errors.Join(err, u.Close())
+	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: meter{ctx: ctx}, buffer: make([]byte, 64<<10)}
+	err = u.open(fsys, name, stdin)
+	if err == nil {
+		return u.Unpacked, nil
 	}
-	return u, nil
-}
-
-func source(name string, stdin io.Reader) (io.ReadCloser, time.Time, error) {
 	if name == Stdin {
-		return io.NopCloser(stdin), time.Time{}, nil
+		name = "standard input"
 	}
-	f, size, err := readonly.Open(name)
-	if err != nil {
-		return nil, time.Time{}, err
-	}
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, time.Time{}, errors.Join(err, f.Close())
-	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{io.NewSectionReader(f, 0, size), f}, info.ModTime(), nil
+	return nil, errors.Join(cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, blamed(err))), u.Close())
 }
 
-// unpack unpacks by content, not by name.
-func (u *Unpacked) unpack(ctx context.Context, name string, in io.Reader, last time.Time) error {
-	raw := &counted{ctx: ctx, r: in}
-	packed := bufio.NewReaderSize(raw, 64<<10)
-	content, closer, err := unfold(packed)
+// refusal is why input that may be intact isn't unpacked.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+
+// blamed makes an error of a decoder say that the fault is the archive's.
+func blamed(err error) error {
+	_, refused := errors.AsType[refusal](err)
+	_, system := errors.AsType[*fs.PathError](err)
+	if refused || system {
+		return err
+	}
+	state := "damaged"
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		state = "cut short"
+	}
+	return fmt.Errorf("the archive is %s (%w): copy or pack the files again", state, err)
+}
+
+// unpacker unpacks one input.
+type unpacker struct {
+	*Unpacked
+	meter
+	name    string            // of the input; "" for a pipe
+	file    *io.SectionReader // nil for a pipe
+	written time.Time
+	root    string // the directory of the members in the scratch directory
+	links   []member
+	buffer  []byte
+}
+
+func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
+	if name == Stdin {
+		return u.unpack(u.pipe(stdin))
+	}
+	info, err := fsys.Stat(name)
 	if err != nil {
 		return err
 	}
-	defer closer()
-	bounded := bufio.NewReaderSize(&bounded{r: content, in: raw}, 64<<10)
-	head, err := bounded.Peek(512)
+	if !info.Mode().IsRegular() {
+		pipe, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		defer pipe.Close()
+		return u.unpack(u.pipe(pipe))
+	}
+	f, size, err := fsys.OpenFile(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	u.name, u.file, u.written, u.input = info.Name(), io.NewSectionReader(f, 0, size), info.ModTime(), size
+	return u.unpack(u.file)
+}
+
+func (u *unpacker) unpack(in io.Reader) error {
+	raw := bufio.NewReaderSize(in, 64<<10)
+	if _, err := raw.Peek(1); errors.Is(err, io.EOF) {
+		return refusal("is empty: did the command that wrote it fail?")
+	}
+	content, err := decompressed(raw)
+	if err != nil {
+		return err
+	}
+	head, err := content.Peek(tarBlock)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	if len(head) == 512 && bytes.Equal(head[257:262], []byte("ustar")) {
-		u.Path, u.Archive = u.scratch.Path(""), true
-		return u.archive(tar.NewReader(bounded))
+	stem, namedArchive := cutExtensions(u.name)
+	if content != raw {
+		u.file = nil
 	}
-	file := fileName(name, head)
-	u.Path = u.scratch.Path(file)
-	return u.file(file, bounded, last)
-}
-
-// unfold decompresses r if it is compressed.
-func unfold(r *bufio.Reader) (content io.Reader, closer func(), err error) {
-	head, _ := r.Peek(4) // a shorter file isn't compressed
 	switch {
-	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
-		zip, err := gzip.NewReader(r)
-		return zip, func() {}, err
-	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-		zip, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(128<<20))
-		if err != nil {
-			return nil, nil, err
-		}
-		return zip, zip.Close, nil
+	case isTar(head):
+		return u.archive(stem, content, u.tar)
+	case isZip(head):
+		return u.archive(stem, content, u.zip)
+	case codecOf(head) != nil:
+		return refusal("is compressed twice: decompress it once")
+	case namedArchive, u.file != nil && head[0] != 0: // a log begins with an offset
+		return errors.New("it doesn't begin as its name promises")
 	}
-	return r, func() {}, nil
+	return u.single(stem, head, content)
 }
 
-// archive unpacks a tar archive.
-func (u *Unpacked) archive(from *tar.Reader) error {
-	for members := 0; ; members++ {
-		h, err := from.Next()
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		case members == mostMembers:
-			return fmt.Errorf("more than %d files are in it", mostMembers)
-		}
-		name := strings.TrimLeft(path.Clean(h.Name), "/")
-		if !filepath.IsLocal(filepath.FromSlash(name)) {
-			return fmt.Errorf("%q leads out of the archive", h.Name)
-		}
-		switch h.Typeflag {
-		case tar.TypeDir:
-			err = u.scratch.Mkdir(name)
-		case tar.TypeReg, tar.TypeGNUSparse:
-			err = u.file(name, from, h.ModTime)
-		case tar.TypeXGlobalHeader:
-		default:
-			u.LeftOut++
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
-func (u *Unpacked) file(name string, from io.Reader, last time.Time) error {
-	f, err := u.scratch.Create(name)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, from)
-	return errors.Join(err, f.Close(last))
-}
-
-// fileName returns the name of a single file without the extension of its
-// compression. A log from standard input is named after the offset of its first
+// single unpacks one file. A log from a pipe is named after the offset of its first
 // batch, as a broker would name it.
-func fileName(name string, head []byte) string {
-	if name != Stdin {
-		name = filepath.Base(name)
-		return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
+func (u *unpacker) single(name string, head []byte, content io.Reader) error {
+	if name == "" {
+		if place.IsZero(head) { // tar writes only zeros if it found no file
+			return refusal("has no files and no batch: did the command that wrote it fail?")
+		}
+		offset := uint64(0)
+		if len(head) >= 8 && binary.BigEndian.Uint64(head) <= 1<<62 {
+			offset = binary.BigEndian.Uint64(head)
+		}
+		name = fmt.Sprintf("%020d.log", offset)
 	}
-	offset := uint64(0)
-	if len(head) >= 8 {
-		offset = binary.BigEndian.Uint64(head)
+	u.Path = u.scratch.Path(name)
+	return u.write(name, content, u.written)
+}
+
+func extension(name string) string {
+	return strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))
+}
+
+// cutExtensions returns a name without the extensions of packers, and whether one of
+// them is that of an archive.
+func cutExtensions(name string) (stem string, archive bool) {
+	for slices.Contains(Extensions, extension(name)) {
+		archive = archive || slices.Contains(archiveExtensions, extension(name))
+		name = strings.TrimSuffix(name, filepath.Ext(name))
 	}
-	if offset > 1<<62 {
-		offset = 0
-	}
-	return fmt.Sprintf("%020d.log", offset)
+	return strings.Trim(name, "."), archive
 }

@@ -17,8 +17,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
-
-	"github.com/kafsck/kafsck/internal/stream/budget"
 )
 
 var lastWrite = time.Unix(1_700_000_000, 0)
@@ -80,7 +78,7 @@ func open(t *testing.T, ctx context.Context, data []byte) (map[string]string, in
 	tmp := t.TempDir()
 	t.Setenv("TMPDIR", tmp)
 	files := map[string]string{}
-	u, err := Open(ctx, Stdin, bytes.NewReader(data))
+	u, err := Open(ctx, nil, Stdin, bytes.NewReader(data))
 	if err == nil {
 		err = filepath.WalkDir(u.Path, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
@@ -129,19 +127,24 @@ func TestOpen(t *testing.T) {
 
 // Hostile archives are refused, and leave no files.
 func TestHostile(t *testing.T) {
-	defer func(was budget.Limits) { limits = was }(limits)
-	limits.Spare, limits.Ratio = 1<<20, 10
+	was := limits
+	defer func() { limits = was }()
+	limits.spare, limits.ratio, limits.preallocated, limits.members = 1<<20, 10, 8<<20, 3
 	for name, c := range map[string]struct {
 		data []byte
 		says string
 	}{
-		"leads out":      {archive(t, file("a/../../x", "")), "leads out"},
-		"is there twice": {archive(t, file("x", "1"), file("x", "2")), "twice"},
-		"a file as dir":  {archive(t, file("x", "1"), file("x/y", "2")), "x"},
-		"unfolds":        {gzipped(t, bytes.Repeat([]byte("a"), 4<<20)), "far more"},
-		"zeros":          {zstandard(t, make([]byte, 64<<20)), "far more"},
-		"cut":            {gzipped(t, archive(t, file("x", "1")))[:40], "unexpected EOF"},
-		"cut tar":        {archive(t, file("x", strings.Repeat("1", 5000)))[:2000], "unexpected EOF"},
+		"leads out":     {archive(t, file("a/../../x", "")), "leads out"},
+		"members":       {archive(t, file("a", ""), file("b", ""), file("c", ""), file("d", "")), "more than 3 members"},
+		"levels":        {archive(t, file(strings.Repeat("a/", 70)+"x", "")), "more than 64 levels"},
+		"empty":         {nil, "is empty"},
+		"no members":    {gzipped(t, archive(t)), "has no files"},
+		"7z":            {[]byte("7z\xbc\xaf\x27\x1c"), "packed with 7z"},
+		"a file as dir": {archive(t, file("x", "1"), file("x/y", "2")), "x"},
+		"unfolds":       {gzipped(t, bytes.Repeat([]byte("a"), 4<<20)), "far more"},
+		"zeros":         {zstandard(t, append([]byte{1}, make([]byte, 64<<20)...)), "far more"},
+		"cut":           {gzipped(t, archive(t, file("x", "1")))[:40], "unexpected EOF"},
+		"cut tar":       {archive(t, file("x", strings.Repeat("1", 5000)))[:2000], "unexpected EOF"},
 	} {
 		if got, _, err := open(t, t.Context(), c.data); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v, %d files", name, err, len(got))

@@ -1,0 +1,112 @@
+package packed
+
+import (
+	"bufio"
+	"bytes"
+	"compress/bzip2"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+	"github.com/mikelolasagasti/xz"
+)
+
+// windowLog bounds the memory of a decompressor to 128 MiB: enough for xz -9 and for
+// zstd --long.
+const windowLog = 27
+
+var errWindow = refusal(fmt.Sprintf("needs a window of more than %d MiB: decompress it yourself", 1<<windowLog>>20))
+
+// codec is a kind of compression. open is nil for one that kafsck can only name.
+type codec struct {
+	name, magic string
+	open        func(*bufio.Reader) (io.Reader, error)
+}
+
+const zstdMagic = "\x28\xb5\x2f\xfd"
+
+var codecs = []codec{
+	{"gzip", "\x1f\x8b", func(r *bufio.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
+	{"zstd", zstdMagic, openZstd},
+	{"zstd", "\x50\x2a\x4d\x18", openZstd}, // pzstd begins with a frame to skip
+	{"bzip2", "BZh", func(r *bufio.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
+	{"xz", "\xfd7zXZ\x00", func(r *bufio.Reader) (io.Reader, error) { return xz.NewReader(r, 1<<windowLog) }},
+	{"7z", "7z\xbc\xaf\x27\x1c", nil},
+	{"rar", "Rar!\x1a\x07", nil},
+	{"lz4", "\x04\x22\x4d\x18", nil},
+}
+
+func codecOf(head []byte) *codec {
+	for i := range codecs {
+		if bytes.HasPrefix(head, []byte(codecs[i].magic)) && !isTar(head) {
+			return &codecs[i]
+		}
+	}
+	return nil
+}
+
+// decompressed returns the content of raw, which is raw itself if it isn't compressed.
+func decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
+	head, _ := raw.Peek(tarBlock) // the next read meets the error again
+	c := codecOf(head)
+	if c == nil {
+		return raw, nil
+	}
+	if c.open == nil {
+		return nil, refusal("is packed with " + c.name + ", which kafsck doesn't read: unpack it yourself")
+	}
+	r, err := c.open(raw)
+	if err != nil {
+		return nil, err
+	}
+	var end error
+	return bufio.NewReaderSize(readerFunc(func(p []byte) (n int, _ error) {
+		if end == nil {
+			if n, end = r.Read(p); end != nil {
+				end = endOfStream(end, raw)
+			}
+		}
+		return n, end
+	}), 64<<10), nil
+}
+
+// endOfStream interprets the error with which a decompressor ended. Zeros after a
+// complete stream are no damage: bsdtar pads what it writes to a pipe.
+func endOfStream(err error, raw *bufio.Reader) error {
+	switch {
+	case errors.Is(err, xz.ErrMemlimit), errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+		return errWindow
+	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch), errors.Is(err, bzip2.StructuralError("bad magic value in continuation file")):
+		if rest, end := raw.Peek(raw.Size()); errors.Is(end, io.EOF) && len(bytes.Trim(rest, "\x00")) == 0 {
+			return io.EOF
+		}
+	}
+	return err
+}
+
+// openZstd lowers the window that the first frame asks for. In a pipe, zstd --long=31
+// asks for 2 GiB however little it compresses.
+func openZstd(r *bufio.Reader) (io.Reader, error) {
+	const singleSegment, largest = 0x20, (windowLog - 10) << 3 // RFC 8878, 3.1.1.1
+	head, _ := r.Peek(6)
+	lowered := len(head) == 6 && string(head[:4]) == zstdMagic && head[4]&singleSegment == 0 && head[5] > largest
+	if lowered {
+		head[5] = largest
+	}
+	// With a concurrency of 1 the decoder has no goroutine, and needs no Close.
+	d, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(false), zstd.WithDecoderMaxWindow(1<<windowLog))
+	total := int64(0)
+	return readerFunc(func(p []byte) (int, error) {
+		n, err := d.Read(p)
+		if total += int64(n); lowered && total >= 1<<windowLog && err != nil && !errors.Is(err, io.EOF) {
+			err = errWindow
+		}
+		return n, err
+	}), err
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

@@ -1,0 +1,154 @@
+package packed
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// member is one entry of a tar or zip archive.
+type member struct {
+	name    string
+	kind    fs.FileMode // only the bits of the type
+	link    string      // the target of a symbolic link, or the earlier name of a file
+	size    int64       // as the archive claims it
+	written time.Time
+	content io.Reader
+}
+
+// archive unpacks all members into a directory.
+func (u *unpacker) archive(name string, content io.Reader, members func(io.Reader) error) error {
+	u.root = path.Join("content", cmp.Or(name, "stdin"))
+	u.Path, u.Archive = u.scratch.Path(u.root), true
+	if err := u.scratch.Mkdir(u.root); err != nil {
+		return err
+	}
+	if err := members(content); err != nil {
+		return err
+	}
+	// Symbolic links come last, so that no member is written through one.
+	for _, m := range u.links {
+		target := m.link
+		if !path.IsAbs(target) {
+			target = path.Join(strings.TrimLeft(path.Dir(m.name), "/"), target)
+		}
+		name, _ := u.inside(m.name)
+		if target, err := u.inside(target); err != nil || u.scratch.Symlink(target, name) != nil {
+			u.leaveOut(m)
+		}
+	}
+	return nil
+}
+
+// inside returns the place of a member in the scratch directory.
+func (u *unpacker) inside(name string) (string, error) {
+	clean := cmp.Or(strings.TrimLeft(path.Clean(name), "/"), ".")
+	switch {
+	case !filepath.IsLocal(filepath.FromSlash(clean)):
+		return "", refusal(fmt.Sprintf("%.200q leads out of the archive", name))
+	case strings.Count(clean, "/") > limits.depth:
+		return "", beyondLimit("has more than %d levels of directories", limits.depth)
+	}
+	return path.Join(u.root, clean), nil
+}
+
+// add unpacks one member. It replaces an earlier one of the same name, as tar does.
+func (u *unpacker) add(m member) error {
+	const mostLinks, longestLink = 50_000, 1024 // they wait in memory
+	if u.members++; u.members > limits.members {
+		return beyondLimit("has more than %s", text.Count(limits.members, "member"))
+	}
+	name, err := u.inside(m.name)
+	switch {
+	case err != nil:
+		return err
+	case strings.Contains(name+"/", "/__MACOSX/"):
+	case m.kind.IsDir():
+		return u.scratch.Mkdir(name)
+	case m.kind == fs.ModeSymlink && len(u.links) < mostLinks && len(m.name)+len(m.link) < longestLink:
+		u.links = append(u.links, member{name: strings.Clone(m.name), link: strings.Clone(m.link)})
+	case !m.kind.IsRegular():
+		u.leaveOut(m)
+	case m.link != "":
+		return u.hardLink(name, m)
+	default:
+		return u.regular(name, m)
+	}
+	return nil
+}
+
+func (u *unpacker) regular(name string, m member) error {
+	if u.name != "" && m.size > math.MaxInt32 { // refuse at once what can't fit
+		if err := u.room((m.size - math.MaxInt32) / zerosPerByte); err != nil {
+			return err
+		}
+	}
+	if strings.HasPrefix(path.Base(name), "._") {
+		const appleDouble = "\x00\x05\x16\x07"
+		head, err := io.ReadAll(io.LimitReader(m.content, int64(len(appleDouble))))
+		if err != nil || string(head) == appleDouble {
+			u.AppleFiles++
+			return err
+		}
+		m.content = io.MultiReader(bytes.NewReader(head), m.content)
+	}
+	return u.write(name, m.content, m.written)
+}
+
+func (u *unpacker) hardLink(name string, m member) error {
+	first, err := u.inside(m.link)
+	if err != nil || first == name {
+		return err
+	}
+	info, err := os.Lstat(u.scratch.Path(first))
+	if err != nil || u.scratch.Link(first, name) != nil {
+		u.leaveOut(m)
+		return nil
+	}
+	return u.addData(logdir.StatOnDisk(info).Bytes) // it will be read once more
+}
+
+func (u *unpacker) leaveOut(m member) {
+	const mostNamed = 20
+	u.LeftOut++
+	_, partition := logdir.ParsePartitionDir(path.Base(m.name))
+	if (partition || logdir.ParseName(path.Base(m.name)).Canonical) && len(u.Missing) < mostNamed {
+		u.Missing = append(u.Missing, path.Clean(m.name))
+	}
+}
+
+// write writes one file, with holes for its zeros.
+func (u *unpacker) write(name string, from io.Reader, written time.Time) (err error) {
+	f, err := u.scratch.Create(name)
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(err, f.Close(written)) }()
+	inSegment, position := isSegmentFile(name), int64(0)
+	for {
+		n, end := from.Read(u.buffer)
+		position += int64(n)
+		stored, err := f.Append(u.buffer[:n])
+		if err != nil {
+			return refusal("can't be unpacked below $TMPDIR: " + err.Error())
+		}
+		if err = cmp.Or(u.addData(stored), u.addZeros(int64(n)-stored, inSegment, position)); err != nil || errors.Is(end, io.EOF) {
+			return err
+		}
+		if end != nil {
+			return end
+		}
+	}
+}
