@@ -190,6 +190,17 @@ func choice[T comparable](f *flagSet, to *T, name, usage string, values ...T) *f
 	return v
 }
 
+// parsedChoice is choice for a type that has a parser for the names.
+func parsedChoice[T any](f *flagSet, to *T, name, usage string, parse func(string) (T, error), names ...string) *flagValue {
+	return oneFlag(f, to, name, usage, "choice", certain(func(s string) (T, error) {
+		value, err := parse(strings.ToLower(s))
+		if err != nil {
+			err = errors.New(text.List(names, "or"))
+		}
+		return value, err
+	})).completes(words(names))
+}
+
 // choices declares a list of such values.
 func choices[T any](f *flagSet, to *[]T, name, usage string, values ...T) *flagValue {
 	return listFlag(f, to, name, usage, "choices", atCommas, oneOf(values)).completes(words(namesOf(values)))

@@ -3,14 +3,15 @@ package cmd
 import (
 	"bytes"
 	"context"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/triage"
+	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/sanity"
 )
 
@@ -18,16 +19,16 @@ import (
 func TestSanityCheckShowsWhatAnInterruptLeft(t *testing.T) {
 	f := finding.At(finding.BatchCRCMismatch, "data/orders-3/00000000000000000000.log")
 	f.Position, f.Message = 4321, "stored 1, computed 2"
-	for _, format := range []string{formatText, formatTable, formatJSON, formatHTML, formatJUnit, formatSARIF, formatGitHub} {
+	for _, format := range []ui.Format{ui.Text, ui.Table, ui.JSON, ui.HTML, ui.JUnit, ui.SARIF, ui.GitHub} {
 		var out bytes.Buffer
 		rules := triage.Rules{FailOn: finding.Error}
-		r := newSanityRenderer(&globalOptions{format: format, streams: Streams{Out: &out}}, &rules, new(triage.Tally), []string{"data"}, false)
-		if err := r.finding(&f); err != nil {
+		p := ui.New(&out, io.Discard, ui.Options{Format: format})
+		view := p.Sanity(nil, &rules, false)
+		if err := view.Finding(&f); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.end(t.Context(), &sanity.Summary{Paths: 1, Files: 1, Errors: 1}, exitInterrupted); err != nil {
-			t.Fatal(err)
-		}
+		view.End(triage.Result{Summary: sanity.Summary{Paths: 1, Files: 1, Errors: 1}, Interrupted: true})
+		p.Flush()
 		if !strings.Contains(out.String(), string(f.Code)) || !strings.Contains(out.String(), "orders-3") {
 			t.Errorf("%s: the finding is missing:\n%s", format, &out)
 		}

@@ -92,9 +92,7 @@ func runStatus(ctx context.Context, global *globalOptions, flags *statusFlags, p
 	}
 	if !slices.ContainsFunc(paths, isDir) {
 		// A broker starts with directories. Of a single file, only its damage is known.
-		check := sanityDefaults
-		check.metadata, check.selection = flags.metadata, flags.selection
-		return runSanityCheck(ctx, global, &check, paths)
+		return checkFiles(ctx, global, paths)
 	}
 	bar, err := global.startProgress(func() int64 { return 0 }) // how much a broker reads is only known later
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Properties returns the content of the file that Options.Config names, or nil. It may be
@@ -32,7 +33,7 @@ func (s *Store) readProperties() error {
 		return err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, statefile.MaxTextSize+1))
+	data, err := io.ReadAll(io.LimitReader(text.Decode(f), statefile.MaxTextSize+1))
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
+	"path"
 	"strconv"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
 )
@@ -53,31 +54,37 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 // concatenated. Any other input is an error, so that a wrong file isn't mistaken
 // for an empty baseline.
 func ReadBaseline(r io.Reader) (*Baseline, error) {
-	b := &Baseline{known: map[key]extent{}}
+	b := newBaseline()
+	return b, b.read(r)
+}
+
+func newBaseline() *Baseline { return &Baseline{known: map[key]extent{}} }
+
+func (b *Baseline) read(r io.Reader) error {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(make([]byte, 0, 64<<10), maxLine)
 	n, objects := 0, 0
 	for lines.Scan() {
 		n++
-		line := bytes.TrimSpace(lines.Bytes())
+		line := bytes.Trim(lines.Bytes(), " \t\r\ufeff") // each of several joined files may have a byte order mark
 		if len(line) == 0 {
 			continue
 		}
 		kind, err := b.add(line)
 		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
+			return fmt.Errorf("line %d: %w", n, err)
 		}
 		if kind == "finding" || kind == "summary" {
 			objects++
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return nil, fmt.Errorf("line %d: %w", n+1, err)
+		return fmt.Errorf("line %d: %w", n+1, err)
 	}
 	if objects == 0 {
-		return nil, errors.New("holds neither a finding nor a summary: not the output of sanity-check --format json")
+		return errors.New("holds neither a finding nor a summary: not the output of sanity-check --format json")
 	}
-	return b, nil
+	return nil
 }
 
 // line has the fields of an output object that are used.
@@ -142,10 +149,10 @@ func worse(is, was extent) bool {
 }
 
 // keyOf returns a digest of the parts. Each string ends with a zero byte, so that
-// adjacent parts can't be confused.
+// adjacent parts can't be confused. A baseline from Windows fits other systems too.
 func keyOf(code, file string, position, slot, offset int64) key {
 	h := sha256.New()
-	for _, s := range []string{code, filepath.ToSlash(filepath.Clean(file))} {
+	for _, s := range []string{code, path.Clean(strings.ReplaceAll(file, `\`, "/"))} {
 		_, _ = io.WriteString(h, s) // writing to a hash never fails
 		_, _ = h.Write([]byte{0})
 	}

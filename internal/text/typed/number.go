@@ -121,6 +121,9 @@ func ParseRange(s string) (r Range, err error) {
 	default:
 		r.Last, err = Number(to)
 	}
+	if !ranged {
+		return r, err
+	}
 	if err != nil || r.Last < r.First {
 		return Range{}, errors.New("a number or a range, as in 100-200, 100 or 100-")
 	}

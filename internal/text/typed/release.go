@@ -23,7 +23,8 @@ func Release(s string) (v kafkaversion.Version, note string, err error) {
 		return v, "", errors.New("a release of Kafka, as in 4.4 or 0.10.2.2")
 	}
 	if v, err = kafkaversion.Parse(m[1]); err != nil {
-		return v, "", err
+		_, why, _ := strings.Cut(err.Error(), ": ") // without the value
+		return v, "", errors.New(why)
 	}
 	inside, known := inConfluent(v)
 	confluent := strings.Contains(s, "-ccs") || strings.Contains(s, "-ce") || strings.Contains(s, "cp-kafka")

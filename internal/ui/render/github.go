@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // GitHub writes annotations as workflow commands of GitHub Actions, one line per
@@ -32,7 +33,7 @@ func (g *GitHub) Finding(f *finding.Finding) error {
 	if e, ok := finding.Explain(f.Code); ok {
 		title += ": " + e.Title
 	}
-	message := text(f) + " (kafsck explain " + string(f.Code) + ")"
+	message := sentence(f) + " (kafsck explain " + string(f.Code) + ")"
 	g.write("::", command, " file=", githubProperty(f.File), ",title=", githubProperty(title), "::", githubData(message), "\n")
 	return g.err
 }
@@ -48,7 +49,7 @@ func (g *GitHub) Close(o Outcome) error {
 }
 
 // githubData escapes the text after the second pair of colons.
-func githubData(s string) string { return githubEscapes.Replace(visible(s)) }
+func githubData(s string) string { return githubEscapes.Replace(text.Quote(s)) }
 
 // githubProperty escapes the value of a property, which ends at a comma or colon.
 func githubProperty(s string) string {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // suiteLimit is how many findings of one suite are written individually. A suite
@@ -58,7 +59,7 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	}
 	s.written++
 	if !failing {
-		fmt.Fprintf(&s.notes, "%s %s: %s: %s\n", f.Severity, f.Code, visible(f.File), text(f))
+		fmt.Fprintf(&s.notes, "%s %s: %s: %s\n", f.Severity, f.Code, text.Quote(f.File), sentence(f))
 		return j.err
 	}
 	element := "failure"
@@ -69,13 +70,13 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 		s.failures++
 	}
 	name := string(f.Code)
-	if at := place(f); at != "" {
+	if at := Place(f); at != "" {
 		name += " at " + at
 	}
 	fmt.Fprintf(&s.cases, "    <testcase name=\"%s\" classname=\"%s\" file=\"%s\">\n      <%s type=\"%s\" message=\"%s\">",
 		escapeXML(name), escapeXML(f.File), escapeXML(f.File), element, escapeXML(string(f.Code)), escapeXML(f.Message))
 	s.cases.WriteString(escapeXML(f.File))
-	s.cases.WriteString("\n" + escapeXML(text(f)))
+	s.cases.WriteString("\n" + escapeXML(sentence(f)))
 	if e, ok := finding.Explain(f.Code); ok {
 		s.cases.WriteString("\n" + escapeXML(e.Title) + "\nkafsck explain " + string(f.Code))
 	}
@@ -127,7 +128,7 @@ func (j *JUnit) open() {
 
 // escapeXML makes s safe for an attribute or an element: characters that XML can't
 // contain are written as visible escapes.
-func escapeXML(s string) string { return escapeXMLText(visible(s)) }
+func escapeXML(s string) string { return escapeXMLText(text.Quote(s)) }
 
 // escapeXMLText is escapeXML for text that has been through visible already and
 // whose line ends are kept.

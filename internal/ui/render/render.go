@@ -1,11 +1,12 @@
 package render
 
 import (
+	"fmt"
 	"io"
 	"strings"
-	"unicode"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
 
@@ -48,56 +49,34 @@ func (o *Outcome) verdict() string {
 // checked always does.
 type Fails func(*finding.Finding) bool
 
-// place describes where in its file a finding is.
-func place(f *finding.Finding) string {
-	var b strings.Builder
-	for _, p := range []struct {
-		name     string
-		from, to int64
-	}{
-		{"position", f.Position, f.EndPosition},
-		{"offset", f.Offset, f.LastOffset},
-		{"slot", f.Slot, -1},
-	} {
-		if p.from < 0 {
-			continue
-		}
-		if b.Len() > 0 {
-			b.WriteString(", ")
-		}
-		b.WriteString(p.name + " ")
-		writeInt(&b, p.from)
-		if p.to > p.from {
-			b.WriteString("-")
-			writeInt(&b, p.to)
+// Place describes where in its file a finding is.
+func Place(f *finding.Finding) string {
+	var parts []string
+	span := func(name string, from, to int64) {
+		switch {
+		case from < 0:
+		case to > from:
+			parts = append(parts, fmt.Sprintf("%s %d-%d", name, from, to))
+		default:
+			parts = append(parts, fmt.Sprintf("%s %d", name, from))
 		}
 	}
-	return b.String()
+	span("position", f.Position, f.EndPosition)
+	span("offset", f.Offset, f.LastOffset)
+	span("slot", f.Slot, f.Detail.LastSlot)
+	return strings.Join(parts, ", ")
 }
 
-// text describes a finding in one or two sentences, on one line.
-func text(f *finding.Finding) string {
+// sentence describes a finding in one or two sentences, on one line.
+func sentence(f *finding.Finding) string {
 	s := f.Message
-	if at := place(f); at != "" {
+	if at := Place(f); at != "" {
 		s = at + ": " + s
 	}
 	if f.Broker != "" {
 		s += "; broker: " + f.Broker
 	}
-	return visible(s)
-}
-
-// visible escapes everything that a terminal, a log viewer or a reader could
-// misinterpret: control characters, invisible and bidirectional ones, and invalid
-// UTF-8.
-func visible(s string) string {
-	clean := strings.IndexFunc(s, func(r rune) bool {
-		return r == unicode.ReplacementChar || !unicode.IsPrint(r)
-	}) < 0
-	if clean {
-		return s
-	}
-	return quoteRunes(s)
+	return text.Quote(s)
 }
 
 // lines writes to w and keeps the first error, so that renderers needn't check

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/sanity"
 )
 
@@ -197,8 +198,8 @@ func TestVisible(t *testing.T) {
 		"\ufffd":       "\ufffd",
 		"\U000e0001":   `\U000e0001`,
 	} {
-		if got := visible(in); got != want {
-			t.Errorf("visible(%q) = %q, want %q", in, got, want)
+		if got := text.Quote(in); got != want {
+			t.Errorf("text.Quote(%q) = %q, want %q", in, got, want)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 	s.open()
 	r := sarifResult{
 		RuleID: string(f.Code), Level: sarifLevel(f.Severity),
-		Message:      sarifText{text(f)},
+		Message:      sarifText{sentence(f)},
 		Fingerprints: map[string]string{"kafsckFinding/v1": fingerprint(f)},
 		Properties:   map[string]any{"broker": f.Broker},
 	}

@@ -1,31 +1,24 @@
-package cmd
+package ui
 
 import (
-	"bufio"
-	"context"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui/page"
+	"github.com/kafsck/kafsck/internal/ui/render"
 	"github.com/kafsck/kafsck/sanity"
 )
-
-// formatHTML is a page to pass on to others.
-const formatHTML = "html"
 
 // sanityHTML writes an incident page. It holds the findings of one unit, and only
 // the worst of the others.
 type sanityHTML struct {
-	out      io.Writer
-	tally    *triage.Tally
-	paths    []string
+	*SanityView
 	incident page.Incident
 	findings []*finding.Finding // of the current unit; the worst if there are many
 	more     int                // number of findings of the unit that are not held
@@ -37,24 +30,19 @@ const (
 	maxWorst        = 8    // held for each unit until the end
 )
 
-func newSanityHTML(out io.Writer, tally *triage.Tally, paths []string) *sanityHTML {
-	return &sanityHTML{out: out, tally: tally, paths: paths}
-}
-
-func (r *sanityHTML) finding(f *finding.Finding) error {
+func (r *sanityHTML) finding(f *finding.Finding) {
 	if len(r.findings) == maxUnitFindings {
-		slices.SortStableFunc(r.findings, worstFirst)
+		slices.SortStableFunc(r.findings, triage.WorstFirst)
 		r.findings = r.findings[:maxUnitFindings/2]
 		r.more += maxUnitFindings / 2
 	}
 	r.findings = append(r.findings, f)
-	return nil
 }
 
-func (r *sanityHTML) unit(u *sanity.Unit) error {
+func (r *sanityHTML) unit(u *sanity.Unit) {
 	p := page.Part{Path: u.Path, More: r.more}
 	for _, f := range r.findings {
-		n := sanityNote(f)
+		n := findingNote(f)
 		if n.State > p.State {
 			p.State, p.Records = n.State, 0
 		}
@@ -63,38 +51,33 @@ func (r *sanityHTML) unit(u *sanity.Unit) error {
 		}
 		p.Notes = append(p.Notes, n)
 	}
-	p.Logs = unitLogs(u)
+	p.Logs = r.logs(u)
 	sanityRanges(p.Logs, r.findings)
 	if u.IsPartition {
 		p.Name = filepath.Base(u.Path)
-		p.Verdict = fmt.Sprintf("%s, %s, %s", counted(int64(u.Segments), "segment"), counted(u.Summary.Batches, "intact batch"), counted(u.Summary.Records, "record"))
+		p.Verdict = fmt.Sprintf("%s, %s, %s", text.Count(u.Segments, "segment"), text.Count(u.Summary.Batches, "intact batch"), text.Count(u.Summary.Records, "record"))
 		if u.FirstOffset >= 0 && u.LastOffset >= u.FirstOffset {
 			p.Verdict += fmt.Sprintf(", offsets %d to %d", u.FirstOffset, u.LastOffset)
 		}
 	}
+	p.Do, p.Command = r.advice(r.findings)
 	r.incident.Add(p)
-	slices.SortStableFunc(r.findings, worstFirst)
+	slices.SortStableFunc(r.findings, triage.WorstFirst)
 	for _, f := range r.findings[:min(maxWorst, len(r.findings))] {
 		if f.Severity > finding.Info {
 			r.worst = append(r.worst, f)
 		}
 	}
 	r.findings, r.more = nil, 0
-	return nil
 }
 
-func (r *sanityHTML) end(ctx context.Context, s *sanity.Summary, exit int) error {
-	if len(r.findings) > 0 {
-		if err := r.unit(interruptedUnit(r.findings[0])); err != nil {
-			return err
-		}
-	}
-	i := &r.incident
-	i.Title, i.Path = "kafsck sanity-check", strings.Join(r.paths, " ")
-	verdict, totals, _ := strings.Cut(verdictLine(s, exit, r.tally), "; ")
+func (r *sanityHTML) end(result *triage.Result) {
+	i, s, exit := &r.incident, &result.Summary, r.p.Code()
+	i.Title, i.Path = "kafsck sanity-check", strings.Join(r.p.Paths, " ")
+	verdict, totals := sanityVerdict(result, exit)
 	i.Verdict, i.Facts = verdict, []string{totals}
 	switch {
-	case exit == exitInterrupted || exit == exitFailed || s.Unchecked > 0:
+	case exit == ExitInterrupted || exit == ExitFailed:
 		i.State = page.Unknown
 		if s.Errors > s.Unchecked {
 			i.State = page.Damaged
@@ -104,25 +87,21 @@ func (r *sanityHTML) end(ctx context.Context, s *sanity.Summary, exit int) error
 	case s.Warnings > 0:
 		i.State = page.Warned
 	}
-	problems := problemsOf(ctx, r.worst)
-	i.Do, i.Command = nextStep(r.worst, problems, r.paths)
-	advise(i, problems, r.paths)
+	i.Do, i.Command = r.advice(r.worst)
 	i.Legend = page.Legend{Sound: "intact", Damaged: "damaged", Lost: "intact, but lost if a broker recovers the log", Cut: "truncated by a recovery, nothing intact in it"}
-	return writeIncident(r.out, i)
+	r.p.incident(i)
 }
 
-func writeIncident(out io.Writer, i *page.Incident) error {
-	buffered := bufio.NewWriter(out)
-	version, _, _ := versionInfo()
-	if err := i.Write(buffered, version); err != nil {
-		return err
-	}
-	return buffered.Flush()
+func (r *sanityHTML) advice(findings []*finding.Finding) (do, command string) {
+	step := r.next(findings)
+	return stepReason(step), step.Line(r.p.Paths...)
 }
 
-// sanityNote returns a finding as a note on the page.
-func sanityNote(f *finding.Finding) page.Note {
-	n := page.Note{Word: f.Severity.String(), Code: string(f.Code), File: f.File, Place: placeText(f), Text: f.Message, Consequence: f.Broker, State: page.Noted}
+func (p *Printer) incident(i *page.Incident) { p.keep(i.Write(p, p.Version)) }
+
+// findingNote returns a finding as a note on the page.
+func findingNote(f *finding.Finding) page.Note {
+	n := page.Note{Word: f.Severity.String(), Code: string(f.Code), File: f.File, Place: render.Place(f), Text: f.Message, Consequence: f.Broker, State: page.Noted}
 	switch {
 	case f.Code.Unchecked():
 		n.State, n.Word = page.Unknown, "not checked"
@@ -141,27 +120,12 @@ func sanityNote(f *finding.Finding) page.Note {
 	return n
 }
 
-// placeText returns where in its file a finding is.
-func placeText(f *finding.Finding) string {
-	var parts []string
-	span := func(name string, from, to int64) {
-		switch {
-		case from < 0:
-		case to > from:
-			parts = append(parts, fmt.Sprintf("%s %d to %d", name, from, to))
-		default:
-			parts = append(parts, fmt.Sprintf("%s %d", name, from))
-		}
+// logs returns the logs of a unit, by base offset.
+func (r *sanityHTML) logs(u *sanity.Unit) (logs []page.Log) {
+	if r.store == nil {
+		return nil
 	}
-	span("slot", f.Slot, f.Detail.LastSlot)
-	span("position", f.Position, f.EndPosition)
-	span("offset", f.Offset, f.LastOffset)
-	return strings.Join(parts, ", ")
-}
-
-// unitLogs returns the logs of a unit, by base offset.
-func unitLogs(u *sanity.Unit) (logs []page.Log) {
-	target, err := logdir.Open(u.Path)
+	target, err := r.store.FS().Open(u.Path)
 	switch {
 	case err != nil:
 		return nil // there is a finding if it can't be opened

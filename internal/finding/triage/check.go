@@ -1,0 +1,65 @@
+package triage
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// Result is the outcome of a check under some rules.
+type Result struct {
+	// Summary counts the findings that were shown, and everything unchecked.
+	Summary     sanity.Summary
+	Tally       Tally
+	Interrupted bool
+	// SomeSegments means that the user chose among the segments of each partition.
+	SomeSegments bool
+}
+
+// Emit receives findings. An error ends the check.
+type Emit = func(*finding.Finding) error
+
+// Apply judges the findings of a check, and passes on those to show. After an interrupt
+// the result covers what was checked until then.
+func (r *Rules) Apply(ctx context.Context, check func(Emit) (sanity.Summary, error), show Emit) (Result, error) {
+	var tally Tally
+	var shown sanity.Summary
+	s, err := check(func(f *finding.Finding) error {
+		v := r.Judge(f)
+		if tally.Add(v); !v.Shown {
+			return nil
+		}
+		shown.Count(f)
+		return show(f)
+	})
+	if err != nil && ctx.Err() == nil {
+		return Result{}, err
+	}
+	s.Errors, s.Warnings, s.Infos, s.Unchecked = shown.Errors, shown.Warnings, shown.Infos, tally.Unchecked
+	return Result{Summary: s, Tally: tally, Interrupted: ctx.Err() != nil}, nil
+}
+
+// Check is Apply for the files of a store; o.Done must be set. A path that could not be
+// opened becomes a finding, for readers who don't see stderr.
+func (r *Rules) Check(ctx context.Context, s *store.Store, o sanity.Options, show Emit) (Result, error) {
+	result, err := r.Apply(ctx, func(emit Emit) (sanity.Summary, error) {
+		for _, cause := range s.Failed() {
+			failed, _ := errors.AsType[*store.PathError](cause)
+			f := finding.At(finding.IOError, failed.Path)
+			if errors.Is(cause, logdir.ErrNotKafka) {
+				f = finding.At(finding.Unsupported, failed.Path)
+			}
+			f.Message = cause.Error()
+			if err := errors.Join(emit(&f), o.Done(sanity.Unit{Path: f.File, FirstOffset: -1, LastOffset: -1})); err != nil {
+				return sanity.Summary{}, err
+			}
+		}
+		return sanity.CheckStore(ctx, s, o, emit)
+	}, show)
+	result.SomeSegments = s.Filter().Newest > 0 || !s.Filter().ModifiedSince.IsZero()
+	return result, err
+}

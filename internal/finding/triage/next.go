@@ -1,0 +1,102 @@
+package triage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// WorstFirst orders findings by severity, then by the records at stake.
+func WorstFirst(a, b *finding.Finding) int {
+	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Records(), a.Records()))
+}
+
+// Next returns the one step to take about the worst findings. A check knows neither the
+// other replicas nor the next start, so it only advises what can't lose records, and
+// leaves everything else in a log dir to the planner of repair.
+func Next(s *store.Store, findings []*finding.Finding) advice.Step {
+	findings = needingAction(s, findings)
+	if len(findings) == 0 {
+		return advice.Step{}
+	}
+	first := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
+	worst := findings[max(first, 0)]
+	p, d := placeOf(s, worst.File)
+	switch {
+	case worst.Code.Unchecked(), s.FS().Packed(worst.File):
+	case first < 0 && p != nil:
+		interval := s.Config(p).IndexInterval
+		step, paths := advice.RebuildIndex(), partitionsOf(findings, worst)
+		if len(paths) == 1 {
+			step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
+		}
+		step.Commands[0] = step.Commands[0].With(s.SettingFlags()...).Paths(paths...)
+		return step
+	case worst.Severity < finding.Error:
+	case d != nil && !d.Meta().Absent():
+		return advice.Do("before a broker starts, see the plan that repairs it", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
+	case p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog:
+		return advice.Salvage(partitionsOf(findings, worst)).Because("save the intact records before a broker starts")
+	}
+	return advice.Explain(string(worst.Code))
+}
+
+// needingAction returns the errors, or the warnings if there are none, the worst first.
+// What a baseline knows needs no action, and a mistyped path no explanation.
+func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
+	findings := slices.DeleteFunc(slices.Clone(all), func(f *finding.Finding) bool {
+		if f.Code == finding.IOError {
+			_, err := s.FS().Stat(f.File)
+			return errors.Is(err, fs.ErrNotExist)
+		}
+		return f.Detail.Baseline || f.Severity == finding.Info
+	})
+	slices.SortStableFunc(findings, WorstFirst)
+	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
+}
+
+// placeOf returns the partition and the log dir of a path that may be missing. Either may
+// be nil.
+func placeOf(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
+	t, err := s.FS().Open(path)
+	if err != nil || t.File != nil {
+		t, err = s.FS().Open(logdir.Parent(path))
+	}
+	if err != nil {
+		return nil, nil
+	}
+	return t.Partition, t.LogDir()
+}
+
+func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.Base(f.File)).Kind }
+
+// partitionsOf returns the directories of the findings that are, like one of them, in a
+// log or in an index.
+func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []string) {
+	seen := map[string]bool{}
+	for _, f := range findings {
+		if path := logdir.Parent(f.File); !seen[path] && (kindOf(f) == logdir.KindLog) == (kindOf(like) == logdir.KindLog) {
+			paths, seen[path] = append(paths, path), true
+		}
+	}
+	return paths
+}
+
+// logDirsWith returns the log dirs that the user named together with d. Those that were
+// found below a directory may be unrelated.
+func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
+	for _, other := range s.Dirs() {
+		if other == d || !s.Found() && !s.FS().Packed(other.Path) {
+			paths = append(paths, other.Path)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,28 @@
+package triage
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// OpenBaseline reads the outputs of earlier runs from files, however a shell or an editor
+// has encoded them. It returns nil for no files.
+func OpenBaseline(paths []string) (*Baseline, error) {
+	if len(paths) == 0 {
+		return nil, nil
+	}
+	b := newBaseline()
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("baseline: %w", err)
+		}
+		if err := errors.Join(b.read(text.Decode(f)), f.Close()); err != nil {
+			return nil, fmt.Errorf("baseline %s: %w", path, err)
+		}
+	}
+	return b, nil
+}

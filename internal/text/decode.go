@@ -1,0 +1,24 @@
+package text
+
+import (
+	"bufio"
+	"io"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// Decode returns a text file that a person saved, without a byte order mark, and as UTF-8
+// if it is in UTF-16, as Windows PowerShell writes it. Other bytes stay as they are.
+func Decode(r io.Reader) io.Reader {
+	in := bufio.NewReader(r)
+	var unmarked transform.Transformer = transform.Nop
+	switch head, _ := in.Peek(2); {
+	case len(head) < 2:
+	case head[0] != 0 && head[1] == 0:
+		unmarked = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
+	case head[0] == 0 && head[1] != 0:
+		unmarked = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
+	}
+	return transform.NewReader(in, unicode.BOMOverride(unmarked))
+}

@@ -1,0 +1,149 @@
+package ui
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/triage"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/render"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// SanityView shows the results of a check as they come.
+type SanityView struct {
+	p      *Printer
+	store  *store.Store // nil for a bundle
+	format sanityFormat
+	// unfinished is a finding of the current unit, if it has one.
+	unfinished *finding.Finding
+}
+
+type sanityFormat interface {
+	finding(*finding.Finding)
+	unit(*sanity.Unit)
+	end(*triage.Result)
+}
+
+// Sanity returns the view of a check. s is nil if the findings come from a bundle. Unless
+// all is set, the text only counts notes and repeated findings.
+func (p *Printer) Sanity(s *store.Store, rules *triage.Rules, all bool) *SanityView {
+	v := &SanityView{p: p, store: s}
+	switch p.Format {
+	case JSON:
+		v.format = sanityJSON{p}
+	case Table:
+		v.format = &sanityTable{p: p}
+	case HTML:
+		v.format = &sanityHTML{SanityView: v}
+	case JUnit:
+		v.format = sanityForCI{p, render.NewJUnit(p, rules.Fails)}
+	case SARIF:
+		v.format = sanityForCI{p, render.NewSARIF(p, p.Version, rules.Baseline != nil)}
+	case GitHub:
+		v.format = sanityForCI{p, render.NewGitHub(p)}
+	default:
+		v.format = &sanityText{SanityView: v, all: all, notes: map[finding.Code]*foldedNotes{}}
+	}
+	return v
+}
+
+// Finding shows a finding, or keeps it for the end.
+func (v *SanityView) Finding(f *finding.Finding) error {
+	if f.Severity > finding.Info {
+		v.p.Found()
+	}
+	v.unfinished = f
+	v.format.finding(f)
+	return v.p.Err()
+}
+
+// Unit is called when all findings of a partition, or of another path, are known.
+func (v *SanityView) Unit(u sanity.Unit) error {
+	v.unfinished = nil
+	v.format.unit(&u)
+	v.p.Flush()
+	return v.p.Err()
+}
+
+// End shows the verdict and sets the exit code. The output is a complete document, also
+// after an interrupt.
+func (v *SanityView) End(r triage.Result) {
+	v.p.StopProgress()
+	v.p.Exit(ExitFor(r.Tally.Unchecked > 0, r.Tally.Failing > 0))
+	if r.Interrupted {
+		v.p.Exit(ExitInterrupted)
+	}
+	if f := v.unfinished; f != nil {
+		v.format.unit(&sanity.Unit{Path: filepath.Dir(f.File), FirstOffset: -1, LastOffset: -1})
+	}
+	v.format.end(&r)
+}
+
+func (v *SanityView) next(findings []*finding.Finding) advice.Step {
+	if v.store == nil || v.p.Packed {
+		return advice.Step{}
+	}
+	return triage.Next(v.store, findings)
+}
+
+// sanityVerdict returns the verdict, and what was checked. If --only or --ignore left out
+// findings, the verdict is limited to the others.
+func sanityVerdict(r *triage.Result, exit int) (verdict, totals string) {
+	s := &r.Summary
+	switch {
+	case r.Interrupted:
+		verdict = "interrupted; checked so far"
+	case exit == ExitFailed:
+		verdict = "not fully checked"
+	case s.Errors > 0 && exit == ExitOK:
+		verdict = "nothing new"
+	case s.Errors > 0:
+		verdict = "damaged"
+	case s.Warnings > 0:
+		verdict = "healthy, with warnings"
+	case s.Files == 0:
+		verdict = "nothing was checked"
+	default:
+		verdict = "healthy"
+	}
+	totals = fmt.Sprintf("%s, %s, %s, %s", text.Count(s.Files, "file"), text.Size(s.Bytes), text.Count(s.Batches, "intact batch"), text.Count(s.Records, "record"))
+	if r.Tally.Hidden > 0 || r.SomeSegments {
+		verdict = strings.Replace(verdict, "healthy", "healthy as far as asked", 1)
+	}
+	if r.Tally.Hidden > 0 {
+		totals += "; " + text.Count(r.Tally.Hidden, "finding") + " hidden by --only or --ignore"
+	}
+	return fmt.Sprintf("%s: %s, %s, %s", verdict, text.Count(s.Errors, "error"), text.Count(s.Warnings, "warning"), text.Count(s.Infos, "note")), totals
+}
+
+// SanitySummary is the last JSON object of a check.
+type SanitySummary struct {
+	Type string `json:"type"`
+	sanity.Summary
+	Exit int `json:"exit"`
+}
+
+type sanityJSON struct{ p *Printer }
+
+func (j sanityJSON) finding(f *finding.Finding) { j.p.Show(*f) }
+func (j sanityJSON) unit(*sanity.Unit)          {}
+func (j sanityJSON) end(r *triage.Result) {
+	j.p.Object(SanitySummary{"summary", r.Summary, j.p.Code()})
+}
+
+// sanityForCI writes a document for a CI system.
+type sanityForCI struct {
+	p  *Printer
+	to render.Renderer
+}
+
+func (c sanityForCI) finding(f *finding.Finding) { c.p.keep(c.to.Finding(f)) }
+func (c sanityForCI) unit(u *sanity.Unit)        { c.p.keep(c.to.EndUnit(u.Path)) }
+func (c sanityForCI) end(r *triage.Result) {
+	c.p.keep(c.to.Close(render.Outcome{Summary: r.Summary, Exit: c.p.Code()}))
+}

@@ -1,0 +1,55 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/triage"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// sanityTable writes one line for each partition, or for a file that was given
+// alone.
+type sanityTable struct {
+	p      *Printer
+	rows   [][]string
+	counts sanity.Summary // findings shown of the current unit
+	worst  *finding.Finding
+}
+
+func (r *sanityTable) finding(f *finding.Finding) {
+	r.counts.Count(f)
+	if r.worst == nil || f.Severity > r.worst.Severity {
+		r.worst = f
+	}
+}
+
+func (r *sanityTable) unit(u *sanity.Unit) {
+	counts, worst := r.counts, r.worst
+	r.counts, r.worst = sanity.Summary{}, nil
+	// Other files in a log dir only get a line if there are findings about them.
+	if worst == nil && !u.IsPartition && u.Summary.Files == 0 {
+		return
+	}
+	verdict := "sound"
+	if worst != nil && worst.Severity > finding.Info {
+		verdict = string(worst.Code)
+	}
+	segments := "-"
+	if u.IsPartition {
+		segments = text.Int(u.Segments)
+	}
+	r.rows = append(r.rows, []string{
+		u.Path, segments, text.Int(u.Summary.Bytes), text.OrDash(u.FirstOffset), text.OrDash(u.LastOffset),
+		text.Int(u.Summary.Batches), text.Int(u.Summary.Records),
+		text.Int(counts.Errors), text.Int(counts.Warnings), text.Int(counts.Infos),
+		verdict,
+	})
+}
+
+func (r *sanityTable) end(result *triage.Result) {
+	if len(r.rows) > 0 {
+		r.p.Table([]string{"path", "segments", "bytes", "firstOffset", "lastOffset", "batches", "records", "errors", "warnings", "infos", "verdict"}, r.rows)
+	}
+	verdict, totals := sanityVerdict(result, r.p.Code())
+	r.p.Line("%s; %s", verdict, totals)
+}
