@@ -89,7 +89,7 @@ func ReadLogDir(ctx context.Context, path string, workers int) (*LogDir, error) 
 // aren't available. A digest contains neither the log dir of a partition nor
 // producer ids.
 func (d *LogDir) digest() error {
-	f, err := digest.Open(d.Path)
+	f, err := digest.Open(nil, d.Path)
 	if err != nil {
 		return err
 	}

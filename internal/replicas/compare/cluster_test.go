@@ -13,6 +13,8 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -150,7 +152,7 @@ func TestSimulatedCluster(t *testing.T) {
 			}
 		}
 	}
-	var sets []*Set
+	var sets []string
 	bytes := int64(0)
 	for i := range headers {
 		headers[i].BrokerID = int32(i)
@@ -167,15 +169,10 @@ func TestSimulatedCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		bytes += info.Size()
-		s, err := OpenDigest(path(i))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer s.Close()
-		sets = append(sets, s)
+		sets = append(sets, path(i))
 	}
 	began := time.Now()
-	totals, err := Sets(t.Context(), sets, SetOptions{Workers: 2, Failed: func(err error) { t.Error(err) }, Tell: func(p *Partition) error {
+	totals, err := Sets(t.Context(), storetest.With(t, store.Options{Workers: 2}, sets...), SetOptions{Failed: func(err error) { t.Error(err) }, Tell: func(p *Partition) error {
 		w, planted := want[p.Partition]
 		delete(want, p.Partition)
 		switch {

@@ -5,31 +5,16 @@ import (
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // Options configure a comparison.
 type Options struct {
-	// Reading, if not nil, wraps each log that is read.
-	Reading ratelimit.Reading
 	// Tell gets each range, by offset.
 	Tell func(*Range) error
 	// From and To choose offsets, both inclusive; To = 0 means no end. Ranges may
 	// begin before From and end after To.
 	From, To int64
-}
-
-// chosen returns the logs that may contain the chosen offsets.
-func (o *Options) chosen(logs []logdir.Entry) []logdir.Entry {
-	for len(logs) > 1 && logs[1].File.BaseOffset <= o.From {
-		logs = logs[1:]
-	}
-	for n := len(logs); o.To > 0 && n > 1 && logs[n-1].File.BaseOffset > o.To; n-- {
-		logs = logs[:n-1]
-	}
-	return logs
 }
 
 type comparison struct {
@@ -40,15 +25,21 @@ type comparison struct {
 	err     error
 }
 
-// Replicas compares two replicas.
-func Replicas(ctx context.Context, a, b *Source, o Options) (*Summary, error) {
-	c := &comparison{
-		a: newSide(ctx, a, &o), b: newSide(ctx, b, &o), options: o,
-		summary: Summary{Type: "compare-summary", FirstDifference: -1},
-	}
-	defer c.a.stop()
-	defer c.b.stop()
-	if err := c.run(); err != nil {
+// IsReplica reports whether Replicas takes a target: a partition directory or a .log.
+func IsReplica(t *logdir.Target) bool {
+	return t.Partition != nil || t.File != nil && t.File.File.Kind == logdir.KindLog
+}
+
+// Replicas compares two replicas as they are now, even if brokers keep writing.
+func Replicas(ctx context.Context, a, b *logdir.Target, o Options) (*Summary, error) {
+	c := &comparison{options: o, summary: Summary{Type: "compare-summary", FirstDifference: -1}}
+	err := readSide(ctx, a, &o, func(first *side) error {
+		return readSide(ctx, b, &o, func(second *side) error {
+			c.a, c.b = first, second
+			return c.run()
+		})
+	})
+	if err != nil {
 		return nil, err
 	}
 	c.summarize()
@@ -187,11 +178,8 @@ func (c *comparison) summarize() {
 
 // history returns the epochs of a replica's checkpoint, or else of its batches.
 func history(s *side) leaderepoch.History {
-	if s.source.Epochs != nil {
-		epochs, err := statefile.ReadFile(s.source.Epochs.Path, statefile.ReadLeaderEpochs)
-		if err == nil && leaderepoch.Sound(epochs.Entries) {
-			return epochs.Entries
-		}
+	if leaderepoch.Sound(s.checkpoint) {
+		return s.checkpoint
 	}
 	return s.epochs.History()
 }

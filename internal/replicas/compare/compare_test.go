@@ -2,7 +2,6 @@ package compare
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -10,29 +9,15 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-func source(t *testing.T, dir string) *Source {
-	t.Helper()
-	p, err := logdir.OpenPartition(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &Source{Path: dir, Epochs: p.LeaderEpochs}
-	for _, segment := range p.Segments {
-		if segment.Log != nil {
-			s.Logs = append(s.Logs, *segment.Log)
-		}
-	}
-	return s
-}
 
 func compareDirs(t *testing.T, a, b string) (*Summary, []Range) {
 	t.Helper()
 	var ranges []Range
-	summary, err := Replicas(context.Background(), source(t, a), source(t, b), Options{
+	sides := storetest.Open(t, a, b).Targets()
+	summary, err := Replicas(t.Context(), sides[0], sides[1], Options{
 		Tell: func(r *Range) error { ranges = append(ranges, *r); return nil },
 	})
 	if err != nil {
@@ -228,6 +213,19 @@ func TestWild(t *testing.T) {
 		sum, ranges := compareDirs(t, a, b)
 		if sum.Equal || sum.B.Damaged != 1 || sum.OnlyA != hit.LastOffset-hit.BaseOffset+1 || sum.OnlyB != 0 || sum.Different != 0 {
 			t.Errorf("seed %d: %+v: %s", seed, *sum, text(ranges))
+		}
+	}
+}
+
+// A complete .swap counts as the segment that the next start makes of it.
+func TestInterruptedCleaner(t *testing.T) {
+	stages, _ := filepath.Glob(filepath.Join(fixture.State(t, "interrupted-cleaner"), "a", "[1-8]-*"))
+	if len(stages) < 6 {
+		t.Fatal(stages)
+	}
+	for _, stage := range stages {
+		if s, ranges := compareDirs(t, filepath.Join(stage, "before", "c1-0"), filepath.Join(stage, "after", "c1-0")); !s.Equal {
+			t.Errorf("%s: %+v", stage, ranges)
 		}
 	}
 }

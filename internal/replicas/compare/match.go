@@ -10,7 +10,7 @@ import (
 
 // replica is a copy of a partition in a set.
 type replica struct {
-	set *Set
+	set *set
 	at  int // index in the set; absent if the copy is missing
 }
 
@@ -24,7 +24,7 @@ type group struct {
 
 // match groups the copies of each partition by topic id. A copy without an id is
 // matched by name, if only one topic has that name. The result is sorted by name.
-func match(sets []*Set) ([]group, error) {
+func match(sets []*set) ([]group, error) {
 	for _, s := range sets[1:] {
 		if err := sets[0].SameCluster(&s.Header); err != nil {
 			return nil, err
@@ -57,7 +57,7 @@ func match(sets []*Set) ([]group, error) {
 }
 
 // topicIDs returns the topic id of each name, all zeros if it has several.
-func topicIDs(sets []*Set) map[string]statefile.UUID {
+func topicIDs(sets []*set) map[string]statefile.UUID {
 	ids := map[string]statefile.UUID{}
 	for _, s := range sets {
 		for i := range s.Refs {

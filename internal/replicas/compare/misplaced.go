@@ -9,8 +9,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -34,29 +35,39 @@ type SharedLog struct {
 
 // Misplaced finds batches that are in two topics, by the headers of one copy of
 // each partition. Transaction markers are the same everywhere and don't count.
-// o.Failed gets the errors of what could not be read.
-func Misplaced(ctx context.Context, sets []*Set, o SetOptions) ([]*Shared, error) {
-	s, err := newSweep(sets, o)
+// failed gets the errors of what could not be read; if that is all, the result is nil.
+func Misplaced(ctx context.Context, from *store.Store, failed func(error)) ([]*Shared, error) {
+	sets := openSets(ctx, from, failed)
+	defer closeSets(sets)
+	if len(sets) == 0 {
+		return nil, nil
+	}
+	s, err := newSweep(ctx, sets, failed)
 	if err != nil {
 		return nil, err
 	}
 	return s.run(ctx)
 }
 
-func newSweep(sets []*Set, o SetOptions) (*sweep, error) {
+func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, error) {
 	groups, err := match(sets)
 	if err != nil {
 		return nil, err
 	}
-	s := &sweep{reading: o.Reading, failed: o.Failed, most: marksAtOnce}
+	s := &sweep{failed: failed, most: marksAtOnce}
 	for i := range groups {
 		files := slices.DeleteFunc(groups[i].files(), func(p *logdir.Partition) bool { return p == nil })
 		if len(files) == 0 {
 			return nil, fmt.Errorf("%s: a digest doesn't know each batch: give the log dirs", groups[i].replicas[0].set.Path)
 		}
-		logs := files[0].Logs()
-		for j := range logs {
-			s.pieces = append(s.pieces, piece{partition: i, log: &logs[j], oldest: math.MinInt64, newest: math.MaxInt64})
+		err := files[0].View(ctx, func(v *logdir.View) error {
+			for _, log := range v.Logs() {
+				s.pieces = append(s.pieces, piece{partition: i, log: &log, oldest: math.MinInt64, newest: math.MaxInt64})
+			}
+			return nil
+		})
+		if err != nil {
+			failed(err)
 		}
 		s.partitions = append(s.partitions, SharedLog{Partition: groups[i].String(), Path: files[0].Path})
 		s.topics = append(s.topics, groups[i].Topic)
@@ -94,7 +105,6 @@ const (
 // time as fit in memory. It reads all headers once, and after that only the pieces
 // of logs with the next times.
 type sweep struct {
-	reading    ratelimit.Reading
 	failed     func(error)
 	partitions []SharedLog
 	topics     []string // by partition
@@ -195,20 +205,19 @@ func sorted(marks []mark) []mark {
 	return slices.CompactFunc(marks, func(a, b mark) bool { return a.compare(b) == 0 && a.partition == b.partition })
 }
 
-// read visits the batches of a piece.
+// read visits the batches of a piece. Pieces outlive views, and begin at positions.
 func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batch)) error {
-	f, size, err := logdir.OpenFile(p.log.Path)
+	f, size, err := p.log.Open()
 	if err != nil {
-		err = logdir.Listed(p.log.Path, err)
+		err = p.log.FS().Listed(p.log.Path, err)
 		if _, gone := errors.AsType[*logdir.GoneError](err); !gone {
 			s.failed(err)
 		}
 		return nil
 	}
 	defer func() { _ = f.Close() }()
-	var beside logdir.Beside
 	options := recordbatch.Options{File: p.log.Path, Base: p.log.File.BaseOffset, From: p.from, To: p.to}
-	for b, err := range recordbatch.NewScanner(s.reading.Of(f), size, options).Headers() {
+	for b, err := range recordbatch.NewScanner(f, size, options).Headers() {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -216,7 +225,7 @@ func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batc
 		switch {
 		case err == nil:
 			visit(b)
-		case p.to == 0 && (!ok || !beside.IsWriting(corrupt)): // report it only once, not with each piece
+		case p.to == 0 && (!ok || !p.log.Partition().Excuse(new(finding.FromCorrupt(corrupt)))): // report it only once, not with each piece
 			s.failed(err)
 		}
 	}

@@ -8,17 +8,15 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // misplaced searches log dirs with memory for so many marks.
 func misplaced(t *testing.T, most int, dirs ...string) []*Shared {
 	t.Helper()
-	var sets []*Set
-	for _, dir := range dirs {
-		sets = append(sets, openDir(t, dir))
-	}
-	s, err := newSweep(sets, SetOptions{Failed: func(err error) { t.Error(err) }})
+	failed := func(err error) { t.Error(err) }
+	s, err := newSweep(t.Context(), openSets(t.Context(), storetest.Open(t, dirs...), failed), failed)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
@@ -29,6 +29,9 @@ type Partition struct {
 	// FirstDifference is the first offset with a different record; null if the
 	// files aren't available.
 	FirstDifference Offset `json:"firstDifference"`
+	// EndsApart is the number of offsets between the shortest and the longest copy on
+	// stopped brokers. If the shortest one leads next, the others lose them.
+	EndsApart int64 `json:"endsApart"`
 }
 
 // Copy is one copy of a partition.
@@ -56,7 +59,9 @@ type Totals struct {
 	Diverged   int    `json:"diverged"`
 	// Incomplete counts partitions with a copy that was not completely read.
 	Incomplete int `json:"incomplete"`
-	Exit       int `json:"exit"` // set by the command
+	// EndApart counts partitions with EndsApart and no alarm.
+	EndApart int `json:"endApart"`
+	Exit     int `json:"exit"` // set by the command
 }
 
 // Alarm reports whether any partition needs attention.
@@ -64,6 +69,9 @@ func (t *Totals) Alarm() bool { return t.Differs+t.Missing+t.Diverged > 0 }
 
 func (t *Totals) count(p *Partition) {
 	t.Partitions++
+	if p.EndsApart > 0 && !p.Verdict.Alarm() {
+		t.EndApart++
+	}
 	if slices.ContainsFunc(p.Sides, func(c Copy) bool { return !c.Complete }) {
 		t.Incomplete++
 	}
@@ -72,9 +80,6 @@ func (t *Totals) count(p *Partition) {
 
 // SetOptions configure a comparison of sets.
 type SetOptions struct {
-	Workers int
-	// Reading, if not nil, wraps each log that is read.
-	Reading ratelimit.Reading
 	// Tell gets each partition, by name.
 	Tell func(*Partition) error
 	// Failed gets the errors of partitions that could not be read; Tell doesn't get
@@ -82,8 +87,14 @@ type SetOptions struct {
 	Failed func(error)
 }
 
-// Sets compares all partitions of the sets, matched by topic id and number.
-func Sets(ctx context.Context, sets []*Set, o SetOptions) (*Totals, error) {
+// Sets compares all partitions of log dirs, partition directories and digests, matched
+// by topic id and number. Without two of them that can be read, the result is nil.
+func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
+	sets := openSets(ctx, s, o.Failed)
+	defer closeSets(sets)
+	if len(sets) < 2 {
+		return nil, nil
+	}
 	groups, err := match(sets)
 	if err != nil {
 		return nil, err
@@ -101,10 +112,10 @@ func Sets(ctx context.Context, sets []*Set, o SetOptions) (*Totals, error) {
 	}
 	totals := &Totals{Type: "replicas-summary"}
 	work := func(ctx context.Context, _ int, g *group) result {
-		p, err := g.compare(ctx, o.Reading)
+		p, err := g.compare(ctx, s)
 		return result{p, err}
 	}
-	for r, err := range ordered.Map(ctx, o.Workers, iter.Seq2[*group, error](in), work, nil) {
+	for r, err := range ordered.Map(ctx, s.Workers(), iter.Seq2[*group, error](in), work, nil) {
 		if err != nil {
 			return totals, err
 		}
@@ -121,7 +132,7 @@ func Sets(ctx context.Context, sets []*Set, o SetOptions) (*Totals, error) {
 }
 
 // compare compares the copies of a partition.
-func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partition, error) {
+func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, error) {
 	p := &Partition{Type: "compare-partition", Partition: g.String(), Sides: []Copy{}, Odd: []string{}, FirstDifference: -1}
 	if g.HasID() {
 		p.TopicID = &g.ID
@@ -131,7 +142,7 @@ func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partit
 		if r.at == absent {
 			continue
 		}
-		d, err := r.set.load(ctx, r.at, reading)
+		d, err := r.set.load(ctx, from, r.at)
 		if err != nil {
 			return nil, err
 		}
@@ -141,10 +152,11 @@ func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partit
 			HighWatermark: Offset(d.HighWatermark), LeaderEpoch: d.Epochs.Latest(), ReadAt: d.ReadAt, Complete: len(d.Unread) == 0,
 		})
 	}
+	p.EndsApart = g.endsApart(copies)
 	j := judge(copies)
 	if files := g.files(); j.verdict == Compacted {
 		s := survivors{copies: copies, logs: files}
-		list, err := s.compare(ctx, reading)
+		list, err := s.compare(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -153,7 +165,7 @@ func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partit
 		}
 	} else if j.verdict.Alarm() && j.first >= 0 {
 		var err error
-		if p.FirstDifference, err = j.confirm(ctx, files, reading); err != nil {
+		if p.FirstDifference, err = j.confirm(ctx, files); err != nil {
 			return nil, err
 		}
 	}
@@ -162,6 +174,21 @@ func (g *group) compare(ctx context.Context, reading ratelimit.Reading) (*Partit
 		p.Odd = append(p.Odd, g.replicas[i].set.pathOf(g.replicas[i].at))
 	}
 	return p, nil
+}
+
+// endsApart compares the ends of the copies on stopped brokers. Those of the metadata
+// log always differ, and the longest one wins the election.
+func (g *group) endsApart(copies []*digest.Partition) int64 {
+	var ends []int64
+	for i, c := range copies {
+		if c != nil && g.replicas[i].set.Stopped {
+			ends = append(ends, c.End)
+		}
+	}
+	if len(ends) == 0 || g.Topic == logdir.MetadataTopic {
+		return 0
+	}
+	return slices.Max(ends) - slices.Min(ends)
 }
 
 // files returns the partition directories of the copies, nil for digests.
@@ -178,7 +205,7 @@ func (g *group) files() []*logdir.Partition {
 // confirm reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
-func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition, reading ratelimit.Reading) (Offset, error) {
+func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
 	var pair [2]*logdir.Partition // an odd copy and another
 	for i, p := range files {
 		side := 0
@@ -196,7 +223,7 @@ func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition, read
 		return -1, nil
 	}
 	first, last := Offset(-1), Offset(-1)
-	o := Options{Reading: reading, From: j.first, To: j.last, Tell: func(r *Range) error {
+	o := Options{From: j.first, To: j.last, Tell: func(r *Range) error {
 		if r.Kind == Identical || r.Kind == SameRecords || int64(r.LastOffset) < j.first || int64(r.FirstOffset) > j.last {
 			return nil
 		}
@@ -206,17 +233,7 @@ func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition, read
 		last = r.LastOffset
 		return nil
 	}}
-	a, err := Of(pair[0])
-	if err != nil {
-		return -1, err
-	}
-	defer a.Close()
-	b, err := Of(pair[1])
-	if err != nil {
-		return -1, err
-	}
-	defer b.Close()
-	s, err := Replicas(ctx, a, b, o)
+	s, err := Replicas(ctx, &logdir.Target{Partition: pair[0]}, &logdir.Target{Partition: pair[1]}, o)
 	if err != nil || first < 0 {
 		return -1, err
 	}

@@ -8,58 +8,19 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
-
-// Source is a replica: its logs by offset.
-type Source struct {
-	Path string
-	Logs []logdir.Entry
-	// Epochs is its leader-epoch-checkpoint, nil if there is none.
-	Epochs *logdir.Entry
-	// TopicID is nil if unknown.
-	TopicID *statefile.UUID
-
-	picture *logdir.Picture // opens the logs; nil means from disk
-}
-
-// Of returns the replica in a partition directory as it is now, even if a broker
-// keeps writing. The caller closes it.
-func Of(p *logdir.Partition) (*Source, error) {
-	picture, err := p.Hold((*logdir.Partition).Logs)
-	if err != nil {
-		return nil, err
-	}
-	s := &Source{Path: p.Path, Logs: picture.Logs(), Epochs: picture.LeaderEpochs, picture: picture}
-	if name, err := digest.NameOf(picture.Partition); err == nil && name.HasID() {
-		s.TopicID = &name.ID
-	}
-	// Files that can't be read would look like missing ones.
-	if err := picture.Unread(); err != nil {
-		s.Close()
-		return nil, err
-	}
-	return s, nil
-}
-
-// Close closes the open files.
-func (s *Source) Close() {
-	if s != nil {
-		s.picture.Close()
-	}
-}
 
 // side is a replica being read: its next batch, and the state after the previous
 // ones.
 type side struct {
-	source  *Source
-	logs    []logdir.Entry // the logs to read
-	replica Replica
-	epochs  leaderepoch.Builder
+	checkpoint leaderepoch.History
+	to         int64          // see Options.To
+	logs       []logdir.Entry // the logs to read
+	replica    Replica
+	epochs     leaderepoch.Builder
 
 	pull func() (*recordbatch.Batch, error, bool)
-	stop func()
 
 	head        *recordbatch.Batch // nil at the end
 	first, last int64              // offsets of head
@@ -69,50 +30,36 @@ type side struct {
 	afterDamage bool               // whether there is damage directly before head
 	damage      bool
 
-	beside  logdir.Beside
 	decoder recordbatch.Decoder // for records
 	span    recordbatch.Decoder // for offsets
 }
 
-func newSide(ctx context.Context, source *Source, o *Options) *side {
-	s := &side{source: source, logs: o.chosen(source.Logs), replica: Replica{Path: source.Path, TopicID: source.TopicID, LogStartOffset: -1, LeaderEpoch: -1}}
+// readSide calls read with a replica, during a view of its partition.
+func readSide(ctx context.Context, t *logdir.Target, o *Options, read func(*side) error) error {
+	s := &side{to: o.To, replica: Replica{Path: t.Path, LogStartOffset: -1, LeaderEpoch: -1}}
 	s.decoder.Within(ctx)
-	s.pull, s.stop = iter.Pull2(s.read(ctx, o))
-	return s
-}
-
-// read yields the batches of all logs; damage is yielded as an error.
-func (s *side) read(ctx context.Context, o *Options) iter.Seq2[*recordbatch.Batch, error] {
-	return func(yield func(*recordbatch.Batch, error) bool) {
-		for i := range s.logs {
-			if !s.readLog(ctx, &s.logs[i], o, yield) {
-				return
+	p := t.Partition
+	if t.File != nil {
+		p, s.logs = t.File.Partition(), []logdir.Entry{*t.File}
+	}
+	return p.View(ctx, func(v *logdir.View) error {
+		if t.File == nil {
+			// Files that can't be read would look like missing ones.
+			if err := v.Unread(); err != nil {
+				return err
+			}
+			s.logs, s.checkpoint = v.Logs(), v.Epochs().Value.Entries
+			if name, err := digest.NameOf(v.Partition); err == nil && name.HasID() {
+				s.replica.TopicID = &name.ID
 			}
 		}
-	}
-}
-
-func (s *side) readLog(ctx context.Context, e *logdir.Entry, o *Options, yield func(*recordbatch.Batch, error) bool) bool {
-	f, size, err := s.source.picture.Open(e.Path)
-	if err != nil {
-		return yield(nil, err)
-	}
-	defer func() { _ = f.Close() }()
-	s.file = e.Path
-	options := recordbatch.Options{File: e.Path}
-	if e.File.HasOffset {
-		options.Base = e.File.BaseOffset
-		s.end = max(s.end, e.File.BaseOffset)
-	}
-	for b, err := range recordbatch.NewScanner(o.Reading.Of(f), size, options).Batches() {
-		if ctx.Err() != nil {
-			return yield(nil, ctx.Err())
-		}
-		if o.To > 0 && b != nil && b.BaseOffset() > o.To || !yield(b, err) {
-			return false
-		}
-	}
-	return true
+		var stop func()
+		s.pull, stop = iter.Pull2(v.Batches(logdir.ScanOptions{Logs: s.logs, From: o.From, Begin: func(log *logdir.Entry) {
+			s.file, s.end = log.Path, max(s.end, log.File.BaseOffset)
+		}}))
+		defer stop()
+		return read(s)
+	})
 }
 
 // advance moves to the next intact batch in order.
@@ -123,14 +70,11 @@ func (s *side) advance() error {
 	s.head, s.afterDamage = nil, s.damage
 	for {
 		b, err, ok := s.pull()
-		if !ok {
+		if !ok || s.to > 0 && b != nil && b.BaseOffset() > s.to {
 			s.afterDamage = s.damage
 			return nil
 		}
-		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			if s.beside.IsWriting(damage) {
-				continue
-			}
+		if _, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			s.replica.Damaged++
 			s.damage = true
 			continue

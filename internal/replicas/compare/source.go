@@ -1,92 +1,96 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"slices"
 
-	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Set is the partitions at one path: a log dir, a partition directory, or a digest.
+// set is the partitions at one path: a log dir, a partition directory, or a digest.
 // Directories only have the path, the header and the names of a digest file.
-type Set struct {
+type set struct {
 	*digest.File
-	dirs  []*logdir.Partition // directories of these names, nil for a digest
-	state *evidence.Dir
+	dirs []*logdir.Partition // directories of these names, nil for a digest
 }
 
-// OpenDigest opens a digest file. The error is digest.ErrNotDigest for other files.
-func OpenDigest(path string) (*Set, error) {
-	f, err := digest.Open(path)
+// openSets opens the targets of a store, and reports those that can't be read: the
+// digest of one broker may be damaged, and the others must still be compared.
+func openSets(ctx context.Context, s *store.Store, failed func(error)) (sets []*set) {
+	for _, t := range s.Targets() {
+		one, err := openSet(ctx, s, t)
+		if err != nil {
+			failed(err)
+		}
+		if one != nil {
+			sets = append(sets, one)
+		}
+	}
+	return sets
+}
+
+func closeSets(sets []*set) {
+	for _, s := range sets {
+		_ = s.Close()
+	}
+}
+
+// openSet joins the errors of everything that could not be read. The set has the rest.
+func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error) {
+	if t.File != nil {
+		f, err := digest.Open(s.FS(), t.Path)
+		if errors.Is(err, digest.ErrNotDigest) {
+			err = fmt.Errorf("%s: compare takes log dirs, partition directories and digests", t.Path)
+		}
+		if err != nil {
+			return nil, err
+		}
+		f.Dirs = []string{t.Path} // those of other machines have the same names
+		return &set{File: f}, nil
+	}
+	header, err := digest.HeaderOf(cmp.Or(t.LogDir(), new(logdir.Dir)))
 	if err != nil {
 		return nil, err
 	}
-	f.Dirs = []string{path} // those of other machines have the same names
-	return &Set{File: f}, nil
-}
-
-// OpenPartition opens a partition directory.
-func OpenPartition(p *logdir.Partition) (*Set, error) {
-	s, err := newSet(p.Path, logdir.Parent(p.Path), nil)
-	if err != nil {
-		return nil, err
-	}
-	return s, s.add(p)
-}
-
-// newSet reads the metadata of the log dir that contains the partitions.
-func newSet(path, dir string, clusters evidence.Clusters) (*Set, error) {
-	state, err := evidence.OpenDir(dir, clusters)
-	return &Set{File: &digest.File{Path: path, Header: *digest.HeaderOf(state), Closer: io.NopCloser(nil)}, state: state}, err
-}
-
-func (s *Set) add(p *logdir.Partition) error {
-	name, err := digest.NameOf(p)
-	if err == nil {
-		s.Refs, s.dirs = append(s.Refs, digest.Ref{Name: name}), append(s.dirs, p)
-	}
-	return err
-}
-
-// OpenDir opens a log dir with the partitions in use. The error joins everything that
-// could not be read, and the set has the rest.
-func OpenDir(ctx context.Context, d *logdir.Dir) (*Set, error) {
-	clusters, err := evidence.Load(ctx, []string{d.Path})
-	s, failed := newSet(d.Path, d.Path, clusters)
-	errs := []error{err, failed, d.Unread()}
-	for i := range d.Partitions {
-		ref := &d.Partitions[i]
-		if ref.Dir.Marker != logdir.NoMarker {
-			continue
+	opened := &set{File: &digest.File{Path: t.Path, Header: *header, Closer: io.NopCloser(nil)}}
+	there := make(map[digest.Name]bool)
+	add := func(p *logdir.Partition, err error) error {
+		name, unread := digest.NameOf(p)
+		if err = cmp.Or(err, unread); err == nil {
+			opened.Refs, opened.dirs, there[name] = append(opened.Refs, digest.Ref{Name: name}), append(opened.dirs, p), true
 		}
-		p, err := ref.Open()
-		if err == nil {
-			err = s.add(p)
-		}
-		errs = append(errs, err)
+		return err
 	}
-	s.Absent, err = digest.Absent(ctx, s.state, func(n digest.Name) bool {
-		return slices.ContainsFunc(s.Refs, func(r digest.Ref) bool { return r.Name == n })
-	})
-	return s, errors.Join(append(errs, err)...)
+	if t.Dir == nil {
+		return opened, add(t.Partition, nil)
+	}
+	_, err = s.Copy(t.Dir)
+	errs := []error{err, t.Dir.Unread(), s.DirEvidence(t.Dir).Unread()}
+	for _, ref := range t.Dir.Partitions {
+		if ref.Dir.Marker == logdir.NoMarker {
+			errs = append(errs, add(ref.Open()))
+		}
+	}
+	opened.Absent = digest.Absent(ctx, s, t.Dir, there)
+	return opened, errors.Join(errs...)
 }
 
 // load returns the digest of a partition. It reads the whole partition, unless the
 // set is a digest.
-func (s *Set) load(ctx context.Context, i int, reading ratelimit.Reading) (*digest.Partition, error) {
+func (s *set) load(ctx context.Context, from *store.Store, i int) (*digest.Partition, error) {
 	if s.dirs == nil {
 		return s.Load(s.Refs[i])
 	}
-	return digest.Of(ctx, s.dirs[i], s.state, reading)
+	return digest.Of(ctx, from, s.dirs[i])
 }
 
 // pathOf returns the path of a copy: the directory of the partition, or the digest.
-func (s *Set) pathOf(i int) string {
+func (s *set) pathOf(i int) string {
 	if s.dirs == nil || i == absent {
 		return s.Path
 	}

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -57,7 +56,7 @@ var errTooManyKeys = errors.New("too many keys")
 
 // compare returns where copies lack or contradict a record that all of them must
 // have.
-func (s *survivors) compare(ctx context.Context, reading ratelimit.Reading) (list []difference, err error) {
+func (s *survivors) compare(ctx context.Context) (list []difference, err error) {
 	surviving.Lock()
 	defer surviving.Unlock()
 	s.seed = maphash.MakeSeed()
@@ -70,7 +69,7 @@ func (s *survivors) compare(ctx context.Context, reading ratelimit.Reading) (lis
 			s.keys = map[uint64]newest{}
 			for i := range s.logs {
 				if s.logs[i] != nil && err == nil {
-					err = s.read(ctx, i, reading)
+					err = s.logs[i].View(ctx, func(v *logdir.View) error { return s.read(ctx, i, v) })
 				}
 			}
 			list = s.missing(list)
@@ -83,45 +82,18 @@ func (s *survivors) compare(ctx context.Context, reading ratelimit.Reading) (lis
 }
 
 // read adds the records of a copy.
-func (s *survivors) read(ctx context.Context, i int, reading ratelimit.Reading) error {
-	picture, err := s.logs[i].Hold(digest.Logs)
-	if err != nil {
-		return err
-	}
-	defer picture.Close()
-	covered := int64(-1)
+func (s *survivors) read(ctx context.Context, i int, v *logdir.View) error {
 	var decoder recordbatch.Decoder
 	decoder.Within(ctx)
-	for _, log := range digest.Logs(picture.Partition) {
-		if log.File.BaseOffset < covered {
-			continue
+	for b, err := range v.Batches(logdir.ScanOptions{}) {
+		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
+			continue // reported as another difference
 		}
-		f, size, err := picture.Open(log.Path)
 		if err != nil {
 			return err
 		}
-		end := int64(0)
-		for b, err := range recordbatch.NewScanner(reading.Of(f), size, recordbatch.Options{File: log.Path, Base: log.File.BaseOffset}).Batches() {
-			var damage *recordbatch.CorruptError
-			if errors.As(err, &damage) {
-				continue // reported as another difference
-			}
-			if err == nil {
-				err = ctx.Err()
-			}
-			if err == nil {
-				err = s.batch(i, b, &decoder)
-			}
-			if err != nil {
-				return errors.Join(fmt.Errorf("%s: %w", log.Path, err), f.Close())
-			}
-			end = b.LastOffset() + 1
-		}
-		if log.File.Suffix == logdir.Swap {
-			covered = end
-		}
-		if err := f.Close(); err != nil {
-			return err
+		if err := s.batch(i, b, &decoder); err != nil {
+			return fmt.Errorf("%s: %w", v.Path, err)
 		}
 	}
 	return nil

@@ -2,14 +2,13 @@ package compare
 
 import (
 	"fmt"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // entry is a record of a compacted topic.
@@ -35,7 +34,7 @@ func cleaned(log []entry, to int64, tombstones bool) []entry {
 
 // writeLog writes a log dir with one compacted partition that was cleaned up to an
 // offset.
-func writeLog(t *testing.T, log []entry, to int64) *Set {
+func writeLog(t *testing.T, log []entry, to int64) string {
 	t.Helper()
 	dir := t.TempDir()
 	s := batchtest.NewSegment(0)
@@ -58,20 +57,7 @@ func writeLog(t *testing.T, log []entry, to int64) *Set {
 			t.Fatal(err)
 		}
 	}
-	return openDir(t, dir)
-}
-
-func openDir(t *testing.T, dir string) *Set {
-	t.Helper()
-	target, err := logdir.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	set, err := OpenDir(t.Context(), target.Dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return set
+	return dir
 }
 
 // Replicas may be cleaned up to different offsets, and may lag: nothing is
@@ -89,7 +75,7 @@ func TestSurvivors(t *testing.T) {
 			}
 			log = append(log, e)
 		}
-		var sets []*Set
+		var sets []string
 		var logs [3][]entry
 		var reached [3]int64
 		for i := range logs {
@@ -117,7 +103,7 @@ func TestSurvivors(t *testing.T) {
 		if p.Verdict == Compacted {
 			continue // no other log reaches far enough to prove it
 		}
-		if found++; !p.Verdict.Alarm() || int64(p.FirstOffset) > gone.offset || int64(p.LastOffset) < gone.offset || !slices.Contains(p.Odd, sets[odd].dirs[0].Path) {
+		if found++; !p.Verdict.Alarm() || int64(p.FirstOffset) > gone.offset || int64(p.LastOffset) < gone.offset || !slices.Contains(p.Odd, filepath.Join(sets[odd], "t-0")) {
 			t.Errorf("seed %d: without %+v: %+v", seed, gone, p)
 		}
 	}
@@ -126,9 +112,9 @@ func TestSurvivors(t *testing.T) {
 	}
 }
 
-func only(t *testing.T, sets []*Set) (only *Partition) {
+func only(t *testing.T, sets []string) (only *Partition) {
 	t.Helper()
-	_, err := Sets(t.Context(), sets, SetOptions{Workers: 1, Failed: func(err error) { t.Fatal(err) }, Tell: func(p *Partition) error { only = p; return nil }})
+	_, err := Sets(t.Context(), storetest.Open(t, sets...), SetOptions{Failed: func(err error) { t.Fatal(err) }, Tell: func(p *Partition) error { only = p; return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

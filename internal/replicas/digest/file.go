@@ -2,6 +2,7 @@ package digest
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 )
 
 // The file of a digest, digest.kfd:
@@ -24,8 +26,8 @@ import (
 const magic = "kfd\x01"
 
 // maxEntry limits the size of an entry. It is enough for a partition with a million
-// leader epochs.
-const maxEntry = 16 << 20
+// leader epochs, and for the largest extension.
+const maxEntry = 64 << 20
 
 // Header is what a digest contains besides its partitions.
 type Header struct {
@@ -35,6 +37,11 @@ type Header struct {
 	// Absent are partitions that the cluster's metadata assigns to these log dirs
 	// but that don't exist.
 	Absent []Name
+	// Stopped means that no broker was running, so a log's end is final.
+	Stopped bool
+	// Inventory is what a repair on another machine needs to know about a stopped
+	// broker. The digests of a scrub have none.
+	Inventory *inventory.Broker
 }
 
 // Ref identifies a partition in a File before it is loaded.
@@ -70,7 +77,11 @@ func Write(w io.Writer, h *Header, partitions []*Partition) error {
 		_, _ = out.Write(binary.AppendUvarint(nil, uint64(len(data))))
 		_, _ = out.Write(data)
 	}
-	entry(appendHeader(nil, h))
+	header, err := appendExtension(appendHeader(nil, h), h)
+	if err != nil {
+		return err
+	}
+	entry(header)
 	for _, p := range partitions {
 		entry(appendPartition(nil, p))
 	}
@@ -78,14 +89,14 @@ func Write(w io.Writer, h *Header, partitions []*Partition) error {
 	if err := out.Flush(); err != nil {
 		return err
 	}
-	_, err := w.Write(sum.Sum(nil))
+	_, err = w.Write(sum.Sum(nil))
 	return err
 }
 
 // Open reads a digest file once and keeps the names of its partitions. The file
 // stays open for Load. The error is ErrNotDigest for a file of another kind.
-func Open(path string) (*File, error) {
-	f, size, err := logdir.OpenFile(path)
+func Open(fsys *logdir.FS, path string) (*File, error) {
+	f, size, err := fsys.OpenFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +129,7 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 		return nil, err
 	}
 	d := &File{r: r}
-	var data []byte
+	var data, extension []byte
 	for first := true; ; first = false {
 		n, err := binary.ReadUvarint(in)
 		if err != nil {
@@ -140,6 +151,7 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 		p := parser{data: data[:n]}
 		if first {
 			d.Header = p.header()
+			extension = bytes.Clone(p.data)
 		} else {
 			d.Refs = append(d.Refs, Ref{p.name(), position, int(n)})
 		}
@@ -154,7 +166,7 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 	if in.n != body || binary.BigEndian.Uint32(stored[:]) != sum.Sum32() {
 		return nil, ErrDamaged
 	}
-	return d, nil
+	return d, d.readExtension(extension)
 }
 
 // damaged returns ErrDamaged if the file ends too early, and other read errors as

@@ -9,31 +9,25 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 // digests returns the digest of a log dir.
 func digests(t testing.TB, path string) (*Header, []*Partition) {
 	t.Helper()
-	target, err := logdir.Open(path)
+	s := storetest.Open(t, path)
+	h, err := HeaderOf(s.Dirs()...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	around, err := evidence.OpenDir(path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := HeaderOf(around)
 	h.Absent = []Name{{"gone", statefile.UUID{1}, 3}}
 	var list []*Partition
-	for _, ref := range target.Dir.Partitions {
-		p, err := ref.Open()
+	for p, err := range s.Partitions() {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := Of(t.Context(), p, around, nil)
+		d, err := Of(t.Context(), s, p)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +47,7 @@ func TestFile(t *testing.T) {
 	if err := os.WriteFile(path, out.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Open(path)
+	f, err := Open(nil, path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,52 +75,6 @@ func TestFile(t *testing.T) {
 	for _, n := range []int{0, 3, 4, 8, out.Len() - 1} {
 		if _, err := read(bytes.NewReader(out.Bytes()[:n]), int64(n)); err == nil || n < 3 && !errors.Is(err, ErrNotDigest) {
 			t.Errorf("%d bytes: %v", n, err)
-		}
-	}
-}
-
-// The cleaner of a running broker may have gone beyond its checkpoint.
-func TestRunningCleaner(t *testing.T) {
-	path := filepath.Join(fixture.State(t, "interrupted-cleaner", "a/8-completed/after"), "a/8-completed/after")
-	if err := os.WriteFile(filepath.Join(path, "cleaner-offset-checkpoint"), []byte("0\n1\nc1 0 444\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	around, err := evidence.OpenDir(path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := logdir.OpenPartition(filepath.Join(path, "c1-0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, live := range []bool{false, true} {
-		around.Live = live
-		if d, err := Of(t.Context(), p, around, nil); err != nil || !live && d.CleanedTo != 444 || live && d.CleanedTo != d.End {
-			t.Errorf("running %v: %+v, %v", live, d, err)
-		}
-	}
-}
-
-// A partition isn't absent if it could not be opened, or was created after the listing
-// of the log dir.
-func TestAbsent(t *testing.T) {
-	path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
-	clusters, err := evidence.Load(t.Context(), []string{path})
-	if err != nil {
-		t.Fatal(err)
-	}
-	around, err := evidence.OpenDir(path, clusters)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {
-		t.Fatal(err)
-	}
-	for _, live := range []bool{false, true} {
-		around.Live = live
-		list, err := Absent(t.Context(), around, func(n Name) bool { return n.String() != "three-0" && n.String() != "txn-0" })
-		if err != nil || len(list) != 1 || list[0].String() != "txn-0" {
-			t.Errorf("running %v: %v, %v", live, list, err)
 		}
 	}
 }

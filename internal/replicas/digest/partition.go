@@ -3,14 +3,15 @@ package digest
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"math"
-	"slices"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Name identifies a partition. ID is the topic id, all zeros if unknown.
@@ -53,60 +54,37 @@ type Partition struct {
 	ReadAt int64
 }
 
-// Logs returns the logs of a partition as the broker's next start leaves them, by
-// base offset. A .log.swap file replaces the segments that it covers. These are
-// known only after it was read; Join leaves them out.
-func Logs(p *logdir.Partition) []logdir.Entry {
-	logs := append(p.Logs(), p.Swapped()...)
-	slices.SortStableFunc(logs, func(a, b logdir.Entry) int {
-		// In reverse order of suffixes, "swap" comes before "".
-		return cmp.Or(cmp.Compare(a.File.BaseOffset, b.File.BaseOffset), cmp.Compare(b.File.Suffix, a.File.Suffix))
-	})
-	return logs
-}
-
-// Next returns the base offset of the log after logs[i], math.MaxInt64 for the last.
-func Next(logs []logdir.Entry, i int) int64 {
-	for _, e := range logs[i+1:] {
-		if e.File.BaseOffset > logs[i].File.BaseOffset && (logs[i].File.Suffix == logdir.NoSuffix || e.File.Suffix == logdir.Swap) {
-			return e.File.BaseOffset
-		}
+// Join makes the digest of a partition from those of the logs of its view; nil means
+// that a log wasn't read.
+func Join(from *store.Store, dir *logdir.Partition, logs []logdir.Entry, segments []*Segment) (*Partition, error) {
+	name, err := NameOf(dir)
+	if err = errors.Join(err, dir.Epochs().Unread()); err != nil {
+		return nil, err
 	}
-	return math.MaxInt64
-}
-
-// Join makes the digest of a partition from those of its logs, as listed by Logs;
-// nil means that a log wasn't read. checkpoint is its leader-epoch-checkpoint, nil
-// if there is none.
-func Join(name Name, logs []logdir.Entry, segments []*Segment, around *evidence.Dir, checkpoint leaderepoch.History) *Partition {
-	p := &Partition{Name: name, Start: -1}
-	covered, bytes := int64(-1), int64(0)
+	p := &Partition{Name: name, HighWatermark: -1}
+	if offset, ok := dir.Checkpointed(logdir.KindHighWatermarks); ok {
+		p.HighWatermark = offset
+	}
+	bytes, cleaned := int64(0), false
 	for i := range logs {
 		bytes += logs[i].Size
 	}
-	known, cleaned := around.Offsets(name.Topic, name.Number), false
 	for i, s := range segments {
 		base := logs[i].File.BaseOffset
-		if base < covered {
-			continue
-		}
-		if p.Start < 0 {
+		if i == 0 {
 			p.Start = base
 		}
 		p.End = max(p.End, base)
 		if s == nil {
-			next := Next(logs, i)
+			next := LogAt(logs, i).Next
 			if next == math.MaxInt64 { // the log has at least what was acknowledged
-				next = max(base, known.HighWatermark)
+				next = max(base, p.HighWatermark)
 				p.End = next
 			}
 			if logs[i].Size > 0 {
 				p.Unread = addRange(p.Unread, Range{base, max(base, next-1)})
 			}
 			continue
-		}
-		if logs[i].File.Suffix == logdir.Swap {
-			covered = s.End
 		}
 		p.End = max(p.End, s.End)
 		p.Cells.Add(s.Cells, mostCells(bytes))
@@ -120,17 +98,17 @@ func Join(name Name, logs []logdir.Entry, segments []*Segment, around *evidence.
 		}
 		cleaned = cleaned || s.Cleaned
 	}
-	p.Start = max(p.Start, 0)
-	if leaderepoch.Sound(checkpoint) {
+	if checkpoint := dir.Epochs().Value.Entries; leaderepoch.Sound(checkpoint) {
 		p.Epochs = checkpoint
 	}
-	p.LogStart, p.HighWatermark, p.CleanedTo = max(known.LogStart, p.Start), known.HighWatermark, max(known.CleanedTo, 0)
-	compacted := cleaned || known.CleanedTo >= 0 || around.Cluster != nil && around.Cluster.Compacted(name.Topic)
+	start, _ := dir.Checkpointed(logdir.KindLogStarts)
+	cleanedTo, recorded := dir.Checkpointed(logdir.KindCleanerOffsets)
+	p.LogStart, p.CleanedTo = max(start, p.Start), max(cleanedTo, 0)
 	switch {
-	case around.Live && compacted:
+	case dir.Running() && (cleaned || from.Config(dir).Policy() == evidence.PolicyCompact):
 		p.CleanedTo = p.End // it may roll and clean any segment before that is read
-	case cleaned && known.CleanedTo < 0:
+	case cleaned && !recorded:
 		p.CleanedTo = logs[len(logs)-1].File.BaseOffset // an interrupted cleaning leaves no entry
 	}
-	return p
+	return p, nil
 }

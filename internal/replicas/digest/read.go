@@ -5,16 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
-	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Unreadable is the topic id for a damaged partition.metadata, from which the real
@@ -24,42 +20,28 @@ var Unreadable = statefile.UUID{0xff}
 // NameOf returns the name of a partition in use, with its topic id if
 // partition.metadata has one. A crash can leave an empty file.
 func NameOf(p *logdir.Partition) (Name, error) {
-	n := Name{Topic: p.Dir.Topic, Number: p.Dir.Partition}
-	if p.Metadata == nil {
-		return n, nil
+	id := p.TopicID()
+	if id.Damaged() && id.Size > 0 {
+		id.Value = Unreadable
 	}
-	m, err := statefile.ReadFile(p.Metadata.Path, statefile.ReadPartitionMetadata)
-	switch {
-	case err == nil:
-		n.ID = m.TopicID
-	case statefile.Damage(err) == nil:
-		return n, logdir.Listed(p.Metadata.Path, err)
-	case p.Metadata.Size > 0:
-		n.ID = Unreadable
-	}
-	return n, nil
+	return Name{p.Dir.Topic, id.Value, p.Dir.Partition}, id.Unread()
 }
 
-// EpochsOf returns the leader-epoch-checkpoint of a partition, nil if it is missing
-// or damaged.
-func EpochsOf(p *logdir.Partition) (leaderepoch.History, error) {
-	if p.LeaderEpochs == nil {
-		return nil, nil
+// HeaderOf returns the header for the log dirs of one broker. It fails if they belong
+// to several.
+func HeaderOf(dirs ...*logdir.Dir) (*Header, error) {
+	h := &Header{BrokerID: -1, Stopped: !slices.ContainsFunc(dirs, (*logdir.Dir).Running)}
+	for _, d := range dirs {
+		one := Header{BrokerID: d.Node(), Dirs: []string{d.Path}}
+		if id := d.Meta().Value.ClusterID; id != nil {
+			one.ClusterID = *id
+		}
+		h.Dirs = append(h.Dirs, d.Path)
+		if err := h.SameBroker(&one); err != nil {
+			return nil, err
+		}
 	}
-	epochs, err := statefile.ReadFile(p.LeaderEpochs.Path, statefile.ReadLeaderEpochs)
-	if err != nil && statefile.Damage(err) == nil {
-		return nil, logdir.Listed(p.LeaderEpochs.Path, err)
-	}
-	return epochs.Entries, nil
-}
-
-// HeaderOf returns the header for a log dir.
-func HeaderOf(d *evidence.Dir) *Header {
-	h := &Header{BrokerID: d.Node(), Dirs: []string{d.Path}}
-	if d.Meta != nil && d.Meta.ClusterID != nil {
-		h.ClusterID = *d.Meta.ClusterID
-	}
-	return h
+	return h, nil
 }
 
 // SameCluster fails if the headers have different cluster ids.
@@ -83,65 +65,63 @@ func (h *Header) SameBroker(o *Header) error {
 }
 
 // Of makes the digest of a partition by reading all of it, as it was at one moment.
-func Of(ctx context.Context, p *logdir.Partition, around *evidence.Dir, reading ratelimit.Reading) (*Partition, error) {
-	picture, err := p.Hold(Logs)
-	if err != nil {
-		return nil, err
-	}
-	defer picture.Close()
-	name, err := NameOf(picture.Partition)
-	checkpoint, epochErr := EpochsOf(picture.Partition)
-	if err := errors.Join(err, epochErr, picture.Unread()); err != nil {
-		return nil, err
-	}
-	logs := Logs(picture.Partition)
-	segments := make([]*Segment, len(logs))
-	var beside logdir.Beside
-	for i := range logs {
-		segments[i] = &Segment{}
-		f, size, err := picture.Open(logs[i].Path)
-		if err != nil {
-			return nil, err
+func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition, err error) {
+	err = p.View(ctx, func(v *logdir.View) error {
+		if err := v.Unread(); err != nil {
+			return err
 		}
-		log := Log{File: logs[i].Path, Base: logs[i].File.BaseOffset, Next: Next(logs, i), Beside: &beside}
-		_, err = segments[i].Read(ctx, reading.Of(f), size, log)
-		if err := errors.Join(err, f.Close()); err != nil {
-			return nil, fmt.Errorf("%s: %w", logs[i].Path, err)
+		logs := v.Logs()
+		segments := make([]*Segment, len(logs))
+		for i := range logs {
+			segments[i] = new(Segment)
+			f, size, err := logs[i].Open()
+			if err != nil {
+				return err
+			}
+			_, err = segments[i].Read(ctx, f, size, LogAt(logs, i))
+			if err := errors.Join(err, f.Close()); err != nil {
+				return fmt.Errorf("%s: %w", logs[i].Path, err)
+			}
 		}
-	}
-	d := Join(name, logs, segments, around, checkpoint)
-	d.ReadAt = time.Now().UnixMilli()
-	return d, nil
+		if d, err = Join(s, v.Partition, logs, segments); err == nil {
+			d.ReadAt = time.Now().UnixMilli()
+		}
+		return err
+	})
+	return d, err
 }
 
 // Absent returns the partitions that the cluster's metadata assigns to a log dir
 // but that don't exist. Partitions that are being moved to the broker may be
 // missing. A running broker gets some time to create partitions, and may have
 // deleted others, so the metadata is read again.
-func Absent(ctx context.Context, d *evidence.Dir, there func(Name) bool) ([]Name, error) {
-	list := lacking(d, there)
-	if new(logdir.Patience).Until(ctx, func() bool { return d.Live }, func() bool {
+func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]bool) []Name {
+	list := slices.DeleteFunc(assigned(s, d), func(n Name) bool { return there[n] })
+	if len(list) == 0 {
+		return nil
+	}
+	partition := func(n Name) *logdir.Partition {
+		return d.Absent(logdir.PartitionDir{Topic: n.Topic, Partition: n.Number})
+	}
+	if partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
-			_, err := os.Lstat(filepath.Join(d.Path, n.String()))
+			_, err := s.FS().Stat(partition(n).Path)
 			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable
 		})
 		return len(list) == 0
-	}) || !d.Live {
-		return list, nil
+	}) || !d.Running() {
+		return list
 	}
-	clusters, err := evidence.Load(ctx, []string{d.Path})
-	if err != nil {
-		return nil, err
-	}
-	now, err := evidence.OpenDir(d.Path, clusters)
-	return lacking(now, func(n Name) bool { return !slices.Contains(list, n) }), err
+	return slices.DeleteFunc(assigned(s, s.Reload(d)), func(n Name) bool { return !slices.Contains(list, n) })
 }
 
-func lacking(d *evidence.Dir, there func(Name) bool) (list []Name) {
-	for topic, number := range d.Assigned() {
-		name := Name{topic.Name, topic.ID, number}
-		if !slices.Contains(topic.Partitions[number].Adding, d.Node()) && !there(name) {
-			list = append(list, name)
+// assigned leaves out topics that are newer than the log dir, which may be a backup.
+func assigned(s *store.Store, d *logdir.Dir) (list []Name) {
+	own, _ := s.Copy(d)
+	for topic, number := range s.DirEvidence(d).Assigned() {
+		known := own == nil || own.Topic(topic.Name, topic.ID) != nil
+		if known && !slices.Contains(topic.Partitions[number].Adding, d.Node()) {
+			list = append(list, Name{topic.Name, topic.ID, number})
 		}
 	}
 	return list

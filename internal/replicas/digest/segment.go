@@ -8,44 +8,58 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Segment is the digest of one log. The zero value means that nothing was read.
+// Segment is the digest of one log. The zero value means that nothing was read. It is
+// stored in the state of a scrub.
 type Segment struct {
-	Cells Cells
+	Cells Cells `json:"Cells"`
 	// End is the offset after its last batch, 0 if it has none.
-	End int64
+	End int64 `json:"End"`
 	// Epochs are the leader epochs of its batches.
-	Epochs leaderepoch.History
+	Epochs leaderepoch.History `json:"Epochs"`
 	// Damaged are the offsets of damaged batches, at most mostDamaged ranges.
-	Damaged []Range
+	Damaged []Range `json:"Damaged"`
 	// Cleaned means that a batch has fewer records than offsets: only the cleaner
 	// leaves such batches.
-	Cleaned bool
+	Cleaned bool `json:"Cleaned"`
 
 	// Position is where the next Read continues: after the last intact batch, which
 	// begins at LastPosition and has the sum LastSum.
-	Position, LastPosition int64
-	LastSum                uint64
+	Position     int64  `json:"Position"`
+	LastPosition int64  `json:"LastPosition"`
+	LastSum      uint64 `json:"LastSum"`
 }
 
 // Range is a range of offsets, both inclusive.
-type Range struct{ First, Last int64 }
+type Range struct {
+	First int64 `json:"First"`
+	Last  int64 `json:"Last"`
+}
 
 // mostDamaged limits the ranges of damage in a digest. The last range covers the
 // rest.
 const mostDamaged = 8
 
-// Log describes a log, and how to treat damage in it.
+// Log is a log with the offsets that it may have.
 type Log struct {
-	File string
+	*logdir.Entry
 	Base int64
 	// Next is the base offset of the next segment, math.MaxInt64 for the newest.
 	Next int64
-	// Beside recognizes what a running broker is writing: it isn't damage.
-	Beside *logdir.Beside
+}
+
+// LogAt returns one of the logs of a view.
+func LogAt(logs []logdir.Entry, i int) Log {
+	log := Log{&logs[i], logs[i].File.BaseOffset, math.MaxInt64}
+	if i+1 < len(logs) {
+		log.Next = logs[i+1].File.BaseOffset
+	}
+	return log
 }
 
 // Read continues where the previous Read ended. It starts again if the last batch
@@ -60,14 +74,11 @@ func (s *Segment) Read(ctx context.Context, r io.ReaderAt, size int64, log Log) 
 	// Damage at the end is read again.
 	s.Damaged = slices.DeleteFunc(s.Damaged, func(r Range) bool { return r.First >= s.End })
 	var epochs leaderepoch.Builder
-	options := recordbatch.Options{File: log.File, Base: log.Base, From: s.Position}
-	for b, err := range recordbatch.NewScanner(r, size, options).Batches() {
-		if ctx.Err() != nil {
-			return damaged, ctx.Err()
-		}
+	options := recordbatch.Options{File: log.Path, Base: log.Base, From: s.Position}
+	for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, r), size, options).Batches() {
 		corrupt, ok := errors.AsType[*recordbatch.CorruptError](err)
 		switch {
-		case ok && log.Beside.IsWriting(corrupt):
+		case ok && log.Partition().Excuse(new(finding.FromCorrupt(corrupt))):
 		case ok:
 			damaged = true
 			s.damage(corrupt, log)

@@ -4,7 +4,6 @@ package scrub
 
 import (
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +14,9 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -73,10 +74,9 @@ func BenchmarkProduceBeside(b *testing.B) {
 
 // again verifies a whole log dir once more.
 func again(ctx context.Context, b *testing.B, dir string, rate int64) {
-	limiter := ratelimit.New(rate)
-	_, err := Run(ctx, []string{dir}, Options{
+	s := storetest.With(b, store.Options{FSOptions: logdir.FSOptions{Rate: rate}}, dir)
+	_, err := Run(ctx, s, Options{
 		State: b.TempDir(), Every: time.Nanosecond, Bytes: 1 << 40,
-		Reading:  func(r io.ReaderAt) io.ReaderAt { return limiter.ReaderAt(ctx, r) },
 		Verified: func(*Verified) error { return nil }, Finding: func(*finding.Finding) error { return nil }, Failed: func(err error) { b.Error(err) },
 	})
 	if err != nil && ctx.Err() == nil {

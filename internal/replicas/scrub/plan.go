@@ -2,6 +2,7 @@ package scrub
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -13,9 +14,8 @@ import (
 
 // log is a log in a listing, with its recorded state.
 type log struct {
-	logdir.Entry
-	key  string // absolute path
-	next int64  // base offset of the next one, math.MaxInt64 for the newest
+	digest.Log
+	key string // absolute path
 	// known is its record, nil if there is none or the file was replaced since.
 	known *record
 	// grown means that the broker has appended to it since it was read.
@@ -25,37 +25,38 @@ type log struct {
 // partition is a partition directory in a listing.
 type partition struct {
 	*logdir.Partition
-	dir  int // index of the log dir
 	logs []*log
 }
 
 // list lists the logs of the log dirs. Directories being deleted are left out.
-func (s *scrub) list() error {
+func (s *scrub) list(ctx context.Context) error {
 	var errs []error
-	for i, d := range s.dirs {
+	for _, d := range s.dirs {
 		errs = append(errs, d.Unread())
-		for j := range d.Partitions {
-			if d.Partitions[j].Dir.Marker == logdir.Delete {
+		for _, ref := range d.Partitions {
+			if ref.Dir.Marker == logdir.Delete {
 				continue
 			}
-			p, err := d.Partitions[j].Open()
-			if err != nil {
-				errs = append(errs, err)
-				continue
+			p, err := ref.Open()
+			if err == nil {
+				err = p.View(ctx, s.add)
 			}
-			part := &partition{Partition: p, dir: i}
-			entries := digest.Logs(p)
-			for k, e := range entries {
-				key, err := filepath.Abs(e.Path)
-				errs = append(errs, err)
-				l := &log{Entry: e, key: key, next: digest.Next(entries, k)}
-				l.recall(s.state.records[key])
-				part.logs = append(part.logs, l)
-			}
-			s.partitions = append(s.partitions, part)
+			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func (s *scrub) add(v *logdir.View) error {
+	dir, err := filepath.Abs(v.Path)
+	part, logs := &partition{Partition: v.Partition}, v.Logs()
+	for i := range logs {
+		l := &log{Log: digest.LogAt(logs, i), key: filepath.Join(dir, logs[i].Name)}
+		l.recall(s.state.records[l.key])
+		part.logs = append(part.logs, l)
+	}
+	s.partitions = append(s.partitions, part)
+	return err
 }
 
 // recall uses an earlier run's record, as far as it still applies to the file.

@@ -101,7 +101,7 @@ func (l *log) current() *digest.Segment {
 	if !l.grown {
 		return l.known.Segment
 	}
-	f, size, err := logdir.OpenFile(l.Path)
+	f, size, err := l.Open()
 	if err != nil {
 		return nil
 	}
@@ -120,31 +120,24 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 		if p.Dir.Marker != logdir.NoMarker {
 			continue
 		}
-		name, err := digest.NameOf(p.Partition)
-		if err != nil {
-			s.failed(err)
-			continue
-		}
-		there[name] = true
-		epochs, err := digest.EpochsOf(p.Partition)
-		s.failed(err)
 		entries, segments := make([]logdir.Entry, len(p.logs)), make([]*digest.Segment, len(p.logs))
 		read := int64(0)
 		for i, l := range p.logs {
-			entries[i] = l.Entry
+			entries[i] = *l.Entry
 			if l.known != nil {
 				segments[i], read = l.current(), max(read, l.known.Read)
 			}
 		}
-		d := digest.Join(name, entries, segments, s.around[p.dir], epochs)
-		d.ReadAt = read
-		list = append(list, d)
+		d, err := digest.Join(s.store, p.Partition, entries, segments)
+		if s.failed(err); err == nil {
+			d.ReadAt, there[d.Name] = read, true
+			list = append(list, d)
+		}
 	}
 	h := *s.header
-	for _, d := range s.around {
-		absent, err := digest.Absent(ctx, d, func(n digest.Name) bool { return there[n] })
-		s.failed(err)
-		h.Absent = append(h.Absent, absent...)
+	h.Stopped = h.Stopped && s.summary.BytesNever == 0 // else the ends may be those of an earlier run
+	for _, d := range s.dirs {
+		h.Absent = append(h.Absent, digest.Absent(ctx, s.store, d, there)...)
 	}
 	var out bytes.Buffer
 	err := digest.Write(&out, &h, list)

@@ -1,19 +1,18 @@
 package scrub
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/sanity"
 	"math"
 	"path/filepath"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 // Options configure a run.
@@ -23,9 +22,8 @@ type Options struct {
 	Every time.Duration
 	// Bytes and For limit a run; 0 means no limit. Without either, a run reads the
 	// share that is due for the time since the last one.
-	Bytes   int64
-	For     time.Duration
-	Reading ratelimit.Reading // wraps each log that is read
+	Bytes int64
+	For   time.Duration
 	// Verified is called for each segment after it was recorded, Finding for each
 	// finding in it.
 	Verified func(*Verified) error
@@ -60,7 +58,7 @@ type scrub struct {
 	options    Options
 	now        time.Time
 	dirs       []*logdir.Dir
-	around     []*evidence.Dir
+	store      *store.Store
 	header     *digest.Header
 	state      *state
 	partitions []*partition
@@ -74,13 +72,13 @@ const savePeriod = time.Minute
 
 // Run verifies a part of the log dirs of one broker. If ctx ends, the results until
 // then are kept.
-func Run(ctx context.Context, paths []string, o Options) (_ *Summary, err error) {
-	s := &scrub{options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
-	if err := s.open(ctx, paths); err != nil {
+func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err error) {
+	s := &scrub{store: from, unread: len(from.Failed()) > 0, options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
+	if err := s.open(); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.state.dir.Close()) }()
-	listed := s.list()
+	listed := s.list(ctx)
 	s.failed(listed)
 	runs := s.state.runs
 	if runs.Began == 0 {
@@ -100,53 +98,46 @@ func Run(ctx context.Context, paths []string, o Options) (_ *Summary, err error)
 
 // open opens the log dirs and the state directory. A log dir on a failed disk
 // doesn't keep the others from being verified.
-func (s *scrub) open(ctx context.Context, paths []string) error {
-	var failed []error
-	var dirs []string
-	for _, path := range paths {
-		target, err := logdir.Open(path)
-		if err == nil && target.Dir == nil {
-			err = fmt.Errorf("%s: isn't a log dir: scrub needs whole log dirs", path)
-		}
-		if err != nil {
-			failed = append(failed, err)
+func (s *scrub) open() (err error) {
+	var sources []string
+	for _, t := range s.store.Targets() {
+		if t.Dir == nil {
+			err = errors.Join(err, fmt.Errorf("%s: isn't a log dir: scrub needs whole log dirs", t.Path))
 			continue
 		}
-		s.dirs, dirs = append(s.dirs, target.Dir), append(dirs, path)
+		s.dirs, sources = append(s.dirs, t.Dir), append(sources, s.store.FS().Actual(t.Path))
+		s.failed(s.store.DirEvidence(t.Dir).Unread())
 	}
 	if len(s.dirs) == 0 {
-		return errors.Join(failed...)
+		return cmp.Or(err, errors.New("there is no log dir to scrub"))
 	}
-	for _, err := range failed {
-		s.failed(err)
+	_, unread := s.store.Clusters()
+	s.failed(errors.Join(err, unread))
+	if s.header, err = digest.HeaderOf(s.dirs...); err == nil {
+		err = s.sameBrokerAsBefore()
 	}
-	clusters, err := evidence.Load(ctx, dirs)
-	s.failed(err)
-	var headers []*digest.Header
-	for _, path := range dirs {
-		d, err := evidence.OpenDir(path, clusters)
-		s.failed(err)
-		s.around, headers = append(s.around, d), append(headers, digest.HeaderOf(d))
+	if err != nil {
+		return fmt.Errorf("%w: each broker needs its own state directory", err)
 	}
-	old := filepath.Join(s.options.State, digestFile)
-	if f, err := digest.Open(old); err == nil {
-		f.Dirs = []string{old}
-		headers = append(headers, &f.Header)
-		s.failed(f.Close())
-	}
-	s.header = headers[0]
-	for _, h := range headers[1:] {
-		if err := s.header.SameBroker(h); err != nil {
-			return fmt.Errorf("%w: each broker needs its own state directory", err)
-		}
-	}
-	s.header.Dirs = dirs
 	var damaged int
-	if s.state, damaged, err = openState(s.options.State, dirs); damaged > 0 {
+	if s.state, damaged, err = openState(s.options.State, sources); damaged > 0 {
 		s.failed(fmt.Errorf("%s: %d records are damaged: their logs will be verified again", filepath.Join(s.options.State, stateFile), damaged))
 	}
 	return err
 }
+
+// sameBrokerAsBefore compares the ids with those in the last digest, if that is readable.
+func (s *scrub) sameBrokerAsBefore() error {
+	path := DigestPath(s.options.State)
+	if old, err := digest.Open(s.store.FS(), path); err == nil {
+		old.Dirs = []string{path}
+		return errors.Join(s.header.SameBroker(&old.Header), old.Close())
+	}
+	return nil
+}
+
+// DigestPath returns the path of the digest in a state directory.
+func DigestPath(state string) string { return filepath.Join(state, digestFile) }
 
 // failed reports what could not be read.
 func (s *scrub) failed(err error) {
@@ -205,7 +196,7 @@ func (s *scrub) share() int64 {
 // log reads one log and records its new state. again means from the beginning. An
 // error ends the run.
 func (s *scrub) log(ctx context.Context, l *log, again bool) error {
-	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: l.next == math.MaxInt64, Segment: &digest.Segment{}}
+	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: l.Next == math.MaxInt64, Segment: &digest.Segment{}}
 	if !again {
 		r.Verified = l.known.Verified
 		r.Segment = l.known.Segment.Clone()
@@ -240,21 +231,21 @@ func (s *scrub) log(ctx context.Context, l *log, again bool) error {
 
 // read reads the log. damaged reports whether the file must be checked in detail.
 func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err error) {
-	f, size, err := logdir.OpenFile(l.Path)
+	f, size, err := l.Open()
 	if err != nil {
-		return false, logdir.Listed(l.Path, err)
+		return false, l.FS().Listed(l.Path, err)
 	}
 	info, err := f.Stat()
 	if err == nil {
 		r.Size, r.Modified = size, info.ModTime().UnixNano()
-		damaged, err = r.Segment.Read(ctx, s.options.Reading.Of(f), size, digest.Log{File: l.Path, Base: l.File.BaseOffset, Next: l.next, Beside: new(logdir.Beside)})
+		damaged, err = r.Segment.Read(ctx, f, size, l.Log)
 	}
 	return damaged || len(r.Segment.Damaged) > 0, errors.Join(err, f.Close())
 }
 
 // find checks the file in detail and reports the findings.
 func (s *scrub) find(ctx context.Context, l *log, r *record) error {
-	_, err := sanity.CheckFile(ctx, l.Entry, sanity.Options{Depth: sanity.Checksums, Reading: s.options.Reading}, func(f *finding.Finding) error {
+	_, err := sanity.CheckFile(ctx, *l.Entry, sanity.Options{Depth: sanity.Checksums}, func(f *finding.Finding) error {
 		switch f.Severity {
 		case finding.Error:
 			r.Errors++

@@ -3,19 +3,18 @@ package scrub
 import (
 	"bytes"
 	"fmt"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // broker writes a partition like a broker.
@@ -110,7 +109,7 @@ func run(t *testing.T, dir, state string, o Options) (*Summary, []string) {
 	o.Verified = func(v *Verified) error { files = append(files, filepath.Base(v.File)); return nil }
 	o.Finding = func(f *finding.Finding) error { t.Errorf("%+v", *f); return nil }
 	o.Failed = func(err error) { t.Error(err) }
-	s, err := Run(t.Context(), []string{dir}, o)
+	s, err := Run(t.Context(), storetest.Open(t, dir), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +132,7 @@ func TestDigestIsThatOfTheFiles(t *testing.T) {
 		if s.BytesNever != 0 || s.OpenErrors != 0 {
 			t.Errorf("%+v", s)
 		}
-		f, err := digest.Open(filepath.Join(state, digestFile))
+		f, err := digest.Open(nil, DigestPath(state))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,15 +140,8 @@ func TestDigestIsThatOfTheFiles(t *testing.T) {
 		if err != nil || f.Close() != nil {
 			t.Fatal(err)
 		}
-		p, err := logdir.OpenPartition(filepath.Join(b.dir, "t-0"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		around, err := evidence.OpenDir(b.dir, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want, err := digest.Of(t.Context(), p, around, nil)
+		from := storetest.Open(t, filepath.Join(b.dir, "t-0"))
+		want, err := digest.Of(t.Context(), from, from.Targets()[0].Partition)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -230,7 +222,11 @@ func TestDamagedState(t *testing.T) {
 func load(t *testing.T, data []byte) (records map[string]*record, damaged int) {
 	t.Helper()
 	s := &state{records: map[string]*record{}, runs: &runs{}}
-	return s.records, s.load(data)
+	damaged, err := s.load(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.records, damaged
 }
 
 // The state of one broker is never replaced by that of another: its digest would be
@@ -249,7 +245,7 @@ func TestStateOfAnotherBroker(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Run(t.Context(), []string{other.dir}, Options{State: state, Every: time.Hour}); err == nil {
+		if _, err := Run(t.Context(), storetest.Open(t, other.dir), Options{State: state, Every: time.Hour}); err == nil {
 			t.Error("the state of another broker was taken")
 		}
 		if after, err := os.ReadFile(filepath.Join(state, digestFile)); err != nil || !bytes.Equal(before, after) {
@@ -269,7 +265,7 @@ func TestTruncatedSince(t *testing.T) {
 	other.append(2)
 	b.write(name, other.read(other.log(0)))
 	run(t, b.dir, state, Options{Every: time.Hour, Bytes: 1})
-	f, err := digest.Open(filepath.Join(state, digestFile))
+	f, err := digest.Open(nil, DigestPath(state))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -302,7 +298,25 @@ func TestFindsFlippedBits(t *testing.T) {
 	}
 	o := Options{State: t.TempDir(), Every: time.Hour, Bytes: 1 << 30, Verified: func(*Verified) error { return nil }, Failed: func(err error) { t.Error(err) }}
 	o.Finding = func(f *finding.Finding) error { delete(want, filepath.Base(filepath.Dir(f.File))); return nil }
-	if s, err := Run(t.Context(), []string{b.dir}, o); err != nil || s.OpenErrors < 57 || len(want) > 0 {
+	if s, err := Run(t.Context(), storetest.Open(t, b.dir), o); err != nil || s.OpenErrors < 57 || len(want) > 0 {
 		t.Errorf("%+v, %v, not found: %v", s, err, want)
+	}
+}
+
+func TestStateVersion(t *testing.T) {
+	b, dir := newBroker(t, 1), t.TempDir()
+	run(t, b.dir, dir, Options{Every: time.Hour})
+	path := filepath.Join(dir, stateFile)
+	if !bytes.Contains(b.read(path), []byte(`"Version":1}`)) {
+		t.Errorf("no version in %s", b.read(path))
+	}
+	entry := `{"Path":["of another type"],"Version":2}`
+	newer := sum([]byte(entry)) + entry + "\n"
+	if err := os.WriteFile(path, []byte(newer), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Run(t.Context(), storetest.Open(t, b.dir), Options{State: dir, Every: time.Hour})
+	if err == nil || !strings.Contains(err.Error(), "version 2") || string(b.read(path)) != newer {
+		t.Errorf("a newer state: %v, and it is now %s", err, b.read(path))
 	}
 }

@@ -23,26 +23,38 @@ const (
 	digestFile  = "digest.kfd"
 )
 
+// stateVersion is the version of scrub.state. A file without one has this format too.
+const stateVersion = 1
+
 // record is what scrub.state holds about a log. Times are in milliseconds, except
 // Modified, which is in nanoseconds.
 type record struct {
-	Path           string // absolute
-	Size, Modified int64  // of the file when it was read
+	Path string `json:"Path"` // absolute
+	// Size and Modified are those of the file when it was read.
+	Size     int64 `json:"Size"`
+	Modified int64 `json:"Modified"`
 	// Verified is when its last full verification began, 0 if it could not be read;
 	// Read is when its newest part was read.
-	Verified, Read int64
+	Verified int64 `json:"Verified"`
+	Read     int64 `json:"Read"`
 	// Active means that the broker was writing to it.
-	Active bool
+	Active bool `json:"Active"`
 	// Errors and Warnings are the numbers of open findings.
-	Errors, Warnings int64
-	Segment          *digest.Segment
-	// Runs is only in the record without a path.
-	Runs *runs `json:",omitempty"`
+	Errors   int64           `json:"Errors"`
+	Warnings int64           `json:"Warnings"`
+	Segment  *digest.Segment `json:"Segment"`
+	// Runs and Version are only in the first record, which has no path.
+	Runs    *runs `json:"Runs,omitempty"`
+	Version int   `json:"Version,omitempty"`
 }
 
 // runs has the times of all runs, in milliseconds; 0 means never. A pass ends when all
 // data that existed when it began has been verified.
-type runs struct{ Last, Began, Passed int64 }
+type runs struct {
+	Last   int64 `json:"Last"`
+	Began  int64 `json:"Began"`
+	Passed int64 `json:"Passed"`
+}
 
 // state is the result of all runs so far. The file is a journal with a line for each
 // record: the CRC-32C of the record in 8 hexadecimal digits, a space, and the record
@@ -63,7 +75,9 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 	s := &state{dir: dir, records: map[string]*record{}, runs: &runs{}}
 	data, err := os.ReadFile(dir.Path(stateFile))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		damaged = s.load(data)
+		damaged, err = s.load(data)
+	}
+	if err == nil {
 		err = s.save() // without a line that a crash has cut
 	}
 	if err != nil {
@@ -72,14 +86,17 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 	return s, damaged, nil
 }
 
-func (s *state) load(data []byte) (damaged int) {
+func (s *state) load(data []byte) (damaged int, err error) {
 	now := time.Now().UnixMilli()
 	for line := range bytes.Lines(data) {
 		var r record
 		entry, whole := bytes.CutSuffix(line, []byte("\n"))
+		valid := len(entry) > sumLength && string(entry[:sumLength]) == sum(entry[sumLength:]) && json.Unmarshal(entry[sumLength:], &r) == nil
 		switch {
 		case !whole: // a crash has cut the last line
-		case len(entry) <= sumLength || string(entry[:sumLength]) != sum(entry[sumLength:]) || json.Unmarshal(entry[sumLength:], &r) != nil:
+		case r.Version > stateVersion:
+			return 0, fmt.Errorf("%s: a scrub state of version %d: this kafsck reads version %d", s.dir.Path(stateFile), r.Version, stateVersion)
+		case !valid:
 			damaged++
 		default:
 			if r.Verified > now {
@@ -91,8 +108,8 @@ func (s *state) load(data []byte) (damaged int) {
 			s.records[r.Path] = &r
 		}
 	}
-	s.records[""] = &record{Runs: s.runs}
-	return damaged
+	s.records[""] = &record{Runs: s.runs, Version: stateVersion}
+	return damaged, nil
 }
 
 // sumLength is the length of the checksum before a record, with the space.

@@ -1,0 +1,40 @@
+package inventory
+
+import (
+	"slices"
+	"strings"
+)
+
+// Valid reports whether an inventory from a file has the order and the limits that a
+// plan relies on.
+func (b *Broker) Valid() bool {
+	return !slices.ContainsFunc(b.Replicas, func(r *Replica) bool { return r == nil || !r.valid() })
+}
+
+func (r *Replica) valid() bool {
+	if r.Topic == "" || strings.ContainsAny(r.Topic, "/\\\x00") || r.Partition < 0 || !rising(r.Missing) {
+		return false
+	}
+	for i, s := range r.Segments {
+		var runs []Span
+		for _, run := range s.Runs {
+			runs = append(runs, run.Span)
+		}
+		if !rising(runs) || !rising([]Span{{s.Base, s.End}}) || s.Size < 0 || i > 0 && s.Base < r.Segments[i-1].Base {
+			return false
+		}
+	}
+	return true
+}
+
+// rising reports whether spans follow each other, far enough from an overflow.
+func rising(spans []Span) bool {
+	last := int64(-1)
+	for _, s := range spans {
+		if s.First <= last || s.Last < s.First || s.Last >= 1<<62 {
+			return false
+		}
+		last = s.Last
+	}
+	return true
+}

@@ -1,0 +1,55 @@
+package digest
+
+import (
+	"bytes"
+	"compress/flate"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+)
+
+// extension follows the other fields of the header, where earlier releases ignore it:
+// one byte with its version, then JSON, compressed with DEFLATE.
+type extension struct {
+	Stopped   bool              `json:"stopped"`
+	Inventory *inventory.Broker `json:"inventory,omitempty"`
+}
+
+const (
+	extensionVersion = 1
+	// maxExtension limits the JSON. It is enough for a million segments.
+	maxExtension = 128 << 20
+)
+
+func appendExtension(dst []byte, h *Header) ([]byte, error) {
+	if !h.Stopped {
+		return dst, nil
+	}
+	out := bytes.NewBuffer(append(dst, extensionVersion))
+	w, err := flate.NewWriter(out, flate.DefaultCompression)
+	if err == nil {
+		err = errors.Join(json.NewEncoder(w).Encode(extension{h.Stopped, h.Inventory}), w.Close())
+	}
+	return out.Bytes(), err
+}
+
+func (h *Header) readExtension(data []byte) error {
+	if len(data) == 0 {
+		return nil
+	}
+	if data[0] != extensionVersion {
+		return fmt.Errorf("a digest with an inventory of version %d: this kafsck reads version %d", data[0], extensionVersion)
+	}
+	var e extension
+	if err := json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(data[1:])), maxExtension)).Decode(&e); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	if e.Inventory != nil && !e.Inventory.Valid() {
+		return ErrDamaged
+	}
+	h.Stopped, h.Inventory = e.Stopped, e.Inventory
+	return nil
+}

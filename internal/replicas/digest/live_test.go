@@ -1,0 +1,48 @@
+//go:build unix
+
+package digest
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+)
+
+// The cleaner of a running broker may have gone beyond its checkpoint.
+func TestRunningCleaner(t *testing.T) {
+	path := filepath.Join(fixture.State(t, "interrupted-cleaner", "a/8-completed/after"), "a/8-completed/after")
+	if err := os.WriteFile(filepath.Join(path, "cleaner-offset-checkpoint"), []byte("0\n1\nc1 0 444\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := storetest.Open(t, filepath.Join(path, "c1-0"))
+	for _, live := range []bool{false, true} {
+		if live {
+			locktest.Hold(t, path)
+		}
+		if d, err := Of(t.Context(), s, s.Targets()[0].Partition); err != nil || !live && d.CleanedTo != 444 || live && d.CleanedTo != d.End {
+			t.Errorf("running %v: %+v, %v", live, d, err)
+		}
+	}
+}
+
+// A partition isn't absent if it could not be opened, or was created after the listing
+// of the log dir.
+func TestAbsent(t *testing.T) {
+	path := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a/clean/n1")
+	s := storetest.Open(t, path)
+	if err := os.RemoveAll(filepath.Join(path, "txn-0")); err != nil {
+		t.Fatal(err)
+	}
+	for _, live := range []bool{false, true} {
+		if live {
+			locktest.Hold(t, path)
+		}
+		if list := Absent(t.Context(), s, s.Dirs()[0], nil); len(list) != 1 || list[0].String() != "txn-0" {
+			t.Errorf("running %v: %v", live, list)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+// Package storetest opens stores for tests.
+package storetest
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Open opens paths until the end of the test, and fails unless all can be opened.
+func Open(t testing.TB, paths ...string) *store.Store {
+	t.Helper()
+	return With(t, store.Options{Repeats: true}, paths...)
+}
+
+// With is Open with options.
+func With(t testing.TB, o store.Options, paths ...string) *store.Store {
+	t.Helper()
+	s, err := store.Open(t.Context(), paths, o)
+	if err == nil {
+		t.Cleanup(func() { _ = s.Close() })
+		err = errors.Join(s.Failed()...)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}

@@ -1,0 +1,113 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/replicas/compare"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// SetsView shows how the copies of each partition relate.
+type SetsView struct {
+	*Printer
+	rows [][]string
+}
+
+// Partition shows one partition; as text, only if it needs attention.
+func (r *SetsView) Partition(p *compare.Partition) error {
+	switch r.Format {
+	case JSON:
+		r.Object(p)
+	case Table:
+		if len(r.rows) < compareRows {
+			r.rows = append(r.rows, []string{p.Partition, string(p.Verdict), text.OrDash(p.FirstOffset), text.OrDash(p.LastOffset), text.Int(len(p.Sides)), strings.Join(p.Odd, " ")})
+		}
+	default:
+		if p.Verdict.Alarm() {
+			r.alarm(p)
+		} else if p.EndsApart > 0 {
+			r.Line("%s: the replicas end %s apart", text.Quote(p.Partition), text.Count(p.EndsApart, "offset"))
+			r.sides(p)
+		}
+	}
+	return r.Err()
+}
+
+// alarm prints a warning about a partition whose copies contradict each other.
+func (r *SetsView) alarm(p *compare.Partition) {
+	where := ""
+	switch {
+	case p.Verdict == compare.Diverged:
+		where = fmt.Sprintf(" from offset %d on", p.FirstOffset)
+	case p.FirstOffset >= 0 && p.FirstOffset == p.LastOffset:
+		where = fmt.Sprintf(" at offset %d", p.FirstOffset)
+	case p.FirstOffset >= 0:
+		where = fmt.Sprintf(" at offsets %d to %d", p.FirstOffset, p.LastOffset)
+	}
+	who := "; it is unknown which copy is right"
+	if len(p.Odd) > 0 {
+		who = ": " + text.Quote(strings.Join(p.Odd, ", "))
+	}
+	r.Line("%s: %s%s%s", text.Quote(p.Partition), compareAlarms[p.Verdict], where, who)
+	r.sides(p)
+}
+
+func (r *SetsView) sides(p *compare.Partition) {
+	for _, s := range p.Sides {
+		offsets := "no records"
+		if s.LogEndOffset > s.LogStartOffset {
+			offsets = fmt.Sprintf("offsets %d to %d", s.LogStartOffset, s.LogEndOffset-1)
+		}
+		stake := ""
+		if p.Verdict == compare.Diverged && slices.Contains(p.Odd, s.Path) && s.HighWatermark > p.FirstOffset {
+			stake = fmt.Sprintf("; acknowledged up to offset %d", s.HighWatermark-1)
+		}
+		read := "not read yet"
+		if s.ReadAt > 0 {
+			read = "read " + text.Time(s.ReadAt)
+		}
+		r.Line("  %s: %s, leader epoch %d, %s%s", text.Quote(s.Path), offsets, s.LeaderEpoch, read, stake)
+	}
+	if p.FirstDifference >= 0 {
+		r.Line("  the first record that differs: offset %d", p.FirstDifference)
+	}
+}
+
+// compareAlarms explains each alarm.
+var compareAlarms = map[compare.Verdict]string{
+	compare.Differs:  "the records differ",
+	compare.Lacks:    "records are missing",
+	compare.Diverged: "the histories diverge",
+}
+
+// End shows the totals, and sets the exit code.
+func (r *SetsView) End(t *compare.Totals) {
+	r.StopProgress()
+	r.Exit(ExitFor(false, t.Alarm()))
+	t.Exit = r.Code()
+	switch r.Format {
+	case JSON:
+		r.Object(t)
+	case Table:
+		r.Table([]string{"partition", "verdict", "firstOffset", "lastOffset", "copies", "odd"}, r.rows)
+	default:
+		parts := []string{}
+		for _, c := range []struct {
+			n    int
+			what string
+		}{{t.Diverged, "diverged"}, {t.Differs, "different"}, {t.Missing, "with missing records"}, {t.Equal, "equal"}, {t.Compacted, "cleaned at different times"}, {t.Single, "with a single copy"}} {
+			if c.n > 0 {
+				parts = append(parts, fmt.Sprintf("%d %s", c.n, c.what))
+			}
+		}
+		r.Line("%s: %s", text.Count(t.Partitions, "partition"), strings.Join(parts, ", "))
+		if t.EndApart > 0 {
+			r.Wrap("", "", "the replicas of "+text.Count(t.EndApart, "partition")+" end apart: if a shorter one leads after the start, the others lose their newest records; kafsck repair says whether it can")
+		}
+		if t.Incomplete > 0 {
+			r.Line("%s compared only in part: scrub has not verified all segments yet", text.Count(t.Incomplete, "partition"))
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/replicas/scrub"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Scrubbed shows a log that was verified.
+func (p *Printer) Scrubbed(v *scrub.Verified) error {
+	if p.JSON() {
+		p.Object(v)
+		p.Flush() // the result is stored: readers may rely on it
+	}
+	return p.Err()
+}
+
+// Scrub shows the summary of a run with this state directory, and sets the exit code.
+func (p *Printer) Scrub(s *scrub.Summary, state string, interrupted bool) {
+	p.StopProgress()
+	p.Exit(ExitFor(false, s.OpenErrors > 0))
+	if s.Exit = p.Code(); interrupted {
+		s.Exit = ExitInterrupted
+	}
+	switch p.Format {
+	case JSON:
+		p.Object(s)
+	case Table:
+		p.Table([]string{"segments", "bytes", "openErrors", "bytesTotal", "bytesNever"}, [][]string{{
+			text.Int(s.Segments), text.Int(s.Bytes), text.Int(s.OpenErrors), text.Int(s.BytesTotal), text.Int(s.BytesNever),
+		}})
+	default:
+		p.Line("verified %s, %s; %s of %s were never verified", text.Count(s.Segments, "segment"), text.Size(s.Bytes), text.Size(s.BytesNever), text.Size(s.BytesTotal))
+		if s.OpenErrors > 0 {
+			p.Next(advice.Do(text.Count(s.OpenErrors, "error")+" open; compare the digests of all brokers to find an intact replica",
+				advice.Kafsck("compare").Paths(scrub.DigestPath(state)).With(advice.Placeholder("OTHER.kfd"))))
+		}
+	}
+}
