@@ -3,15 +3,17 @@ package usage
 import (
 	"cmp"
 	"errors"
-	"io/fs"
-	"os"
-	"slices"
-	"strings"
-
-	"github.com/kafsck/kafsck/internal/evidence"
+	"fmt"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/recordbatch"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 )
 
 // Proposal is a group of files of a partition that could be deleted.
@@ -23,23 +25,25 @@ type Proposal struct {
 	Records   int64            `json:"records"` // offsets in the files
 	Oldest    jsonvalue.Offset `json:"oldest"`  // times of these records, null if they have none
 	Newest    jsonvalue.Offset `json:"newest"`
-	// Loses means that the broker would have kept these records.
+	// Loses means that the broker would or may have kept these records.
 	Loses  bool   `json:"loses"`
 	Reason Reason `json:"reason"`
-	// Command deletes the files; the caller that shows the proposal sets it.
+	// Command deletes the files, from any directory.
 	Command string `json:"command"`
+	// Assumed means that the records are only due if the topic has no settings of its
+	// own, which is unknown.
+	Assumed bool `json:"assumed"`
+	Settings
 
-	// Dir is the directory to delete completely, "" if only files are deleted.
-	Dir string `json:"-"`
-	// Running means that a broker uses the files: only it may delete them, by
-	// moving the log start of Topic and Number to Before.
-	Running bool   `json:"-"`
-	Topic   string `json:"-"`
-	Number  int32  `json:"-"`
-	Before  int64  `json:"-"`
-
-	path  string // of the partition
-	order order
+	// whole means that the directory goes too.
+	whole bool
+	// running means that a broker uses the files: only it may delete them, by moving
+	// the log start to before.
+	running bool
+	before  int64
+	name    logdir.PartitionDir
+	path    string // of the partition
+	order   order
 }
 
 // order determines what to delete first: data without loss, unused files before
@@ -53,6 +57,7 @@ type order struct {
 const (
 	unused = iota
 	due
+	assumed
 	lost
 )
 
@@ -61,7 +66,7 @@ const (
 // delete anyway count as free of loss: if a replica lacks its oldest segments, the
 // others delete theirs once it leads. All other files come after these. Free never
 // proposes topics that are or may be compacted, Kafka's internal topics, or the
-// only copy of a partition.
+// only copy of records that retention is known to keep.
 func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	var all []Proposal
 	for _, p := range r.Partitions {
@@ -92,7 +97,28 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 		at[key] = len(list)
 		list = append(list, *c)
 	}
+	for i := range list {
+		list[i].Command = list[i].command().Line()
+	}
 	return list, freed, nil
+}
+
+func (p *Proposal) command() advice.Command {
+	switch {
+	case p.running:
+		offsets := fmt.Sprintf(`{"version":1,"partitions":[{"topic":%q,"partition":%d,"offset":%d}]}`, p.name.Topic, p.name.Partition, p.before)
+		return advice.Run("echo", offsets).With(advice.Pipe).
+			Args("kafka-delete-records.sh", "--bootstrap-server", "localhost:9092", "--offset-json-file", "/dev/stdin")
+	case p.whole:
+		return advice.Run("rm", "-r", "--").Paths(p.path)
+	case p.Reason == Deleting:
+		return advice.Run("rm", "--").Paths(p.Files...)
+	}
+	command := advice.Run("rm", "--")
+	for _, file := range p.Files { // all files of a segment are named after its base offset
+		command = append(command, advice.AnyExtension(strings.TrimSuffix(file, filepath.Ext(file))))
+	}
+	return slices.Compact(command)
 }
 
 // filesPerCommand keeps a command short enough for the limits of systems.
@@ -105,7 +131,7 @@ func (p *Proposal) join(next *Proposal) {
 	p.Records += next.Records
 	p.Oldest = earlier(p.Oldest, next.Oldest)
 	p.Newest = max(p.Newest, next.Newest)
-	p.Before = next.Before
+	p.before = next.before
 }
 
 // freedBy returns how many bytes become free with these files: a file with other
@@ -127,24 +153,24 @@ func freedBy(files []string) (bytes int64, err error) {
 }
 
 // propose collects the files of a partition that could be deleted.
-func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason, around *evidence.Dir) {
-	running := logdir.HeldAround(p.Path)
+func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
+	running := p.Running()
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
-			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank == lost, Running: running,
-			path: p.Path, Topic: u.topic, Number: u.number, Oldest: -1, Newest: -1, order: order{rank: rank},
+			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= assumed, Assumed: rank == assumed,
+			path: p.Path, name: p.Dir, running: running, Settings: u.Settings, Oldest: -1, Newest: -1, order: order{rank: rank},
 		}
 		for i := range segments {
 			g := &segments[i]
 			c.Records += g.offsets()
 			c.Oldest, c.Newest = earlier(c.Oldest, jsonvalue.Offset(g.oldest)), max(c.Newest, jsonvalue.Offset(g.largest))
-			c.Before = g.end
+			c.before = g.end
 		}
 		if rank != unused {
 			// If an older time follows a newer one, it must not be deleted before
 			// it.
-			for _, earlier := range u.free {
-				c.order.time = max(c.order.time, earlier.order.time)
+			if n := len(u.free); n > 0 {
+				c.order.time = u.free[n-1].order.time
 			}
 			c.order.time = max(c.order.time, int64(c.Newest))
 		}
@@ -152,7 +178,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	}
 	if p.Dir.Marker == logdir.Delete && !running {
 		add(unused, Deleting, paths(p.Files()), l.segments...)
-		u.free[0].Dir = p.Path
+		u.free[0].whole = true
 		return
 	}
 	if p.Dir.Marker != logdir.NoMarker || running && p.Dir.Topic == logdir.MetadataTopic {
@@ -161,11 +187,16 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	if files := unusedFiles(p); len(files) > 0 && !running {
 		add(unused, Deleting, files)
 	}
-	expendable := !l.compact && !l.unknown && !l.remote && !strings.HasPrefix(u.topic, "__") && hasCopy(p, around)
+	if len(p.Swapped()) > 0 {
+		return // a .swap has the name of one segment, and the records of several
+	}
+	expendable := !l.compact && !l.unknown && !l.config.Remote.Value && !strings.HasPrefix(u.topic, "__") && hasCopy(p, l.config.Topic)
 	for i := range len(l.segments) - 1 {
 		g := &l.segments[i]
 		files := paths(g.files())
 		switch {
+		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart:
+			add(assumed, Due, files, *g)
 		case reasons[i] == Due:
 			add(due, Due, files, *g)
 		case expendable:
@@ -188,8 +219,8 @@ func unusedFiles(p *logdir.Partition) (files []string) {
 
 // hasCopy reports whether another broker has the partition and was in sync,
 // according to the cluster's metadata.
-func hasCopy(p *logdir.Partition, around *evidence.Dir) bool {
-	t, broker := topic(p, around), around.Node()
+func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
+	broker := p.LogDir().Node()
 	if t == nil || t.Partitions[p.Dir.Partition] == nil || broker < 0 {
 		return false
 	}
@@ -220,12 +251,7 @@ func (g *segment) offsets() int64 {
 	if g.end != endOfLog {
 		return g.end - g.BaseOffset
 	}
-	f, size, err := logdir.OpenFile(g.Log.Path)
-	if err != nil {
-		return 0
-	}
-	defer func() { _ = f.Close() }()
 	end := g.BaseOffset
-	_ = headers(f, size, size, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
+	_ = headers(g.Log, endOfLog, func(b *recordbatch.Batch) { end = max(end, b.LastOffset()+1) })
 	return end - g.BaseOffset
 }

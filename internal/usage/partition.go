@@ -2,49 +2,31 @@ package usage
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
-	"time"
-
-	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"time"
 )
 
 // partition measures a partition directory.
-func (s *scan) partition(ref *logdir.PartitionRef, around *evidence.Dir) {
-	if path, err := filepath.Abs(ref.Path); err == nil {
-		if s.seen[path] {
-			return // the user gave both the log dir and the partition
-		}
-		s.seen[path] = true
-	}
+func (s *scan) partition(p *logdir.Partition) {
 	u := &Partition{
-		Type: "usage-partition", Path: ref.Path, Partition: ref.Dir.String(), Oldest: -1, BytesADay: -1,
-		topic: ref.Dir.Topic, number: ref.Dir.Partition, why: shares{},
+		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
+		topic: p.Dir.Topic, number: p.Dir.Partition, why: shares{},
 	}
-	entries, err := os.ReadDir(ref.Path)
-	if err != nil {
-		s.fail(logdir.Listed(ref.Path, err))
-		return
-	}
-	sizes := make(map[string]int64, len(entries))
-	for _, e := range entries {
-		sizes[e.Name()] = s.measure(filepath.Join(ref.Path, e.Name()), e)
-		u.Bytes += sizes[e.Name()]
+	sizes := s.sizes(p.Path, nil)
+	for _, bytes := range sizes {
+		u.Bytes += bytes
 	}
 	s.report.Bytes += u.Bytes
+	s.report.Segments += u.Segments
 	s.report.Partitions = append(s.report.Partitions, u)
-	p, err := ref.Open()
-	s.fail(err)
-	s.fail(s.explain(u, p, sizes, around))
+	s.fail(s.explain(u, p, sizes))
 }
 
 // explain divides the bytes of a partition by the reason why they are there. sizes
 // are those of its files by name.
-func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64, around *evidence.Dir) error {
+func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64) error {
 	whole := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.Dir.Marker]
 	for i := range p.Leftovers {
 		reason := Leftover
@@ -55,7 +37,8 @@ func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64
 		}
 		u.why.add(reason, sizes[p.Leftovers[i].Name])
 	}
-	l, err := s.log(p, around)
+	l, err := s.log(p)
+	u.Settings = l.shown()
 	var reasons []Reason
 	if whole == "" {
 		reasons = l.reasons()
@@ -78,15 +61,21 @@ func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
 	if s.options.Propose && err == nil {
-		s.propose(u, p, &l, reasons, around)
+		s.propose(u, p, &l, reasons)
 	}
 	return err
 }
 
 // log reads everything that decides about the segments of a partition. If something
 // can't be read, the result has the segments before it.
-func (s *scan) log(p *logdir.Partition, around *evidence.Dir) (l log, err error) {
-	l = log{now: s.options.Now, unstable: endOfLog}
+func (s *scan) log(p *logdir.Partition) (l log, err error) {
+	config, zooKeeper := s.store.Config(p), p.LogDir().Meta().Value.BrokerID != nil
+	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, unstable: endOfLog}
+	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
+		s.report.ZooKeeper = true
+	} else if l.unknown && (metadata == nil || !metadata.Whole) {
+		s.report.NoMetadata = true
+	}
 	for i := range p.Segments {
 		if p.Segments[i].Log == nil {
 			continue
@@ -95,7 +84,7 @@ func (s *scan) log(p *logdir.Partition, around *evidence.Dir) (l log, err error)
 			l.segments[n-1].end = p.Segments[i].BaseOffset
 		}
 		g, err := newSegment(&p.Segments[i])
-		if _, gone := errors.AsType[*logdir.GoneError](err); gone {
+		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
 			continue
 		}
 		if err != nil {
@@ -103,49 +92,15 @@ func (s *scan) log(p *logdir.Partition, around *evidence.Dir) (l log, err error)
 		}
 		l.segments = append(l.segments, g)
 	}
-	offsets := around.Offsets(p.Dir.Topic, p.Dir.Partition)
-	l.start, l.cleaned = offsets.LogStart, offsets.CleanedTo
-	if p.Dir.Topic == logdir.MetadataTopic {
-		// Controllers delete it by their own rules, after a checkpoint.
-		l.settings = settings{delete: true, milliseconds: limit{endOfLog, true}}
-		return l, nil
+	l.cleaned, _ = p.Checkpointed(logdir.KindCleanerOffsets)
+	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
+		l.segments[n-1].size, err = retention.ActiveSize(l.segments[n-1].Segment)
 	}
-	l.settings = s.settings(p, around, l.cleaned >= 0)
-	s.report.NoMetadata = s.report.NoMetadata || l.unknown && !hasMetadata(around)
-	if l.compact && p.Dir.Marker == logdir.NoMarker {
+	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
+	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {
 		l.unstable, err = firstUnstable(p)
 	}
-	return l, err
-}
-
-// settings returns the settings of the partition's topic. It is identified by its
-// id, because a topic created later under the same name is another one.
-func (s *scan) settings(p *logdir.Partition, around *evidence.Dir, cleaned bool) settings {
-	if !hasMetadata(around) {
-		return s.defaults.of(nil, "", -1, cleaned)
-	}
-	name := ""
-	if t := topic(p, around); t != nil {
-		name = t.Name
-	}
-	return s.defaults.of(around.Cluster.Image, name, around.Node(), cleaned)
-}
-
-// hasMetadata reports whether the settings of all topics are available: if the
-// metadata log is damaged, the policy of a topic may be missing.
-func hasMetadata(around *evidence.Dir) bool { return around.Cluster != nil && around.Cluster.Whole }
-
-// topic returns the partition's topic in the cluster's metadata, nil if it isn't
-// there.
-func topic(p *logdir.Partition, around *evidence.Dir) *cluster.Topic {
-	if around.Cluster == nil {
-		return nil
-	}
-	name, err := digest.NameOf(p)
-	if err != nil {
-		return nil
-	}
-	return around.Cluster.Topic(name.Topic, name.ID)
+	return l, p.FS().Listed(p.Path, err)
 }
 
 // growth returns how many bytes were written to the log per day, judging by the
@@ -162,7 +117,7 @@ func growth(segments []segment) jsonvalue.Offset {
 	}
 	bytes := int64(0)
 	for _, s := range segments[1:] {
-		bytes += s.Log.Size
+		bytes += min(s.size, s.Log.Stored)
 	}
 	return jsonvalue.Offset(float64(bytes) / took.Hours() * 24)
 }

@@ -1,10 +1,10 @@
 package usage
 
 import (
-	"errors"
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -13,54 +13,22 @@ import (
 // log is a partition in use, with everything that decides how long its segments are
 // kept.
 type log struct {
-	settings
+	policy
 	segments []segment
-	start    int64 // log start offset, as checkpointed; 0 without an entry
 	cleaned  int64 // offset up to which the log was cleaned
 	unstable int64 // first offset of the oldest open transaction, endOfLog without one
 	now      time.Time
 }
 
-// due returns how many of the oldest segments the broker will delete: those below
-// the log start, and those beyond the retention by size or time
-// (UnifiedLog.deleteOldSegments). The active segment is deleted too, after a new
-// one has been rolled.
-func (l *log) due() int {
-	n := 0
-	for n < len(l.segments)-1 && l.segments[n].end <= l.start {
-		n++
-	}
-	if !l.delete || l.remote {
-		return n
-	}
-	if l.bytes.applies() {
-		surplus := -l.bytes.value
-		for _, s := range l.segments[n:] {
-			surplus += s.Log.Size
-		}
-		for n < len(l.segments) && surplus >= l.segments[n].Log.Size && !l.isEmptyEnd(n) {
-			surplus -= l.segments[n].Log.Size
-			n++
-		}
-	}
-	for n < len(l.segments) && l.expired(n) && !l.isEmptyEnd(n) {
-		n++
-	}
-	return n
-}
-
-func (l *log) isEmptyEnd(i int) bool { return i == len(l.segments)-1 && l.segments[i].Log.Size == 0 }
-
-// expired reports whether a segment is older than the retention.
-func (l *log) expired(i int) bool {
-	return l.milliseconds.applies() && l.now.UnixMilli()-l.segments[i].largest > l.milliseconds.value
-}
-
 // reasons returns the reason why each segment is still there.
 func (l *log) reasons() []Reason {
-	due := l.due()
+	segments := make([]retention.Segment, len(l.segments))
+	for i, g := range l.segments {
+		segments[i] = retention.Segment{End: g.end, Size: g.size, Largest: g.largest}
+	}
+	due := retention.Due(segments, l.limits, l.now)
 	// One record with a time in the future keeps its segment and all later ones.
-	ahead := due < len(l.segments) && l.milliseconds.applies() && l.segments[due].largest > l.now.UnixMilli()
+	ahead := due < len(l.segments) && l.limits.Ms >= 0 && l.segments[due].largest > l.now.UnixMilli()
 	reasons := make([]Reason, len(l.segments))
 	for i := range l.segments {
 		switch {
@@ -72,13 +40,13 @@ func (l *log) reasons() []Reason {
 			reasons[i] = l.cleaning(i)
 		case !l.delete && !l.unknown:
 			reasons[i] = Forever
-		case l.remote || l.unknown:
+		case l.config.Remote.Value || l.unknown:
 			reasons[i] = RetentionUnknown
-		case ahead && (i == due || l.expired(i)):
+		case ahead && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
 			reasons[i] = FutureTimestamp
-		case !l.milliseconds.known:
+		case !l.config.RetentionMs.Known && !l.assumed:
 			reasons[i] = RetentionUnknown
-		case l.milliseconds.value < 0 && !l.bytes.applies():
+		case l.limits.Ms < 0 && l.limits.Bytes < 0:
 			reasons[i] = Forever
 		default:
 			reasons[i] = Retention
@@ -109,18 +77,20 @@ func firstUnstable(p *logdir.Partition) (int64, error) {
 		return endOfLog, nil
 	}
 	newest := p.Snapshots[len(p.Snapshots)-1]
-	snapshot, err := statefile.ReadFile(newest.Path, statefile.ReadProducerSnapshot)
-	if err != nil {
-		if statefile.Damage(err) != nil {
-			return endOfLog, nil
-		}
-		return endOfLog, logdir.Listed(newest.Path, err)
+	snapshot := logdir.Parse(&newest, statefile.ReadProducerSnapshot)
+	if !snapshot.OK() {
+		return endOfLog, snapshot.Unread()
 	}
-	open := slices.DeleteFunc(snapshot.Entries, func(e statefile.ProducerEntry) bool { return !e.InTransaction() })
+	open := slices.DeleteFunc(snapshot.Value.Entries, func(e statefile.ProducerEntry) bool { return !e.InTransaction() })
 	logs := p.Logs()
 	for i := range logs {
 		if len(open) > 0 && (i+1 == len(logs) || logs[i+1].File.BaseOffset > newest.File.BaseOffset) {
-			if open, err = withoutEnded(open, &logs[i], newest.File.BaseOffset); err != nil {
+			err := headers(&logs[i], endOfLog, func(b *recordbatch.Batch) {
+				if b.IsControl() && b.BaseOffset() >= newest.File.BaseOffset {
+					open = slices.DeleteFunc(open, func(e statefile.ProducerEntry) bool { return e.ProducerID == b.ProducerID })
+				}
+			})
+			if err != nil {
 				return endOfLog, err
 			}
 		}
@@ -130,19 +100,4 @@ func firstUnstable(p *logdir.Partition) (int64, error) {
 		first = min(first, open[i].CurrentTxnFirstOffset)
 	}
 	return first, nil
-}
-
-// withoutEnded returns the transactions that have no marker in a log after an
-// offset.
-func withoutEnded(open []statefile.ProducerEntry, e *logdir.Entry, from int64) ([]statefile.ProducerEntry, error) {
-	f, size, err := logdir.OpenFile(e.Path)
-	if err != nil {
-		return open, logdir.Listed(e.Path, err)
-	}
-	err = headers(f, size, size, func(b *recordbatch.Batch) {
-		if b.IsControl() && b.BaseOffset() >= from {
-			open = slices.DeleteFunc(open, func(e statefile.ProducerEntry) bool { return e.ProducerID == b.ProducerID })
-		}
-	})
-	return open, errors.Join(err, f.Close())
 }

@@ -45,6 +45,7 @@ type Topic struct {
 	Oldest     jsonvalue.Offset `json:"oldest"`      // smallest time of a record, null if there is none
 	BytesADay  jsonvalue.Offset `json:"bytesPerDay"` // written to its logs; null if unknown
 	Why        []Share          `json:"why"`         // largest first
+	Segments   int              `json:"segments"`
 
 	numbers map[int32]bool // of its partitions
 	why     shares
@@ -59,6 +60,8 @@ type Partition struct {
 	Oldest    jsonvalue.Offset `json:"oldest"`
 	BytesADay jsonvalue.Offset `json:"bytesPerDay"`
 	Why       []Share          `json:"why"`
+	Segments  int              `json:"segments"`
+	Settings
 
 	topic  string
 	number int32
@@ -69,11 +72,14 @@ type Partition struct {
 // Report is the result of a scan. Bytes includes files outside of partitions.
 type Report struct {
 	Bytes      int64
+	Segments   int
 	Topics     []*Topic     // largest first
 	Partitions []*Partition // largest first
 	// NoMetadata means that the settings of topics are unknown because there is no
 	// metadata log.
 	NoMetadata bool
+	// ZooKeeper means that the settings of topics are there, and in no log dir.
+	ZooKeeper bool
 }
 
 // shares sums bytes by reason.
@@ -118,6 +124,7 @@ func (r *Report) total() {
 		}
 		t.numbers[p.number] = true
 		t.Bytes += p.Bytes
+		t.Segments += p.Segments
 		t.Oldest = earlier(t.Oldest, p.Oldest)
 		if p.BytesADay >= 0 {
 			t.BytesADay = max(t.BytesADay, 0) + p.BytesADay

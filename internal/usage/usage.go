@@ -3,22 +3,17 @@ package usage
 import (
 	"context"
 	"errors"
+	"fmt"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Options are the settings that are known from other sources than the log dirs.
+// Options configure a scan.
 type Options struct {
-	// Settings are those of the broker's server.properties, nil if they weren't
-	// given.
-	Settings map[string]string
-	// Retention is that of topics without their own; 0 if it wasn't given.
-	Retention time.Duration
 	// Now is the current time, for the age of data.
 	Now time.Time
 	// Propose prepares what Report.Free needs.
@@ -26,33 +21,35 @@ type Options struct {
 }
 
 type scan struct {
-	ctx      context.Context
-	options  Options
-	defaults defaults
-	report   Report
-	seen     map[any]bool // files with several names, and directories
-	errs     []error
+	options Options
+	store   *store.Store
+	report  Report
+	seen    map[any]bool // files with several names
+	errs    []error
 }
 
 // Scan measures log dirs and partitions. The error joins everything that could not
 // be read, and the report has the rest.
-func Scan(ctx context.Context, targets []*logdir.Target, o Options) (*Report, error) {
-	s := &scan{ctx: ctx, options: o, defaults: newDefaults(o.Settings, o.Retention), seen: map[any]bool{}}
-	dirs := make([]string, len(targets)) // the log dirs of the partitions
-	for i, t := range targets {
-		if dirs[i] = t.Path; t.Partition != nil {
-			dirs[i] = logdir.Parent(t.Path)
+func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
+	s := &scan{store: from, options: o, seen: map[any]bool{}}
+	_, err := from.Clusters()
+	s.fail(err)
+	for _, d := range from.Dirs() {
+		s.fail(from.DirEvidence(d).Unread())
+	}
+	for p, err := range from.Partitions() {
+		if ctx.Err() != nil {
+			break
+		}
+		if s.fail(err); err == nil {
+			s.partition(p)
 		}
 	}
-	clusters, err := evidence.Load(ctx, dirs)
-	s.fail(err)
-	for i, t := range targets {
-		around, err := evidence.OpenDir(dirs[i], clusters)
-		s.fail(err)
-		if t.Partition != nil {
-			s.partition(&logdir.PartitionRef{Path: t.Path, Dir: t.Partition.Dir}, around)
+	for _, t := range from.Targets() {
+		if t.File != nil {
+			s.fail(fmt.Errorf("%s: is a file: usage takes log dirs and partition directories", t.Path))
 		} else if t.Dir != nil {
-			s.dir(t.Dir, around)
+			s.besidePartitions(t.Dir)
 		}
 	}
 	s.report.total()
@@ -65,23 +62,30 @@ func (s *scan) fail(err error) {
 	}
 }
 
-// dir measures a log dir: its partitions, and all other files in it.
-func (s *scan) dir(d *logdir.Dir, around *evidence.Dir) {
+// besidePartitions measures the other files of a log dir.
+func (s *scan) besidePartitions(d *logdir.Dir) {
 	partitions := map[string]bool{}
-	for i := range d.Partitions {
-		if s.ctx.Err() != nil {
-			return
-		}
-		partitions[filepath.Base(d.Partitions[i].Path)] = true
-		s.partition(&d.Partitions[i], around)
+	for _, ref := range d.Partitions {
+		partitions[filepath.Base(ref.Path)] = true
 	}
-	entries, err := os.ReadDir(d.Path)
-	s.fail(err)
+	for _, bytes := range s.sizes(d.Path, partitions) {
+		s.report.Bytes += bytes
+	}
+}
+
+// sizes measures the entries of a directory by name, also those that aren't Kafka's.
+func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
+	entries, err := os.ReadDir(s.store.FS().Actual(dir))
+	if !errors.Is(err, fs.ErrNotExist) {
+		s.fail(err)
+	}
+	sizes := make(map[string]int64, len(entries))
 	for _, e := range entries {
-		if !partitions[e.Name()] {
-			s.report.Bytes += s.measure(filepath.Join(d.Path, e.Name()), e)
+		if !except[e.Name()] {
+			sizes[e.Name()] = s.measure(filepath.Join(dir, e.Name()), e)
 		}
 	}
+	return sizes
 }
 
 // measure returns the disk space of a file, or of all files below a directory. A
@@ -105,12 +109,8 @@ func (s *scan) measure(path string, e fs.DirEntry) (bytes int64) {
 		}
 		return d.Bytes
 	}
-	entries, err := os.ReadDir(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.fail(err)
-	}
-	for _, e := range entries {
-		bytes += s.measure(filepath.Join(path, e.Name()), e)
+	for _, size := range s.sizes(path, nil) {
+		bytes += size
 	}
 	return bytes
 }

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -8,6 +9,8 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 // captured is when the broker of testdata/states/usage was stopped.
@@ -15,12 +18,8 @@ var captured = time.Date(2026, 12, 17, 8, 0, 0, 0, time.UTC)
 
 func scanDir(t *testing.T, dir string, o Options) *Report {
 	t.Helper()
-	target, err := logdir.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
 	o.Now, o.Propose = captured, true
-	r, err := Scan(t.Context(), []*logdir.Target{target}, o)
+	r, err := Scan(t.Context(), storetest.Open(t, dir), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,11 +28,7 @@ func scanDir(t *testing.T, dir string, o Options) *Report {
 
 func logsOf(t *testing.T, dir string) (names []string) {
 	t.Helper()
-	p, err := logdir.OpenPartition(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range p.Logs() {
+	for _, e := range storetest.Open(t, dir).Targets()[0].Partition.Logs() {
 		names = append(names, e.Name)
 	}
 	return names
@@ -104,5 +99,49 @@ func TestReasons(t *testing.T) {
 		if !slices.Equal(before[name], want[0]) || !slices.Equal(after[name], want[1]) {
 			t.Errorf("%s: %v, then %v, want %v", name, before[name], after[name], want)
 		}
+	}
+}
+
+// Whatever follows the batches of the active segment doesn't count toward retention.bytes.
+func TestPreallocatedZeros(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "usage", "a/after"), "a/after/d1/sized-0")
+	logs := logsOf(t, dir)
+	if err := os.Truncate(filepath.Join(dir, logs[len(logs)-1]), 1<<20); err != nil {
+		t.Fatal(err)
+	}
+	if list, _, err := scanDir(t, dir, Options{}).Free(1 << 40); len(list) > 0 || err != nil {
+		t.Errorf("the broker keeps %+v (%v)", list, err)
+	}
+}
+
+// For every combination of what is known: a limit only deletes without loss if it is
+// known, and nothing speaks for compaction or a remote store.
+func TestUnknownIsNeverDelete(t *testing.T) {
+	deleting := 0
+	for bits := range 1 << 10 {
+		next := func() bool { bit := bits&1 == 1; bits >>= 1; return bit }
+		source := func() store.Source {
+			if next() {
+				return store.FromTopic
+			}
+			return store.FromDefault
+		}
+		c := store.TopicConfig{
+			RetentionMs: store.Setting[int64]{Value: 1, Source: source(), Known: next()},
+			Cleanup:     store.Setting[store.Cleanup]{Value: store.Cleanup{Delete: next(), Compact: next()}, Source: source(), Known: next()},
+			Remote:      store.Setting[bool]{Value: next()}, BrokerKnown: next(), Cleaned: next(),
+		}
+		p := policyOf(logdir.PartitionDir{Topic: "t"}, c, next())
+		if p.limits.Ms < 0 || p.assumed {
+			continue
+		}
+		deleting++
+		policyShown := c.Cleanup.Known || c.RetentionMs.Source == store.FromTopic && !c.Cleaned
+		if !c.RetentionMs.Known || !c.Cleanup.Value.Delete || c.Remote.Value || !policyShown || p.limits.Bytes >= 0 {
+			t.Errorf("%+v deletes by %+v", c, p.limits)
+		}
+	}
+	if deleting == 0 {
+		t.Error("nothing is ever due")
 	}
 }

@@ -5,6 +5,7 @@ package retention
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -101,4 +102,24 @@ func lastIndexed(e *logdir.Entry) (int64, error) {
 		entry, err = r.Entry(layout.Entries - 1)
 	}
 	return entry.Timestamp, err
+}
+
+// ActiveSize returns the bytes of batches in the newest segment. With log.preallocate
+// its file has zeros after them, until the broker rolls it or stops cleanly.
+func ActiveSize(s *logdir.Segment) (int64, error) {
+	f, size, err := s.Log.Open()
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	end := s.Position(f, size, math.MaxInt64)
+	for b, err := range recordbatch.Headers(f, size, end) {
+		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
+			break
+		} else if err != nil {
+			return 0, fmt.Errorf("%s: %w", s.Log.Path, err)
+		}
+		end = b.EndPosition()
+	}
+	return end, nil
 }
