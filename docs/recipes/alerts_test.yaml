@@ -38,3 +38,28 @@ tests:
             exp_annotations:
               summary: "a: 20% of the Kafka logs were not verified for four weeks"
               description: Let it run longer (--for, --bytes) or read faster (--rate-limit).
+  - interval: 1h
+    input_series:
+      - {series: 'up{instance="a",role="kafka"}', values: "1x60"}
+      - {series: 'up{instance="b",role="kafka"}', values: "1x60"}
+      - {series: 'kafsck_scrub_last_run_timestamp_seconds{instance="b"}', values: "0x60"}
+      - {series: 'kafsck_verified_bytes{instance="c",age="never"}', values: "5000x1600"}
+      - {series: 'kafsck_verified_bytes{instance="d",age="never"}', values: "5000x1600"}
+      - {series: 'kafsck_scrub_last_pass_timestamp_seconds{instance="c"}', values: "0x1600"}
+      - {series: 'kafsck_scrub_last_pass_timestamp_seconds{instance="d"}', values: "0+3600x1600"}
+    alert_rule_test:
+      - alertname: KafsckNeverRan
+        eval_time: 50h
+        exp_alerts:
+          - exp_labels: {instance: a, role: kafka, severity: warning}
+            exp_annotations: {summary: "a: no scrub has written metrics"}
+      - alertname: KafsckNeverRan
+        eval_time: 120h
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "all brokers: no scrub has written metrics"}
+      - alertname: KafsckNeverVerified
+        eval_time: 1590h
+        exp_alerts:
+          - exp_labels: {instance: c, age: never, severity: warning}
+            exp_annotations: {summary: "c: 5kB of Kafka logs were never verified"}

@@ -1,6 +1,8 @@
 # One CronJob for each broker, on the broker's node: a volume that is mounted there can be
 # mounted a second time, read-only (ReadWriteOnce, not ReadWriteOncePod). Another volume has
-# the state directories of all brokers.
+# the state directories of all brokers. Build the image in a clone, and push it to your registry:
+#
+#   podman build -t registry.example.com/kafsck . && podman push registry.example.com/kafsck
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -37,12 +39,25 @@ spec:
             runAsNonRoot: true
             runAsUser: 1001 # the broker's, so that the files can be read
             runAsGroup: 1001
-            fsGroup: 1001
-            fsGroupChangePolicy: OnRootMismatch
             seccompProfile: {type: RuntimeDefault}
+          # Kubernetes creates a subPath as root, and by default applies no fsGroup to a
+          # ReadWriteMany volume. Where root isn't allowed, remove this container, and let
+          # the storage class give the volume to the broker's user.
+          initContainers:
+            - name: own-state
+              image: docker.io/library/busybox:1.37
+              command: [chown, "1001:1001", /state]
+              securityContext:
+                runAsNonRoot: false
+                runAsUser: 0
+                readOnlyRootFilesystem: true
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL], add: [CHOWN]}
+              volumeMounts:
+                - {name: state, mountPath: /state, subPath: kafka-0}
           containers:
             - name: kafsck
-              image: registry.example.com/kafsck:latest # podman build -t kafsck .
+              image: registry.example.com/kafsck:latest
               args: [scrub, --format, json, --state, /state, --rate-limit, 50MB/s, --workers, "1", /data-0/kafka-log0]
               resources:
                 requests: {cpu: 200m, memory: 128Mi}

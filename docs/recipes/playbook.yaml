@@ -1,27 +1,48 @@
 # Verifies a part of the logs on every broker, collects the results, and compares the
 # replicas of the whole cluster:
 #
-#   ansible-playbook -i inventory playbook.yaml
+#   CGO_ENABLED=0 go build .
+#   ansible-playbook -i inventory -e kafsck_binary=$PWD/kafsck docs/recipes/playbook.yaml
 #
+# Leave out kafsck_binary if kafsck is installed here and on the brokers. Set kafka_user
+# if the broker's user isn't kafka.
 # If the log dirs aren't /var/lib/kafka/data, list them in log_dirs in the inventory.
 - name: Verify a part of the logs
   hosts: brokers
   gather_facts: false
   become: "{{ as_kafka | default(true) }}"
-  become_user: kafka
   vars:
+    broker_user: "{{ kafka_user | default('kafka') if as_kafka | default(true) | bool else '' }}"
+    # become_user would need a home directory and ACLs, which a fresh host lacks.
+    as_broker: "{{ ['runuser', '-u', broker_user, '--'] if broker_user else [] }}"
+    program: "{{ bin_dir | default('/usr/local/bin') + '/kafsck' if kafsck_binary is defined else 'kafsck' }}"
     data: "{{ log_dirs | default(['/var/lib/kafka/data']) }}"
     state: "{{ state_dir | default('/var/lib/kafsck') }}"
     results: "{{ results_dir | default(playbook_dir + '/results') }}"
   tasks:
+    - name: Install kafsck
+      ansible.builtin.copy:
+        src: "{{ kafsck_binary }}"
+        dest: "{{ program }}"
+        mode: "0755"
+      when: kafsck_binary is defined
+
+    - name: Create the state directory
+      ansible.builtin.file:
+        path: "{{ state }}"
+        state: directory
+        owner: "{{ broker_user or omit }}"
+        mode: "0755" # the node exporter reads the metrics
+
     - name: Scrub
       ansible.builtin.command:
-        argv: "{{ ['kafsck', 'scrub', '--format', 'json', '--quiet', '--rate-limit', '50MB/s', '--state', state] + data }}"
+        argv: "{{ as_broker + [program, 'scrub', '--format', 'json', '--quiet', '--rate-limit', '50MB/s', '--state', state] + data }}"
       register: scrub
       async: 86400
       poll: 10
       changed_when: false
-      failed_when: scrub.rc | default(1) not in [0, 1, 3]
+      # Without a summary there is no new digest, and an old one must not be compared.
+      failed_when: "'scrub-summary' not in scrub.stdout | default('')"
 
     - name: Collect the digests
       ansible.builtin.fetch:
@@ -45,7 +66,7 @@
   tasks:
     - name: Compare the digests of all brokers
       ansible.builtin.command:
-        argv: "{{ ['kafsck', 'compare', '--format', 'json'] + (groups['brokers'] | map('regex_replace', '^(.*)$', results + '/\\1.kfd') | list) }}"
+        argv: "{{ [kafsck_binary | default('kafsck'), 'compare', '--format', 'json'] + (groups['brokers'] | map('regex_replace', '^(.*)$', results + '/\\1.kfd') | list) }}"
       register: compare
       changed_when: false
       failed_when: compare.rc not in [0, 1, 3]

@@ -42,6 +42,7 @@ var (
 			if dir, err = os.MkdirTemp("", "kafsck-recipes-"); err != nil {
 				return "", err
 			}
+			temporary = dir
 		}
 		bin := filepath.Join(dir, "bin")
 		go func() {
@@ -59,6 +60,7 @@ var (
 		return dir, nil
 	})
 	promtoolBuilt = make(chan error, 1)
+	temporary     string // the environment, if it is removed at the end
 )
 
 // setUp runs a command, and tries again if it fails: package registries are
@@ -78,9 +80,7 @@ func setUp(command ...string) error {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if dir, _ := environment(); os.Getenv("KAFSCK_RECIPES") == "" {
-		_ = os.RemoveAll(dir)
-	}
+	_ = os.RemoveAll(temporary)
 	os.Exit(code)
 }
 
@@ -106,6 +106,12 @@ func run(t *testing.T, dir string, command ...string) string {
 	}
 	path := filepath.Join(env, "bin") + string(os.PathListSeparator) + os.Getenv("PATH")
 	t.Setenv("PATH", path)
+	return output(t, dir, command...)
+}
+
+// output is run for a command that needs none of the tools.
+func output(t *testing.T, dir string, command ...string) string {
+	t.Helper()
 	c := exec.Command(command[0], command[1:]...)
 	c.Dir = dir
 	var stderr bytes.Buffer
@@ -195,7 +201,14 @@ func TestPlaybookAndQuestions(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "playbook.yaml"), []byte(book), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	play := "ansible-playbook -i inventory -e as_kafka=false playbook.yaml"
+	play := "ansible-playbook -i inventory playbook.yaml -e kafsck_binary=" + filepath.Join(env, "bin", "kafsck") + " -e bin_dir=" + dir
+	if os.Getuid() == 0 {
+		// As on a fresh host: the broker's user has no home, and may create nothing.
+		run(t, dir, "chmod", "-R", "a+rX", filepath.Dir(dir))
+		play += " -e kafka_user=nobody -e ansible_become=false"
+	} else {
+		play += " -e as_kafka=false"
+	}
 	out := run(t, dir, "sh", "-c", play+" || [ $? = 2 ]")
 	if !strings.Contains(out, `"msg": "three-0"`) {
 		t.Errorf("the playbook doesn't name the partition:\n%s", out)
