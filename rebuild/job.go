@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"path/filepath"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
@@ -59,19 +58,25 @@ func Jobs(target *logdir.Target, filter *logdir.Filter) iter.Seq2[*Job, error] {
 
 func fileJob(file *logdir.Entry) (*Job, error) {
 	if file.File.Kind != logdir.KindLog || file.File.Suffix != logdir.NoSuffix || !file.File.HasOffset {
-		return nil, fmt.Errorf("%s: no .log, partition directory or log directory", file.Path)
+		hint := ""
+		if file.File.Kind.IsIndex() {
+			hint = ": to rebuild this index, give " + logdir.SiblingPath(file.Path, logdir.KindLog)
+		}
+		return nil, fmt.Errorf("%s: no .log, partition directory or log directory%s", file.Path, hint)
 	}
-	p, err := logdir.OpenPartition(filepath.Dir(file.Path))
+	p := file.Partition()
+	i := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= file.File.BaseOffset })
+	switch {
+	case i == len(p.Segments) || p.Segments[i].Log == nil:
+		return nil, fmt.Errorf("%s: its directory can't be listed", file.Path)
+	case p.Segments[i].Log.Name != file.Name:
+		return nil, fmt.Errorf("%s: another file of that base offset is in use", file.Path)
+	}
+	start, err := logStart(p)
 	if err != nil {
 		return nil, err
 	}
-	for _, segment := range p.Segments {
-		if segment.Log != nil && segment.Log.Name == file.Name {
-			start, err := logStart(p)
-			return &Job{Partition: p, Segments: []logdir.Segment{segment}, LogStart: start}, err
-		}
-	}
-	return nil, fmt.Errorf("%s: another file of that base offset is in use", file.Path)
+	return &Job{Partition: p, Segments: []logdir.Segment{p.Segments[i]}, LogStart: start}, nil
 }
 
 func partitionJob(p *logdir.Partition, filter *logdir.Filter) (*Job, error) {
@@ -86,11 +91,8 @@ func partitionJob(p *logdir.Partition, filter *logdir.Filter) (*Job, error) {
 // if the checkpoint has no entry or doesn't parse. An unreadable checkpoint is
 // an error, because then it is unknown which records were deleted.
 func logStart(p *logdir.Partition) (int64, error) {
-	offset, _, _, err := logdir.LogStart(p.Path)
-	if statefile.Damage(err) != nil {
-		return 0, nil
-	}
-	return max(offset, 0), err
+	offset, _ := p.Checkpointed(logdir.KindLogStarts)
+	return max(offset, 0), p.LogDir().Checkpoint(logdir.KindLogStarts).Unread()
 }
 
 // Done is the result of a job: the plans that were completed, and the error
@@ -102,7 +104,7 @@ type Done struct {
 
 // All runs many jobs, several at a time, and yields their results in order.
 func (r *Rebuilder) All(ctx context.Context, jobs []*Job) iter.Seq2[Done, error] {
-	inner := &Rebuilder{r.o}
+	inner := *r
 	inner.o.Workers = 1
 	work := func(ctx context.Context, _ int, job *Job) (done Done) {
 		for plan, err := range inner.Partition(ctx, job.Partition, job.Segments, job.LogStart) {

@@ -1,38 +1,85 @@
 package rebuild
 
 import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
 )
 
 // judge reports what is wrong with the existing indexes, like the check of the
-// partition. It skips offset and time indexes that are the same as the new
-// ones.
-func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) ([]finding.Finding, error) {
+// partition, and marks the damaged ones. It skips those that are the same as
+// the new ones.
+func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
+	existing := [...]**logdir.Entry{indexfile.Offset: &segment.Index, indexfile.Time: &segment.TimeIndex, indexfile.Txn: &segment.TxnIndex}
 	for i := range plan.Files {
-		if !plan.Files[i].Identical {
-			continue
-		}
-		switch plan.Files[i].Kind.Suffix() {
-		case ".index":
-			segment.Index = nil
-		case ".timeindex":
-			segment.TimeIndex = nil
+		if x := &plan.Files[i]; x.Identical {
+			*existing[x.Kind] = nil
 		}
 	}
-	if segment.Index == nil && segment.TimeIndex == nil && segment.TxnIndex == nil {
-		return nil, nil
-	}
-	x, err := sanity.CheckIndexes(run.ctx, run.partition, &segment, sanity.Options{})
-	if err != nil {
-		return nil, err
-	}
-	var wrong []finding.Finding
-	for _, f := range x.Findings {
-		if f.Severity > finding.Info {
-			wrong = append(wrong, f)
+	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {
+		checked, err := sanity.CheckIndexes(run.ctx, run.partition, &segment, sanity.Options{})
+		if err != nil {
+			return err
+		}
+		plan.Findings = checked.Faults()
+		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() {
+			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; a new one doesn't bring those records back")
 		}
 	}
-	return wrong, nil
+	for i := range plan.Files {
+		switch x := &plan.Files[i]; {
+		case x.Identical:
+		case x.Before == nil:
+			x.Damaged = x.Bytes > 0 || x.Kind == indexfile.Offset && plan.LogBytes > 0
+		case plan.Fault(x) != nil:
+			x.Damaged = true
+		case x.Kind == indexfile.Txn:
+			if err := run.judgeInPartition(plan, x); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// judgeInPartition judges a file whose content depends on earlier segments.
+func (run *partitionRun) judgeInPartition(plan *Plan, x *Index) error {
+	if run.faults == nil {
+		faults := map[string][]finding.Finding{}
+		target := &logdir.Target{Path: run.partition.Path, Partition: run.partition}
+		o := sanity.Options{Depth: sanity.Headers, Clusters: evidence.Clusters{}}
+		_, err := sanity.Check(run.ctx, []*logdir.Target{target}, o, func(f *finding.Finding) error {
+			if name := filepath.Base(f.File); f.Severity > finding.Info && !f.Code.Unchecked() {
+				faults[name] = append(faults[name], *f)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		run.faults = faults
+	}
+	own := run.faults[filepath.Base(x.File)]
+	plan.Findings, x.Damaged = append(plan.Findings, own...), len(own) > 0
+	return nil
+}
+
+// spare withdraws the refusal of a segment of which Options.OnlyDamaged would
+// have replaced nothing.
+func (run *partitionRun) spare(plan *Plan, s *scan) {
+	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
+	lacks := s.segment.Index == nil || s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
+	if !run.o.OnlyDamaged || !refused || len(plan.Findings) > 0 || lacks {
+		return
+	}
+	if plan.Damage != nil {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("its indexes are sound, but the log is damaged at position %d: run sanity-check", plan.Damage.Position))
+	}
+	plan.Err, plan.Damage = nil, nil
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -24,7 +24,7 @@ func (run *partitionRun) isInUse(s *scan, position int64) bool {
 		if !ok {
 			return false
 		}
-		return run.beside.IsWriting(damage)
+		return run.partition.Excuse(new(finding.FromCorrupt(damage)))
 	}
 	return false
 }
@@ -49,5 +49,5 @@ func (run *partitionRun) gone(err error) error {
 	if !ok || !run.live || !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return logdir.Listed(missing.Path, err)
+	return run.partition.FS().Listed(missing.Path, err)
 }

@@ -1,6 +1,7 @@
 package rebuild
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -17,8 +18,8 @@ import (
 const maxCompared = 64 << 20
 
 // compare adds the existing index to the plan, and how the new one differs.
-func (x *Index) compare() error {
-	f, size, err := logdir.OpenFile(x.File)
+func (x *Index) compare(p *logdir.Partition, hashes bool) error {
+	f, size, err := p.OpenFile(x.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -26,13 +27,20 @@ func (x *Index) compare() error {
 		return err
 	}
 	defer f.Close()
-	hash := sha256.New()
-	if _, err := io.Copy(hash, io.NewSectionReader(f, 0, size)); err != nil {
-		return err
+	x.Before = &Before{Bytes: size}
+	var old io.ReaderAt = f
+	if x.Identical = size == x.Bytes && readBack(f, x.content) == nil; x.Identical {
+		old = bytes.NewReader(x.content)
 	}
-	x.Before = &Before{Bytes: size, SHA256: hex.EncodeToString(hash.Sum(nil))}
-	x.Identical = x.Before.SHA256 == x.SHA256
-	layout, err := layoutOf(x.Kind, f, size)
+	if hashes {
+		hash := sha256.New()
+		// Large reads skip the holes of a preallocated file.
+		if _, err := io.CopyBuffer(hash, io.NewSectionReader(old, 0, size), make([]byte, min(size+1, 128<<10))); err != nil {
+			return err
+		}
+		x.Before.SHA256 = hex.EncodeToString(hash.Sum(nil))
+	}
+	layout, err := layoutOf(x.Kind, old, size)
 	if err != nil {
 		return err
 	}
@@ -41,7 +49,7 @@ func (x *Index) compare() error {
 		return nil
 	}
 	used := make([]byte, layout.UsedBytes())
-	if n, err := f.ReadAt(used, 0); n < len(used) {
+	if n, err := old.ReadAt(used, 0); n < len(used) {
 		return err
 	}
 	x.Diff = diff(x.Kind, used, x.content)

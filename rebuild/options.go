@@ -19,6 +19,8 @@ type Options struct {
 	// Interval is index.interval.bytes, MaxIndexSize segment.index.bytes.
 	Interval     int64
 	MaxIndexSize int
+	// Config is the path of the broker's server.properties, for Paths.
+	Config string
 	// Kinds are the indexes to rebuild. None means all of them, or with
 	// Snapshots none.
 	Kinds []indexfile.Kind
@@ -28,6 +30,9 @@ type Options struct {
 	// Prefix indexes the part of a damaged log before the damage.
 	Prefix bool
 
+	// OnlyDamaged writes only the files that are missing or wrong. A sound
+	// index may differ from a rebuilt one.
+	OnlyDamaged bool
 	// InPlace replaces the indexes next to the log; OutDir writes into
 	// OutDir/<partition>/ instead.
 	InPlace bool
@@ -35,6 +40,11 @@ type Options struct {
 	// Verify checks the new indexes by looking up every offset.
 	Verify bool
 
+	// SkipOldHashes leaves Before.SHA256 of indexes empty. Hashing is most of
+	// the work on preallocated ones.
+	SkipOldHashes bool
+	// Content keeps the new files in the plans; see Index.Content.
+	Content bool
 	// Workers is how many segments are read at a time; 0 means 1.
 	Workers int
 	// Reading, if not nil, wraps each log that is read, to count or slow down

@@ -2,6 +2,7 @@ package rebuild
 
 import (
 	"fmt"
+	"path/filepath"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
@@ -15,6 +16,7 @@ type Plan struct {
 	Log        string // path as reached from the argument
 	BaseOffset int64
 	LogBytes   int64
+	Settings   Settings
 	Files      []Index
 	// Damage is what ends the log too early; nil if it is intact.
 	Damage *Damage
@@ -24,6 +26,18 @@ type Plan struct {
 	Notes []string
 	// Err is why the segment, or part of it, was refused or failed.
 	Err error
+}
+
+// Fault returns the finding that best describes what is wrong with the existing
+// file, nil if there is none. Wrong entries do more harm than a wrong size.
+func (plan *Plan) Fault(x *Index) (fault *finding.Finding) {
+	for i := range plan.Findings {
+		f := &plan.Findings[i]
+		if filepath.Base(f.File) == filepath.Base(x.File) && !f.Code.Unchecked() && (fault == nil || fault.Slot < 0 && f.Slot >= 0) {
+			fault = f
+		}
+	}
+	return fault
 }
 
 // Damage describes where and how a broker's recovery would end.
@@ -72,6 +86,9 @@ type Index struct {
 	// Identical means that the existing file is right and nothing has to be
 	// done.
 	Identical bool
+	// Damaged means that the file is missing, or that a check finds fault with
+	// it. Snapshots are checked only for Options.OnlyDamaged.
+	Damaged bool
 	// Diff compares the entries; nil if there is nothing to compare with.
 	Diff *Diff
 	// Written and Backup are paths; empty if nothing was written or kept.
@@ -79,6 +96,9 @@ type Index struct {
 
 	content []byte
 }
+
+// Content returns the new file if Options.Content is set.
+func (x *Index) Content() []byte { return x.content }
 
 // Before describes an existing index.
 type Before struct {

@@ -2,6 +2,7 @@ package rebuild
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"os"
@@ -9,17 +10,21 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/stream/ordered"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Rebuilder plans and writes the indexes of partitions. Several goroutines may
 // use it, each for another partition.
-type Rebuilder struct{ o Options }
+type Rebuilder struct {
+	o     Options
+	store *store.Store // nil if the settings are those of o
+}
 
-// New returns a Rebuilder.
-func New(o Options) *Rebuilder { return &Rebuilder{o} }
+// New returns a Rebuilder that uses the settings in o for every topic.
+func New(o Options) *Rebuilder { return &Rebuilder{o: o} }
 
 // Partition rebuilds the indexes of the given segments of a partition, which
 // must be in order of base offset. It yields one plan for each, in that order.
@@ -28,7 +33,7 @@ func New(o Options) *Rebuilder { return &Rebuilder{o} }
 // whole partition and ends the sequence.
 func (r *Rebuilder) Partition(ctx context.Context, p *logdir.Partition, segments []logdir.Segment, logStart int64) iter.Seq2[*Plan, error] {
 	return func(yield func(*Plan, error) bool) {
-		run := &partitionRun{o: &r.o, ctx: ctx, partition: p, logStart: logStart, damagedFrom: -1}
+		run := &partitionRun{o: &r.o, settings: r.settings(p), ctx: ctx, partition: p, logStart: logStart, damagedFrom: -1}
 		defer run.close()
 		if err := run.prepare(); err != nil {
 			yield(nil, err)
@@ -45,32 +50,20 @@ func (r *Rebuilder) Partition(ctx context.Context, p *logdir.Partition, segments
 		if len(run.o.Kinds) == 0 && run.o.Snapshots {
 			segments = nil
 		}
-		withLogs := make([]logdir.Segment, 0, len(segments))
-		for _, segment := range segments {
-			if segment.Log != nil {
-				withLogs = append(withLogs, segment)
-			}
-		}
-		// A single segment is read once. Of several segments, those with
-		// transactions are read a second time, because their transaction index
-		// depends on the previous segment.
-		alone := len(withLogs) == 1
-		work := func(_ context.Context, _ int, segment logdir.Segment) *scan { return run.scan(segment, alone) }
-		drop := func(s *scan) { s.close() }
-		for s, err := range ordered.Map(ctx, max(1, r.o.Workers), each(withLogs), work, drop) {
-			if err != nil {
-				yield(nil, err)
-				return
-			}
+		withLogs := slices.DeleteFunc(slices.Clone(segments), func(s logdir.Segment) bool { return s.Log == nil })
+		for s := range run.scans(withLogs) {
 			run.finish(s)
 			s.close()
 			if ctx.Err() != nil {
-				yield(nil, ctx.Err())
-				return
+				break
 			}
 			if run.isDue() && !run.commit(yield) {
 				return
 			}
+		}
+		if ctx.Err() != nil {
+			yield(nil, ctx.Err())
+			return
 		}
 		run.commit(yield)
 	}
@@ -92,12 +85,14 @@ type partitionRun struct {
 	ctx       context.Context
 	partition *logdir.Partition
 	logStart  int64
+	settings  Settings
+	sampled   bool                         // other indexes were asked for their interval
+	faults    map[string][]finding.Finding // of the whole partition, by file name; nil until needed
 
-	out    *place.Dir // where indexes are written; nil in a dry run
-	set    *place.Set
-	group  []*segment // the segments whose files are in set
-	beside logdir.Beside
-	live   bool // a dry run with a running broker: files may grow, shrink and disappear
+	out   *place.Dir // where indexes are written; nil in a dry run
+	set   *place.Set
+	group []*segment // the segments whose files are in set
+	live  bool       // a dry run with a running broker: files may grow, shrink and disappear
 
 	// The producers after the last segment, if known.
 	before *logsegment.Before
@@ -120,12 +115,14 @@ func (run *partitionRun) close() {
 func (run *partitionRun) prepare() (err error) {
 	path := run.partition.Path
 	switch {
+	case run.o.InPlace && slices.ContainsFunc(run.partition.Logs(), func(e logdir.Entry) bool { return e.FS().Packed(e.Path) }):
+		err = errors.New("--in-place can't change an archive: unpack it, or use --out-dir")
 	case run.o.InPlace:
 		run.out, err = place.OpenPartition(path, place.Options{System: run.o.System, Own: isIndex})
 	case run.o.OutDir != "":
 		err = run.openOutDir()
 	default:
-		run.live = logdir.HeldAround(path)
+		run.live = run.partition.Running()
 	}
 	return err
 }
@@ -138,7 +135,7 @@ func isIndex(name string) bool {
 
 // openOutDir opens the partition's directory below OutDir.
 func (run *partitionRun) openOutDir() (err error) {
-	path, out := run.partition.Path, run.o.OutDir
+	path, out := run.partition.FS().Actual(run.partition.Path), run.o.OutDir
 	if run.partition.HasName {
 		absolute, err := filepath.Abs(path)
 		if err != nil {

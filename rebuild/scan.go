@@ -1,13 +1,17 @@
 package rebuild
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"path/filepath"
+	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
 // scan is a segment that was read.
@@ -28,17 +32,42 @@ func (s *scan) close() {
 	}
 }
 
-// scan reads one segment and builds its indexes. If alone is set, it also
-// builds the transaction index, which needs the producer state before the
-// segment.
-func (run *partitionRun) scan(segment logdir.Segment, alone bool) *scan {
+// scans reads the segments, several at a time until transactions show. From
+// then on each needs the producers after the one before.
+func (run *partitionRun) scans(segments []logdir.Segment) iter.Seq[*scan] {
+	return func(yield func(*scan) bool) {
+		rest := segments
+		aborts := slices.ContainsFunc(segments, func(s logdir.Segment) bool { return s.TxnIndex != nil })
+		if len(segments) > 1 && !aborts {
+			work := func(_ context.Context, _ int, segment logdir.Segment) *scan { return run.scan(segment, false) }
+			for s, err := range ordered.Map(run.ctx, max(1, run.o.Workers), each(segments), work, (*scan).close) {
+				if err != nil || !yield(s) {
+					return
+				}
+				if rest = rest[1:]; s.err == nil && s.result.TransactionalBatches > 0 {
+					break
+				}
+			}
+		}
+		for _, segment := range rest {
+			if !yield(run.scan(segment, true)) {
+				return
+			}
+		}
+	}
+}
+
+// scan reads one segment and builds its indexes. If all earlier ones are
+// finished and the producers before it are at hand, it also builds the
+// transaction index.
+func (run *partitionRun) scan(segment logdir.Segment, inTurn bool) *scan {
 	s := &scan{segment: segment}
-	if s.source, s.err = openSource(run.ctx, segment.Log.Path, run.o.Reading); s.err != nil {
+	if s.source, s.err = openSource(run.ctx, segment.Log, run.o); s.err != nil {
 		return s
 	}
-	o := run.recoveryOptions(segment)
-	if alone && !run.o.Version.Before(0, 11) && run.isCheap(segment.BaseOffset) {
-		if s.before, s.err = run.stateBefore(segment.BaseOffset); s.err != nil {
+	o, base := run.recoveryOptions(segment), segment.BaseOffset
+	if inTurn && !run.o.Version.Before(0, 11) && (run.carries(base) || run.isCheap(base)) {
+		if s.before, s.err = run.beforeSegment(base); s.err != nil {
 			return s
 		}
 		o.Producers = s.before.State
@@ -54,17 +83,13 @@ func (run *partitionRun) recoveryOptions(segment logdir.Segment) logsegment.Opti
 	}
 	return logsegment.Options{
 		File: path, BaseOffset: segment.BaseOffset, Version: run.o.Version, Rule: run.o.Rule,
-		Interval: run.o.Interval, MaxIndexSize: run.o.MaxIndexSize,
+		Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize,
 	}
-}
-
-func (run *partitionRun) stateBefore(base int64) (*logsegment.Before, error) {
-	return logsegment.StateBefore(run.partition, base, run.logStart, run.o.Version)
 }
 
 // finish completes the plan of a segment, and writes its indexes.
 func (run *partitionRun) finish(s *scan) {
-	plan := &Plan{Log: s.segment.Log.Path, BaseOffset: s.segment.BaseOffset, LogBytes: s.segment.Log.Size, Err: run.gone(s.err)}
+	plan := &Plan{Log: s.segment.Log.Path, BaseOffset: s.segment.BaseOffset, LogBytes: s.segment.Log.Size, Settings: run.settings, Err: run.gone(s.err)}
 	w := &segment{plan: plan, source: s.source}
 	run.group = append(run.group, w)
 	if s.err != nil {
@@ -73,16 +98,25 @@ func (run *partitionRun) finish(s *scan) {
 	}
 	plan.LogBytes = s.source.size
 	plan.Err = run.gone(run.plan(plan, s))
-	var err error
-	if plan.Findings, err = run.judge(plan, s.segment); err != nil {
+	if err := run.judge(plan, s.segment); err != nil {
 		plan.Err = errors.Join(plan.Err, err)
 		return
 	}
+	run.spare(plan, s)
+	run.suggest(plan)
+	plan.Settings = run.settings
 	if plan.Err == nil || len(plan.Files) > 0 {
 		plan.Err = errors.Join(plan.Err, run.write(w))
 	}
 	for i := range plan.Files {
-		plan.Files[i].content = nil
+		run.forget(&plan.Files[i])
+	}
+}
+
+// forget frees the content of a file: a partition may have thousands.
+func (run *partitionRun) forget(x *Index) {
+	if !run.o.Content {
+		x.content = nil
 	}
 }
 
@@ -117,18 +151,18 @@ func (run *partitionRun) plan(plan *Plan, s *scan) error {
 		result = prefix
 	}
 	if run.o.wants(indexfile.Offset) {
-		plan.add(run.partition, s.segment, indexfile.Offset, result.Offset.Bytes())
+		plan.add(s.segment, indexfile.Offset, result.Offset.Bytes())
 	}
 	if run.o.wants(indexfile.Time) {
-		plan.add(run.partition, s.segment, indexfile.Time, result.Time.Bytes())
+		plan.add(s.segment, indexfile.Time, result.Time.Bytes())
 	}
 	if run.o.wants(indexfile.Txn) && txn != nil && unknown == nil {
-		plan.add(run.partition, s.segment, indexfile.Txn, txn.Bytes())
+		plan.add(s.segment, indexfile.Txn, txn.Bytes())
 	}
 	var failed []error
 	for i := range plan.Files {
 		x := &plan.Files[i]
-		if err := x.compare(); err != nil {
+		if err := x.compare(run.partition, !run.o.SkipOldHashes); err != nil {
 			failed = append(failed, fmt.Errorf("%s: %w", x.File, err))
 		}
 	}

@@ -13,25 +13,27 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.
 func (run *partitionRun) snapshots(newest logdir.Segment) {
-	w := &segment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size}}
+	w := &segment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
 	run.group = append(run.group, w)
-	if err := run.replay(w); err != nil {
+	if err := run.replay(w, newest.Log); err != nil {
 		w.plan.Err = errors.Join(run.gone(err), w.discard())
 	}
 }
 
-func (run *partitionRun) replay(w *segment) (err error) {
-	if w.source, err = openSource(run.ctx, w.plan.Log, run.o.Reading); err != nil {
+func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
+	if w.source, err = openSource(run.ctx, newest, run.o); err != nil {
 		return err
 	}
 	defer w.source.Close()
-	start, err := startup.Replay(run.ctx, run.partition, startup.Options{
-		Version: run.o.Version, Interval: run.o.Interval, MaxIndexSize: run.o.MaxIndexSize, LogStart: run.logStart, Reading: run.o.Reading,
+	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{FSOptions: logdir.FSOptions{Reading: run.o.Reading}})
+	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, startup.Options{
+		Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart,
 	})
 	switch {
 	case err != nil:
@@ -46,13 +48,20 @@ func (run *partitionRun) replay(w *segment) (err error) {
 	for i, s := range start.Snapshots {
 		state.Restore(s.Producers, s.Offset)
 		x := &w.plan.Files[i]
-		if err := x.snapshot(filepath.Join(run.partition.Path, fmt.Sprintf("%020d.snapshot", s.Offset)), state.Snapshot()); err != nil {
+		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, fmt.Sprintf("%020d.snapshot", s.Offset)), state.Snapshot()); err != nil {
 			return err
+		}
+		if run.o.OnlyDamaged && !x.Identical {
+			if err := run.judgeInPartition(w.plan, x); err != nil {
+				return err
+			}
+			// A start reads only the newest one.
+			x.Damaged = x.Damaged || x.Before == nil && x.Entries > 0 && i == len(start.Snapshots)-1
 		}
 		if err := run.place(w, x); err != nil {
 			return err
 		}
-		x.content = nil // there are as many snapshots as segments, maybe many
+		run.forget(x)
 	}
 	if !run.o.writes() {
 		return run.goesOn(w.plan, w.source.unchanged())
@@ -62,16 +71,20 @@ func (run *partitionRun) replay(w *segment) (err error) {
 
 // snapshot adds a snapshot to the plan and compares it with the existing file
 // by entries, because a broker writes them in any order.
-func (x *Index) snapshot(path string, entries []statefile.ProducerEntry) error {
+func (x *Index) snapshot(p *logdir.Partition, path string, entries []statefile.ProducerEntry) error {
 	content := statefile.AppendProducerSnapshot(nil, entries)
 	sum := sha256.Sum256(content)
 	*x = Index{File: path, Snapshot: true, Entries: len(entries), Bytes: int64(len(content)), SHA256: hex.EncodeToString(sum[:]), content: content}
-	old, err := statefile.ReadFile(path, statefile.ReadProducerSnapshot)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	f, size, err := p.OpenFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	case err != nil && statefile.Damage(err) == nil:
+	} else if err != nil {
 		return err
+	}
+	defer f.Close()
+	old, err := statefile.ReadProducerSnapshot(f, size)
+	if err != nil && statefile.Damage(err) == nil {
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	there := statefile.AppendProducerSnapshot(nil, old.Entries)
 	sum = sha256.Sum256(there)

@@ -8,19 +8,18 @@ import (
 	"os"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // source is a .log that is being read, with its state when it was opened.
 type source struct {
 	ctx  context.Context
-	path string
-	file *readonly.File
+	log  *logdir.Entry
+	file *logdir.File
 	r    io.ReaderAt // file, wrapped by Options.Reading
 	size int64
 	info os.FileInfo
-	tail [sha256.Size]byte
+	tail *[sha256.Size]byte // nil in a dry run
 }
 
 // tailBytes is how many bytes at the end of a log are hashed to detect changes:
@@ -28,15 +27,15 @@ type source struct {
 const tailBytes = 64 << 10
 
 // openSource opens a log read-only.
-func openSource(ctx context.Context, path string, reading ratelimit.Reading) (*source, error) {
-	f, size, err := logdir.OpenFile(path)
+func openSource(ctx context.Context, log *logdir.Entry, o *Options) (*source, error) {
+	f, size, err := log.Open()
 	if err != nil {
 		return nil, err
 	}
-	s := &source{ctx: ctx, path: path, file: f, r: reading.Of(f), size: size}
-	if s.info, err = f.Stat(); err == nil {
-		s.size = s.info.Size()
-		s.tail, err = s.hashTail(f)
+	s := &source{ctx: ctx, log: log, file: f, r: o.Reading.Of(f), size: size}
+	if s.info, err = f.Stat(); err == nil && o.writes() {
+		s.tail = new([sha256.Size]byte)
+		*s.tail, err = s.hashTail(f)
 	}
 	if err != nil {
 		_ = f.Close()
@@ -72,18 +71,24 @@ func (s *source) NextData(position int64) (int64, error) {
 // unchanged returns an error if the log has changed since it was opened: if the
 // name belongs to another file, or the size, modification time or tail differs.
 func (s *source) unchanged() error {
-	f, _, err := logdir.OpenFile(s.path)
+	now, err := s.log.FS().Stat(s.log.Path)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrChanged, err)
 	}
-	defer func() { _ = f.Close() }()
-	now, err := f.Stat()
-	if err == nil && os.SameFile(now, s.info) && now.Size() == s.size && now.ModTime().Equal(s.info.ModTime()) {
-		if tail, err := s.hashTail(f); err == nil && tail == s.tail {
-			return nil
-		}
+	if os.SameFile(now, s.info) && now.Size() == s.size && now.ModTime().Equal(s.info.ModTime()) && (s.tail == nil || s.sameTail()) {
+		return nil
 	}
-	return fmt.Errorf("%s: %w", s.path, ErrChanged)
+	return fmt.Errorf("%s: %w", s.log.Path, ErrChanged)
+}
+
+func (s *source) sameTail() bool {
+	f, _, err := s.log.Open()
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	tail, err := s.hashTail(f)
+	return err == nil && tail == *s.tail
 }
 
 func (s *source) Close() error { return s.file.Close() }

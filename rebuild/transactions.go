@@ -15,7 +15,11 @@ func (run *partitionRun) transactions(plan *Plan, s *scan) (*indexfile.TxnBuilde
 		return nil, nil
 	}
 	if s.before != nil { // read in one pass
-		return &s.result.Txn, run.note(plan, s.before, s.result)
+		err := run.note(plan, s.before, s.result)
+		if err == nil {
+			run.before = s.before
+		}
+		return &s.result.Txn, err
 	}
 	if s.result.ProducerBatches == 0 {
 		if run.before != nil {
@@ -78,25 +82,22 @@ func (run *partitionRun) isCheap(base int64) bool {
 // previous segment, if that was read here, otherwise the one that a broker
 // finds.
 func (run *partitionRun) beforeSegment(base int64) (*logsegment.Before, error) {
-	carried := run.before
-	run.before = nil
-	// A broker drops snapshots up to the log start. At the segment that
-	// contains the log start, it knows no producers.
-	if carried != nil && run.follows(carried.State.EndOffset(), base) && base > run.logStart {
+	carried, ok := run.before, run.carries(base)
+	if run.before = nil; ok {
 		return carried, nil
 	}
-	return run.stateBefore(base)
+	return logsegment.StateBefore(run.partition, base, run.logStart, run.o.Version)
 }
 
-// follows reports whether there is no segment between an end offset and a base
-// offset.
-func (run *partitionRun) follows(end, base int64) bool {
-	for _, segment := range run.partition.Segments {
-		if segment.Log != nil && segment.BaseOffset >= end && segment.BaseOffset < base {
-			return false
-		}
+// carries reports whether the producers after the last segment read are those
+// before the one with this base offset. A broker drops snapshots up to the log
+// start: at the segment that contains it, it knows no producers.
+func (run *partitionRun) carries(base int64) bool {
+	if run.before == nil || base <= run.logStart {
+		return false
 	}
-	return true
+	next := run.partition.Next(run.before.State.EndOffset() - 1)
+	return next < 0 || next >= base
 }
 
 // note adds to the plan what is unknown about the transactions before the

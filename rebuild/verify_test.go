@@ -11,12 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // Every change of a single entry that misleads a lookup is found.
 func TestVerifyFindsLies(t *testing.T) {
 	dir := fixture.Copy(t, "kafka-4.4.0/closed/txn-0")
-	source, err := openSource(context.Background(), filepath.Join(dir, "00000000000000000010.log"), nil)
+	source, err := openSource(context.Background(), &logdir.Entry{Path: filepath.Join(dir, "00000000000000000010.log")}, &Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

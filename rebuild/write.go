@@ -16,7 +16,7 @@ import (
 )
 
 // add adds an index to the plan.
-func (plan *Plan) add(p *logdir.Partition, segment logdir.Segment, kind indexfile.Kind, content []byte) {
+func (plan *Plan) add(segment logdir.Segment, kind indexfile.Kind, content []byte) {
 	sum := sha256.Sum256(content)
 	name := strings.TrimSuffix(segment.Log.Name, ".log") + kind.Suffix()
 	plan.Files = append(plan.Files, Index{
@@ -50,7 +50,7 @@ func (run *partitionRun) write(s *segment) (err error) {
 
 // place writes one file, unless the existing one is right.
 func (run *partitionRun) place(s *segment, x *Index) error {
-	if !run.o.writes() || run.o.InPlace && x.Identical {
+	if !run.o.writes() || run.o.InPlace && x.Identical || run.o.OnlyDamaged && !x.Damaged {
 		return nil
 	}
 	f, err := run.create(filepath.Base(x.File))
@@ -75,7 +75,7 @@ func (run *partitionRun) create(name string) (*place.File, error) {
 		var logs []string
 		for i := range run.partition.Segments {
 			if log := run.partition.Segments[i].Log; log != nil {
-				logs = append(logs, log.Path)
+				logs = append(logs, log.FS().Actual(log.Path))
 			}
 		}
 		var err error

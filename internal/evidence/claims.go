@@ -6,15 +6,16 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // indexed returns the evidence from a segment's indexes for offsets after the
-// end of its log.
-//
-// Only the last entry of a trimmed file is used. A file of full size still has
-// the entries that a follower truncated (AbstractIndex.truncateToEntries).
+// end of its log. Only an index that is otherwise sound is evidence.
 func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
+	if s.Log != nil && a.closedAt(end.Next) {
+		return nil
+	}
 	var claims []finding.Claim
 	claim := func(e *logdir.Entry, offset int64) {
 		claims = append(claims, finding.Claim{File: e.Path, Says: fmt.Sprintf("an entry for offset %d", offset), LastOffset: offset})
@@ -28,9 +29,8 @@ func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
 		return claims
 	}
 	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
-		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
-		if e, err := times.Entry(times.Slots() - 1); err == nil && e.Timestamp != 0 && e.RelativeOffset >= 0 {
-			claim(s.TimeIndex, e.Offset)
+		if offset, ok := indexcheck.LastTimedOffset(indexfile.NewTimeReader(r, size, s.BaseOffset)); ok {
+			claim(s.TimeIndex, offset)
 		}
 	})
 	return claims
@@ -40,31 +40,23 @@ func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
 // past the end of the log.
 func (a *account) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
 	a.open(s.Index, func(r io.ReaderAt, size int64) {
-		index := indexfile.NewOffsetReader(r, size, s.BaseOffset)
-		last, err := index.Entry(index.Slots() - 1)
-		if err != nil || last.RelativeOffset <= 0 || last.Offset < end.Next || int64(last.Position) < end.Position {
-			return
+		ask := func(log io.ReaderAt, _ int64) {
+			offset, ok = indexcheck.OffsetPast(indexfile.NewOffsetReader(r, size, s.BaseOffset), log, end.Position, end.Next)
 		}
-		ok = index.Slots() == 1
-		if !ok {
-			before, err := index.Entry(index.Slots() - 2)
-			ok = err == nil && before.Offset < last.Offset && before.Position < last.Position && a.fits(s, index, end)
+		if end.Position == 0 {
+			ask(nil, 0)
+		} else {
+			a.open(s.Log, ask)
 		}
-		offset = last.Offset
 	})
 	return offset, ok
 }
 
-// fits reports whether the index belongs to this log: whether its first entry
-// points to a batch, if the log reaches that far.
-func (a *account) fits(s *logdir.Segment, index *indexfile.OffsetReader, end End) bool {
-	first, err := index.Entry(0)
-	if err != nil || int64(first.Position) >= end.Position || s.Log == nil {
-		return err == nil
-	}
-	fits := false
-	a.open(s.Log, func(r io.ReaderAt, size int64) { fits = pointsAt(r, size, first) })
-	return fits
+// closedAt reports whether the broker stopped cleanly with the log ending at
+// this offset. That outweighs an index, which may be of another segment.
+func (a *account) closedAt(next int64) bool {
+	flushed, ok := a.p.Checkpointed(logdir.KindRecoveryPoints)
+	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()
 }
 
 // open calls read with a listed file. It ignores files that can't be opened.

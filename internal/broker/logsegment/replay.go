@@ -86,8 +86,8 @@ func StateBefore(p *logdir.Partition, base, logStart int64, version kafkaversion
 		if n := entry.File.BaseOffset; n <= logStart || n > base {
 			continue
 		}
-		snapshot, err := statefile.ReadFile(entry.Path, statefile.ReadProducerSnapshot)
-		switch {
+		snapshot := logdir.Parse(entry, statefile.ReadProducerSnapshot)
+		switch err := snapshot.Err; {
 		case statefile.Damage(err) != nil:
 			before.Skipped = append(before.Skipped, err)
 			continue
@@ -96,7 +96,7 @@ func StateBefore(p *logdir.Partition, base, logStart int64, version kafkaversion
 		case err != nil:
 			return before, err
 		}
-		before.State.Load(snapshot.Entries, entry.File.BaseOffset)
+		before.State.Load(snapshot.Value.Entries, entry.File.BaseOffset)
 		before.Snapshot, before.Start = entry, entry.File.BaseOffset
 	}
 	from := before.State.EndOffset()
@@ -106,7 +106,7 @@ func StateBefore(p *logdir.Partition, base, logStart int64, version kafkaversion
 		}
 		before.Replayed = append(before.Replayed, segment)
 		var err error
-		if before.Thrown, err = replayFile(segment.Log.Path, max(from, logStart), version, before.State); err != nil || before.Thrown != nil {
+		if before.Thrown, err = replayFile(segment.Log, max(from, logStart), version, before.State); err != nil || before.Thrown != nil {
 			return before, err
 		}
 	}
@@ -122,11 +122,11 @@ func firstBase(p *logdir.Partition) (int64, bool) {
 	return 0, false
 }
 
-func replayFile(path string, from int64, version kafkaversion.Version, state *producerstate.State) (*indexfile.KafkaError, error) {
-	f, size, err := logdir.OpenFile(path)
+func replayFile(log *logdir.Entry, from int64, version kafkaversion.Version, state *producerstate.State) (*indexfile.KafkaError, error) {
+	f, size, err := log.Open()
 	if err != nil {
 		return nil, fmt.Errorf("producer state: %w", err)
 	}
 	defer f.Close()
-	return replay(f, size, path, from, version, state)
+	return replay(f, size, log.Path, from, version, state)
 }

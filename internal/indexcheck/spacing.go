@@ -1,0 +1,76 @@
+package indexcheck
+
+import (
+	"io"
+	"math/bits"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Spacing is the values of index.interval.bytes with which entries could have
+// been written; see Offsets.Interval.
+type Spacing struct{ Low, High int64 }
+
+// NoSpacing says nothing about the interval.
+var NoSpacing = Spacing{High: -1}
+
+// With adds what another index of the topic shows. A restart makes a distance
+// longer, never shorter, so a Low above its High proves nothing.
+func (s Spacing) With(other Spacing) Spacing {
+	if other.Low <= other.High {
+		s.Low = max(s.Low, other.Low)
+	}
+	if s.High < 0 || 0 <= other.High && other.High < s.High {
+		s.High = other.High
+	}
+	return s
+}
+
+// Suggest returns one interval: the usual one if it fits, else a power of two,
+// else the largest value that fits.
+func (s Spacing) Suggest(usual int64) (int64, bool) {
+	switch {
+	case s.High < 0:
+		return 0, false
+	case s.High >= usual && (s.Low <= usual || s.Low > s.High):
+		return usual, true
+	case s.High > 0:
+		if power := int64(1) << (bits.Len64(uint64(s.High)) - 1); power >= s.Low {
+			return power, true
+		}
+	}
+	return s.High, true
+}
+
+// The part of a segment that SampleSpacing reads.
+const (
+	sampledEntries  = 128
+	sampledLogBytes = 16 << 20
+)
+
+// SampleSpacing returns the spacing of the first entries of an .index, if each
+// of them is that of one batch of the log. Appends of several batches, as by a
+// follower or the cleaner, hide the interval.
+func SampleSpacing(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) Spacing {
+	x, err := NewOffsets(indexfile.NewOffsetReader(index, min(indexSize, sampledEntries*indexfile.OffsetEntrySize), base))
+	if err != nil {
+		return NoSpacing
+	}
+	for b, err := range recordbatch.Headers(log, min(logSize, sampledLogBytes), 0) {
+		if _, more := x.head(); err != nil || !more {
+			break
+		}
+		batch := Batch{Position: b.Position, End: b.EndPosition(), First: b.Offset, Last: b.LastOffset()}
+		if b.IsLegacy() { // a wrapper's header lacks its first offset
+			batch.First, batch.Loose = base+int64(x.last)+1, true
+		}
+		x.Batch(&batch)
+	}
+	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == later }) {
+		return NoSpacing
+	}
+	low, high := x.Interval()
+	return Spacing{low, high}
+}

@@ -1,0 +1,230 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+// RebuildIndex prints the plans of a run as they come. flags are those that the
+// run needs if it is repeated.
+func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word) {
+	v := &rebuildView{Printer: p, options: o, sources: map[rebuild.Source]int{}}
+	for plan, err := range plans {
+		switch {
+		case errors.Is(err, context.Canceled):
+			return
+		case err != nil:
+			v.refused++
+			p.Failed(err)
+		default:
+			v.plan(plan)
+		}
+	}
+	p.StopProgress()
+	if p.JSON() || v.segments == 0 && p.Code() != ExitOK {
+		return
+	}
+	if p.Format == Table {
+		p.Table([]string{"file", "kind", "entries", "bytes", "before", "identical", "written"}, v.rows)
+	}
+	v.summary()
+	if !p.Quiet {
+		p.Next(v.next(flags))
+	}
+}
+
+// rebuildView is what rebuild-index has printed so far.
+type rebuildView struct {
+	*Printer
+	options *rebuild.Options
+	rows    [][]string
+
+	// The current partition.
+	partition         string
+	settings          rebuild.Settings
+	headed, suggested bool
+
+	sources                                    map[rebuild.Source]int // partitions by the source of their interval
+	partitions, segments, files                int
+	identical, sound, needed, written, refused int
+	backups                                    bool
+	damagedLog                                 string // the first partition with one
+}
+
+func (v *rebuildView) plan(plan *rebuild.Plan) {
+	if dir := filepath.Dir(plan.Log); dir != v.partition {
+		v.partition, v.headed, v.suggested = dir, false, false
+		v.partitions++
+		v.sources[plan.Settings.IntervalSource]++
+	}
+	v.segments++
+	if v.settings = plan.Settings; v.settings.Suggested != nil && !v.suggested && v.Format == Text {
+		v.head()
+		v.Wrap("  ", "  ", fmt.Sprintf("the intact indexes suggest another interval: add --interval %d, or --config FILE", *v.settings.Suggested))
+		v.suggested = true
+	}
+	for i := range plan.Files {
+		v.file(plan, &plan.Files[i])
+	}
+	if v.JSON() || v.Format == Table && !v.Quiet {
+		v.Show(plan.Findings...)
+	}
+	for _, note := range plan.Notes {
+		v.Note("note: %s: %s", plan.Log, note)
+	}
+	v.outcome(plan)
+}
+
+func (v *rebuildView) file(plan *rebuild.Plan, x *rebuild.Index) {
+	needed := x.Damaged || x.Snapshot && !x.Identical && !v.options.OnlyDamaged
+	switch v.files++; {
+	case x.Identical:
+		v.identical++
+	case needed:
+		v.needed++
+	default:
+		v.sound++
+	}
+	if x.Written != "" {
+		v.written++
+	}
+	v.backups = v.backups || x.Backup != ""
+	switch {
+	case v.JSON():
+		v.Object(rebuiltObject(plan, x, v.options.Rule))
+	case v.Format == Table:
+		before := "-"
+		if x.Before != nil {
+			before = text.Int(x.Before.Entries)
+		}
+		v.rows = append(v.rows, []string{x.File, rebuiltKind(x), text.Int(x.Entries), text.Int(x.Bytes), before, strconv.FormatBool(x.Identical), cmp.Or(x.Written, "-")})
+	case needed:
+		v.fault(plan, x)
+	}
+}
+
+// head names the partition and its settings, once.
+func (v *rebuildView) head() {
+	if v.headed {
+		return
+	}
+	s := &v.settings
+	line := fmt.Sprintf("%s: index.interval.bytes %d from %s", v.partition, s.Interval, s.IntervalSource.Phrase())
+	if s.MaxIndexSizeSource != store.FromDefault {
+		line += fmt.Sprintf(", segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
+	}
+	v.Wrap("", "    ", line)
+	v.headed = true
+}
+
+func (v *rebuildView) fault(plan *rebuild.Plan, x *rebuild.Index) {
+	state, action := "is damaged", "would be rebuilt"
+	switch {
+	case x.Before == nil:
+		state = "is missing"
+	case !x.Damaged:
+		state = "differs from a replay of the log"
+	}
+	if x.Written != "" {
+		action = v.paint(green, "rebuilt")
+	}
+	v.head()
+	v.Line("  %s %s: %s with %s", text.Quote(filepath.Base(x.File)), v.paint(red, state), action, text.Count(x.Entries, "entry"))
+	if f := plan.Fault(x); f != nil {
+		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", f.Code, f.Message))
+		if x.Written == "" {
+			v.Wrap("    → ", "      ", f.Broker)
+		}
+	}
+}
+
+// outcome reports a segment that was refused, or indexed only in part.
+func (v *rebuildView) outcome(plan *rebuild.Plan) {
+	_, gone := errors.AsType[*logdir.GoneError](plan.Err)
+	switch d := plan.Damage; {
+	case gone:
+		v.Failed(plan.Err)
+	case plan.Err != nil:
+		v.refused++
+		if v.JSON() {
+			v.Object(rebuildRefusedObject(plan))
+		}
+		v.Failed(plan.Err)
+		if errors.Is(plan.Err, rebuild.ErrDamaged) {
+			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+			v.Note("note: --damaged prefix indexes the part before the damage")
+		}
+	case d != nil && d.InUse:
+		v.Note("note: %s: position %d: a broker is writing there, or has preallocated it: the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
+	case d != nil:
+		v.Exit(ExitDamage)
+		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+		v.Note("note: %s: damaged: %v; the last %s are not indexed", plan.Log, d, text.Count(d.Left, "byte"))
+	}
+}
+
+func (v *rebuildView) summary() {
+	var sources []string
+	for _, source := range slices.Sorted(maps.Keys(v.sources)) {
+		sources = append(sources, fmt.Sprintf("from %s for %s", source.Phrase(), text.Count(v.sources[source], "partition")))
+	}
+	if v.partitions == 1 {
+		v.head()
+	} else if v.partitions > 1 {
+		v.Wrap("", "  ", "index.interval.bytes: "+strings.Join(sources, ", "))
+	}
+	sound := ""
+	if v.sound > 0 {
+		sound = fmt.Sprintf(", %d different but sound", v.sound)
+	}
+	v.Wrap("", "  ", fmt.Sprintf("%s, %s: %d identical%s, %d written, %d refused",
+		text.Count(v.segments, "segment"), text.Count(v.files, "index file"), v.identical, sound, v.written, v.refused))
+	switch {
+	case v.backups:
+		v.Line("Each old file is kept as NAME.bak-<UTC time>.")
+	case v.written > 0 && v.options.OutDir != "":
+		v.Line("The new files are in %s.", text.Quote(v.options.OutDir))
+	case v.needed > 0 && !v.options.InPlace && v.options.OutDir == "":
+		v.Line("This was a dry run.")
+	}
+}
+
+func (v *rebuildView) next(flags []advice.Word) advice.Step {
+	o := v.options
+	switch {
+	case v.damagedLog != "":
+		return advice.Do("see what the damaged log needs", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+	case v.Code() != ExitOK:
+		return advice.Step{}
+	case o.InPlace && v.written > 0:
+		return advice.Do("start the broker")
+	case v.needed == 0:
+		return advice.Do("nothing: no index is damaged")
+	case v.Packed:
+		return advice.Do("run it with --only-damaged --in-place on the broker's own files")
+	}
+	step := advice.RebuildIndex()
+	if o.Snapshots && !o.OnlyDamaged {
+		step = advice.Change("replace the files", advice.Kafsck("rebuild-index", "--in-place"))
+	}
+	command := step.Commands[0].With(flags...)
+	if v.partitions == 1 && v.settings.Suggested != nil {
+		command = command.Flag("--interval", text.Int(*v.settings.Suggested))
+	}
+	step.Commands[0] = command.Paths(v.Paths...)
+	return step
+}

@@ -1,0 +1,127 @@
+package ui
+
+import (
+	"encoding/hex"
+
+	"github.com/kafsck/kafsck/rebuild"
+)
+
+// rebuiltJSON is one index of a plan.
+type rebuiltJSON struct {
+	Type      string             `json:"type"`
+	File      string             `json:"file"`
+	Kind      string             `json:"kind"`
+	Rule      string             `json:"rule"`
+	Interval  int64              `json:"interval"`
+	Version   string             `json:"kafkaVersion"`
+	Entries   int                `json:"entries"`
+	Bytes     int64              `json:"bytes"`
+	SHA256    string             `json:"sha256"`
+	Written   *string            `json:"written"`
+	Backup    *string            `json:"backup"`
+	Before    *rebuiltBeforeJSON `json:"before"`
+	Identical bool               `json:"identical"`
+	Diff      *rebuiltDiffJSON   `json:"diff"`
+	// LogBytes and IndexedBytes differ where the log is damaged.
+	Log          string `json:"log"`
+	LogBytes     int64  `json:"logBytes"`
+	IndexedBytes int64  `json:"indexedBytes"`
+
+	Damaged            bool           `json:"damaged"`
+	IntervalSource     rebuild.Source `json:"intervalSource"`
+	MaxIndexSize       int            `json:"maxIndexSize"`
+	MaxIndexSizeSource rebuild.Source `json:"maxIndexSizeSource"`
+	SuggestedInterval  *int64         `json:"suggestedInterval"`
+}
+
+type rebuiltBeforeJSON struct {
+	Entries      int    `json:"entries"`
+	Bytes        int64  `json:"bytes"`
+	SHA256       string `json:"sha256"`
+	Preallocated bool   `json:"preallocated"`
+}
+
+// rebuiltDiffJSON compares entries; the first that differs is given as stored, in
+// hexadecimal.
+type rebuiltDiffJSON struct {
+	Added     int     `json:"added"`
+	Removed   int     `json:"removed"`
+	Changed   int     `json:"changed"`
+	FirstSlot *int    `json:"firstSlot"`
+	Old       *string `json:"old"`
+	New       *string `json:"new"`
+}
+
+// rebuildRefusedJSON is a segment that could not be completed.
+type rebuildRefusedJSON struct {
+	Type      string                `json:"type"`
+	File      string                `json:"file"`
+	Reason    string                `json:"reason"`
+	Position  *int64                `json:"position"`
+	Exception *rebuildExceptionJSON `json:"exception"`
+}
+
+type rebuildExceptionJSON struct {
+	Class   string `json:"class"`
+	Message string `json:"message"`
+}
+
+func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebuiltJSON {
+	s := &plan.Settings
+	o := rebuiltJSON{
+		Type: "rebuilt", File: x.File, Kind: rebuiltKind(x), Rule: "recover", Interval: s.Interval,
+		Version: s.Version.String(), Entries: x.Entries, Bytes: x.Bytes, SHA256: x.SHA256,
+		Written: emptyAsNull(x.Written), Backup: emptyAsNull(x.Backup), Identical: x.Identical,
+		Log: plan.Log, LogBytes: plan.LogBytes, IndexedBytes: plan.LogBytes, Damaged: x.Damaged,
+		IntervalSource: s.IntervalSource, MaxIndexSize: s.MaxIndexSize, MaxIndexSizeSource: s.MaxIndexSizeSource, SuggestedInterval: s.Suggested,
+	}
+	if rule == rebuild.Append {
+		o.Rule = "append"
+	}
+	if plan.Damage != nil {
+		o.IndexedBytes = plan.Damage.Position
+	}
+	if b := x.Before; b != nil {
+		o.Before = &rebuiltBeforeJSON{Entries: b.Entries, Bytes: b.Bytes, SHA256: b.SHA256, Preallocated: b.Preallocated}
+	}
+	if d := x.Diff; d != nil {
+		o.Diff = &rebuiltDiffJSON{Added: d.Added, Removed: d.Removed, Changed: d.Changed, Old: hexOrNull(d.Old), New: hexOrNull(d.New)}
+		if d.Any() {
+			o.Diff.FirstSlot = &d.FirstSlot
+		}
+	}
+	return o
+}
+
+// rebuiltKind returns the kind of a file as --kinds names it.
+func rebuiltKind(x *rebuild.Index) string {
+	if x.Snapshot {
+		return "snapshot"
+	}
+	return x.Kind.String()
+}
+
+func rebuildRefusedObject(plan *rebuild.Plan) rebuildRefusedJSON {
+	o := rebuildRefusedJSON{Type: "refused", File: plan.Log, Reason: plan.Err.Error()}
+	if d := plan.Damage; d != nil {
+		o.Position = &d.Position
+		if d.Thrown != nil {
+			o.Exception = &rebuildExceptionJSON{d.Thrown.Class, d.Thrown.Message}
+		}
+	}
+	return o
+}
+
+func emptyAsNull(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+func hexOrNull(b []byte) *string {
+	if b == nil {
+		return nil
+	}
+	return emptyAsNull(hex.EncodeToString(b))
+}

@@ -1,0 +1,71 @@
+package rebuild
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/indexcheck"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Settings are those with which the indexes of a segment were built.
+type Settings struct {
+	Version            Version
+	Interval           int64 // index.interval.bytes
+	IntervalSource     Source
+	MaxIndexSize       int // segment.index.bytes
+	MaxIndexSizeSource Source
+	// Suggested is the interval that intact indexes of the partition suggest,
+	// if Interval is only Kafka's default and doesn't fit them; else nil.
+	Suggested *int64
+}
+
+func (r *Rebuilder) settings(p *logdir.Partition) Settings {
+	if r.store == nil {
+		return Settings{r.o.Version, r.o.Interval, store.FromFlag, r.o.MaxIndexSize, store.FromFlag, nil}
+	}
+	c := r.store.Config(p)
+	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil}
+}
+
+// mostSampled is how many segments are asked for their interval.
+const mostSampled = 8
+
+// suggest looks for another interval than the default, once an index has other
+// entries than the default gives.
+func (run *partitionRun) suggest(plan *Plan) {
+	differs := func(x Index) bool {
+		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset
+	}
+	if run.sampled || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
+		return
+	}
+	run.sampled = true
+	all := indexcheck.NoSpacing
+	segments := run.partition.Segments
+	for _, segment := range segments[max(0, len(segments)-mostSampled):] {
+		all = all.With(spacingOf(segment))
+	}
+	if interval, ok := all.Suggest(run.settings.Interval); ok && interval != run.settings.Interval {
+		run.settings.Suggested = &interval
+	}
+}
+
+// spacingOf ignores files that can't be read: a suggestion is only a hint.
+func spacingOf(segment logdir.Segment) indexcheck.Spacing {
+	if segment.Log == nil || segment.Index == nil {
+		return indexcheck.NoSpacing
+	}
+	index, indexSize, err := segment.Index.Open()
+	if err != nil {
+		return indexcheck.NoSpacing
+	}
+	defer index.Close()
+	log, logSize, err := segment.Log.Open()
+	if err != nil {
+		return indexcheck.NoSpacing
+	}
+	defer log.Close()
+	return indexcheck.SampleSpacing(index, indexSize, log, logSize, segment.BaseOffset)
+}

@@ -1,0 +1,104 @@
+package rebuild
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Paths rebuilds the indexes of logs, partition directories and log dirs, with
+// the settings of each topic. An Interval or MaxIndexSize above 0 overrides
+// them; an interval of 1 gives the same index as Kafka's 0. It yields one plan
+// for each segment. An error concerns one path or partition, and doesn't end
+// the sequence.
+func Paths(ctx context.Context, paths []string, o Options) iter.Seq2[*Plan, error] {
+	return func(yield func(*Plan, error) bool) {
+		open := store.Options{Workers: o.Workers, Version: o.Version, Config: o.Config}
+		if o.Interval > 0 {
+			open.Typed.IndexInterval = &o.Interval
+		}
+		if o.MaxIndexSize > 0 {
+			open.Typed.MaxIndexSize = new(int64(o.MaxIndexSize))
+		}
+		s, err := store.Open(ctx, paths, open)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		defer s.Close()
+		if err := errors.Join(s.Failed()...); err == nil || yield(nil, err) {
+			Store(ctx, s, o)(yield)
+		}
+	}
+}
+
+// ForStore returns a Rebuilder that takes the release, the workers and the
+// settings of each topic from a store, and not from o.
+func ForStore(s *store.Store, o Options) *Rebuilder {
+	o.Version, o.Workers = cmp.Or(s.Version(), kafkaversion.Latest), s.Workers()
+	return &Rebuilder{o: o, store: s}
+}
+
+// Store is Paths for the targets of a store.
+func Store(ctx context.Context, s *store.Store, o Options) iter.Seq2[*Plan, error] {
+	return func(yield func(*Plan, error) bool) {
+		for _, d := range s.Dirs() {
+			if !o.InPlace || s.FS().Packed(d.Path) {
+				continue
+			}
+			// This keeps a broker out between partitions. Each partition takes
+			// the lock too, and reports why it can't.
+			if locks, err := place.LockLogDirs(d.Path); err == nil {
+				defer func() { _ = locks.Release() }()
+			}
+		}
+		jobs, err := jobsOf(s)
+		if err != nil && !yield(nil, err) {
+			return
+		}
+		r := ForStore(s, o)
+		if len(jobs) == 1 {
+			r.Partition(ctx, jobs[0].Partition, jobs[0].Segments, jobs[0].LogStart)(yield)
+			return
+		}
+		for done, err := range r.All(ctx, jobs) {
+			for _, plan := range done.Plans {
+				if !yield(plan, nil) {
+					return
+				}
+			}
+			if err = cmp.Or(err, done.Err); err != nil && !yield(nil, err) {
+				return
+			}
+		}
+	}
+}
+
+// jobsOf joins the logs of a partition that were named one by one: a partition
+// has one writer at a time.
+func jobsOf(s *store.Store) (jobs []*Job, failed error) {
+	known := map[*logdir.Partition]*Job{}
+	for _, target := range s.Targets() {
+		for job, err := range Jobs(target, s.Filter()) {
+			switch failed = errors.Join(failed, err); {
+			case job == nil:
+			case known[job.Partition] == nil:
+				known[job.Partition], jobs = job, append(jobs, job)
+			default:
+				first := known[job.Partition]
+				first.Segments = append(first.Segments, job.Segments...)
+			}
+		}
+	}
+	for _, job := range jobs {
+		slices.SortFunc(job.Segments, func(a, b logdir.Segment) int { return cmp.Compare(a.BaseOffset, b.BaseOffset) })
+	}
+	return jobs, failed
+}
