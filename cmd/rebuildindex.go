@@ -83,13 +83,16 @@ consumers; without any snapshot, the broker forgets open transactions.`,
 			return nil
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
+			if o.InPlace && p.Packed {
+				return errors.New("--in-place can't change an archive: unpack it, or use --out-dir")
+			}
 			for _, t := range s.Targets() {
 				if t.Dir != nil && !all {
 					return usageErrorf("%s is a log dir: --all rebuilds all of it", t.Path)
 				}
 			}
-			if slices.ContainsFunc(s.Named(), s.FS().RunningNear) && !o.InPlace && o.OutDir == "" {
-				p.Note("note: a broker is running on this log dir (.lock): --in-place refuses to run")
+			if i := slices.IndexFunc(s.Named(), s.FS().RunningNear); i >= 0 && !o.InPlace && o.OutDir == "" {
+				p.Note("note: %s: a broker is running on this log dir (.lock): --in-place refuses to run", s.Named()[i])
 			}
 			p.RebuildIndex(rebuild.Store(ctx, s, o), &o, repeated)
 			return nil

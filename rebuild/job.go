@@ -92,7 +92,10 @@ func partitionJob(p *logdir.Partition, filter *logdir.Filter) (*Job, error) {
 // an error, because then it is unknown which records were deleted.
 func logStart(p *logdir.Partition) (int64, error) {
 	offset, _ := p.Checkpointed(logdir.KindLogStarts)
-	return max(offset, 0), p.LogDir().Checkpoint(logdir.KindLogStarts).Unread()
+	if err := p.LogDir().Checkpoint(logdir.KindLogStarts).Unread(); err != nil {
+		return 0, fmt.Errorf("which records were deleted is unknown: %w", err)
+	}
+	return max(offset, 0), nil
 }
 
 // Done is the result of a job: the plans that were completed, and the error

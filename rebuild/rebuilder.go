@@ -2,7 +2,6 @@ package rebuild
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"os"
@@ -115,8 +114,6 @@ func (run *partitionRun) close() {
 func (run *partitionRun) prepare() (err error) {
 	path := run.partition.Path
 	switch {
-	case run.o.InPlace && slices.ContainsFunc(run.partition.Logs(), func(e logdir.Entry) bool { return e.FS().Packed(e.Path) }):
-		err = errors.New("--in-place can't change an archive: unpack it, or use --out-dir")
 	case run.o.InPlace:
 		run.out, err = place.OpenPartition(path, place.Options{System: run.o.System, Own: isIndex})
 	case run.o.OutDir != "":

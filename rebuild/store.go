@@ -50,8 +50,8 @@ func ForStore(s *store.Store, o Options) *Rebuilder {
 func Store(ctx context.Context, s *store.Store, o Options) iter.Seq2[*Plan, error] {
 	return func(yield func(*Plan, error) bool) {
 		for _, d := range s.Dirs() {
-			if !o.InPlace || s.FS().Packed(d.Path) {
-				continue
+			if !o.InPlace {
+				break
 			}
 			// This keeps a broker out between partitions. Each partition takes
 			// the lock too, and reports why it can't.

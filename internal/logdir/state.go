@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -91,7 +92,11 @@ func (d *Dir) Checkpoint(kind Kind) Parsed[statefile.PartitionOffsets] {
 	if d == nil {
 		d = new(Dir)
 	}
-	return parseOnce(&d.in.or().checkpoints, *d.file(kind), kind, d.Issues, func(r io.ReaderAt, size int64) (statefile.PartitionOffsets, error) {
+	e := *d.file(kind)
+	if i := slices.IndexFunc(d.UnknownDirs, func(e Entry) bool { return e.Name == kind.String() }); i >= 0 {
+		e = &d.UnknownDirs[i] // a directory in its place is unreadable, not absent
+	}
+	return parseOnce(&d.in.or().checkpoints, e, kind, d.Issues, func(r io.ReaderAt, size int64) (statefile.PartitionOffsets, error) {
 		c, err := statefile.ReadOffsetCheckpoint(r, size)
 		return c.ByPartition(), err
 	})
