@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -52,21 +51,5 @@ func TestAgeOfImpossibleTimes(t *testing.T) {
 		if got := ageText(&ms); got != want {
 			t.Errorf("%d: %s", ms, got)
 		}
-	}
-}
-
-// Entries whose timestamps differ by more than an int64 can hold are drawn at the
-// two ends.
-func TestDensityOfImpossibleTimes(t *testing.T) {
-	var out bytes.Buffer
-	e := newEmitter(&globalOptions{streams: Streams{Out: &out}}, formatText)
-	var d density
-	d.add(math.MinInt64)
-	d.add(math.MaxInt64)
-	d.draw(e, painter{}, indexfile.Time, 0)
-	e.flush()
-	cells := strings.Split(out.String(), "\n")[2]
-	if cells = strings.TrimSpace(cells); !strings.HasPrefix(cells, "█·") || !strings.HasSuffix(cells, "·█") {
-		t.Error(cells)
 	}
 }

@@ -135,6 +135,9 @@ func (f *Finding) AppendJSON(dst []byte) []byte {
 	if err != nil {
 		return append(dst, "null"...)
 	}
+	if f.Slot == 0 && f.Detail.Count == 1 { // the only lastSlot that omitempty must not drop
+		encoded = append(encoded[:len(encoded)-len("}}")], `,"lastSlot":0}}`...)
+	}
 	return append(dst, encoded...)
 }
 

@@ -3,7 +3,6 @@ package lookup
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"testing"
@@ -13,9 +12,9 @@ import (
 
 // largePartition returns a simulated partition of size bytes in segments of up to 1
 // GiB, without storing them: batches of about 16 KiB, one per second.
-func largePartition(size int64) (p *Partition, end, endTime int64) {
+func largePartition(size int64) (p *memory, end, endTime int64) {
 	const segmentBytes, start = 1 << 30, 1_600_000_000_000
-	p = &Partition{Path: "large-0"}
+	p = newMemory()
 	base, now := int64(0), int64(start)
 	for size > 0 {
 		n := min(size, segmentBytes)
@@ -30,12 +29,7 @@ func largePartition(size int64) (p *Partition, end, endTime int64) {
 		}
 		log := batchtest.NewRepeat(template, n, 8000)
 		entries, times := log.RebuiltIndexes(4096)
-		file := func(r io.ReaderAt, size int64) File {
-			return File{Path: fmt.Sprintf("%020d", base), Open: func() (Source, error) { return Source{R: r, Size: size}, nil }}
-		}
-		index, timeIndex := batchtest.AppendIndex(nil, base, entries...), batchtest.AppendTimeIndex(nil, base, times...)
-		p.Segments = append(p.Segments, Segment{base, file(log, log.Size()),
-			file(bytes.NewReader(index), int64(len(index))), file(bytes.NewReader(timeIndex), int64(len(timeIndex)))})
+		p.add(base, log, log.Size(), batchtest.AppendIndex(nil, base, entries...), batchtest.AppendTimeIndex(nil, base, times...))
 		last := log.Batch(log.Len() - 1)
 		base, now = last.LastOffset+1, last.MaxTimestamp+1000
 	}
@@ -68,7 +62,7 @@ func BenchmarkLookupTimestamp(b *testing.B) {
 	}
 }
 
-func benchmark(b *testing.B, p *Partition, next func(*rand.Rand) Target) {
+func benchmark(b *testing.B, p *memory, next func(*rand.Rand) Target) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	ctx := context.Background()
 	b.ReportAllocs()
@@ -97,16 +91,7 @@ func (c counting) ReadAt(p []byte, at int64) (int, error) {
 func TestLookupsReadLittle(t *testing.T) {
 	p, end, endTime := largePartition(3 << 30)
 	read := int64(0)
-	for i := range p.Segments {
-		for _, f := range []*File{&p.Segments[i].Log, &p.Segments[i].Index, &p.Segments[i].TimeIndex} {
-			open := f.Open
-			f.Open = func() (Source, error) {
-				s, err := open()
-				s.R = counting{s.R, &read}
-				return s, err
-			}
-		}
-	}
+	p.wrap = func(_ string, r io.ReaderAt) io.ReaderAt { return counting{r, &read} }
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 200 {
 		for _, target := range []Target{{Offset: rng.Int64N(end)}, {ByTime: true, Timestamp: 1_600_000_000_000 + rng.Int64N(endTime-1_600_000_000_000)}} {

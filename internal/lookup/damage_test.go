@@ -1,32 +1,18 @@
 package lookup
 
 import (
-	"bytes"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-// inMemory returns a partition of one segment; nil means that a file doesn't exist.
-func inMemory(base int64, log, index, times []byte) *Partition {
-	file := func(name string, data []byte) File {
-		f := File{Path: name, ModTime: time.UnixMilli(1_700_000_000_000)}
-		if data != nil {
-			f.Open = func() (Source, error) { return Source{R: bytes.NewReader(data), Size: int64(len(data))}, nil }
-		}
-		return f
-	}
-	return &Partition{Path: "memory-0", LogStart: base, Segments: []Segment{{base, file(".log", log), file(".index", index), file(".timeindex", times)}}}
-}
 
 // contents returns the result of scanning a generated segment.
 func contents(l *batchtest.Layout) scanned {
@@ -76,7 +62,7 @@ func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
 			}
 			p := inMemory(base, s.Data, i, ti)
 			for _, target := range targetsOf([]scanned{scan}) {
-				want, ok := expected(p, []scanned{scan}, target)
+				want, ok := expected(p.Partition, []scanned{scan}, target)
 				r, err := p.Lookup(context.Background(), target, Options{Verify: target.Offset%5 == 0})
 				if err != nil {
 					t.Fatalf("seed %d, %s %s, %+v: %v", seed, d.File, d.Name, target, err)
@@ -229,7 +215,7 @@ func TestLookupOpensOneSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p, err := Open(path)
+	p, err := open(t, path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,12 +240,7 @@ func TestManyFalseTimes(t *testing.T) {
 	timeIndex := batchtest.Preallocate(batchtest.AppendTimeIndex(nil, base, times...), indexfile.TimeEntrySize, 1<<20)
 	p := inMemory(base, s.Data, nil, timeIndex)
 	read := new(int64)
-	open := p.Segments[0].Log.Open
-	p.Segments[0].Log.Open = func() (Source, error) {
-		source, err := open()
-		source.R = counting{source.R, read}
-		return source, err
-	}
+	p.wrapLogs(func(r io.ReaderAt) io.ReaderAt { return counting{r, read} })
 	r, err := p.Lookup(t.Context(), Target{ByTime: true, Timestamp: last.Timestamp}, Options{})
 	if err != nil || r.Found == nil {
 		t.Fatalf("%+v, %v", r, err)
@@ -270,5 +251,25 @@ func TestManyFalseTimes(t *testing.T) {
 	}
 	if most := 100 * int64(len(s.Data)); *read > most {
 		t.Errorf("read %d bytes of a log of %d", *read, len(s.Data))
+	}
+}
+
+// The findings of a lookup don't grow with the damage, and still count all of it.
+func TestManyDamagesAreCounted(t *testing.T) {
+	const batches = 1000
+	var log []byte
+	for offset := range int64(batches) {
+		log = append(append(log, batchtest.OneRecord(offset)...), 0xff)
+	}
+	r, err := inMemory(0, log, nil, nil).Lookup(t.Context(), Target{Offset: batches - 1}, Options{NoIndex: true})
+	if err != nil || r.Found == nil {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	counted := int64(0)
+	for _, f := range r.Findings {
+		counted += f.Count()
+	}
+	if counted != batches-1 || len(r.Findings) > 2*finding.MostOfCode {
+		t.Errorf("%d findings count %d damages", len(r.Findings), counted)
 	}
 }

@@ -6,17 +6,18 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // index is an open index, with the number of slots that are entries.
 type index[E any] struct {
 	kind    indexfile.Kind
-	file    File
-	source  Source
+	file    *logdir.Entry // nil if there is none
+	source  *logdir.File
+	size    int64
 	reader  *indexfile.Reader[E]
 	key     func(E) int64 // the value by which entries are ordered
 	state   IndexState
@@ -45,7 +46,7 @@ func (l *lookup) offsets() *offsetIndex {
 	x.kind, x.file, x.key = indexfile.Offset, f.segment.Index, func(e indexfile.OffsetEntry) int64 { return e.Offset }
 	f.index = x
 	if x.openFile(l) {
-		x.r = indexfile.NewOffsetReader(x.source.R, x.source.Size, f.segment.BaseOffset)
+		x.r = indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
 			l.cutStaleOffsets(x)
 		}
@@ -63,7 +64,7 @@ func (l *lookup) times() *timeIndex {
 	x.kind, x.file, x.key = indexfile.Time, f.segment.TimeIndex, func(e indexfile.TimeEntry) int64 { return e.Timestamp }
 	f.times = x
 	if x.openFile(l) {
-		x.r = indexfile.NewTimeReader(x.source.R, x.source.Size, f.segment.BaseOffset)
+		x.r = indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
 			l.cutStaleTimes(x)
 		}
@@ -82,24 +83,28 @@ func (x *index[E]) openFile(l *lookup) bool {
 	case l.options.NoIndex:
 		x.state = IndexIgnored
 		return false
-	case x.file.Open == nil:
+	case x.file == nil:
 		x.state = IndexMissing
 		// Logs without timestamps have no .timeindex, which largest handles.
-		if l.open.log.Size > 0 && x.kind != indexfile.Time {
+		if l.open.size > 0 && x.kind != indexfile.Time {
 			l.missing(x.kind)
 		}
 		return false
 	}
 	var err error
-	if x.source, err = x.file.Open(); err != nil {
+	if x.source, x.size, err = x.file.Open(); err != nil {
 		x.unreadable(l, err)
 		return false
 	}
+	l.open.files = append(l.open.files, x.source)
 	return true
 }
 
 // missing reports a missing index.
 func (l *lookup) missing(kind indexfile.Kind) {
+	if l.open.segment.Log.File.Suffix == logdir.Swap {
+		return // the cleaner renames its files one by one
+	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
 	f.Message = fmt.Sprintf("no %s beside it: the log is scanned", kind.Suffix())
 	l.report(f)
@@ -123,12 +128,12 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 	x.reader, x.entries = reader, reader.Slots()
 	if x.reader.Remainder() != 0 {
 		f := finding.At(sizeCodes[x.kind], x.file.Path)
-		f.Position, f.EndPosition = x.source.Size-int64(x.reader.Remainder()), x.source.Size
-		f.Message = fmt.Sprintf("%d bytes are no whole number of entries of %d bytes", x.source.Size, x.kind.EntrySize())
+		f.Position, f.EndPosition = x.size-int64(x.reader.Remainder()), x.size
+		f.Message = fmt.Sprintf("%d bytes are no whole number of entries of %d bytes", x.size, x.kind.EntrySize())
 		l.report(f)
 	}
 	if x.entries > 0 {
-		zero, err := x.isZero(x.entries - 1)
+		zero, err := reader.IsZero(x.entries - 1)
 		if err == nil && zero {
 			var layout indexfile.Layout
 			layout, err = x.reader.Layout()
@@ -145,25 +150,14 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 	return x.zeros > 0 && x.state == IndexUsed
 }
 
-func (x *index[E]) isZero(slot int) (bool, error) {
-	e, err := x.reader.Entry(slot)
-	if err != nil {
-		return false, err
-	}
-	switch e := any(e).(type) {
-	case indexfile.OffsetEntry:
-		return e.RelativeOffset == 0 && e.Position == 0, nil
-	case indexfile.TimeEntry:
-		return e.RelativeOffset == 0 && e.Timestamp == 0, nil
-	}
-	return false, nil
-}
-
 // search finds the entry to start from with find, a search of package indexfile,
 // and returns what it compared. none is the entry that a broker uses if there is
 // none.
 func (x *index[E]) search(l *lookup, target int64, none E, find func(target int64, entries int, compared []int32) (indexfile.Search[E], error)) Search[E] {
-	t := Search[E]{File: x.file.Path, State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: none}
+	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: none}
+	if x.file != nil {
+		t.File = x.file.Path
+	}
 	if x.state != IndexUsed {
 		return t
 	}
@@ -232,7 +226,7 @@ func (l *lookup) start(s *Search[indexfile.OffsetEntry], target int64) int64 {
 // leads reports whether a lookup can start at an entry: a batch must begin at its
 // position, with a base offset that isn't above the entry's.
 func (l *lookup) leads(e indexfile.OffsetEntry) bool {
-	if e.Position <= 0 || int64(e.Position) >= l.open.log.Size {
+	if e.Position <= 0 || int64(e.Position) >= l.open.size {
 		return false
 	}
 	b := l.headerAt(int64(e.Position))
@@ -241,7 +235,7 @@ func (l *lookup) leads(e indexfile.OffsetEntry) bool {
 
 // headerAt returns the batch that begins at position, or nil.
 func (l *lookup) headerAt(position int64) *recordbatch.Batch {
-	for b, err := range recordbatch.Headers(l.open.log.R, l.open.log.Size, position) {
+	for b, err := range recordbatch.Headers(l.open.log, l.open.size, position) {
 		if err != nil || b.Offset < l.open.segment.BaseOffset {
 			return nil
 		}

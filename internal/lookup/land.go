@@ -12,7 +12,7 @@ import (
 func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Batch)) error {
 	f := l.open
 	options := recordbatch.Options{File: f.segment.Log.Path, From: b.Position, To: b.EndPosition(), Base: f.segment.BaseOffset}
-	for whole, err := range recordbatch.NewScanner(f.log.R, f.log.Size, options).Batches() {
+	for whole, err := range recordbatch.NewScanner(f.log, f.size, options).Batches() {
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			l.damaged(e)
 		} else if err != nil {

@@ -25,9 +25,7 @@ func TestSegmentThatGoes(t *testing.T) {
 	}
 	for _, live := range []bool{true, false} {
 		path := locktest.Partition(t, live, map[string][]byte{first: segment(0), second: segment(5)})
-		opened = func() { locktest.Remove(t, filepath.Join(path, first)) }
-		_, r, err := At(t.Context(), path, Target{Offset: 2}, Options{NoIndex: true})
-		opened = func() {}
+		_, r, err := at(t, path, Target{Offset: 2}, func() { locktest.Remove(t, filepath.Join(path, first)) })
 		if live && (err != nil || r.Found != nil || r.Why != BeforeStart) || !live && !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("broker %v: %+v %v", live, r, err)
 		}

@@ -8,10 +8,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/sanity"
-
-	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // Options configure a lookup.
@@ -55,7 +54,7 @@ type lookup struct {
 	partition *Partition
 	options   Options
 	result    Result
-	reported  map[place]struct{} // places of the findings in result; nil until needed
+	reported  map[fault][]int // where the findings are in result; nil until needed
 
 	open    *segmentFiles // the segment that is being searched
 	decoder recordbatch.Decoder
@@ -68,29 +67,29 @@ func (l *lookup) run() error {
 	return l.byOffset()
 }
 
-// report adds a finding, unless the same damage was reported before.
+// report adds a finding, unless the same damage was reported before. Beyond
+// finding.MostOfCode of a kind, the last one counts the others.
 func (l *lookup) report(f finding.Finding) {
-	if l.reported == nil {
-		l.reported = map[place]struct{}{}
-		for i := range l.result.Findings {
-			l.reported[placeOf(&l.result.Findings[i])] = struct{}{}
+	all, kind := l.result.Findings, fault{f.Code, f.File}
+	known := l.reported[kind]
+	switch {
+	case len(known) == finding.MostOfCode:
+		if last := &all[known[len(known)-1]]; f.Position >= last.EndPosition {
+			last.Extend(&f)
 		}
+	case !slices.ContainsFunc(known, func(i int) bool { return all[i].Position == f.Position && all[i].Slot == f.Slot }):
+		if l.reported == nil {
+			l.reported = map[fault][]int{}
+		}
+		l.reported[kind], l.result.Findings = append(known, len(all)), append(all, f)
 	}
-	if _, known := l.reported[placeOf(&f)]; known {
-		return
-	}
-	l.reported[placeOf(&f)] = struct{}{}
-	l.result.Findings = append(l.result.Findings, f)
 }
 
-// place identifies a finding, to avoid reporting it twice.
-type place struct {
-	code           finding.Code
-	file           string
-	position, slot int64
+// fault is a kind of finding in one file.
+type fault struct {
+	code finding.Code
+	file string
 }
-
-func placeOf(f *finding.Finding) place { return place{f.Code, f.File, f.Position, f.Slot} }
 
 // damaged reports damage of the log.
 func (l *lookup) damaged(e *recordbatch.CorruptError) {
@@ -108,25 +107,26 @@ func (l *lookup) logDamaged() bool {
 
 // segmentFiles are the open files of one segment.
 type segmentFiles struct {
-	segment *Segment
-	log     Source
+	segment *logdir.Segment
+	log     *logdir.File
+	size    int64
+	files   []*logdir.File // all that are open
 	index   *offsetIndex
 	times   *timeIndex
 	judged  *sanity.Indexes // nil until they are checked
 }
 
 // use opens the log of a segment. Indexes are opened when they are needed.
-func (l *lookup) use(s *Segment) (*segmentFiles, error) {
+func (l *lookup) use(s *logdir.Segment) (*segmentFiles, error) {
 	if l.open != nil && l.open.segment == s {
 		return l.open, nil
 	}
 	l.close()
-	log, err := s.Log.Open()
+	log, size, err := s.Log.Open()
 	if err != nil {
 		return nil, err
 	}
-	log.R = ratelimit.Until(l.ctx, log.R)
-	l.open = &segmentFiles{segment: s, log: log}
+	l.open = &segmentFiles{segment: s, log: log, size: size, files: []*logdir.File{log}}
 	return l.open, nil
 }
 
@@ -134,17 +134,8 @@ func (l *lookup) close() {
 	if l.open == nil {
 		return
 	}
-	sources := []Source{l.open.log}
-	if l.open.index != nil {
-		sources = append(sources, l.open.index.source)
-	}
-	if l.open.times != nil {
-		sources = append(sources, l.open.times.source)
-	}
-	for _, s := range sources {
-		if s.Close != nil {
-			_ = s.Close()
-		}
+	for _, f := range l.open.files {
+		_ = f.Close()
 	}
 	l.open = nil
 }
@@ -153,7 +144,7 @@ func (l *lookup) close() {
 // until visit returns false.
 func (l *lookup) headers(from int64, visit func(b *recordbatch.Batch) (bool, error)) error {
 	f := l.open
-	scanner := recordbatch.NewScanner(f.log.R, f.log.Size, recordbatch.Options{
+	scanner := recordbatch.NewScanner(f.log, f.size, recordbatch.Options{
 		File: f.segment.Log.Path, From: from, Base: f.segment.BaseOffset})
 	n := 0
 	for b, err := range scanner.Headers() {

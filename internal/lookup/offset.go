@@ -1,6 +1,9 @@
 package lookup
 
-import "github.com/kafsck/kafsck/recordbatch"
+import (
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
 
 func (l *lookup) byOffset() error {
 	p, target := l.partition, l.result.Target.Offset
@@ -31,12 +34,12 @@ func (l *lookup) byOffset() error {
 
 // walkOffset searches one segment and adds the walk to the result. It returns the
 // last offset that it read.
-func (l *lookup) walkOffset(s *Segment, target int64) (last int64, err error) {
+func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err error) {
 	f, err := l.use(s)
 	if err != nil {
 		return 0, err
 	}
-	w := Walk{Segment: s, LogSize: f.log.Size, FromOffset: target, FetchPosition: -1}
+	w := Walk{Segment: s, LogSize: f.size, FromOffset: target, FetchPosition: -1}
 	w.Offset = l.searchOffset(target)
 	w.StartPosition = l.start(&w.Offset, target)
 	w.EndPosition = w.StartPosition

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -40,14 +41,14 @@ func TestLookupsAreKafkas(t *testing.T) {
 
 func compareDir(t *testing.T, k *oracle.Client, name, dir string) (answers int) {
 	t.Helper()
-	all, err := Open(dir)
+	all, err := open(t, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	scanned := scanPartition(t, all)
 	for i := range all.Segments {
 		s := &all.Segments[i]
-		one := &Partition{Path: dir, Segments: all.Segments[i : i+1], LogStart: s.BaseOffset}
+		one := &Partition{Path: dir, Segments: all.Segments[i : i+1], LogStart: s.BaseOffset, listing: all.listing}
 		offsets, times := targetsIn(s, scanned[i])
 		got := k.Lookup(dir, s.BaseOffset, offsets, times, oracle.LookupOpts{})
 		for j := range got.ByOffset {
@@ -62,7 +63,7 @@ func compareDir(t *testing.T, k *oracle.Client, name, dir string) (answers int) 
 }
 
 // targetsIn returns offsets and timestamps around the records of a segment.
-func targetsIn(s *Segment, scan scanned) (offsets, times []int64) {
+func targetsIn(s *logdir.Segment, scan scanned) (offsets, times []int64) {
 	rng := rand.New(rand.NewPCG(uint64(s.BaseOffset), 7))
 	offsets = append(offsets, s.BaseOffset, scan.end-1, scan.end, scan.end+1)
 	for range 20 {

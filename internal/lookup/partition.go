@@ -1,133 +1,147 @@
 package lookup
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io"
-	"path/filepath"
-	"time"
+	"slices"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
-
-// File is a file of a segment, opened when it is needed.
-type File struct {
-	Path    string // path, starting with the argument
-	ModTime time.Time
-	// Open opens the file for reading. It is nil if there is no such file.
-	Open func() (Source, error)
-}
-
-// Source is an open file and its size. Close may be nil.
-type Source struct {
-	R     io.ReaderAt
-	Size  int64
-	Close func() error
-}
-
-// Segment is one segment of a partition.
-type Segment struct {
-	BaseOffset int64
-	Log        File
-	Index      File
-	TimeIndex  File
-}
 
 // Partition is the part of a partition's state that a lookup needs: its segments in
 // order of base offsets, and the start of its log.
 type Partition struct {
 	Path     string
-	Segments []Segment
-	// LogStart is the first offset that a consumer can read: that of the
-	// checkpoint, or else the first base offset.
+	Segments []logdir.Segment
+	// LogStart is the first offset on this disk that a consumer can read: that of
+	// the checkpoint, or else the first base offset.
 	LogStart int64
 	// LogStartFile is the checkpoint with LogStart, or "".
 	LogStartFile string
-	// Unread are the errors of files that could not be read. LogStart and the
+	// Unread joins the errors of files that could not be read. LogStart and the
 	// choice of a segment may depend on them.
-	Unread []error
+	Unread error
+
+	listing *logdir.Partition
 }
 
-// Open lists the partition at path: a partition directory, or one .log, which
-// becomes a partition with one segment.
-func Open(path string) (*Partition, error) {
-	target, err := logdir.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	p := &Partition{Path: path}
-	dir := path
+// At looks up a target in a partition directory, or in one .log. Beside a running
+// broker it looks again if something is wrong. The partition is the one for which the
+// result is valid; it is nil if there is nothing to search.
+func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o Options) (p *Partition, r *Result, err error) {
+	listing := in.Partition
 	switch {
-	case target.Dir != nil:
-		return nil, fmt.Errorf("%s: is a log directory; lookup needs one partition of it", path)
-	case target.Partition != nil:
-		if err := target.Partition.Unread(); err != nil {
-			p.Unread = append(p.Unread, err)
+	case in.Dir != nil:
+		chosen := s.Filter().Select(in.Dir.Partitions)
+		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !s.FS().Packed(in.Path) {
+			return nil, nil, fmt.Errorf("%s: is a log directory; lookup needs one partition of it: name it, or use --topic and --partition", in.Path)
 		}
-		for i := range target.Partition.Segments {
-			if s := &target.Partition.Segments[i]; s.Log != nil {
-				p.Segments = append(p.Segments, Segment{s.BaseOffset, onDisk(s.Log), onDisk(s.Index), onDisk(s.TimeIndex)})
-			}
+		if listing, err = chosen[0].Open(); err != nil {
+			return nil, nil, err
 		}
+	case in.File == nil:
+	case in.File.File.Kind != logdir.KindLog || !in.File.File.HasOffset:
+		return nil, nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", in.Path)
 	default:
-		e := target.File
-		if e.File.Kind != logdir.KindLog || !e.File.HasOffset {
-			return nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", path)
+		listing = in.File.Partition()
+	}
+	gone := listing.View(ctx, func(v *logdir.View) error {
+		if p, err = partitionOf(v, in.File); err != nil {
+			return logdir.ErrChanged
 		}
-		dir = filepath.Dir(path)
-		p.Segments = []Segment{{e.File.BaseOffset, onDisk(e),
-			onDisk(sibling(path, logdir.KindOffsetIndex)), onDisk(sibling(path, logdir.KindTimeIndex))}}
+		r, err = p.Lookup(ctx, target, o)
+		alarms := err != nil
+		for i := range r.Findings {
+			f := &r.Findings[i]
+			alarms = !v.Excuse(f) || f.Code.Unchecked() || alarms
+		}
+		if alarms {
+			return logdir.ErrChanged
+		}
+		return nil
+	})
+	if err = cmp.Or(logdir.Named(gone), err); err == nil {
+		p.remote(s, r)
+	}
+	return p, r, err
+}
+
+// partitionOf returns the logs of a view, or only the one that was named.
+func partitionOf(v *logdir.View, named *logdir.Entry) (*Partition, error) {
+	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
+	p := &Partition{Path: v.Path, listing: v.Partition}
+	if !starts.OK() && !starts.Absent() {
+		p.Unread = fmt.Errorf("which records were deleted is unknown: %w", starts.Err)
+	}
+	if named != nil {
+		p.Path, p.Segments = named.Path, []logdir.Segment{withIndexes(v.Partition, named)}
+	} else {
+		p.Unread = errors.Join(v.Unread(), p.Unread)
+		for _, log := range v.Logs() {
+			p.Segments = append(p.Segments, withIndexes(v.Partition, &log))
+		}
 	}
 	if len(p.Segments) == 0 {
-		return nil, errors.Join(append(p.Unread, fmt.Errorf("%s: no .log in it", path))...)
+		return nil, errors.Join(p.Unread, fmt.Errorf("%s: no .log in it", v.Path))
 	}
 	p.LogStart = p.Segments[0].BaseOffset
-	p.readLogStart(dir)
+	if start, _ := v.Checkpointed(logdir.KindLogStarts); start > p.LogStart {
+		p.LogStart, p.LogStartFile = start, starts.Path
+	}
 	return p, nil
 }
 
-// sibling returns the index next to a log, or nil.
-func sibling(log string, kind logdir.Kind) *logdir.Entry {
-	target, err := logdir.Open(logdir.SiblingPath(log, kind))
-	if err != nil {
-		return nil
+// withIndexes returns the segment of a log. One with a suffix, or from remote storage,
+// has the indexes that are named like it.
+func withIndexes(p *logdir.Partition, log *logdir.Entry) logdir.Segment {
+	if log.File.Suffix == logdir.NoSuffix && log.File.RemoteID == "" {
+		return p.SegmentOf(log)
 	}
-	return target.File
-}
-
-func onDisk(e *logdir.Entry) File {
-	if e == nil {
-		return File{}
-	}
-	return File{Path: e.Path, ModTime: e.ModTime, Open: func() (Source, error) {
-		f, size, err := logdir.OpenFile(e.Path)
-		if err != nil {
-			return Source{}, err
+	s := logdir.Segment{BaseOffset: log.File.BaseOffset, Log: log}
+	for _, e := range slices.Concat(p.Leftovers, p.Other) {
+		switch e.Name {
+		case logdir.Sibling(log.Name, logdir.KindOffsetIndex):
+			s.Index = &e
+		case logdir.Sibling(log.Name, logdir.KindTimeIndex):
+			s.TimeIndex = &e
 		}
-		return Source{R: f, Size: size, Close: f.Close}, nil
-	}}
+	}
+	return s
 }
 
-// readLogStart sets the log start offset from the checkpoint in the partition's log
-// directory. Like a broker, it ignores a checkpoint that it can't read.
-func (p *Partition) readLogStart(dir string) {
-	start, file, ok, err := logdir.LogStart(dir)
-	switch {
-	case err != nil:
-		p.Unread = append(p.Unread, err)
-	case ok && start > p.LogStart:
-		p.LogStart, p.LogStartFile = start, file
+// remote marks a result that remote storage may change. Only a lookup at the start of
+// the log pays for reading the metadata.
+func (p *Partition) remote(s *store.Store, r *Result) {
+	empty := len(p.Segments) == 1 && p.Segments[0].Log.Size == 0
+	first := r.Target.ByTime && (empty || r.Found != nil && r.Found.Offset <= p.LogStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
+	if r.Why != BeforeStart && !first {
+		return
 	}
+	if bounds := s.Bounds(p.listing); bounds.Tiered() {
+		r.Tiered = &bounds
+		if first && empty || r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset) {
+			r.Why = Remote
+		}
+	}
+}
+
+// EndedIn returns the segment in which a lookup ended.
+func (p *Partition) EndedIn(r *Result) logdir.Segment {
+	switch {
+	case len(r.Walks) > 0:
+		return *r.Walks[len(r.Walks)-1].Segment
+	case r.Why == BeforeStart, r.Why == Remote:
+		return p.Segments[0]
+	}
+	return p.Segments[len(p.Segments)-1]
 }
 
 // floor returns the number of the segment with the greatest base offset ≤ offset,
 // or −1.
 func (p *Partition) floor(offset int64) int {
-	found := -1
-	for i := range p.Segments {
-		if p.Segments[i].BaseOffset <= offset {
-			found = i
-		}
-	}
-	return found
+	return sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > offset }) - 1
 }

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -57,7 +56,7 @@ func TestLookupsFindWhatAScanFinds(t *testing.T) {
 	ctx := context.Background()
 	lookups, found := 0, 0
 	for part := range fixture.Partitions(t) {
-		p, err := Open(part.Dir(t))
+		p, err := open(t, part.Dir(t))
 		if err != nil {
 			t.Fatal(err)
 		}

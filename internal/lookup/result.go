@@ -3,6 +3,8 @@ package lookup
 import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // Target is what to look up: an offset, or with ByTime a timestamp in epoch
@@ -35,6 +37,9 @@ type Result struct {
 	// is NoSuchTime; else −1.
 	LargestTimestamp int64
 
+	// Tiered is where a tiered partition begins, if the lookup ended at or before its
+	// first local record; else nil.
+	Tiered *store.Bounds
 	// Truthful is the verdict of Options.Verify on the indexes that were used; nil
 	// without that option or without an index.
 	Truthful *bool
@@ -55,6 +60,7 @@ const (
 	NothingLeft          // all records from the offset to the log end were deleted
 	NoSuchTime           // no segment has a timestamp as late as the target
 	NoTimeInside         // the chosen segment has no record for the target: a broker doesn't search others
+	Remote               // the offset is only in remote storage
 )
 
 // TimeSource is the source of a segment's largest timestamp.
@@ -70,7 +76,7 @@ const (
 // Considered is a segment whose largest timestamp was compared with the target. A
 // scan ends at the first timestamp that is large enough.
 type Considered struct {
-	Segment   *Segment
+	Segment   *logdir.Segment
 	Timestamp int64
 	Source    TimeSource
 	Chosen    bool
@@ -116,7 +122,7 @@ type Read[E any] struct {
 
 // Walk is the search in one segment.
 type Walk struct {
-	Segment *Segment
+	Segment *logdir.Segment
 	LogSize int64
 
 	// Time is the search in the .timeindex, nil in a lookup by offset.

@@ -54,15 +54,11 @@ func TestLogShrinks(t *testing.T) {
 							t.Fatal(want, err)
 						}
 						p = inMemory(base, s.Data, index, timeIndex)
-						open, reads := p.Segments[0].Log.Open, 0
-						p.Segments[0].Log.Open = func() (Source, error) {
-							source, err := open()
-							source.R = shrinking{source.R, end, after, &reads}
-							return source, err
-						}
+						reads := 0
+						p.wrapLogs(func(r io.ReaderAt) io.ReaderAt { return shrinking{r, end, after, &reads} })
 						r, err := p.Lookup(t.Context(), target, o)
 						if err != nil {
-							if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.HasPrefix(err.Error(), ".log: it became shorter") {
+							if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.Contains(err.Error(), ".log: it became shorter") {
 								t.Errorf("cut at %d after %d reads, %+v %+v: %v", end, after, target, o, err)
 							}
 							told++

@@ -21,7 +21,7 @@ func (l *lookup) cutStaleOffsets(x *offsetIndex) {
 			x.unreadable(l, err)
 			return
 		}
-		if int64(entry.Position) >= l.open.log.Size {
+		if int64(entry.Position) >= l.open.size {
 			continue
 		}
 		if l.leads(entry) {
@@ -40,7 +40,7 @@ func (l *lookup) cutStaleOffsets(x *offsetIndex) {
 		x.unreadable(l, err)
 		return
 	}
-	if indexcheck.Due(l.open.log.Size-position, distances.Max, l.largestBatch(position)) {
+	if indexcheck.Due(l.open.size-position, distances.Max, l.largestBatch(position)) {
 		return
 	}
 	x.cut(n)
@@ -56,7 +56,7 @@ func (x *index[E]) cut(n int) {
 
 // largestBatch returns the size of the largest batch from position on.
 func (l *lookup) largestBatch(position int64) (size int64) {
-	for b, err := range recordbatch.Headers(l.open.log.R, l.open.log.Size, position) {
+	for b, err := range recordbatch.Headers(l.open.log, l.open.size, position) {
 		if err != nil {
 			break
 		}
@@ -120,7 +120,7 @@ func (l *lookup) trueTimes() int {
 // is that of the entry. Messages of v0 have none to compare.
 func (l *lookup) holds(e indexfile.TimeEntry) bool {
 	s := l.searchOffset(e.Offset)
-	for b, err := range recordbatch.Headers(l.open.log.R, l.open.log.Size, l.start(&s, e.Offset)) {
+	for b, err := range recordbatch.Headers(l.open.log, l.open.size, l.start(&s, e.Offset)) {
 		if err != nil {
 			return false
 		}

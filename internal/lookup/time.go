@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -37,7 +38,7 @@ func (l *lookup) byTime() error {
 // largest returns the largest timestamp of a segment, or one that is large enough.
 // It combines the last entry of the .timeindex, if it matches the log, with the
 // rest of the log after it (LogSegment.largestTimestamp, loadLargestTimestamp).
-func (l *lookup) largest(s *Segment, target int64) (Considered, error) {
+func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 	c := Considered{Segment: s, Timestamp: -1, Source: FromLog}
 	if _, err := l.use(s); err != nil {
 		return c, err
@@ -75,13 +76,13 @@ func (l *lookup) largest(s *Segment, target int64) (Considered, error) {
 }
 
 // walkTime searches one segment and adds the walk to the result.
-func (l *lookup) walkTime(s *Segment, target int64) error {
+func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	f, err := l.use(s)
 	if err != nil {
 		return err
 	}
 	search := l.searchTime(target)
-	w := Walk{Segment: s, LogSize: f.log.Size, Time: &search}
+	w := Walk{Segment: s, LogSize: f.size, Time: &search}
 	w.FromOffset = max(search.Entry.Offset, l.partition.LogStart)
 	w.Offset = l.searchOffset(w.FromOffset)
 	w.StartPosition = l.start(&w.Offset, w.FromOffset)

@@ -16,8 +16,8 @@ const quantileBits = 16
 
 func (q *quantiles) add(v, n int64) {
 	if v < 1<<(quantileBits+1) {
-		if q.small == nil {
-			q.small = make([]int64, 1<<(quantileBits+1))
+		if more := int(max(v, 0)) + 1 - len(q.small); more > 0 {
+			q.small = append(q.small, make([]int64, more)...)
 		}
 		q.small[max(v, 0)] += n
 		return

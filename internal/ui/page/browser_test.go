@@ -132,7 +132,7 @@ func TestPageLandsWhereLookupDoes(t *testing.T) {
 		{logOf(t, "full-index-0", "00000000000000000000"), []int64{17}},
 		{logOf(t, "codec-none-0", "00000000000000003201"), []int64{5001, 9_000_000_000_000_000_000}},
 	} {
-		partition, err := lookup.Open(c.log)
+		partition, err := openLookup(t, c.log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -164,7 +164,7 @@ func TestPageLandsWhereLookupDoes(t *testing.T) {
 func TestReaderActs(t *testing.T) {
 	path := logOf(t, "codec-none-0", "00000000000000000000")
 	s := readSegment(t, path)
-	partition, err := lookup.Open(path)
+	partition, err := openLookup(t, path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -111,7 +112,7 @@ func requireSelfContained(t *testing.T, html string) {
 func TestSegmentPage(t *testing.T) {
 	path := logOf(t, "codec-none-0", "00000000000000000000")
 	s := readSegment(t, path)
-	partition, err := lookup.Open(path)
+	partition, err := openLookup(t, path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,4 +273,13 @@ func requireHarmless(t *testing.T, html, text string) {
 			t.Errorf("%q got %q into the page", text, bad)
 		}
 	}
+}
+
+func openLookup(t *testing.T, path string) (*lookup.Partition, error) {
+	s, err := store.Open(t.Context(), []string{path}, store.Options{})
+	if err != nil {
+		return nil, err
+	}
+	p, _, err := lookup.At(t.Context(), s, s.Targets()[0], lookup.Target{}, lookup.Options{})
+	return p, err
 }

@@ -1,10 +1,11 @@
-package cmd
+package ui
 
 import (
 	"fmt"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // mapMargin is the width of the names at the left of a map.
@@ -13,20 +14,19 @@ const mapMargin = 10
 // lookupMap draws a lookup: the cells of the index, dark where they were read, the
 // cells of the log, gold where they were scanned, and an outline around the result.
 type lookupMap struct {
-	e     *emitter
-	paint painter
+	*Printer
 	width int // cells that fit next to the names
 }
 
 // drawLookup draws the last segment that the lookup searched. The shapes alone
 // carry all information; colours are optional.
-func drawLookup(e *emitter, paint painter, r *lookup.Result) {
+func drawLookup(p *Printer, r *lookup.Result) {
 	if len(r.Walks) == 0 {
 		return
 	}
-	m := lookupMap{e: e, paint: paint, width: e.global.pictureWidth() - mapMargin - 2}
+	m := lookupMap{Printer: p, width: p.pictureWidth() - mapMargin - 2}
 	w := &r.Walks[len(r.Walks)-1]
-	e.line("")
+	p.Line("")
 	if w.Time != nil {
 		drawSearch(&m, "timeindex", w.Time)
 	}
@@ -38,7 +38,7 @@ func drawLookup(e *emitter, paint painter, r *lookup.Result) {
 
 // row writes a line of the picture after a name.
 func (m *lookupMap) row(name, cells string) {
-	m.e.line("%s", strings.TrimRight(fmt.Sprintf("  %-*s%s", mapMargin, name, cells), " "))
+	m.Line("%s", strings.TrimRight(fmt.Sprintf("  %-*s%s", mapMargin, name, cells), " "))
 }
 
 // The cells of an index.
@@ -55,7 +55,7 @@ const orderMarks = "123456789abcdefghijklmnopqrstuvwxyz"
 // were read.
 func drawSearch[E any](m *lookupMap, name string, s *lookup.Search[E]) {
 	if s.Entries == 0 {
-		m.row(name, m.paint.do(ground, "(no entry is used)"))
+		m.row(name, m.paint(ground, "(no entry is used)"))
 		return
 	}
 	cells := min(s.Entries, m.width)
@@ -77,7 +77,7 @@ func drawSearch[E any](m *lookupMap, name string, s *lookup.Search[E]) {
 	}
 	if s.WarmFirstSlot > 0 && cell(s.WarmFirstSlot) > 0 {
 		at := min(cell(s.WarmFirstSlot)*wide, m.width-6)
-		m.row("", strings.Repeat(" ", at)+m.paint.do(faint, "┌ warm"))
+		m.row("", strings.Repeat(" ", at)+m.paint(faint, "┌ warm"))
 	}
 	var line strings.Builder
 	for _, kind := range kinds {
@@ -88,7 +88,7 @@ func drawSearch[E any](m *lookupMap, name string, s *lookup.Search[E]) {
 		case cellUsed:
 			how = bright
 		}
-		line.WriteString(m.paint.do(how, string(kind)))
+		line.WriteString(m.paint(how, string(kind)))
 		line.WriteString(strings.Repeat(" ", wide-1))
 	}
 	m.row(name, line.String())
@@ -97,8 +97,8 @@ func drawSearch[E any](m *lookupMap, name string, s *lookup.Search[E]) {
 		marks.WriteRune(mark)
 		marks.WriteString(strings.Repeat(" ", wide-1))
 	}
-	m.row("", m.paint.do(ink, strings.TrimRight(marks.String(), " ")))
-	m.note(counted(int64(s.Entries), "entry"), perEntry(s.Entries, cells))
+	m.row("", m.paint(ink, strings.TrimRight(marks.String(), " ")))
+	m.note(text.Count(s.Entries, "entry"), perEntry(s.Entries, cells))
 }
 
 // perEntry describes how many entries a cell represents.
@@ -112,7 +112,7 @@ func perEntry(entries, cells int) string {
 // log draws the whole log: the part that was scanned, and the result.
 func (m *lookupMap) log(w *lookup.Walk, found *lookup.Found) {
 	if w.LogSize == 0 {
-		m.row("log", m.paint.do(ground, "(empty)"))
+		m.row("log", m.paint(ground, "(empty)"))
 		return
 	}
 	cells := m.width - 2 // the outline takes two
@@ -133,15 +133,15 @@ func (m *lookupMap) log(w *lookup.Walk, found *lookup.Found) {
 		landing = cell(found.BatchPosition)
 	}
 	m.outlined("log", kinds, landing, 1, 0)
-	parts := []string{bytesText(w.LogSize), "a cell is " + bytesText(w.LogSize/int64(cells))}
+	parts := []string{text.Size(w.LogSize), "a cell is " + text.Size(w.LogSize/int64(cells))}
 	if w.Batches > 0 {
-		parts = append(parts, fmt.Sprintf("scanned from %d to %d", w.StartPosition, w.EndPosition), share(w.Bytes(), w.LogSize))
+		parts = append(parts, fmt.Sprintf("scanned from %d to %d", w.StartPosition, w.EndPosition), scannedShare(w.Bytes(), w.LogSize))
 	}
 	m.note(parts...)
 }
 
-// share returns part of whole in percent.
-func share(part, whole int64) string {
+// scannedShare returns part of whole in percent.
+func scannedShare(part, whole int64) string {
 	percent := 100 * float64(part) / float64(max(whole, 1))
 	if percent > 0 && percent < 0.01 {
 		return "less than 0.01 %"
@@ -157,12 +157,12 @@ func (m *lookupMap) outlined(name string, kinds []rune, landing, wide, gap int) 
 		body := strings.Repeat(string(kind), wide)
 		switch {
 		case c == landing:
-			line.WriteString(m.paint.do(bright, "│"+strings.Repeat("█", wide)+"│"))
+			line.WriteString(m.paint(bright, "│"+strings.Repeat("█", wide)+"│"))
 			continue
 		case kind == cellRead:
-			body = m.paint.do(gold, body)
+			body = m.paint(gold, body)
 		default:
-			body = m.paint.do(ground, body)
+			body = m.paint(ground, body)
 		}
 		line.WriteString(body + strings.Repeat(" ", gap))
 	}
@@ -171,9 +171,9 @@ func (m *lookupMap) outlined(name string, kinds []rune, landing, wide, gap int) 
 		return
 	}
 	pad, bar := strings.Repeat(" ", landing*(wide+gap)), strings.Repeat("─", wide)
-	m.row("", pad+m.paint.do(bright, "╭"+bar+"╮"))
+	m.row("", pad+m.paint(bright, "╭"+bar+"╮"))
 	m.row(name, line.String())
-	m.row("", pad+m.paint.do(bright, "╰"+bar+"╯"))
+	m.row("", pad+m.paint(bright, "╰"+bar+"╯"))
 }
 
 // scan draws the batches scanned one by one.
@@ -193,7 +193,7 @@ func (m *lookupMap) scan(w *lookup.Walk, found *lookup.Found) {
 		}
 	}
 	m.outlined("scan", []rune(strings.Repeat(string(cellRead), n)), landing, wide, gap)
-	m.note(counted(int64(w.Batches), "batch"), "a cell is one")
+	m.note(text.Count(w.Batches, "batch"), "a cell is one")
 }
 
 // note writes small print, on as many lines as it needs.
@@ -201,7 +201,7 @@ func (m *lookupMap) note(parts ...string) {
 	line := ""
 	for _, part := range parts {
 		if line != "" && len([]rune(line))+2+len([]rune(part)) > m.width {
-			m.row("", m.paint.do(faint, line+","))
+			m.row("", m.paint(faint, line+","))
 			line = ""
 		}
 		if line != "" {
@@ -209,15 +209,15 @@ func (m *lookupMap) note(parts ...string) {
 		}
 		line += part
 	}
-	m.row("", m.paint.do(faint, line))
+	m.row("", m.paint(faint, line))
 }
 
 // legend explains the shapes in the picture.
 func (m *lookupMap) legend(r *lookup.Result) {
 	w := &r.Walks[len(r.Walks)-1]
 	var keys [][2]string
-	var paints []paint
-	key := func(how paint, shape, meaning string) {
+	var paints []style
+	key := func(how style, shape, meaning string) {
 		keys, paints = append(keys, [2]string{shape, meaning}), append(paints, how)
 	}
 	if len(w.Offset.Read) > 0 || w.Time != nil && len(w.Time.Read) > 0 {
@@ -239,7 +239,7 @@ func (m *lookupMap) legend(r *lookup.Result) {
 		if columns > 0 {
 			line, columns = line+"   ", columns+3
 		}
-		line, columns = line+m.paint.do(paints[i], k[0])+" "+k[1], columns+width
+		line, columns = line+m.paint(paints[i], k[0])+" "+k[1], columns+width
 	}
 	m.row("", line)
 }

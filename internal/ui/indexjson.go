@@ -1,10 +1,10 @@
-package cmd
+package ui
 
 import (
-	"math/bits"
 	"strconv"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/index"
 	"github.com/kafsck/kafsck/internal/indexcheck"
 )
 
@@ -78,53 +78,34 @@ type indexSummaryJSON struct {
 	Interval       *int64 `json:"suggestedInterval"`
 }
 
-func indexSummaryObject(r *indexReport) indexSummaryJSON {
-	s := &r.count
-	o := indexSummaryJSON{Type: "index-summary", File: r.file.Path, Kind: r.kind.String(), Entries: r.layout.Entries,
-		UsedBytes: r.layout.UsedBytes(), FileBytes: r.layout.FileBytes, Preallocated: r.layout.Preallocated(),
+func indexSummaryObject(r *index.Report) indexSummaryJSON {
+	s := &r.Count
+	o := indexSummaryJSON{Type: "index-summary", File: r.File.Path, Kind: r.Kind.String(), Entries: r.Layout.Entries,
+		UsedBytes: r.Layout.UsedBytes(), FileBytes: r.Layout.FileBytes, Preallocated: r.Layout.Preallocated(),
 		Right: s.Right, Wrong: s.Wrong, Stale: s.Stale, Unchecked: s.Unchecked}
-	if r.kind != indexfile.Txn { // which is read from its first entry
-		warm := r.kind.WarmFirstSlot(r.layout.Entries)
+	if r.Kind != indexfile.Txn { // which is read from its first entry
+		warm := r.Kind.WarmFirstSlot(r.Layout.Entries)
 		o.WarmFirstSlot = &warm
 	}
-	if d := &r.distances; d.Count > 0 {
+	if d := r.Distances; d.Count > 0 {
 		o.DistanceMin, o.DistanceMedian, o.DistanceMax = &d.Min, &d.Median, &d.Max
 	}
-	if interval, ok := suggestedInterval(r.low, r.high); ok {
+	if interval, ok := r.Interval(); ok {
 		o.Interval = &interval
 	}
 	return o
 }
 
-// suggestedInterval returns an index.interval.bytes with which the index could have
-// been written: Kafka's default if it fits, else a power of two, else the largest
-// value that fits.
-func suggestedInterval(low, high int64) (int64, bool) {
-	const standard = 4096
-	switch {
-	case high < 0:
-		return 0, false
-	case high >= standard && (low <= standard || low > high):
-		return standard, true
-	case high > 0:
-		if power := int64(1) << (bits.Len64(uint64(high)) - 1); power >= low {
-			return power, true
-		}
-	}
-	return high, true
-}
-
 // indexTable writes one line for each file.
-func indexTable(e *emitter, reports []*indexReport) {
-	rows := make([][]string, 0, len(reports))
+func indexTable(p *Printer, summaries []indexSummaryJSON) {
+	rows := make([][]string, 0, len(summaries))
 	number := func(n *int64) string {
 		if n == nil {
 			return "-"
 		}
 		return strconv.FormatInt(*n, 10)
 	}
-	for _, r := range reports {
-		o := indexSummaryObject(r)
+	for _, o := range summaries {
 		warm := "-"
 		if o.WarmFirstSlot != nil {
 			warm = strconv.Itoa(*o.WarmFirstSlot)
@@ -133,6 +114,6 @@ func indexTable(e *emitter, reports []*indexReport) {
 			strconv.FormatInt(o.FileBytes, 10), strconv.FormatBool(o.Preallocated), warm, strconv.Itoa(o.Wrong), strconv.Itoa(o.Stale),
 			number(o.DistanceMin), number(o.DistanceMedian), number(o.DistanceMax), number(o.Interval)})
 	}
-	e.table([]string{"file", "kind", "entries", "usedBytes", "fileBytes", "preallocated", "warmFirstSlot", "wrong", "stale",
+	p.Table([]string{"file", "kind", "entries", "usedBytes", "fileBytes", "preallocated", "warmFirstSlot", "wrong", "stale",
 		"distanceMin", "distanceMedian", "distanceMax", "suggestedInterval"}, rows)
 }

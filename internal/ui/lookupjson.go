@@ -1,4 +1,4 @@
-package cmd
+package ui
 
 import (
 	"strconv"
@@ -8,46 +8,53 @@ import (
 )
 
 type lookupJSON struct {
-	Type            string            `json:"type"`
-	Target          map[string]int64  `json:"target"`
-	Segment         *segmentJSON      `json:"segment"`
-	EntriesRead     []offsetEntryJSON `json:"entriesRead"`
-	WarmSection     *bool             `json:"warmSection"`
-	IndexEntry      *offsetEntryJSON  `json:"indexEntry"`
-	StartPosition   *int64            `json:"startPosition"`
-	BatchesScanned  int               `json:"batchesScanned"`
-	BytesScanned    int64             `json:"bytesScanned"`
-	RecordsScanned  int64             `json:"recordsScanned"`
-	Found           *foundJSON        `json:"found"`
-	IndexTruthful   *bool             `json:"indexTruthful"`
-	TimeEntriesRead []timeEntryJSON   `json:"timeEntriesRead"`
-	TimeWarmSection *bool             `json:"timeWarmSection"`
-	TimeIndexEntry  *timeEntryJSON    `json:"timeIndexEntry"`
-	FetchPosition   *int64            `json:"fetchPosition"`
+	Type            string                  `json:"type"`
+	Target          map[string]int64        `json:"target"`
+	Segment         *lookupSegmentJSON      `json:"segment"`
+	EntriesRead     []lookupOffsetEntryJSON `json:"entriesRead"`
+	WarmSection     *bool                   `json:"warmSection"`
+	IndexEntry      *lookupOffsetEntryJSON  `json:"indexEntry"`
+	StartPosition   *int64                  `json:"startPosition"`
+	BatchesScanned  int                     `json:"batchesScanned"`
+	BytesScanned    int64                   `json:"bytesScanned"`
+	RecordsScanned  int64                   `json:"recordsScanned"`
+	Found           *lookupFoundJSON        `json:"found"`
+	IndexTruthful   *bool                   `json:"indexTruthful"`
+	TimeEntriesRead []lookupTimeEntryJSON   `json:"timeEntriesRead"`
+	TimeWarmSection *bool                   `json:"timeWarmSection"`
+	TimeIndexEntry  *lookupTimeEntryJSON    `json:"timeIndexEntry"`
+	FetchPosition   *int64                  `json:"fetchPosition"`
 	// SegmentsPassed are the segments that were searched first, without success.
-	SegmentsPassed []segmentJSON `json:"segmentsPassed"`
+	SegmentsPassed []lookupSegmentJSON `json:"segmentsPassed"`
 	// Absent is the reason why found is null.
 	Absent *string `json:"absent"`
+	// Remote are the offsets in remote storage, if they matter to the lookup.
+	Remote *lookupRemoteJSON `json:"remote,omitempty"`
 }
 
-type segmentJSON struct {
+type lookupRemoteJSON struct {
+	FirstOffset int64 `json:"firstOffset"`
+	LastOffset  int64 `json:"lastOffset"`
+}
+
+type lookupSegmentJSON struct {
 	File       string `json:"file"`
 	BaseOffset int64  `json:"baseOffset"`
 }
 
-type offsetEntryJSON struct {
+type lookupOffsetEntryJSON struct {
 	Slot     int   `json:"slot"`
 	Offset   int64 `json:"offset"`
 	Position int32 `json:"position"`
 }
 
-type timeEntryJSON struct {
+type lookupTimeEntryJSON struct {
 	Slot      int   `json:"slot"`
 	Timestamp int64 `json:"timestamp"`
 	Offset    int64 `json:"offset"`
 }
 
-type foundJSON struct {
+type lookupFoundJSON struct {
 	BatchPosition   int64  `json:"batchPosition"`
 	BatchBaseOffset int64  `json:"batchBaseOffset"`
 	BatchLastOffset int64  `json:"batchLastOffset"`
@@ -58,6 +65,7 @@ type foundJSON struct {
 // absentWords are the values of absent.
 var absentWords = map[lookup.Absence]string{
 	lookup.BeforeStart:  "before-log-start",
+	lookup.Remote:       "remote",
 	lookup.AtEnd:        "at-log-end",
 	lookup.PastEnd:      "past-log-end",
 	lookup.NothingLeft:  "nothing-left",
@@ -68,7 +76,7 @@ var absentWords = map[lookup.Absence]string{
 func lookupObject(r *lookup.Result) *lookupJSON {
 	o := &lookupJSON{
 		Type: "lookup", Target: map[string]int64{"offset": r.Target.Offset}, IndexTruthful: r.Truthful,
-		EntriesRead: []offsetEntryJSON{}, TimeEntriesRead: []timeEntryJSON{}, SegmentsPassed: []segmentJSON{},
+		EntriesRead: []lookupOffsetEntryJSON{}, TimeEntriesRead: []lookupTimeEntryJSON{}, SegmentsPassed: []lookupSegmentJSON{},
 	}
 	if r.Target.ByTime {
 		o.Target = map[string]int64{"timestamp": r.Target.Timestamp}
@@ -76,15 +84,18 @@ func lookupObject(r *lookup.Result) *lookupJSON {
 	if word, ok := absentWords[r.Why]; ok && r.Found == nil {
 		o.Absent = &word
 	}
+	if b := r.Tiered; b != nil {
+		o.Remote = &lookupRemoteJSON{b.LogStart, b.LocalStart - 1}
+	}
 	if f := r.Found; f != nil {
-		o.Found = &foundJSON{BatchPosition: f.BatchPosition, BatchBaseOffset: f.BatchBaseOffset, BatchLastOffset: f.BatchLastOffset}
+		o.Found = &lookupFoundJSON{BatchPosition: f.BatchPosition, BatchBaseOffset: f.BatchBaseOffset, BatchLastOffset: f.BatchLastOffset}
 		if f.HasRecord {
 			o.Found.Offset, o.Found.Timestamp = &f.Offset, &f.Timestamp
 		}
 	}
 	for i := range r.Walks {
 		w := &r.Walks[i]
-		s := segmentJSON{w.Segment.Log.Path, w.Segment.BaseOffset}
+		s := lookupSegmentJSON{w.Segment.Log.Path, w.Segment.BaseOffset}
 		if i < len(r.Walks)-1 {
 			o.SegmentsPassed = append(o.SegmentsPassed, s)
 			continue
@@ -103,13 +114,13 @@ func (o *lookupJSON) walk(w *lookup.Walk) {
 		o.FetchPosition = &w.FetchPosition
 	}
 	for _, r := range w.Offset.Read {
-		o.EntriesRead = append(o.EntriesRead, offsetJSON(r.Slot, r.Entry))
+		o.EntriesRead = append(o.EntriesRead, lookupOffsetJSON(r.Slot, r.Entry))
 	}
 	if len(w.Offset.Read) > 0 {
 		o.WarmSection = &w.Offset.Warm
 	}
 	if w.Offset.Used() {
-		e := offsetJSON(w.Offset.Slot, w.Offset.Entry)
+		e := lookupOffsetJSON(w.Offset.Slot, w.Offset.Entry)
 		o.IndexEntry = &e
 	}
 	t := w.Time
@@ -117,22 +128,22 @@ func (o *lookupJSON) walk(w *lookup.Walk) {
 		return
 	}
 	for _, r := range t.Read {
-		o.TimeEntriesRead = append(o.TimeEntriesRead, timeEntryJSON{r.Slot, r.Entry.Timestamp, r.Entry.Offset})
+		o.TimeEntriesRead = append(o.TimeEntriesRead, lookupTimeEntryJSON{r.Slot, r.Entry.Timestamp, r.Entry.Offset})
 	}
 	if len(t.Read) > 0 {
 		o.TimeWarmSection = &t.Warm
 	}
 	if t.Used() {
-		o.TimeIndexEntry = &timeEntryJSON{t.Slot, t.Entry.Timestamp, t.Entry.Offset}
+		o.TimeIndexEntry = &lookupTimeEntryJSON{t.Slot, t.Entry.Timestamp, t.Entry.Offset}
 	}
 }
 
-func offsetJSON(slot int, e indexfile.OffsetEntry) offsetEntryJSON {
-	return offsetEntryJSON{slot, e.Offset, e.Position}
+func lookupOffsetJSON(slot int, e indexfile.OffsetEntry) lookupOffsetEntryJSON {
+	return lookupOffsetEntryJSON{slot, e.Offset, e.Position}
 }
 
 // lookupTable writes one line with the outcome and the costs.
-func lookupTable(e *emitter, path string, r *lookup.Result) {
+func lookupTable(p *Printer, path string, r *lookup.Result) {
 	o := lookupObject(r)
 	number := func(n *int64) string {
 		if n == nil {
@@ -148,6 +159,6 @@ func lookupTable(e *emitter, path string, r *lookup.Result) {
 	if o.Found != nil {
 		row[2], row[3], row[4] = number(o.Found.Offset), number(o.Found.Timestamp), number(&o.Found.BatchPosition)
 	}
-	e.table([]string{"path", "segment", "offset", "timestamp", "batchPosition", "startPosition",
+	p.Table([]string{"path", "segment", "offset", "timestamp", "batchPosition", "startPosition",
 		"entriesRead", "batchesScanned", "bytesScanned", "recordsScanned"}, [][]string{row})
 }

@@ -1,4 +1,4 @@
-package cmd
+package ui
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // density collects where entries are: positions, timestamps or offsets. It keeps
@@ -35,12 +36,12 @@ func (d *density) add(v int64) {
 	d.seen++
 }
 
-// levels are the heights of a cell, from a single entry to the fullest cell.
-const levels = "▁▂▃▄▅▆▇█"
+// densityLevels are the heights of a cell, from a single entry to the fullest cell.
+const densityLevels = "▁▂▃▄▅▆▇█"
 
 // draw draws one line of cells. The height of a cell shows how many entries are in
 // it.
-func (d *density) draw(e *emitter, paint painter, kind indexfile.Kind, logSize int64) {
+func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	if len(d.values) < 2 {
 		return
 	}
@@ -58,7 +59,7 @@ func (d *density) draw(e *emitter, paint painter, kind indexfile.Kind, logSize i
 		return
 	}
 	const margin = 2
-	cells := make([]int, e.global.pictureWidth()-2*margin)
+	cells := make([]int, p.pictureWidth()-2*margin)
 	most := 0
 	for _, v := range d.values {
 		// As floats: timestamps of damaged entries can differ by more than 2^63.
@@ -68,24 +69,24 @@ func (d *density) draw(e *emitter, paint painter, kind indexfile.Kind, logSize i
 		most = max(most, cells[i])
 	}
 	var line strings.Builder
-	marks := []rune(levels)
+	marks := []rune(densityLevels)
 	for _, n := range cells {
 		if n == 0 {
-			line.WriteString(paint.do(ground, "·"))
+			line.WriteString(p.paint(ground, "·"))
 			continue
 		}
-		line.WriteString(paint.do(gold, string(marks[(n*len(marks)-1)/most])))
+		line.WriteString(p.paint(gold, string(marks[(n*len(marks)-1)/most])))
 	}
 	unit, left, right := "log", "position 0", fmt.Sprintf("position %d", hi)
 	switch kind {
 	case indexfile.Time:
-		unit, left, right = "time", timeText(lo), timeText(hi)
+		unit, left, right = "time", text.Timestamp(lo), text.Timestamp(hi)
 	case indexfile.Txn:
 		unit, left, right = "offsets", fmt.Sprintf("offset %d", lo), fmt.Sprintf("offset %d", hi)
 	}
-	e.line("")
-	e.line("  entries over the %s: · none, █ %d in a cell", unit, most*d.stride)
-	e.line("  %s", line.String())
+	p.Line("")
+	p.Line("  entries over the %s: · none, █ %d in a cell", unit, most*d.stride)
+	p.Line("  %s", line.String())
 	gap := len(cells) - len([]rune(left)) - len([]rune(right))
-	e.line("  %s%s%s", left, strings.Repeat(" ", max(gap, 1)), right)
+	p.Line("  %s%s%s", left, strings.Repeat(" ", max(gap, 1)), right)
 }

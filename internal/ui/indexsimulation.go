@@ -1,0 +1,84 @@
+package ui
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/index"
+	"github.com/kafsck/kafsck/internal/index/simulate"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// simulationAdvice is advice for people.
+func simulationAdvice(r *simulate.Simulation) string {
+	switch r.Advice {
+	case simulate.TooSparse:
+		return fmt.Sprintf("too sparse: lookups scan %s on average", text.Size(int64(r.ScanBytesMean)))
+	case simulate.NoEntries:
+		return "no entry: no segment is larger than the interval, and every lookup scans from its start"
+	case simulate.EveryBatch:
+		return "as dense as it gets: nearly every batch has an entry"
+	case simulate.IndexTooBig:
+		return fmt.Sprintf("larger than segment.index.bytes (%s): a broker has to roll before the segment is full", text.Size(simulate.MaxIndexBytes))
+	}
+	return string(r.Advice)
+}
+
+// Simulations prints what each interval would cost.
+func (p *Printer) Simulations(all iter.Seq2[*index.Simulation, error]) {
+	if p.Format == Text && 0 < p.width && p.width < simulationColumns {
+		p.Format = Table // printed as blocks
+	}
+	var rows [][]string
+	for s, err := range all {
+		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
+			p.Findings(finding.FromCorrupt(damage))
+		} else if p.Failed(err); err == nil {
+			rows = append(rows, p.simulation(s)...)
+		}
+	}
+	if p.Format == Table {
+		p.Table([]string{"file", "interval", "entries", "indexBytes", "rolls", "scanBytesMean", "scanBytesP99",
+			"scanBytesMax", "scanBatchesMax", "entriesReadMean", "advice"}, rows)
+	}
+}
+
+// simulation writes the results; for a table it returns the rows.
+func (p *Printer) simulation(s *index.Simulation) (rows [][]string) {
+	for i, r := range s.Results {
+		switch p.Format {
+		case JSON:
+			p.Object(r)
+		case Table:
+			number := func(n int64) string { return strconv.FormatInt(n, 10) }
+			rows = append(rows, []string{r.File, number(r.Interval), number(r.Entries), number(r.IndexBytes), number(r.Rolls),
+				fmt.Sprintf("%.1f", r.ScanBytesMean), number(r.ScanBytesP99), number(r.ScanBytesMax), number(r.ScanBatchesMax),
+				fmt.Sprintf("%.2f", r.EntriesReadMean), string(r.Advice)})
+		default:
+			if i == 0 {
+				p.simulationHead(s, &r)
+			}
+			p.Line("%12d %9d %11s %6d  %10s %10s %10s %8d %8.1f", r.Interval, r.Entries, text.Size(r.IndexBytes), r.Rolls,
+				text.Size(int64(r.ScanBytesMean)), text.Size(r.ScanBytesP99), text.Size(r.ScanBytesMax), r.ScanBatchesMax, r.EntriesReadMean)
+			p.Line("%12s %s", "", simulationAdvice(&r))
+		}
+	}
+	return rows
+}
+
+// simulationColumns is the width of the lines of text.
+const simulationColumns = 93
+
+func (p *Printer) simulationHead(s *index.Simulation, r *simulate.Simulation) {
+	if r.Batches == 0 {
+		p.Line("%s: no batch", text.Quote(r.File))
+		return
+	}
+	p.Line("%s: %s of %s, from %s to %s", text.Quote(r.File), text.Count(r.Batches, "batch"), text.Size(r.Bytes), text.Size(s.Smallest), text.Size(s.Largest))
+	p.Line("                                               scanned by a lookup              most  entries")
+	p.Line("    interval   entries       index  rolls        mean        p99        max  batches     read")
+}

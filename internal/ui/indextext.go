@@ -1,0 +1,234 @@
+package ui
+
+import (
+	"fmt"
+	"iter"
+	"strconv"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/index"
+	"github.com/kafsck/kafsck/internal/indexcheck"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Indexes prints the entries of each index (except in a table), then its summary.
+func (p *Printer) Indexes(reports iter.Seq2[*index.Report, error]) {
+	var summaries []indexSummaryJSON
+	for r, err := range reports {
+		if err == nil && r.Judge != nil {
+			show := &indexShow{Printer: p, report: r}
+			if err = r.Entries(index.Visitor{Offset: show.offset, Time: show.time, Txn: show.txn}); err == nil {
+				show.end()
+			}
+			if err == nil && p.Format == Table {
+				summaries = append(summaries, indexSummaryObject(r))
+			}
+		}
+		if p.Failed(err); err == nil {
+			p.entryFindings(r.Findings)
+		}
+	}
+	if p.Format == Table {
+		indexTable(p, summaries)
+	}
+}
+
+// entryFindings writes the findings of index and lookup. Their JSON has the count and the
+// last slot of a single entry too.
+func (p *Printer) entryFindings(list []finding.Finding) {
+	for _, f := range list {
+		if p.JSON() && f.Slot >= 0 {
+			f.Detail.Count, f.Detail.LastSlot = f.Count(), f.LastSlot()
+		}
+		p.Findings(f)
+	}
+}
+
+// indexShow writes the entries of an index with their verdicts.
+type indexShow struct {
+	*Printer
+	report  *index.Report
+	headed  bool
+	density density
+}
+
+// head writes the headings of the columns once, for people.
+func (s *indexShow) head(columns string) {
+	if s.headed || s.Format != Text {
+		return
+	}
+	s.headed = true
+	log := ""
+	if s.report.Log != nil {
+		log = "   in the log"
+	}
+	s.Line("%s: %s index, base offset %s", text.Quote(s.report.File.Path), s.report.Kind, s.base())
+	if columns != "" {
+		s.Line("%s", s.paint(faint, columns+log))
+	}
+}
+
+// narrow reports whether lines of so many columns don't fit on the terminal. Values
+// that follow from other columns are then left out.
+func (s *indexShow) narrow(columns int) bool {
+	return 0 < s.width && s.width < columns
+}
+
+func (s *indexShow) base() string {
+	if !s.report.File.File.HasOffset {
+		return "unknown (offsets are relative ones)"
+	}
+	return strconv.FormatInt(s.report.File.File.BaseOffset, 10)
+}
+
+// inZeroHole reports whether an entry belongs to a run of zeros, which the findings
+// already report.
+func inZeroHole(j *indexcheck.Entry) bool {
+	return j.Code == finding.IndexZeroHole || j.Code == finding.TimeIndexZeroHole
+}
+
+func (s *indexShow) offset(slot int, e indexfile.OffsetEntry, after *indexfile.OffsetEntry) {
+	s.density.add(int64(e.Position))
+	j := s.report.Judge.Entry(slot)
+	switch {
+	case s.Format == JSON:
+		s.Object(offsetViewJSON{"offset-entry", s.report.File.Path, slot, e.RelativeOffset, e.Offset, e.Position, judged(&j)})
+	case inZeroHole(&j):
+	case s.Format == Text && s.narrow(84):
+		s.head("  slot       offset     position")
+		s.Line("%6d %12d %12d%s", slot, e.Offset, e.Position, s.verdict(&j))
+	case s.Format == Text:
+		next := ""
+		if after != nil {
+			next = strconv.FormatInt(int64(after.Position)-int64(e.Position), 10)
+		}
+		s.head("    slot   relative       offset     position         next")
+		s.Line("%8d %10d %12d %12d %12s%s", slot, e.RelativeOffset, e.Offset, e.Position, next, s.verdict(&j))
+	}
+}
+
+func (s *indexShow) time(slot int, e indexfile.TimeEntry, after *indexfile.TimeEntry) {
+	s.density.add(e.Timestamp)
+	j := s.report.Judge.Entry(slot)
+	switch {
+	case s.Format == JSON:
+		s.Object(timeViewJSON{"time-entry", s.report.File.Path, slot, e.Timestamp, e.RelativeOffset, e.Offset, judged(&j)})
+	case inZeroHole(&j):
+	case s.Format == Text && s.narrow(112):
+		s.head("  slot       offset     timestamp")
+		s.Line("%6d %12d %13d%s", slot, e.Offset, e.Timestamp, s.verdict(&j))
+	case s.Format == Text:
+		next := ""
+		if after != nil {
+			next = strconv.FormatInt(after.Timestamp-e.Timestamp, 10) + " ms"
+		}
+		s.head("    slot   relative       offset                               timestamp         next")
+		s.Line("%8d %10d %12d %39s %12s%s", slot, e.RelativeOffset, e.Offset, text.Timestamp(e.Timestamp), next, s.verdict(&j))
+	}
+}
+
+func (s *indexShow) txn(slot int, e indexfile.TxnEntry, _ *indexfile.TxnEntry) {
+	s.density.add(e.LastOffset)
+	j := s.report.Judge.Entry(slot)
+	switch s.Format {
+	case JSON:
+		s.Object(txnViewJSON{"txn-entry", s.report.File.Path, slot, e.Version, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset, judged(&j)})
+	case Text:
+		s.head("    slot version   producerId  firstOffset   lastOffset lastStableOffset")
+		s.Line("%8d %7d %12d %12d %12d %16d%s", slot, e.Version, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset, s.verdict(&j))
+	}
+}
+
+// verdict returns the text of the last column.
+func (s *indexShow) verdict(j *indexcheck.Entry) string {
+	batch := ""
+	if j.HasBatch {
+		batch = fmt.Sprintf("batch %d to %d: ", j.BatchBase, j.BatchLast)
+	}
+	switch j.Verdict {
+	case indexcheck.Right:
+		return "   " + batch + s.paint(green, "right")
+	case indexcheck.Wrong:
+		return "   " + s.paint(red, "WRONG: "+j.Why)
+	case indexcheck.Stale:
+		return "   " + s.paint(yellow, "stale: left over from before a truncation")
+	}
+	if s.report.Log == nil {
+		return ""
+	}
+	return "   " + batch + "unknown"
+}
+
+// end writes the summary.
+func (s *indexShow) end() {
+	switch s.Format {
+	case JSON:
+		s.Object(indexSummaryObject(s.report))
+	case Text:
+		s.head("")
+		s.summary()
+	}
+}
+
+func (s *indexShow) summary() {
+	r, p := s.report, s.Printer
+	kind := r.Kind
+	used := fmt.Sprintf("%s, %d of %s used", text.Count(r.Layout.Entries, "entry"), r.Layout.UsedBytes(), text.Count(r.Layout.FileBytes, "byte"))
+	if r.Layout.Preallocated() {
+		used += fmt.Sprintf("; preallocated: %s of zeros after them", text.Count(r.Layout.Tail.Slots, "slot"))
+	}
+	p.Line("  %s", used)
+	if r.Layout.Entries == 0 {
+		return
+	}
+	if kind != indexfile.Txn {
+		if warm := kind.WarmFirstSlot(r.Layout.Entries); warm == 0 {
+			p.Line("  all of it is the warm section, which a broker searches first")
+		} else {
+			p.Line("  warm section, which a broker searches first: from slot %d on", warm)
+		}
+	}
+	if r.Log != nil {
+		s.verdicts()
+	}
+	if d := &r.Distances; d.Count > 0 {
+		unit := "bytes of log"
+		if kind == indexfile.Time {
+			unit = "ms"
+		}
+		p.Line("  from one entry to the next: min %d, median %d, max %d %s", d.Min, d.Median, d.Max, unit)
+	}
+	if interval, ok := r.Interval(); ok {
+		p.Line("  %s", intervalText(r.Spacing.Low, r.Spacing.High, interval))
+	}
+	s.density.draw(p, kind, r.LogSize)
+}
+
+// verdicts prints how many entries match the log.
+func (s *indexShow) verdicts() {
+	sum := &s.report.Count
+	words := fmt.Sprintf("%d right", sum.Right)
+	for _, c := range []struct {
+		n    int
+		what string
+		how  style
+	}{{sum.Wrong, "WRONG", red}, {sum.Stale, "stale", yellow}, {sum.Unchecked, "unknown", faint}} {
+		if c.n > 0 {
+			words += ", " + s.paint(c.how, fmt.Sprintf("%d %s", c.n, c.what))
+		}
+	}
+	s.Line("  against the log: %s", words)
+}
+
+// intervalText describes which index.interval.bytes fits the distances between
+// entries.
+func intervalText(low, high, interval int64) string {
+	switch {
+	case low > high:
+		return fmt.Sprintf("index.interval.bytes was perhaps %d: the broker restarted, or the value was changed", interval)
+	case low == 0:
+		return fmt.Sprintf("index.interval.bytes was probably %d: any value up to %d gives these entries", interval, high)
+	}
+	return fmt.Sprintf("index.interval.bytes was probably %d: any value from %d to %d gives these entries", interval, low, high)
+}

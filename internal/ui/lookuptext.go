@@ -1,0 +1,216 @@
+package ui
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Lookup prints a lookup and its findings.
+func (p *Printer) Lookup(in *lookup.Partition, r *lookup.Result, drawMap bool) {
+	switch p.Format {
+	case JSON:
+		p.Object(lookupObject(r))
+	case Table:
+		lookupTable(p, in.Path, r)
+	default:
+		if lookupText(p, in, r); drawMap {
+			drawLookup(p, r)
+		}
+	}
+	if r.Found == nil {
+		p.Exit(ExitNotFound)
+	} else if r.Tiered != nil {
+		p.Note("note: %s: a broker searches them first, and may find an earlier record", r.Tiered.RemoteNote())
+	}
+	p.entryFindings(r.Findings)
+}
+
+// lookupText describes a lookup step by step.
+func lookupText(p *Printer, in *lookup.Partition, r *lookup.Result) {
+	if r.Target.ByTime {
+		p.Line("timestamp %s in %s", text.Timestamp(r.Target.Timestamp), text.Quote(in.Path))
+	} else {
+		p.Line("offset %d in %s", r.Target.Offset, text.Quote(in.Path))
+	}
+	if len(r.Considered) > 0 {
+		consideredText(p, in, r.Considered)
+	}
+	for i := range r.Walks {
+		w := &r.Walks[i]
+		if !r.Target.ByTime {
+			why := fmt.Sprintf("the segment with the largest base offset ≤ %[2]d, of %[1]d segments", len(in.Segments), r.Target.Offset)
+			switch {
+			case len(in.Segments) == 1:
+				why = "the only one"
+			case i > 0:
+				why = "the next one, because the previous one has no such record left"
+			}
+			p.Line("  segment   %s: %s", text.Quote(filepath.Base(w.Segment.Log.Path)), why)
+		}
+		walkText(p, in, r, w)
+	}
+	foundText(p, in, r)
+	if r.Truthful != nil {
+		verdict := "all index entries match the log, and a scan from position 0 finds the same place"
+		if !*r.Truthful {
+			verdict = "the index is wrong"
+		}
+		p.Line("  verified  %s", verdict)
+	}
+}
+
+var timeSources = map[lookup.TimeSource]string{
+	lookup.FromTimeIndex: "by its time index",
+	lookup.FromLog:       "by its batches",
+	lookup.FromModTime:   "by the file's modification time: no record in it has a timestamp",
+}
+
+// consideredText describes how a segment was chosen by time. If many segments are
+// too old, it lists only the last ones.
+func consideredText(p *Printer, in *lookup.Partition, list []lookup.Considered) {
+	const shown = 5
+	if more := len(list) - shown; more > 1 {
+		p.Line("  segment   %s in front are too old", text.Count(more, "segment"))
+		list = list[more:]
+	}
+	for i := range list {
+		c := &list[i]
+		what := "too old: largest timestamp"
+		if c.Chosen {
+			what = fmt.Sprintf("the first of %d whose largest timestamp is late enough:", len(in.Segments))
+			if len(in.Segments) == 1 {
+				what = "the only one; its largest timestamp is late enough:"
+			}
+		}
+		p.Line("  segment   %s: %s %s, %s", text.Quote(filepath.Base(c.Segment.Log.Path)), what, text.Timestamp(c.Timestamp), timeSources[c.Source])
+	}
+}
+
+func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk) {
+	if w.Time != nil {
+		searchText(p, "timeindex", w.Time, func(t indexfile.TimeEntry) string {
+			return fmt.Sprintf("timestamp %s, offset %d", text.Timestamp(t.Timestamp), t.Offset)
+		})
+		switch {
+		case !w.Time.Used():
+		case w.FromOffset == w.Time.Entry.Offset:
+			p.Line("            so the position of offset %d is looked for", w.FromOffset)
+		default:
+			p.Line("            so the position of offset %d is looked for, where the log starts", w.FromOffset)
+		}
+	}
+	searchText(p, "index", &w.Offset, func(o indexfile.OffsetEntry) string {
+		return fmt.Sprintf("offset %d, position %d", o.Offset, o.Position)
+	})
+	p.Line("  scan      from position %d: %s, %s, %s", w.StartPosition, text.Count(w.Batches, "batch"), text.Count(w.Bytes(), "byte"), text.Count(w.Records, "record"))
+	if f := r.Found; f != nil && !r.Target.ByTime && w.FetchPosition >= 0 && w.FetchPosition != f.BatchPosition {
+		p.Line("            a fetch begins with the batch at position %d, which has nothing left that is so late", w.FetchPosition)
+	}
+}
+
+// searchText describes a search in an index of any kind.
+func searchText[E any](p *Printer, label string, s *lookup.Search[E], entry func(E) string) {
+	label = fmt.Sprintf("%-9s", label)
+	file := text.Quote(filepath.Base(s.File))
+	switch s.State {
+	case lookup.IndexIgnored:
+		p.Line("  %s left out", label)
+		return
+	case lookup.IndexMissing:
+		p.Line("  %s missing", label)
+		return
+	case lookup.IndexUnreadable:
+		p.Line("  %s %s: can't be used", label, file)
+		return
+	case lookup.IndexEmpty:
+		p.Line("  %s %s: no entry%s", label, file, unusedSlots(s.Zeros, s.Stale))
+		return
+	}
+	section := fmt.Sprintf("from slot %d on in the warm section, which the search did not leave", s.WarmFirstSlot)
+	switch {
+	case s.WarmFirstSlot == 0:
+		section = "all in the warm section"
+	case !s.Warm:
+		section = fmt.Sprintf("from slot %d on in the warm section, which the search had to leave", s.WarmFirstSlot)
+	}
+	p.Line("  %s %s: %s%s, %s; %s:", label, file, text.Count(s.Entries, "entry"), unusedSlots(s.Zeros, s.Stale), section, text.Count(len(s.Read), "comparison"))
+	for _, r := range s.Read {
+		p.Line("              slot %-8d %s", r.Slot, entry(r.Entry))
+	}
+	switch {
+	case s.State == lookup.IndexLies:
+		p.Line("            the search found slot %d, but that entry is wrong: start at position 0", s.Slot)
+	case s.Slot < 0:
+		p.Line("            no entry is small enough: start at position 0")
+	default:
+		p.Line("            use slot %d: %s", s.Slot, entry(s.Entry))
+	}
+}
+
+// unusedSlots describes the slots that are no entries.
+func unusedSlots(zeros, stale int) string {
+	words := ""
+	if stale > 0 {
+		words += fmt.Sprintf(", %s left over from a truncation", text.Count(stale, "stale slot"))
+	}
+	if zeros > 0 {
+		words += fmt.Sprintf(", %s preallocated", text.Count(zeros, "slot"))
+	}
+	return words
+}
+
+// foundText describes what the lookup found, or why it found nothing.
+func foundText(p *Printer, in *lookup.Partition, r *lookup.Result) {
+	f := r.Found
+	if f == nil {
+		p.Line("  found     nothing: %s", absence(in, r))
+		return
+	}
+	what := "its records can't be decoded"
+	if f.HasRecord {
+		what = fmt.Sprintf("the record at offset %d, timestamp %s", f.Offset, text.Timestamp(f.Timestamp))
+		if !r.Target.ByTime && f.Offset > r.Target.Offset {
+			what = fmt.Sprintf("%d is gone; next is %s", r.Target.Offset, what)
+		}
+		if f.Control {
+			what += ", a control record: consumers skip it"
+		}
+	}
+	p.Line("  found     the batch at position %d, offsets %d to %d, %s: %s",
+		f.BatchPosition, f.BatchBaseOffset, f.BatchLastOffset, text.Count(f.BatchSize, "byte"), what)
+}
+
+// absence explains why nothing was found, and how a broker answers.
+func absence(in *lookup.Partition, r *lookup.Result) string {
+	switch r.Why {
+	case lookup.Remote:
+		return r.Tiered.RemoteNote() + "; a broker fetches them from there"
+	case lookup.BeforeStart:
+		if r.Tiered != nil && r.Target.Offset < r.Tiered.LogStart {
+			return fmt.Sprintf("the log starts at %d (in remote storage); a fetch from %d fails as out of range", r.Tiered.LogStart, r.Target.Offset)
+		}
+		from := "the base offset of the first segment"
+		if in.LogStartFile != "" {
+			from = "by " + text.Quote(in.LogStartFile)
+		}
+		return fmt.Sprintf("the log starts at %d (%s); a fetch from %d fails as out of range", in.LogStart, from, r.Target.Offset)
+	case lookup.AtEnd:
+		return fmt.Sprintf("%d is the log end offset; the next record will have it, and a fetch waits for that", r.LogEnd)
+	case lookup.PastEnd:
+		return fmt.Sprintf("the log ends at %d; a fetch from %d fails as out of range", r.LogEnd, r.Target.Offset)
+	case lookup.NothingLeft:
+		return fmt.Sprintf("no record is left from here to the log end offset %d; a fetch continues there", r.LogEnd)
+	case lookup.NoSuchTime:
+		if r.LargestTimestamp < 0 {
+			return "no record has a timestamp, and no segment was written so late; a broker answers −1"
+		}
+		return fmt.Sprintf("the largest timestamp is %s; a broker answers −1", text.Timestamp(r.LargestTimestamp))
+	case lookup.NoTimeInside:
+		return "this segment has no record so late at or above the log start; a broker looks no further and answers −1"
+	}
+	return ""
+}
