@@ -14,7 +14,7 @@ import (
 // fate finds out what the next start does with the directory
 // (LogManager.loadLog, isStrayReplica).
 func (a *account) fate() {
-	if !a.p.HasName || a.p.Dir.IsMetadata() || !a.holds() {
+	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.holds() {
 		return
 	}
 	switch a.p.Dir.Marker {

@@ -2,8 +2,6 @@ package metadata
 
 import (
 	"context"
-	"errors"
-	"path/filepath"
 	"unicode/utf16"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -18,49 +16,36 @@ type Key struct {
 	partition int32
 }
 
-// coordinators reads the topics of group and transaction coordinators. Transaction
-// coordinators also know producer ids that were allocated but not used yet.
-func (d *LogDir) coordinators(ctx context.Context) error {
-	d.Keys = map[string][]Key{}
-	var errs []error
-	for _, topic := range []topics.Topic{topics.ConsumerOffsets, topics.TransactionState} {
-		sources, _, err := topiclog.Find(d.Path, topic)
-		if !errors.Is(err, topiclog.ErrNoPartition) {
-			errs = append(errs, err)
-		}
-		var logs []topiclog.Log
-		for _, s := range sources {
-			logs = append(logs, topiclog.Log{Topic: topic, Source: s})
-		}
-		partition, last := int32(-1), ""
-		_, err = topiclog.Replay(ctx, logs, topiclog.All, topiclog.Visitor{
-			File: func(e logdir.Entry) {
-				name, _ := logdir.ParsePartitionDir(filepath.Base(filepath.Dir(e.Path)))
-				partition = name.Partition
-			},
-			Record: func(r *topiclog.Record) {
-				if r.Key == nil {
-					return
-				}
-				for _, field := range []string{"group", "groupId", "transactionalId"} {
-					if name := r.Key.Find(field); name != nil && name.Text() != last {
-						last = name.Text()
-						d.Keys[topic.String()] = append(d.Keys[topic.String()], Key{hashOf(last), partition})
-					}
-				}
-				for _, field := range []string{"producerId", "previousProducerId", "nextProducerId"} {
-					if r.Value == nil {
-						return
-					}
-					if id := r.Value.Find(field); id != nil {
-						d.ProducerID = max(d.ProducerID, id.Int)
-					}
-				}
-			},
-		})
-		errs = append(errs, err)
+// coordinator reads a partition of the group or transaction coordinators, and ignores
+// others. Transaction coordinators also know producer ids that were not used yet.
+func (d *LogDir) coordinator(ctx context.Context, p *logdir.Partition) error {
+	seen := map[string]bool{}
+	reader := topiclog.Reader{Topic: topics.ConsumerOffsets, Last: topiclog.All}
+	if p.Dir.Topic == topics.TransactionState.String() {
+		reader.Topic = topics.TransactionState
+	} else if p.Dir.Topic != reader.Topic.String() {
+		return nil
 	}
-	return errors.Join(errs...)
+	reader.Record = func(r *topiclog.Record) {
+		if r.Key == nil {
+			return
+		}
+		for _, field := range []string{"group", "groupId", "transactionalId"} {
+			if name := r.Key.Find(field); name != nil && !seen[name.Text()] {
+				seen[name.Text()] = true
+				d.Keys[p.Dir.Topic] = append(d.Keys[p.Dir.Topic], Key{hashOf(name.Text()), p.Dir.Partition})
+			}
+		}
+		if r.Value == nil {
+			return
+		}
+		for _, field := range []string{"producerId", "previousProducerId", "nextProducerId"} {
+			if id := r.Value.Find(field); id != nil {
+				d.ProducerID = max(d.ProducerID, id.Int)
+			}
+		}
+	}
+	return p.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, v.Logs()) })
 }
 
 // hashOf returns Utils.abs of String.hashCode.

@@ -6,10 +6,6 @@
 // at its end add what it lacks. Without a copy, a new log is made from the content
 // of the log dirs: topic ids, leader epochs and log ends.
 //
-//	dir, err := metadata.ReadLogDir(ctx, path, workers) // of each broker
-//	plan, err := metadata.New(dirs, metadata.Options{…})
-//	err = plan.Write(ctx, out)
-//
 // These rules protect the data:
 //
 //   - Only replicas with all records are in sync: among those with the highest last

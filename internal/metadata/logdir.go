@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
@@ -38,6 +36,11 @@ type LogDir struct {
 	// Nameless are partition directories without a usable partition.metadata. No
 	// cluster accepts them as they are.
 	Nameless []string
+	Running  bool // a broker is using it
+
+	broker     evidence.Broker
+	changeable bool // it is a node's log dir on a disk, not in an archive
+	bootstraps bool // it has a bootstrap.checkpoint
 }
 
 // Replica is a partition directory, in the state after the next start of its
@@ -62,25 +65,28 @@ type Copy struct {
 	Damage []finding.Finding // findings of severity error
 	// Result is the state at the end of the intact part.
 	*cluster.Result
+
+	partition *logdir.Partition
 }
 
-// ReadLogDir reads the log dir of a broker, its digest, or a saved directory
+// readTarget reads the log dir of a broker, its digest, or a saved directory
 // __cluster_metadata-0. Of a log dir it reads what the broker reads when it starts.
-func ReadLogDir(ctx context.Context, path string, workers int) (*LogDir, error) {
-	target, err := logdir.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	d := &LogDir{Path: path, Node: -1, ID: statefile.UnassignedDirectoryID, ProducerID: -1}
+func readTarget(ctx context.Context, s *store.Store, target *logdir.Target) (d *LogDir, err error) {
+	d = &LogDir{Path: target.Path, Node: -1, ID: statefile.UnassignedDirectoryID, ProducerID: -1, Running: s.FS().RunningNear(target.Path)}
 	switch {
 	case target.File != nil:
-		err = d.digest()
+		err = d.digest(s.FS())
 	case target.Dir != nil:
-		err = errors.Join(d.owner(target.Dir), d.Read(ctx, target.Dir, workers))
-	case target.Partition != nil && target.Partition.Dir.Topic == logdir.MetadataTopic:
-		err = d.copy(ctx, path)
+		err = errors.Join(d.owner(target.Dir), d.Read(ctx, s, target.Dir))
+		d.broker, d.changeable, d.bootstraps = s.DirEvidence(target.Dir).Broker, d.Node >= 0 && !s.FS().Packed(d.Path), target.Dir.Bootstrap != nil
+	case target.Partition.Dir.Topic == logdir.MetadataTopic:
+		if err = d.copy(ctx, target.Partition); d.Copy != nil {
+			for _, v := range d.Copy.Voters {
+				d.broker.Voters = append(d.broker.Voters, v.ID)
+			}
+		}
 	default:
-		err = fmt.Errorf("%s: is neither a log dir, nor a digest of one, nor a copy of %s", path, logdir.MetadataTopic)
+		err = fmt.Errorf("%s: is neither a log dir, nor a digest of one, nor a copy of %s", d.Path, logdir.MetadataTopic)
 	}
 	return d, err
 }
@@ -88,8 +94,8 @@ func ReadLogDir(ctx context.Context, path string, workers int) (*LogDir, error) 
 // digest reads the digest that a scrub has written for a broker whose log dirs
 // aren't available. A digest contains neither the log dir of a partition nor
 // producer ids.
-func (d *LogDir) digest() error {
-	f, err := digest.Open(nil, d.Path)
+func (d *LogDir) digest(fsys *logdir.FS) error {
+	f, err := digest.Open(fsys, d.Path)
 	if err != nil {
 		return err
 	}
@@ -119,13 +125,11 @@ func (d *LogDir) digest() error {
 
 // owner reads meta.properties.
 func (d *LogDir) owner(dir *logdir.Dir) error {
-	if dir.MetaProperties == nil {
-		return nil
+	meta := dir.Meta()
+	if !meta.OK() && !meta.Absent() {
+		return meta.Err
 	}
-	m, err := statefile.ReadFile(dir.MetaProperties.Path, statefile.ReadMetaProperties)
-	if err != nil {
-		return err
-	}
+	m := meta.Value
 	d.Node = m.ID()
 	if m.ClusterID != nil {
 		d.ClusterID = *m.ClusterID
@@ -137,50 +141,47 @@ func (d *LogDir) owner(dir *logdir.Dir) error {
 }
 
 // Read reads the partitions of a log dir for the node that d names.
-func (d *LogDir) Read(ctx context.Context, dir *logdir.Dir, workers int) error {
-	start, err := startup.Dir(dir, startup.DirOptions{Workers: workers, Options: startup.Options{
-		Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20, Brief: true,
-	}})
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for loaded := range start.Plans(ctx) {
-		name, _ := logdir.ParsePartitionDir(filepath.Base(loaded.Path))
-		switch {
-		case name.Marker == logdir.Delete || name.Marker == logdir.Future:
-		case name.Topic == logdir.MetadataTopic:
-			if name.Marker == logdir.NoMarker {
-				errs = append(errs, d.copy(ctx, loaded.Path))
-			}
-		case loaded.Err != nil:
-			errs = append(errs, loaded.Err)
-		default:
-			errs = append(errs, d.replica(name, loaded.Plan))
+func (d *LogDir) Read(ctx context.Context, s *store.Store, dir *logdir.Dir) error {
+	d.Keys = map[string][]Key{}
+	errs := []error{dir.Unread()}
+	for _, ref := range dir.Partitions {
+		name := ref.Dir
+		if ctx.Err() != nil || name.Marker == logdir.Delete || name.Marker == logdir.Future || name.Topic == logdir.MetadataTopic && !name.IsMetadata() {
+			continue
 		}
+		p, err := ref.Open()
+		switch {
+		case err != nil:
+		case name.IsMetadata():
+			err = d.copy(ctx, p)
+		default:
+			err = errors.Join(d.replica(ctx, p, s.Start(p)), d.coordinator(ctx, p))
+		}
+		errs = append(errs, err)
 	}
 	if len(d.Replicas) > 0 && d.Node < 0 {
 		errs = append(errs, fmt.Errorf("%s: has no meta.properties, so nobody knows whose partitions these are", d.Path))
 	}
-	errs = append(errs, d.coordinators(ctx))
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return errors.Join(errs...)
 }
 
-func (d *LogDir) replica(name logdir.PartitionDir, plan *startup.Plan) error {
-	d.ProducerID = max(d.ProducerID, plan.Producers.HighestProducer())
-	m, err := statefile.ReadFile(filepath.Join(plan.Path, logdir.KindPartitionMetadata.String()), statefile.ReadPartitionMetadata)
-	switch {
-	case errors.Is(err, fs.ErrNotExist) || statefile.Damage(err) != nil:
-		d.Nameless = append(d.Nameless, plan.Path)
-		return nil
-	case err != nil:
+func (d *LogDir) replica(ctx context.Context, p *logdir.Partition, o startup.Options) error {
+	o.Brief = true
+	plan, err := startup.Partition(ctx, p, o)
+	if err != nil {
 		return err
 	}
+	d.ProducerID = max(d.ProducerID, plan.Producers.HighestProducer())
+	name, id := p.Dir, p.TopicID()
+	if !id.OK() {
+		d.Nameless = append(d.Nameless, p.Path)
+		return id.Unread()
+	}
 	r := Replica{
-		Path: plan.Path, Topic: name.Topic, TopicID: m.TopicID, Partition: name.Partition, Node: d.Node, LogDir: d.ID,
+		Path: plan.Path, Topic: name.Topic, TopicID: id.Value, Partition: name.Partition, Node: d.Node, LogDir: d.ID,
 		Stray: name.Marker == logdir.Stray, Loads: plan.Loads, Epoch: -1, LogEnd: plan.LogEnd,
 	}
 	if n := len(plan.Epochs); n > 0 {
@@ -191,19 +192,21 @@ func (d *LogDir) replica(name logdir.PartitionDir, plan *startup.Plan) error {
 }
 
 // copy reads the copy of the metadata log up to the first gap.
-func (d *LogDir) copy(ctx context.Context, path string) error {
-	d.Log = path
+func (d *LogDir) copy(ctx context.Context, p *logdir.Partition) error {
+	d.Log = p.Path
 	var damage []finding.Finding
-	result, err := cluster.Load(ctx, path, topiclog.All, func(f finding.Finding) {
+	result, err := cluster.Read(ctx, targetOf(p), topiclog.All, func(f finding.Finding) {
 		if f.Severity == finding.Error {
 			damage = append(damage, f)
 		}
 	})
 	if err == nil && result.IntactOffset < result.LastOffset {
-		result, err = cluster.Load(ctx, path, result.IntactOffset, func(finding.Finding) {})
+		result, err = cluster.Read(ctx, targetOf(p), result.IntactOffset, func(finding.Finding) {})
 	}
 	if err == nil && result.LastOffset >= 0 {
-		d.Copy = &Copy{Path: path, Node: d.Node, Damage: damage, Result: result}
+		d.Copy = &Copy{Path: p.Path, partition: p, Node: d.Node, Damage: damage, Result: result}
 	}
 	return err
 }
+
+func targetOf(p *logdir.Partition) *logdir.Target { return &logdir.Target{Path: p.Path, Partition: p} }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -37,6 +38,10 @@ type Plan struct {
 	// Nameless are directories without a partition.metadata, which no cluster
 	// accepts.
 	Nameless []string
+	// OutDir is where Rebuild has written it; "" after a dry run.
+	OutDir string
+	// Again writes it, after a dry run.
+	Again advice.Step
 
 	options Options
 	records []cluster.Record
@@ -273,26 +278,6 @@ func (p *Plan) Count() (topics, partitions int) {
 		partitions += n
 	}
 	return len(known), partitions
-}
-
-// Controllers returns the ids of the nodes in the quorum, as far as a copy has
-// them.
-func (p *Plan) Controllers() []int32 {
-	nodes := map[int32]bool{}
-	for _, c := range p.Copies {
-		if p.Base != nil && c != p.Base {
-			continue
-		}
-		for _, v := range c.Voters {
-			nodes[v.ID] = true
-		}
-		if q := c.QuorumState; q != nil && len(c.Voters) == 0 {
-			for _, v := range q.CurrentVoters {
-				nodes[v.VoterID] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(nodes))
 }
 
 // Missing returns the kinds of settings that are lost.

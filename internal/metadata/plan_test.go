@@ -10,10 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
@@ -212,17 +211,18 @@ func TestPlanOfQuorum(t *testing.T) {
 	}
 }
 
+func open(t *testing.T, paths ...string) *store.Store {
+	t.Helper()
+	s, err := store.Open(t.Context(), paths, store.Options{})
+	if err != nil || s.Failed() != nil {
+		t.Fatal(paths, err)
+	}
+	return s
+}
+
 func planOf(t *testing.T, paths []string) *Plan {
 	t.Helper()
-	var dirs []*LogDir
-	for _, path := range paths {
-		dir, err := ReadLogDir(t.Context(), path, 2)
-		if err != nil {
-			t.Fatal(err)
-		}
-		dirs = append(dirs, dir)
-	}
-	p, err := New(dirs, Options{Version: kafkaversion.Latest})
+	p, err := Rebuild(t.Context(), open(t, paths...), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func written(t *testing.T, p *Plan) *cluster.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := cluster.Load(t.Context(), filepath.Join(root, p.Name()), topiclog.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := cluster.Read(t.Context(), open(t, filepath.Join(root, p.Name())).Targets()[0], topiclog.All, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 // Kafka's internal topics get the same configs as from a real controller. An
 // invalid value would stop every broker.
 func TestSettingsAreKafkas(t *testing.T) {
-	result, err := cluster.Load(t.Context(), fixture.Copy(t, "kafka-4.4.0/closed/"+Directory), topiclog.All, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := cluster.Read(t.Context(), open(t, fixture.Copy(t, "kafka-4.4.0/closed/"+Directory)).Targets()[0], topiclog.All, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,17 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/recordbatch"
 	"io"
 	"path"
 	"path/filepath"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/topics"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"github.com/kafsck/kafsck/internal/topics/topiclog"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // Directory is the name of the metadata log's directory in a log dir.
@@ -25,9 +21,6 @@ const segmentBytes = 1 << 30
 
 // Create creates a new file. Its name is slash-separated.
 type Create func(name string) (io.WriteCloser, error)
-
-// Release returns the release of the controllers.
-func (p *Plan) Release() kafkaversion.Version { return p.options.Version }
 
 // Name returns what Write creates: the directory of the metadata log or, for
 // releases before 4.0, the bootstrap.checkpoint from which they start a new one.
@@ -70,7 +63,7 @@ func (p *Plan) extend(ctx context.Context, create Create, now int64) error {
 	from := int64(0)
 	if c := p.Base.Checkpoint; c != nil {
 		from = c.EndOffset
-		if err := copyFile(create, c.File); err != nil {
+		if err := p.Base.copyFile(create, c.File); err != nil {
 			return err
 		}
 	}
@@ -83,8 +76,8 @@ func (p *Plan) extend(ctx context.Context, create Create, now int64) error {
 	return log.close()
 }
 
-func copyFile(create Create, file string) error {
-	source, size, err := logdir.OpenFile(file)
+func (c *Copy) copyFile(create Create, file string) error {
+	source, size, err := c.partition.OpenFile(file)
 	if err != nil {
 		return err
 	}
@@ -107,21 +100,22 @@ type logWriter struct {
 }
 
 func (w *logWriter) copy(ctx context.Context, base *Copy) error {
-	sources, _, err := topiclog.Find(base.Path, topics.ClusterMetadata)
-	if err != nil {
-		return err
-	}
-	source := &sources[0]
-	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: base.LastOffset, Visitor: topiclog.Visitor{
-		Batch: func(b *recordbatch.Batch) {
-			if b.LastOffset() >= w.next {
+	return base.partition.View(ctx, func(v *logdir.View) error {
+		for b, err := range v.Batches(logdir.ScanOptions{From: w.next}) {
+			switch _, damaged := errors.AsType[*recordbatch.CorruptError](err); {
+			case w.next > base.LastOffset:
+				return w.err
+			case damaged: // before the checkpoint: the base ends at any later damage
+			case err != nil:
+				return err
+			case b.LastOffset() >= w.next && b.BaseOffset() <= base.LastOffset:
 				w.err = errors.Join(w.err, b.Load())
 				w.add(b.BaseOffset(), b.Data)
 				w.next = b.LastOffset() + 1
 			}
-		},
-	}}
-	return errors.Join(source.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, source.Logs) }), w.err)
+		}
+		return w.err
+	})
 }
 
 // add appends batches; offset is the base offset of the first.

@@ -99,7 +99,7 @@ func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []str
 		return nil, err
 	}
 	dir := &metadata.LogDir{Path: path, Node: node, ID: newID(), ClusterID: newID().String(), ProducerID: -1}
-	if err := dir.Read(ctx, written.Targets()[0].Dir, from.Workers()); err != nil {
+	if err := dir.Read(ctx, written, written.Targets()[0].Dir); err != nil {
 		return nil, err
 	}
 	// Directories that are still marked as stray have the name of another topic, or

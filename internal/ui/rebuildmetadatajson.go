@@ -1,7 +1,6 @@
-package cmd
+package ui
 
 import (
-	"path/filepath"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/metadata"
@@ -44,37 +43,42 @@ type (
 	}
 )
 
-func metadataJSON(e *emitter, p *metadata.Plan, outDir string) {
-	for _, c := range p.Copies {
-		e.object(metadataSourceObject{"metadata-source", &c.Path, "log", &c.LastOffset, &c.LastEpoch, &c.LastTimestamp, len(c.Damage) > 0, c == p.Base})
+func (p *Printer) metadataJSON(plan *metadata.Plan) {
+	for _, c := range plan.Copies {
+		p.Object(metadataSourceObject{"metadata-source", &c.Path, "log", &c.LastOffset, &c.LastEpoch, &c.LastTimestamp, len(c.Damage) > 0, c == plan.Base})
 	}
-	if p.Base == nil {
-		e.object(metadataSourceObject{Type: "metadata-source", Kind: "rebuilt", Chosen: true})
+	if plan.Base == nil {
+		p.Object(metadataSourceObject{Type: "metadata-source", Kind: "rebuilt", Chosen: true})
 	}
-	for _, t := range p.Topics {
+	for _, t := range plan.Topics {
 		for i := range t.Partitions {
-			e.object(rebuiltPartition(&t, &t.Partitions[i]))
+			p.Object(rebuiltPartition(&t, &t.Partitions[i]))
 		}
 	}
-	topics, partitions := p.Count()
+	topics, partitions := plan.Count()
 	summary := rebuildMetadataSummaryObject{
-		Type: "rebuild-metadata-summary", Topics: topics, Partitions: partitions, Missing: notNil(p.Missing()),
-		Steps: []string{}, Running: notNil(metadataRaise(p)), Exit: e.code,
+		Type: "rebuild-metadata-summary", Topics: topics, Partitions: partitions, Missing: append([]string{}, plan.Missing()...),
+		Steps: []string{}, Running: []string{}, Exit: p.Code(),
 	}
-	if outDir != "" {
-		written := filepath.Join(outDir, p.Name())
-		summary.Written, summary.Steps = &written, notNil(metadataSteps(p, outDir))
+	if raise := plan.WhenRunning(); !raise.IsZero() {
+		summary.Running = []string{raise.Line()}
 	}
-	if p.ClusterID != "" {
-		summary.ClusterID = &p.ClusterID
+	if plan.OutDir != "" {
+		summary.Written = new(plan.Written())
+		for _, step := range plan.Steps() {
+			summary.Steps = append(summary.Steps, step.Line())
+		}
 	}
-	e.object(summary)
+	if plan.ClusterID != "" {
+		summary.ClusterID = &plan.ClusterID
+	}
+	p.Object(summary)
 }
 
 func rebuiltPartition(t *metadata.Topic, p *metadata.Partition) rebuiltPartitionObject {
 	o := rebuiltPartitionObject{
-		Type: "rebuilt-partition", Partition: t.Name + "-" + strconv.Itoa(int(p.Number)), TopicID: t.ID, Replicas: notNil(p.Replicas),
-		ISR: notNil(p.InSync()), LeaderEpoch: p.LeaderEpoch, LogEndOffsets: map[string]int64{}, Truncated: []int32{}, Written: p.Written,
+		Type: "rebuilt-partition", Partition: t.Name + "-" + strconv.Itoa(int(p.Number)), TopicID: t.ID, Replicas: append([]int32{}, p.Replicas...),
+		ISR: append([]int32{}, p.InSync()...), LeaderEpoch: p.LeaderEpoch, LogEndOffsets: map[string]int64{}, Truncated: []int32{}, Written: p.Written,
 	}
 	if leader := p.Leads(); leader >= 0 {
 		o.Leader = &leader

@@ -1,0 +1,227 @@
+package ui
+
+import (
+	"fmt"
+	"github.com/kafsck/kafsck/internal/metadata"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"strconv"
+	"strings"
+)
+
+// RebuildMetadata shows the new metadata, and where to put it.
+func (p *Printer) RebuildMetadata(plan *metadata.Plan) {
+	for _, d := range plan.Dirs {
+		if d.Running {
+			p.NoteRunning(d.Path)
+		}
+		if d.ReadAt > 0 {
+			p.Note("%s: broker %d as of %s; to include what it has written since, give its log dirs", d.Path, d.Node, text.Time(d.ReadAt))
+		}
+	}
+	switch p.Format {
+	case JSON:
+		p.metadataJSON(plan)
+	case Table:
+		p.Table([]string{"partition", "leader", "leaderEpoch", "replicas", "inSync", "logEnds"}, metadataRows(plan))
+	default:
+		p.metadataSources(plan)
+		p.metadataPartitions(plan)
+		p.metadataLosses(plan)
+		if why := plan.Needless(); why != "" {
+			p.Line("")
+			p.Wrap("note: ", "  ", why)
+		}
+		if plan.OutDir != "" {
+			p.metadataNext(plan)
+		} else {
+			p.Line("")
+			p.Lines(p.CommandLines("next: write it: ", plan.Again)...)
+		}
+	}
+}
+
+func (p *Printer) metadataSources(plan *metadata.Plan) {
+	topics, partitions := plan.Count()
+	p.Line("cluster %s: %s with %s", text.Quote(plan.ClusterID), text.Count(topics, "topic"), text.Count(partitions, "partition"))
+	if plan.Base == nil {
+		p.Line("no usable copy of the metadata log is left: it is made from the log dirs")
+	}
+	var copies, added [][]string
+	for _, c := range plan.Copies {
+		copies = append(copies, []string{c.Path, text.Int(c.LastEpoch), text.Int(c.LastOffset), text.Time(c.LastTimestamp), metadataCopy(plan, c)})
+	}
+	p.Columns("copies of the metadata log", []string{"path", "epoch", "offset", "last write", ""}, copies)
+	for _, t := range plan.Topics {
+		if t.Added && plan.Base != nil {
+			added = append(added, []string{t.Name, text.Int(len(t.Partitions))})
+		}
+	}
+	p.Columns("topics that the copy doesn't know", []string{"topic", "partitions"}, added)
+}
+
+func (p *Printer) metadataPartitions(plan *metadata.Plan) {
+	const most = 20 // the table has them all
+	var rows [][]string
+	elsewhere := 0
+	for _, t := range plan.Topics {
+		for i := range t.Partitions {
+			if state := &t.Partitions[i]; len(state.Held) > 0 && state.LeaderReplica() == nil {
+				elsewhere++
+			} else if row := metadataDiffering(&t, state); row != nil {
+				rows = append(rows, row)
+			}
+		}
+	}
+	p.Columns("partitions whose replicas differ", []string{"partition", "leader", "log end", "other replicas"}, rows[:min(most, len(rows))])
+	if len(rows) > most {
+		p.Line("  and %d more: --format table lists all", len(rows)-most)
+	}
+	if elsewhere > 0 {
+		p.Line("\n%s of brokers whose log dirs you didn't give: they stay as the copy has them", text.Count(elsewhere, "partition"))
+	}
+}
+
+// metadataCopy describes what a copy can be used for.
+func metadataCopy(p *metadata.Plan, c *metadata.Copy) string {
+	switch {
+	case c == p.Base:
+		return "used: the newest intact one"
+	case len(c.Damage) > 0:
+		return "damaged"
+	case p.Base == nil || !c.SameHistory(p.Base):
+		return "a new log, doesn't know the topics"
+	case c.LastEpoch == p.Base.LastEpoch && c.LastOffset == p.Base.LastOffset:
+		return "the same"
+	}
+	return "older"
+}
+
+// metadataDiffering returns the row of a partition that needs attention, or nil.
+func metadataDiffering(t *metadata.Topic, p *metadata.Partition) []string {
+	name := t.Name + "-" + strconv.Itoa(int(p.Number))
+	if len(p.Held) == 0 {
+		if !p.Written {
+			return nil
+		}
+		return []string{name, metadataNode(p.Leads()), "0", "comes back empty: no log dir here has it"}
+	}
+	leader := p.LeaderReplica()
+	var others []string
+	for _, r := range p.Held {
+		switch {
+		case r == leader || r.Loads && r.LogEnd == leader.LogEnd && r.Epoch == leader.Epoch:
+		case !r.Loads:
+			others = append(others, fmt.Sprintf("%d: its broker can't load it", r.Node))
+		case r.LogEnd > leader.LogEnd:
+			others = append(others, fmt.Sprintf("%d: %d, is truncated (older leader epoch %d)", r.Node, r.LogEnd, r.Epoch))
+		default:
+			others = append(others, fmt.Sprintf("%d: %d, fetches the rest", r.Node, r.LogEnd))
+		}
+	}
+	if others == nil && leader.Loads {
+		return nil
+	}
+	end := strconv.FormatInt(leader.LogEnd, 10)
+	if !leader.Loads {
+		end = "can't be loaded"
+	}
+	return []string{name, metadataNode(leader.Node), end, strings.Join(others, "; ")}
+}
+
+func metadataNode(node int32) string {
+	if node < 0 {
+		return "none"
+	}
+	return strconv.Itoa(int(node))
+}
+
+// metadataLosses lists what can't be restored.
+func (p *Printer) metadataLosses(plan *metadata.Plan) {
+	var nameless, conflicts [][]string
+	for _, path := range plan.Nameless {
+		nameless = append(nameless, []string{path})
+	}
+	p.Columns("directories without a usable partition.metadata: no cluster takes them; use salvage --for", []string{"path"}, nameless)
+	for _, c := range plan.Conflicts {
+		conflicts = append(conflicts, []string{c.Name, c.ID.String(), strings.Join(c.Paths, " ")})
+	}
+	p.Columns("topics that can't come back, as another one has their name", []string{"topic", "id", "directories"}, conflicts)
+	switch {
+	case plan.Base == nil:
+		p.Line("\nlost: configs, ACLs, quotas and SCRAM credentials. No topic deletes anything until\nyou set its retention again (retention.ms and retention.bytes are -1).")
+	case len(plan.Missing()) > 0:
+		p.Line("\nlost: the configs of the added topics. They delete nothing until you set their\nretention again (retention.ms and retention.bytes are -1).")
+	}
+}
+
+// metadataRows returns the rows of all partitions.
+func metadataRows(p *metadata.Plan) [][]string {
+	var rows [][]string
+	for _, t := range p.Topics {
+		for i := range t.Partitions {
+			s := &t.Partitions[i]
+			ends := make([]string, 0, len(s.Held))
+			for _, r := range s.Held {
+				ends = append(ends, fmt.Sprintf("%d:%d", r.Node, r.LogEnd))
+			}
+			rows = append(rows, []string{
+				t.Name + "-" + strconv.Itoa(int(s.Number)), metadataNode(s.Leads()), strconv.Itoa(int(s.LeaderEpoch)),
+				metadataNodes(s.Replicas), metadataNodes(s.InSync()), strings.Join(ends, " "),
+			})
+		}
+	}
+	return rows
+}
+
+// metadataNext prints where to put the result.
+func (p *Printer) metadataNext(plan *metadata.Plan) {
+	name, place := plan.Name(), "in its metadata.log.dir (without that setting, the first of its log.dirs)"
+	p.Line("\nwritten: %s", text.Quote(plan.Written()))
+	p.Line("\nKeep all nodes stopped until")
+	controllers := "every controller has"
+	if nodes := plan.Controllers(); len(nodes) > 0 {
+		controllers = "every controller (" + metadataNodes(nodes) + ") has"
+	}
+	p.Line("  - %s this %s\n    %s", controllers, name, place)
+	if name == metadata.Directory {
+		p.Line("  - no other node has a %s that is newer, damaged or of another\n    history. If in doubt, move it away: brokers fetch the new one", name)
+	} else {
+		p.Line("  - no node has a %s", metadata.Directory)
+	}
+	p.Line("  - a controller with a new disk has a meta.properties beside it, with the lines\n    version=1, cluster.id=%s, node.id=ITS ID%s", text.Quote(plan.ClusterID), voterDirs(plan))
+	if steps := plan.Steps(); len(steps) > 0 {
+		p.Line("\nnext: for the log dirs that you gave:")
+		for _, step := range steps {
+			p.Lines(p.CommandLines("  ", step)...)
+		}
+	}
+	if plan.Base != nil {
+		return
+	}
+	p.Line("\nThe new log doesn't know the members of the quorum. Set controller.quorum.voters in the\nconfiguration of all nodes, also where controller.quorum.bootstrap.servers was enough.")
+	if raise := plan.WhenRunning(); !raise.IsZero() {
+		p.Line("\nWhen all nodes run, switch on the features that their release has. After that,\ncontroller.quorum.bootstrap.servers is enough again:\n  %s", raise.Line())
+	}
+}
+
+// voterDirs describes which directory.id a dynamic quorum expects of its members.
+func voterDirs(p *metadata.Plan) string {
+	if p.Base == nil {
+		return ""
+	}
+	var ids []string
+	for _, v := range p.Base.Voters {
+		if v.DirectoryID != (cluster.UUID{}) {
+			ids = append(ids, fmt.Sprintf("%s for %d", v.DirectoryID, v.ID))
+		}
+	}
+	if ids == nil {
+		return ""
+	}
+	return "\n    and the directory.id by which the quorum knows it: " + strings.Join(ids, ", ")
+}
+
+func metadataNodes(ids []int32) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
+}
