@@ -17,6 +17,9 @@ type batch struct {
 	data []byte
 }
 
+// stamped reports whether the largest timestamp is the broker's, not that of a record.
+func (b *batch) stamped() bool { return b.TimestampType() == recordbatch.LogAppendTime }
+
 // records keeps those records of an uncompressed batch that are not near the
 // damage. A record that can be read may still be damaged, so if all can be
 // read, none is kept. If one can't be read, the previous one isn't kept either,
@@ -28,17 +31,18 @@ func records(data []byte, credit *int64) (Batch, bool) {
 	}
 	b := batch{data: data[:size]}
 	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() ||
-		b.Count != b.LastOffsetDelta+1 || b.BaseTimestamp < 0 || b.MaxTimestamp < b.BaseTimestamp {
+		b.Count != b.LastOffsetDelta+1 || b.BaseTimestamp < 0 || b.MaxTimestamp < b.BaseTimestamp && !b.stamped() {
 		return Batch{}, false
 	}
 	var body []byte
 	at, before, delta := recordbatch.HeaderSize, 0, int32(0)
-	kept, largest, broke := int32(0), int64(-1), false
+	kept, broke := int32(0), false
+	largest, earlier := int64(-1), int64(-1) // timestamps, with and without the last record
 	for at < size {
 		end, time, ok := b.record(at, delta)
 		if ok {
 			body = append(body, b.data[at:end]...)
-			largest = max(largest, time)
+			earlier, largest = largest, max(largest, time)
 			before, at, delta, kept = at, end, delta+1, kept+1
 			continue
 		}
@@ -46,14 +50,16 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		if mended, scattered := b.bits(before, at, delta, credit); scattered {
 			return mended, mended.Data != nil
 		}
-		// If the first record is damaged, the header may be too. If there are
-		// several damages, one may be a piece of another batch, with records
-		// that would fit.
-		if before == 0 || broke {
+		// If there are several damages, one may be a piece of another batch, with
+		// records that would fit.
+		if broke {
 			return Batch{}, false
 		}
 		broke = true
-		body, kept = body[:len(body)-(at-before)], kept-1
+		// Damage that reaches the first record from the header would have hit the count.
+		if before > 0 {
+			body, kept, largest = body[:len(body)-(at-before)], kept-1, earlier
+		}
 		if at, delta = b.resume(at+1, delta); at < 0 {
 			break
 		}
@@ -67,7 +73,9 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		return Batch{}, false
 	}
 	rescued := Batch{To: size, How: Records, Detail: fmt.Sprintf("%d of %d records are outside the damage", kept, b.Count), Lost: int64(b.Count - kept)}
-	b.MaxTimestamp, b.Count = largest, kept
+	if b.Count = kept; !b.stamped() {
+		b.MaxTimestamp = largest
+	}
 	rescued.Data = recordbatch.AppendBatch(nil, &b.Batch, body)
 	return rescued, true
 }
@@ -99,7 +107,7 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 		return true
 	}
 	time = b.BaseTimestamp + number()
-	if number() != int64(delta) || time > b.MaxTimestamp || !skip(number()) || !skip(number()) {
+	if number() != int64(delta) || time > b.MaxTimestamp && !b.stamped() || !skip(number()) || !skip(number()) {
 		return 0, 0, false
 	}
 	headers := number()
