@@ -22,12 +22,14 @@ func (r *run) carry() error {
 	if r.job.Fit != nil {
 		id = r.job.Fit.TopicID
 	}
-	for i := range r.job.Replicas {
+	for i := 0; i < len(r.job.Replicas) && r.job.Fit == nil && id == statefile.ZeroUUID; i++ {
 		if p := r.job.Replicas[i].partition; p != nil {
-			r.passOverUnusable(i, p.LeaderEpochs, p.Epochs().Err)
 			r.passOverUnusable(i, p.Metadata, p.TopicID().Err)
-			id = cmp.Or(id, r.job.Replicas[i].topicID())
+			id = r.job.Replicas[i].topicID()
 		}
+	}
+	if p := r.job.Replicas[0].partition; p != nil && len(r.streams) == 1 && !r.restarts() {
+		r.passOverUnusable(0, p.LeaderEpochs, p.Epochs().Err)
 	}
 	known, batches := r.lineage.history, r.batches.History()
 	if r.restarts() {

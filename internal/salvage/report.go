@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -237,6 +238,9 @@ type Summary struct {
 	// RemoteBelow is the first local offset of a tiered topic, if its remote storage has
 	// earlier ones.
 	RemoteBelow Offset `json:"remoteBelow"`
+	// Interval is the index.interval.bytes of the new indexes.
+	Interval       int64        `json:"interval"`
+	IntervalSource store.Source `json:"intervalSource"`
 	// Version is that of the manifest.
 	Version int `json:"version"`
 	// Healed is how many batches were repaired; Healable what could be.

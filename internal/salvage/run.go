@@ -55,6 +55,7 @@ func newRun(ctx context.Context, job *Job, o *Options, tell func(Event) error) *
 	report := &reporter{name: job.Name, tell: tell, summary: Summary{
 		Type: "salvage-summary", Version: manifestVersion, Partition: job.Name, Replicas: job.copies(),
 		FirstOffset: -1, LogEndOffset: -1, LogStartOffset: Offset(job.LogStart), RemoteBelow: -1,
+		Interval: job.config.IndexInterval.Value, IntervalSource: job.config.IndexInterval.Source,
 	}}
 	return &run{pass: newPass(ctx, job, o, report), passed: map[string]bool{}}
 }

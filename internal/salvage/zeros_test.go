@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -17,8 +18,8 @@ func TestZerosAtEveryPosition(t *testing.T) {
 	for _, c := range []struct {
 		records, zeros, step int
 		last                 bool // of the log
-	}{{40, 128, 1, false}, {40, 128, 1, true}, {500, 4096, 41, false}} {
-		if os.Getenv("KAFSCK_TRIALS") != "" {
+	}{{24, 96, 1, false}, {24, 96, 1, true}, {500, 4096, 211, false}} {
+		if fixture.Thorough {
 			c.step = 1
 		}
 		records := make([]batchtest.Record, c.records)

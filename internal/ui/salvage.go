@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -122,6 +123,9 @@ func (v *SalvageView) summary(s *salvage.Summary) {
 		text.Size(s.Bytes), salvageOffsets(s.FirstOffset, s.LogEndOffset-1), text.Count(s.Segments, "segment"))
 	if s.Directory != "" {
 		v.Line("  written to %s", text.Quote(s.Directory))
+	}
+	if s.IntervalSource != store.FromDefault {
+		v.Line("  indexed every %s, from %s", text.Count(s.Interval, "byte"), s.IntervalSource.Phrase())
 	}
 	if s.Left.Ranges > 0 {
 		v.Line("  left out: %s, %s", text.Count(s.Left.Ranges, "range"), text.Size(s.Left.Bytes))

@@ -11,6 +11,9 @@ import (
 // counts as over.
 const inARow = 8
 
+// resumeCost is how many bytes could be read in the time to try whether records begin at one.
+const resumeCost = 16
+
 // batch is an uncompressed v2 batch whose records are checked one by one.
 type batch struct {
 	recordbatch.Batch
@@ -52,7 +55,7 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		}
 		// If there are several damages, one may be a piece of another batch, with
 		// records that would fit.
-		if broke {
+		if *credit -= resumeCost * int64(size-at); broke || *credit < 0 {
 			return Batch{}, false
 		}
 		broke = true
