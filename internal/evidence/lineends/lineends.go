@@ -34,6 +34,8 @@ const (
 // Undo returns the batch that began at a position of a log before the conversion,
 // and the position in the converted log at which the next one begins. The batch is
 // nil if no conversion explains the data. The error is a read error.
+//
+// Undo is for naming the cause of damage. Only UndoIn is sure enough to restore records.
 func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change Change, err error) {
 	head := make([]byte, min(size-position, headBytes))
 	if err := readFull(r, head, position); err != nil {
@@ -45,21 +47,37 @@ func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change
 	}
 	credit := int64(mostRead)
 	batch, n, change := UndoIn(data, &credit)
+	if batch == nil {
+		credit = mostRead
+		if batch, n, change = undo(data, search{&credit, mostEndsToName}); batch != nil && !follows(batch, data[n:]) {
+			batch = nil
+		}
+	}
 	return batch, position + int64(n), change, nil
+}
+
+// follows reports whether rest is the end of the log, or begins like the next batch.
+func follows(batch, rest []byte) bool {
+	const magic, offsetSize = recordbatch.MagicPosition, 8
+	return len(bytes.Trim(rest, "\x00")) == 0 ||
+		len(rest) > magic && rest[magic] == batch[magic] && bytes.Compare(rest[:offsetSize], batch[:offsetSize]) > 0
 }
 
 // UndoIn is Undo for the start of data. It subtracts from credit how many bytes it
 // reads, and stops if there is no credit left.
 func UndoIn(data []byte, credit *int64) (batch []byte, next int, change Change) {
+	return undo(data, search{credit, mostEndsToProve})
+}
+
+func undo(data []byte, s search) (batch []byte, next int, change Change) {
 	data = data[:min(int64(len(data)), 2*original(data[:min(len(data), headBytes)]))]
-	*credit -= int64(len(data))
-	if *credit < 0 || len(data) == 0 || recordbatch.Intact(data[:min(int64(len(data)), sizeOf(data))]) {
+	if !s.spend(len(data)) || len(data) == 0 || recordbatch.Intact(data[:min(int64(len(data)), sizeOf(data))]) {
 		return nil, 0, "" // or nothing was converted here
 	}
-	if batch, next := added(data, credit); batch != nil {
+	if batch, next := s.added(data); batch != nil {
 		return batch, next, Added
 	}
-	batch, next = removed(data, credit)
+	batch, next = s.removed(data)
 	return batch, next, Removed
 }
 
@@ -69,7 +87,8 @@ const headBytes = 2 * recordbatch.HeaderSize
 // original returns the largest size that a batch may have had before the conversion, or
 // 0. head is its converted header. A line feed in the base offset has moved the length.
 func original(head []byte) (want int64) {
-	for _, size := range []int64{sizeOf(head), sizeOf(bytes.ReplaceAll(head, crlf, lf))} {
+	restored := bytes.Replace(head, lf, crlf, 1)
+	for _, size := range []int64{sizeOf(head), sizeOf(bytes.ReplaceAll(head, crlf, lf)), sizeOf(restored)} {
 		if size > recordbatch.MagicPosition && size <= mostBytes {
 			want = max(want, size)
 		}
@@ -96,21 +115,15 @@ func sizeOf(data []byte) int64 {
 	return max(0, recordbatch.LogOverhead+int64(int32(binary.BigEndian.Uint32(data[8:]))))
 }
 
-// intact checks a candidate. It returns false if there is no credit left.
-func intact(data []byte, credit *int64) bool {
-	*credit -= int64(len(data))
-	return *credit >= 0 && recordbatch.Intact(data)
-}
-
 // added removes the CR from each pair. Pairs that the batch had before were left
 // unchanged by git: up to two of them are tried.
-func added(data []byte, credit *int64) ([]byte, int) {
+func (s search) added(data []byte) ([]byte, int) {
 	plain := bytes.ReplaceAll(data, crlf, lf)
 	want := int(sizeOf(plain))
 	if want <= recordbatch.MagicPosition {
 		return nil, 0
 	}
-	if want <= len(plain) && intact(plain[:want], credit) {
+	if want <= len(plain) && s.intact(plain[:want]) {
 		return plain[:want], consumed(data, want, 0)
 	}
 	var ends []int // the line feeds of pairs
@@ -122,11 +135,11 @@ func added(data []byte, credit *int64) ([]byte, int) {
 		ends = append(ends, at+i-taken)
 		at += i + len(crlf)
 	}
-	batch, kept := insert(plain, want, ends, credit)
+	batch, kept := s.insert(plain, ends)
 	if batch == nil {
 		return nil, 0
 	}
-	return batch, consumed(data, want, kept)
+	return batch, consumed(data, len(batch), kept)
 }
 
 // consumed returns how many bytes of data result in want bytes if kept CRs are not
@@ -143,51 +156,15 @@ func consumed(data []byte, want, kept int) int {
 }
 
 // removed inserts a CR before up to two line feeds.
-func removed(data []byte, credit *int64) ([]byte, int) {
-	want := int(sizeOf(data))
-	if want <= recordbatch.MagicPosition {
-		return nil, 0
-	}
+func (s search) removed(data []byte) ([]byte, int) {
 	var ends []int
-	for i, b := range data[:min(len(data), want)] {
-		if b == '\n' {
+	for i, b := range data {
+		if b == '\n' && len(ends) < mostEnds {
 			ends = append(ends, i)
 		}
 	}
-	batch, inserted := insert(data, want, ends, credit)
-	return batch, want - inserted
-}
-
-// insert inserts a CR before one or two of the line feeds at ends, so that the
-// result has want bytes. It returns the first result that is intact.
-func insert(data []byte, want int, ends []int, credit *int64) (batch []byte, inserted int) {
-	if want-2 > len(data) {
-		return nil, 0
-	}
-	buffer := make([]byte, 0, want+2)
-	for i := 0; i < len(ends) && *credit >= 0 && want-1 <= len(data); i++ {
-		if buffer = with(buffer, data, want, ends[i]); intact(buffer, credit) {
-			return buffer, 1
-		}
-	}
-	for i := range ends {
-		for j := i + 1; j < len(ends) && *credit >= 0; j++ {
-			if buffer = with(buffer, data, want, ends[i], ends[j]); intact(buffer, credit) {
-				return buffer, 2
-			}
-		}
-	}
-	return nil, 0
-}
-
-func with(buffer, data []byte, want int, ends ...int) []byte {
-	buffer = buffer[:0]
-	from := 0
-	for _, end := range ends {
-		buffer = append(append(buffer, data[from:end]...), '\r')
-		from = end
-	}
-	return append(buffer, data[from:max(from, min(len(data), want-len(ends)))]...)
+	batch, inserted := s.insert(data, ends)
+	return batch, len(batch) - inserted
 }
 
 // LackPairs reports whether the pairs of CR and LF seem to have been removed from
@@ -200,4 +177,16 @@ func LackPairs(data []byte) bool {
 		return false
 	}
 	return bytes.Count(data, []byte("\r"))*bytes.Count(data, lf) >= due*len(data)
+}
+
+// Shortened reports whether a batch that another one follows lacks as many bytes as it may
+// have had pairs: about as many as chance gives, or one for most lines of a text. It is
+// for more pairs than Undo finds. At the end of a log, a cut would explain the same.
+func Shortened(batch []byte) bool {
+	missing, ends := float64(sizeOf(batch)-int64(len(batch))), float64(bytes.Count(batch, lf))
+	if missing <= 2 || missing > ends || bytes.Contains(batch, crlf) {
+		return false
+	}
+	byChance := float64(bytes.Count(batch, cr)) * ends / float64(len(batch))
+	return byChance >= 0.2 && missing <= 2*byChance+6 || 2*missing >= ends
 }

@@ -2,7 +2,9 @@ package lineends_test
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -84,4 +86,56 @@ func FuzzUndo(f *testing.F) {
 			t.Errorf("%d bytes, next at %d, %v", len(batch), next, err)
 		}
 	})
+}
+
+// noise returns a batch of random bytes with so many pairs in its value.
+func noise(seed uint64, size, pairs int) []byte {
+	random := rand.New(rand.NewPCG(seed, 0))
+	value := make([]byte, size)
+	for i := range value {
+		value[i] = byte(random.Uint32())
+	}
+	value = bytes.ReplaceAll(value, []byte("\r\n"), []byte("ab"))
+	for i := range pairs {
+		copy(value[i*(size/pairs)+random.IntN(size/pairs-1):], "\r\n")
+	}
+	return batchtest.NewBatch(7, 0, batchtest.Record{Value: value}).Encode()
+}
+
+func withoutPairs(b []byte) []byte { return bytes.ReplaceAll(b, []byte("\r\n"), []byte("\n")) }
+
+// One or two dropped bytes are found in a batch of any size, and in any field.
+func TestUndoFewOfMany(t *testing.T) {
+	batches := [][]byte{batchtest.OneRecord(0x0d0a), batchtest.V1(3, 0, nil, []byte("a\r\nb\nc\r\n")).Append(nil)}
+	for seed := range uint64(24) {
+		batches = append(batches, noise(seed, []int{300, 124_000, 400_000}[seed%3], 1+int(seed%2)))
+	}
+	for size := 3270; size < 3290; size++ { // one has 0x0d0a as its length
+		batches = append(batches, noise(0, size, 1))
+	}
+	for i, want := range batches {
+		converted := withoutPairs(want)
+		data := append(converted, batchtest.OneRecord(1<<20)...)
+		got, next, change, err := lineends.Undo(bytes.NewReader(data), int64(len(data)), 0)
+		if !bytes.Equal(got, want) || next != int64(len(converted)) || change != lineends.Removed || err != nil {
+			t.Errorf("batch %d of %d bytes: got %d, next at %d, %q, %v", i, len(want), len(got), next, change, err)
+		}
+	}
+}
+
+// Bytes that are missing for another reason are no conversion.
+func TestOtherLossesAreNotUndone(t *testing.T) {
+	for seed := range uint64(12) {
+		batch := noise(seed, 124_000, 0)
+		cut := batch[:len(batch)-1-int(seed%2)]
+		if got, _, _, _ := lineends.Undo(bytes.NewReader(cut), int64(len(cut)), 0); got != nil || lineends.Shortened(cut) {
+			t.Errorf("seed %d: a cut is taken for a conversion", seed)
+		}
+		if lineends.Shortened(slices.Delete(batch, 4096, 8192)) {
+			t.Errorf("seed %d: a lost page is taken for a conversion", seed)
+		}
+		if pairs := 3 + int(seed%5); !lineends.Shortened(withoutPairs(noise(seed, 124_000, pairs))) {
+			t.Errorf("seed %d: %d lost pairs don't show", seed, pairs)
+		}
+	}
 }
