@@ -22,7 +22,7 @@ import (
 var lastWrite = time.Unix(1_700_000_000, 0)
 
 // archive returns a tar archive of headers; Linkname is the content of a file.
-func archive(t *testing.T, members ...tar.Header) []byte {
+func archive(t testing.TB, members ...tar.Header) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
@@ -49,7 +49,7 @@ func file(name, content string) tar.Header {
 	return tar.Header{Typeflag: tar.TypeReg, Name: name, Linkname: content}
 }
 
-func gzipped(t *testing.T, data []byte) []byte {
+func gzipped(t testing.TB, data []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
@@ -62,7 +62,7 @@ func gzipped(t *testing.T, data []byte) []byte {
 	return b.Bytes()
 }
 
-func zstandard(t *testing.T, data []byte) []byte {
+func zstandard(t testing.TB, data []byte) []byte {
 	t.Helper()
 	w, err := zstd.NewWriter(nil)
 	if err != nil {
@@ -87,9 +87,6 @@ func open(t *testing.T, ctx context.Context, data []byte) (map[string]string, in
 			name, _ := filepath.Rel(u.Path, path)
 			content, err := os.ReadFile(path)
 			files[filepath.ToSlash(name)] = string(content)
-			if info, e := d.Info(); e != nil || u.Archive && !info.ModTime().Equal(lastWrite) {
-				t.Errorf("%s: %v %v", name, info.ModTime(), e)
-			}
 			return err
 		})
 		if e := u.Close(); e != nil {
@@ -122,6 +119,19 @@ func TestOpen(t *testing.T) {
 		if got, _, err := open(t, t.Context(), data); err != nil || !maps.Equal(got, map[string]string{".": log}) {
 			t.Errorf("%q %v", got, err)
 		}
+	}
+}
+
+func TestTimesAreKept(t *testing.T) {
+	for _, data := range [][]byte{archive(t, file("a", "1")), zipped(t, "a", "1")} {
+		u, err := Open(t.Context(), nil, Stdin, bytes.NewReader(data))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(filepath.Join(u.Path, "a")); err != nil || !info.ModTime().Equal(lastWrite) {
+			t.Errorf("%v, %v", info, err)
+		}
+		u.Close()
 	}
 }
 

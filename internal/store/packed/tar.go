@@ -17,11 +17,11 @@ const tarBlock = 512
 // label of a volume, have only a checksum to show it.
 func isTar(head []byte) bool {
 	const sumFrom, sumTo, magicAt = 148, 156, 257
-	if len(head) < tarBlock || head[0] == 0 { // a log begins with an offset, a member with a name
+	if len(head) < magicAt || head[0] == 0 { // a log begins with an offset, a member with a name
 		return false
 	}
 	sum := int64(0)
-	for i, b := range head[:tarBlock] {
+	for i, b := range head[:min(len(head), tarBlock)] {
 		if sumFrom <= i && i < sumTo {
 			b = ' '
 		}
