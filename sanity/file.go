@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -105,6 +105,11 @@ func (p *partitionCheck) loneLog(s *logdir.Segment) {
 	p.gapsEnd()
 	p.consequences()
 	p.openTransactions()
+	converted := evidence.Converted(s.Log, p.report.findings)
+	p.report.drop(converted.Explains)
+	for _, f := range converted.Findings {
+		p.report.add(f)
+	}
 }
 
 // nextBeside returns the base offset of the next segment in the directory of a

@@ -22,6 +22,14 @@ type conversion struct {
 // line endings are ruled out as the cause.
 const mostFailures = 3
 
+// Converted returns the account of a log that is read alone: only whether converted line
+// endings caused its damage.
+func Converted(log *logdir.Entry, damage []*finding.Finding) *Account {
+	a := &account{Account: new(Account), p: &logdir.Partition{Segments: []logdir.Segment{{Log: log}}}, known: Known{Damage: damage}}
+	a.converted()
+	return a.Account
+}
+
 // converted finds out whether converted line endings damaged the logs.
 func (a *account) converted() {
 	byFile := map[string][]*finding.Finding{}
@@ -61,7 +69,7 @@ func (a *account) undo(r io.ReaderAt, size int64, damage []*finding.Finding) {
 			f.LastOffset, how = b.LastOffset(), change
 			next, n = end, n+1
 		}
-		if n == 0 && lacksPairs(r, d) {
+		if n == 0 && lacksPairs(r, size, d) {
 			next, n, how = d.EndPosition, 1, lineends.Removed
 			if f.Position < 0 {
 				f.Position, f.Offset, f.LastOffset = d.Position, d.Offset, d.LastOffset
@@ -88,16 +96,17 @@ func (a *account) undo(r io.ReaderAt, size int64, damage []*finding.Finding) {
 
 // lacksPairs reports whether a damaged range is shorter than the batch in it
 // and has no pair of CR and LF.
-func lacksPairs(r io.ReaderAt, d *finding.Finding) bool {
+func lacksPairs(r io.ReaderAt, size int64, d *finding.Finding) bool {
 	const most = 64 << 20
 	if n := d.EndPosition - d.Position; n <= recordbatch.HeaderSize || n > most {
 		return false
 	}
-	data := make([]byte, d.EndPosition-d.Position)
+	data := make([]byte, min(size, d.EndPosition+recordbatch.HeaderSize)-d.Position)
 	if _, err := r.ReadAt(data, d.Position); err != nil && !errors.Is(err, io.EOF) {
 		return false
 	}
 	var b recordbatch.Batch
 	recordbatch.ParseHeader(&b, data, d.Position)
-	return b.Magic == 2 && b.Size > int64(len(data)) && lineends.LackPairs(data)
+	damaged := data[:min(int64(len(data)), d.EndPosition-d.Position)]
+	return b.Magic == 2 && (b.Size > int64(len(damaged)) && lineends.LackPairs(damaged) || lineends.Shortened(data))
 }

@@ -158,10 +158,13 @@ func consumed(data []byte, want, kept int) int {
 // removed inserts a CR before up to two line feeds.
 func (s search) removed(data []byte) ([]byte, int) {
 	var ends []int
-	for i, b := range data {
-		if b == '\n' && len(ends) < mostEnds {
-			ends = append(ends, i)
+	for at := 0; len(ends) < mostEnds; at++ {
+		i := bytes.IndexByte(data[at:], '\n')
+		if i < 0 {
+			break
 		}
+		at += i
+		ends = append(ends, at)
 	}
 	batch, inserted := s.insert(data, ends)
 	return batch, len(batch) - inserted
@@ -179,14 +182,23 @@ func LackPairs(data []byte) bool {
 	return bytes.Count(data, []byte("\r"))*bytes.Count(data, lf) >= due*len(data)
 }
 
-// Shortened reports whether a batch that another one follows lacks as many bytes as it may
-// have had pairs: about as many as chance gives, or one for most lines of a text. It is
-// for more pairs than Undo finds. At the end of a log, a cut would explain the same.
-func Shortened(batch []byte) bool {
-	missing, ends := float64(sizeOf(batch)-int64(len(batch))), float64(bytes.Count(batch, lf))
-	if missing <= 2 || missing > ends || bytes.Contains(batch, crlf) {
+// Shortened reports whether the batch after the first one in data begins too early, by as
+// many bytes as the first may have had pairs: about as many as chance gives, or one for
+// most lines of a text. It is for more pairs than Undo finds. At the end of a log, a cut
+// would explain the same.
+func Shortened(data []byte) bool {
+	var b recordbatch.Batch
+	recordbatch.ParseHeader(&b, data, 0)
+	nextOffset := binary.BigEndian.AppendUint64(nil, uint64(b.LastOffset()+1))
+	end := bytes.LastIndex(data[:min(int64(len(data)), sizeOf(data)+int64(len(nextOffset)))], nextOffset)
+	if end < recordbatch.HeaderSize || !follows(data[:end], data[end:]) {
+		return false
+	}
+	batch := data[:end]
+	missing, ends := float64(b.Size-int64(end)), float64(bytes.Count(batch, lf))
+	if missing <= 2 || missing > ends || bytes.Count(batch, crlf) > 1 { // CR CR LF leaves a pair
 		return false
 	}
 	byChance := float64(bytes.Count(batch, cr)) * ends / float64(len(batch))
-	return byChance >= 0.2 && missing <= 2*byChance+6 || 2*missing >= ends
+	return missing <= 2*byChance+6 || 2*missing >= ends
 }

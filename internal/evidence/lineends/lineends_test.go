@@ -125,16 +125,17 @@ func TestUndoFewOfMany(t *testing.T) {
 
 // Bytes that are missing for another reason are no conversion.
 func TestOtherLossesAreNotUndone(t *testing.T) {
+	shortened := func(batch []byte) bool { return lineends.Shortened(slices.Concat(batch, batchtest.OneRecord(8))) }
 	for seed := range uint64(12) {
 		batch := noise(seed, 124_000, 0)
 		cut := batch[:len(batch)-1-int(seed%2)]
-		if got, _, _, _ := lineends.Undo(bytes.NewReader(cut), int64(len(cut)), 0); got != nil || lineends.Shortened(cut) {
+		if got, _, _, _ := lineends.Undo(bytes.NewReader(cut), int64(len(cut)), 0); got != nil || shortened(cut) {
 			t.Errorf("seed %d: a cut is taken for a conversion", seed)
 		}
-		if lineends.Shortened(slices.Delete(batch, 4096, 8192)) {
+		if shortened(slices.Delete(batch, 4096, 8192)) {
 			t.Errorf("seed %d: a lost page is taken for a conversion", seed)
 		}
-		if pairs := 3 + int(seed%5); !lineends.Shortened(withoutPairs(noise(seed, 124_000, pairs))) {
+		if pairs := 3 + int(seed%5); !shortened(withoutPairs(noise(seed, 124_000, pairs))) {
 			t.Errorf("seed %d: %d lost pairs don't show", seed, pairs)
 		}
 	}
