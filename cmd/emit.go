@@ -8,11 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // emitter writes the output of a command: data to stdout, findings as JSON objects
@@ -168,11 +167,11 @@ func counted(n int64, noun string) string {
 	}
 	for _, suffix := range []string{"ch", "s"} {
 		if strings.HasSuffix(noun, suffix) {
-			return status.Grouped(n) + " " + noun + "es"
+			return text.Number(n) + " " + noun + "es"
 		}
 	}
 	if stem, ok := strings.CutSuffix(noun, "ry"); ok {
-		return status.Grouped(n) + " " + stem + "ries"
+		return text.Number(n) + " " + stem + "ries"
 	}
-	return status.Grouped(n) + " " + noun + "s"
+	return text.Number(n) + " " + noun + "s"
 }

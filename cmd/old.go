@@ -1,29 +1,10 @@
 package cmd
 
-import (
-	"context"
-	"io"
-
-	"github.com/kafsck/kafsck/internal/finding/triage"
-	"github.com/kafsck/kafsck/internal/ui"
-	"github.com/kafsck/kafsck/internal/ui/page"
-)
+import "github.com/kafsck/kafsck/internal/store"
 
 // These serve the commands that don't use the frame.
-
-const formatHTML = "html"
-
-type checkSummaryObject = ui.SanitySummary
-
-type sanityRun struct{ finding triage.Emit }
-
-func writeIncident(out io.Writer, i *page.Incident) error {
-	version, _, _ := versionInfo()
-	return i.Write(out, version)
-}
-
-func checkFiles(ctx context.Context, global *globalOptions, paths []string) error {
-	c := newSanityCheckCommand(global)
-	c.SetContext(ctx)
-	return c.RunE(c, paths)
-}
+const (
+	formatHTML           = "html"
+	defaultIndexInterval = store.DefaultIndexInterval
+	defaultMaxIndexSize  = store.DefaultMaxIndexSize
+)

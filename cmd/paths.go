@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -49,7 +50,7 @@ func resolvePaths(global *globalOptions, root *cobra.Command) {
 						return usageErrorf("%s is a bundle of kafsck report: give no other PATH", quoted(plainName(args[0])))
 					}
 					if global.bundle != nil {
-						return readBundle(c, global, run)
+						return fmt.Errorf("%s is a bundle without logs, which %s needs: status, sanity-check and recovery read it", quoted(global.named[0]), c.Name())
 					}
 				}
 				found, err := logdir.Find(path)

@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -56,7 +55,7 @@ has checked.`,
 		group:   groupCheck,
 		formats: []ui.Format{ui.JUnit, ui.SARIF, ui.GitHub, ui.HTML},
 		paths:   pathRules{archives: true, needNone: true, extensions: allExtensions},
-		shared:  withSelection | withSettings | withRelease,
+		shared:  withSelection | withSettings | withRelease | withUser,
 		flags: func(f *flagSet) {
 			parsedChoice(f, &o.depth, "depth", "check down to this `DEPTH`: headers, checksums or records", sanity.ParseDepth, "headers", "checksums", "records").shows("records")
 			parsedChoice(f, &policy, "cleanup-policy", "the topics' cleanup `POLICY`: auto, delete or compact", evidence.ParsePolicy, "auto", "delete", "compact").shows("auto")
@@ -71,13 +70,7 @@ has checked.`,
 		run:   func(ctx context.Context, s *store.Store, p *ui.Printer) error { return runSanityCheck(ctx, s, p, o) },
 		bundle: func(ctx context.Context, b *bundle.Opened, p *ui.Printer) error {
 			return o.show(nil, p, func(view *ui.SanityView) (triage.Result, error) {
-				return o.rules.Apply(ctx, func(emit triage.Emit) (summary sanity.Summary, err error) {
-					encoded, err := b.Findings(emit)
-					if err == nil {
-						err = json.Unmarshal(encoded, &summary)
-					}
-					return summary, err
-				}, view.Finding)
+				return o.rules.Apply(ctx, func(emit triage.Emit) (sanity.Summary, error) { return b.Findings(emit) }, view.Finding)
 			})
 		},
 	}.build(global)

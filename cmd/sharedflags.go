@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
@@ -19,6 +20,7 @@ const (
 	withMetadata                              // --metadata
 	withRelease                               // --kafka-version
 	withIndexSettings                         // --interval, --max-index-size
+	withUser                                  // --user
 
 	withSelection = withPartitions | withSegments | withRate
 	withSettings  = withConfig | withMetadata
@@ -51,6 +53,9 @@ func (s sharedFlags) declare(r *request) {
 	}
 	if s&withRelease != 0 {
 		r.release(&r.Version, "kafka-version", "the `VERSION` of the broker that will read the files, as in 3.9 (default: the newest)")
+	}
+	if s&withUser != 0 {
+		oneFlag(r.flagSet, &r.User, "user", "the broker runs as `USER[:GROUP]` (default: inferred from the owners of its files)", "choice", certain(evidence.ParseUser))
 	}
 	if s&withIndexSettings != 0 {
 		r.setting(&r.Typed.IndexInterval, "interval", "index.interval.bytes: `BYTES` between index entries (default: the topic's)")

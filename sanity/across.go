@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -15,8 +15,7 @@ import (
 type across struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one
-	dirs       []*logdir.Dir
-	apart      bool // each directory is compared only with itself
+	apart      bool                    // each directory is compared only with itself
 }
 
 // owner is a broker as identified by meta.properties. Topic ids and partitions
@@ -59,11 +58,8 @@ func (a *across) see(r *unitResult) {
 	case r.partition != nil:
 		a.topic(r)
 		a.duplicate(r)
-	case r.dir != nil:
-		if a.apart {
-			*a = *newAcross(true)
-		}
-		a.directory(r.dir, r.report)
+	case r.dir != nil && a.apart:
+		*a = *newAcross(true)
 	}
 }
 
@@ -72,6 +68,11 @@ func (a *across) topic(r *unitResult) {
 	p := r.partition
 	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil ||
 		p.env.marker == logdir.Delete || p.env.marker == logdir.Stray {
+		return
+	}
+	if p.account != nil && p.account.Topic != nil && p.account.Topic.Name == p.p.Dir.Topic {
+		// The cluster vouches for this id: the others are strays.
+		a.topics[topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}] = seenTopic{p.topicID, p.p.Metadata.Path}
 		return
 	}
 	k := topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}
@@ -91,6 +92,9 @@ func (a *across) topic(r *unitResult) {
 	f := finding.At(finding.TopicIDMismatch, p.p.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)
 	f.Broker = "the broker takes the partition for one of another topic with the same name: it renames it to -stray, or fails to load it"
+	if p.c.store.Evidence(p.p).Broker.Mode == evidence.ZooKeeper {
+		f.Broker = "the broker starts, and refuses the partitions whose id isn't the one in ZooKeeper: that may be this one, or the others"
+	}
 	r.report.add(f)
 }
 
@@ -111,25 +115,4 @@ func (a *across) duplicate(r *unitResult) {
 	f.Message = fmt.Sprintf("%s is also in %s", p.p.Dir, first)
 	f.Broker = "the broker does not start: duplicate log directories for one partition"
 	r.report.add(f)
-}
-
-// directory compares meta.properties with those of the previous directories.
-func (a *across) directory(d *logdir.Dir, report *report) {
-	meta := d.Meta()
-	if !meta.OK() {
-		return
-	}
-	for _, o := range a.dirs {
-		other := o.Meta()
-		text := meta.Value.Conflict(&other.Value)
-		if text == "" {
-			continue
-		}
-		f := finding.At(finding.MetaPropertiesConflict, meta.Path)
-		f.Message = fmt.Sprintf("%s, but %s has %s", text, other.Path, &other.Value)
-		f.Broker = "a broker with both directories does not start"
-		report.add(f)
-		break
-	}
-	a.dirs = append(a.dirs, d)
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -25,6 +27,8 @@ type checker struct {
 	parallelFrom int64
 	reads        *release // nil if no release is named
 	probers      sync.Pool
+	survey       Survey
+	surveying    bool
 }
 
 func newChecker(s *store.Store, o Options) *checker {
@@ -52,8 +56,10 @@ type unit struct {
 type unitResult struct {
 	path      string
 	report    *report
-	partition *partitionCheck // nil if the unit isn't a partition
-	dir       *logdir.Dir     // nil if the unit isn't a log directory
+	partition *partitionCheck     // nil if the unit isn't a partition
+	dir       *logdir.Dir         // nil if the unit isn't a log directory
+	doubts    []finding.Finding   // of a log directory
+	absent    []*evidence.Account // of a log directory
 	env       environment
 	member    bool // the partition was reached through its log directory
 	stopped   bool // the run was interrupted before the unit was complete
@@ -83,8 +89,23 @@ func CheckPaths(ctx context.Context, paths []string, o Options, emit func(*Findi
 // CheckStore is Check for kafsck's own commands. The store has the targets, and says how
 // they are read: its workers, filter, release and metadata count, not those of o.
 func CheckStore(ctx context.Context, s *store.Store, o Options, emit func(*finding.Finding) error) (Summary, error) {
+	return newChecker(s, o).run(ctx, func(r *unitResult) error {
+		for _, f := range r.report.findings {
+			if err := emit(f); err != nil {
+				return err
+			}
+		}
+		if o.Done == nil || r.stopped {
+			return nil
+		}
+		return o.Done(r.unit())
+	})
+}
+
+// run checks all units, and passes them to done in order.
+func (c *checker) run(ctx context.Context, done func(*unitResult) error) (Summary, error) {
 	ctx = budget.With(ctx, budget.Default)
-	c := newChecker(s, o)
+	s := c.store
 	units := c.plan(s.Targets())
 	total := Summary{Paths: int64(len(s.Targets()))}
 	c.left.Store(int64(len(units)))
@@ -95,7 +116,7 @@ func CheckStore(ctx context.Context, s *store.Store, o Options, emit func(*findi
 			}
 		}
 	})
-	across := newAcross(o.Apart || s.Found())
+	across := newAcross(c.options.Apart || s.Found())
 	work := func(share context.Context, _ int, u unit) *unitResult {
 		defer c.left.Add(-1)
 		if ctx.Err() != nil {
@@ -116,17 +137,10 @@ func CheckStore(ctx context.Context, s *store.Store, o Options, emit func(*findi
 		}
 		across.see(r)
 		c.reads.judge(r)
-		findings := r.report.sorted()
+		r.report.sorted()
 		total.Add(r.report.summary)
-		for _, f := range findings {
-			if err := emit(f); err != nil {
-				return total, err
-			}
-		}
-		if o.Done != nil && !r.stopped {
-			if err := o.Done(r.unit()); err != nil {
-				return total, err
-			}
+		if err := done(r); err != nil {
+			return total, err
 		}
 	}
 	return total, ctx.Err()
@@ -154,13 +168,20 @@ func (c *checker) inner() int {
 // plan lists the work in order.
 func (c *checker) plan(targets []*logdir.Target) []unit {
 	var units []unit
+	if c.survey.Around {
+		for _, d := range c.store.Dirs() {
+			if !slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.Dir == d }) {
+				units = append(units, unit{d.Path, func(ctx context.Context) *unitResult { return c.around(ctx, d) }})
+			}
+		}
+	}
 	for _, t := range targets {
 		switch {
 		case c.options.DirsOnly && t.Dir == nil:
 		case t.File != nil:
 			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.file(ctx, t.File) }})
 		case t.Partition != nil:
-			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.partition(ctx, t.Partition) }})
+			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.partition(ctx, t.Partition, false) }})
 		case t.Dir != nil:
 			units = append(units, unit{t.Path, func(ctx context.Context) *unitResult { return c.directory(ctx, t.Dir) }})
 			if c.options.DirsOnly {
@@ -180,9 +201,7 @@ func (c *checker) member(ctx context.Context, ref logdir.PartitionRef) *unitResu
 	if err != nil {
 		return unlisted(ref.Path, err)
 	}
-	r := c.partition(ctx, p)
-	r.member = true
-	return r
+	return c.partition(ctx, p, true)
 }
 
 // unlisted returns the result for a directory that can't be listed.
@@ -195,19 +214,27 @@ func unlisted(path string, err error) *unitResult {
 }
 
 // partition checks a partition directory.
-func (c *checker) partition(ctx context.Context, p *logdir.Partition) *unitResult {
+func (c *checker) partition(ctx context.Context, p *logdir.Partition, member bool) *unitResult {
 	var check *partitionCheck
 	err := p.View(ctx, func(v *logdir.View) error {
 		check = newPartitionCheck(ctx, c, v.Partition, environmentOf(v.Partition))
-		check.inner = c.inner()
-		if ctx.Err() == nil {
+		check.inner, check.crashed = c.inner(), c.survey.CrashAlone && !member
+		switch {
+		case ctx.Err() != nil:
+		case c.survey.Quick:
+			check.quick()
+		default:
 			check.all()
 		}
+		if c.surveying && ctx.Err() == nil {
+			check.coordinator(v)
+		}
 		if ctx.Err() == nil {
+			check.replayed()
 			check.evidence()
 			check.startPastEnd()
 		}
-		if !check.report.alarms() {
+		if !check.report.alarms() && !check.planAlarms() {
 			return nil
 		}
 		return v.Confirm()
@@ -215,5 +242,5 @@ func (c *checker) partition(ctx context.Context, p *logdir.Partition) *unitResul
 	if err != nil {
 		return unlisted(p.Path, err)
 	}
-	return &unitResult{report: check.report, partition: check, env: check.env}
+	return &unitResult{report: check.report, partition: check, env: check.env, member: member}
 }

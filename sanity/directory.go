@@ -1,11 +1,13 @@
 package sanity
 
 import (
+	"cmp"
 	"context"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -16,28 +18,46 @@ type dirCheck struct {
 }
 
 // brokenCheckpoint says what a broker does if an offset checkpoint is malformed.
-var brokenCheckpoint = map[logdir.Kind]string{
-	logdir.KindRecoveryPoints: "the broker logs a warning and recovers every partition from its first segment on",
-	logdir.KindHighWatermarks: "the log directory goes offline",
-	logdir.KindLogStarts:      "the broker logs a warning, and deleted records come back",
-	logdir.KindCleanerOffsets: "the log cleaner doesn't clean this log dir",
+func brokenCheckpoint(dir *logdir.Dir, kind logdir.Kind, v kafkaversion.Version) string {
+	switch {
+	case startup.CheckpointFails(dir, kind, v):
+		return "the log directory goes offline; a broker without another one stops"
+	case kind == logdir.KindRecoveryPoints:
+		return "the broker logs a warning and recovers every partition from its first segment on"
+	case kind == logdir.KindLogStarts:
+		return "the broker logs a warning, and deleted records come back"
+	}
+	return "the log cleaner stops"
 }
 
-// directory checks a log directory without its partitions.
+// directory checks a log directory without its partitions, but for those that it lacks.
 func (c *checker) directory(ctx context.Context, dir *logdir.Dir) *unitResult {
+	r := c.around(ctx, dir)
+	if says := c.store.DirEvidence(dir); says.Unread() == nil {
+		r.absent = says.Absent(*c.store.Filter())
+	}
+	for _, account := range r.absent {
+		for _, f := range account.Findings {
+			r.report.add(f)
+		}
+	}
+	return r
+}
+
+// around checks the files of a log directory itself, and how it fits its broker.
+func (c *checker) around(ctx context.Context, dir *logdir.Dir) *unitResult {
 	d := c.dirFiles(ctx, dir)
 	for _, issue := range dir.Issues {
 		d.report.issue(issue, dir.Running())
 	}
 	d.names(c.reads)
-	if says := c.store.DirEvidence(dir); says.Unread() == nil {
-		for _, account := range says.Absent(dir.Partitions, *c.store.Filter()) {
-			for _, f := range account.Findings {
-				d.report.add(f)
-			}
+	fit := c.store.DirEvidence(dir).Fit()
+	for _, f := range fit.Faults {
+		if f.Code != finding.MetaPropertiesConflict || !c.options.Apart || c.surveying {
+			d.report.add(f)
 		}
 	}
-	return &unitResult{report: d.report, dir: dir}
+	return &unitResult{report: d.report, dir: dir, doubts: fit.Doubts}
 }
 
 // dirFiles checks the content of the small files.
@@ -45,10 +65,10 @@ func (c *checker) dirFiles(ctx context.Context, dir *logdir.Dir) *dirCheck {
 	files := newPartitionCheck(ctx, c, &logdir.Partition{Path: dir.Path}, environment{live: dir.Running()})
 	d := &dirCheck{dir, files.report}
 	if checkState(files, dir.Meta(), finding.MetaPropertiesMalformed, "the broker does not start") {
-		d.identity(c.reads)
+		d.identity(c)
 	}
 	for _, kind := range logdir.Checkpoints {
-		checkState(files, dir.Checkpoint(kind), finding.CheckpointMalformed, brokenCheckpoint[kind])
+		checkState(files, dir.Checkpoint(kind), finding.CheckpointMalformed, brokenCheckpoint(dir, kind, cmp.Or(c.store.Version(), kafkaversion.Latest)))
 	}
 	if dir.Bootstrap != nil {
 		files.kraftCheckpoint(dir.Bootstrap)
@@ -57,9 +77,10 @@ func (c *checker) dirFiles(ctx context.Context, dir *logdir.Dir) *dirCheck {
 }
 
 // identity reports that meta.properties lacks an id. Only brokers with ZooKeeper
-// start without the ids, and these have no metadata log.
-func (d *dirCheck) identity(reads *release) {
-	if reads == nil && d.dir.Has(logdir.MetadataTopic, 0) {
+// start without the ids.
+func (d *dirCheck) identity(c *checker) {
+	reads := c.reads
+	if meta := d.dir.Meta().Value; (meta.ID() < 0 || meta.ClusterID == nil) && c.store.DirEvidence(d.dir).Broker.Mode == evidence.KRaft {
 		reads = newRelease(kafkaversion.Latest)
 	}
 	reads.metaProperties(d)

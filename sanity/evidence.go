@@ -14,7 +14,16 @@ import (
 // removes. It doesn't repeat what other checks report about missing offsets.
 func (p *partitionCheck) evidence() {
 	dir := p.c.store.Evidence(p.p)
-	account, unread := dir.Partition(p.p, evidence.Known{Policy: p.c.options.CleanupPolicy, Damage: slices.Clone(p.report.findings)})
+	known := evidence.Known{Policy: p.c.options.CleanupPolicy, Unclean: p.unclean()}
+	if !p.c.survey.Quick {
+		known.Damage = slices.Clone(p.report.findings)
+	}
+	account, unread := dir.Partition(p.p, known)
+	if p.account = account; p.c.survey.Quick {
+		for _, f := range account.Damage {
+			p.addOnce(*f)
+		}
+	}
 	if err := errors.Join(dir.Unread(), unread); err != nil {
 		p.report.unreadable(p.p.Path, -1, err)
 	}

@@ -150,3 +150,25 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 		k.footer = c.Type == recordbatch.ControlSnapshotFooter
 	}
 }
+
+// replayed reports the records at which a node's replay of its metadata log fails
+// (MetadataLoader, QuorumController.replay), unless other damage explains them.
+func (p *partitionCheck) replayed() {
+	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
+		return
+	}
+	own, _ := p.c.store.Copy(p.p.LogDir()) // its errors are those of the check
+	if own == nil || len(own.Damage) == 0 {
+		return
+	}
+	f := own.Damage[0]
+	switch {
+	case slices.ContainsFunc(p.report.findings, func(o *finding.Finding) bool { return o.File == f.File && o.Severity == finding.Error }):
+	case f.Code == finding.RecordMalformed:
+		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
+		p.report.add(f)
+	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.c.survey.Quick:
+		f.Broker = "a controller stops at a record about something that it doesn't know"
+		p.report.add(f)
+	}
+}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
@@ -53,6 +53,11 @@ type partitionCheck struct {
 	endOffset   int64 // offset after the last batch, −1 unknown
 	inner       int   // cores for one log
 	single      bool  // only one file is checked, not the directory around it
+
+	crashed bool // the start is one after a crash, without a recovery point
+	plan    *startup.Plan
+	planErr error
+	account *evidence.Account
 }
 
 // cut is damage at which recovery truncates the log, with the number of intact

@@ -44,6 +44,7 @@ type producers struct {
 	// began.
 	open      list.List
 	forgotten bool // some producer of the log was forgotten
+	mixed     bool // a transaction has a batch that isn't transactional
 }
 
 func (p *producers) get(id int64) *producer { return p.byID[id] }
@@ -178,6 +179,7 @@ func (p *producers) batch(s *segmentCheck, cur, _ *fact) {
 		v.sequence(s, cur)
 	}
 	v.lastSeq, v.lastOffset, v.delta = cur.lastSequence, cur.last, cur.offsetDelta
+	p.mixed = p.mixed || !cur.transactional && v.firstOffset >= 0
 	if cur.transactional && v.firstOffset < 0 {
 		p.begin(v, cur, s.file)
 	}

@@ -1,23 +1,58 @@
 package sanity
 
 import (
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // start checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) start() {
-	if !p.c.onDisk || p.env.live || p.env.marker == logdir.Delete || p.env.marker == logdir.Stray || !p.walking {
+	judged := p.c.onDisk && !p.env.live && p.env.marker != logdir.Delete && p.env.marker != logdir.Stray && (p.walking || p.c.survey.Quick)
+	if !judged && !p.c.surveying {
 		return
 	}
 	o := p.c.store.Start(p.p)
-	o.Brief = true
-	plan, err := startup.Partition(p.ctx, p.p, o)
-	if err != nil || plan.Failure == nil {
-		return // unreadable files are reported where they were read
+	o.Brief, o.Clean = !p.c.surveying, o.Clean && !p.unclean()
+	if p.crashed || p.c.survey.NoRecoveryPoint {
+		o.RecoveryPoint = 0
 	}
+	if !o.Clean && !p.c.survey.Plans && p.recoversUnchanged(o) {
+		return
+	}
+	// Unreadable files are reported where they were read.
+	if p.plan, p.planErr = startup.Partition(p.ctx, p.p, o); judged && p.planErr == nil && !p.plan.Loads {
+		p.loadFails(p.plan)
+	}
+}
+
+// unclean reports whether the clean-shutdown marker is to be ignored.
+func (p *partitionCheck) unclean() bool { return p.crashed || p.c.survey.Unclean }
+
+// recoversUnchanged reports whether the check has seen every batch, and nothing at which
+// a recovery stops or fails. The model needn't read the logs again then.
+func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
+	whole := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
+	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.mixed && !p.trust.partition.any(crowded)
+	if !whole || !plain || p.report.alarms() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
+		return false
+	}
+	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - 2
+	return !slices.ContainsFunc(p.p.Logs(), func(log logdir.Entry) bool { return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots })
+}
+
+// planAlarms reports whether the model has found more than an incomplete last batch.
+func (p *partitionCheck) planAlarms() bool {
+	return p.planErr != nil || p.plan != nil && (!p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any())
+}
+
+// loadFails makes an error of the cause of a failed load.
+func (p *partitionCheck) loadFails(plan *startup.Plan) {
 	fails := plan.Failure
 	broker := "the partition does not load, so the broker does not start"
 	if plan.Failed() {
@@ -33,11 +68,7 @@ func (p *partitionCheck) start() {
 			return
 		}
 	}
-	code, ok := finding.ParseCode(fails.Reason)
-	if !ok {
-		code = finding.LoadFails
-	}
-	f := finding.At(code, fails.File)
+	f := finding.At(startup.Code(fails.Reason), fails.File)
 	f.Severity, f.Position, f.Message, f.Broker = finding.Error, fails.Position, fails.Error(), broker
 	p.report.add(f)
 }

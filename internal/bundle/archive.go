@@ -2,7 +2,6 @@ package bundle
 
 import (
 	"archive/tar"
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +9,8 @@ import (
 	"hash"
 	"io"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 
 	"github.com/kafsck/kafsck/internal/place"
 )
@@ -69,7 +70,7 @@ func (w *memberWriter) end() error {
 
 // assemble writes the archive: the manifest, then the members.
 func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) error {
-	zip, err := gzip.NewWriterLevel(out, gzip.BestCompression)
+	zip, err := gzip.NewWriterLevel(out, gzip.DefaultCompression)
 	if err != nil {
 		return err
 	}
@@ -80,16 +81,16 @@ func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) er
 	if _, err := archive.Write(manifest); err != nil {
 		return err
 	}
+	unzip, buffer := new(gzip.Reader), make([]byte, 32<<10)
 	for i := range s.members {
 		m := &s.members[i]
 		if err := archive.WriteHeader(header(m)); err != nil {
 			return err
 		}
-		unzip, err := gzip.NewReader(io.NewSectionReader(s.file, m.at, m.len))
-		if err != nil {
+		if err := unzip.Reset(io.NewSectionReader(s.file, m.at, m.len)); err != nil {
 			return err
 		}
-		if _, err := io.Copy(archive, contextReader{ctx, unzip}); err != nil {
+		if _, err := io.CopyBuffer(archive, contextReader{ctx, unzip}, buffer); err != nil {
 			return err
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
-	"github.com/kafsck/kafsck/sanity"
 )
 
 // With redacted names, the bundle contains no name of a topic or a foreign file,
@@ -98,7 +98,7 @@ func TestTexts(t *testing.T) {
 		"base offset 9101832543026569572 is":         "base offset <left out> is",
 		"base offset -9101832543026569572 is":        "base offset <left out> is",
 	} {
-		if got := n.text(in); got != want {
+		if got := n.Text(in); got != want {
 			t.Errorf("%q is shown as\n%q, not\n%q", in, got, want)
 		}
 	}
@@ -116,7 +116,7 @@ func TestBundleIsDeterministic(t *testing.T) {
 	}
 	archive := func(workers int) []byte {
 		out := t.TempDir()
-		if _, err := write(t, t.Context(), root, filepath.Join(out, "r.tar.gz"), Options{Workers: workers, Recovery: testRecovery()}); err != nil {
+		if _, err := write(t, t.Context(), root, filepath.Join(out, "r.tar.gz"), Options{}, store.Options{Workers: workers}); err != nil {
 			t.Fatal(err)
 		}
 		left, err := os.ReadDir(out)
@@ -134,18 +134,14 @@ func TestBundleIsDeterministic(t *testing.T) {
 	}
 }
 
-func write(t testing.TB, ctx context.Context, path, out string, o Options) (*Result, error) {
+func write(t testing.TB, ctx context.Context, path, out string, o Options, how store.Options) (*Result, error) {
 	t.Helper()
-	target, err := logdir.Open(path)
-	if err != nil {
-		t.Fatal(err)
+	s, err := store.Open(t.Context(), []string{path}, how)
+	if err != nil || len(s.Targets()) != 1 {
+		t.Fatal(path, err)
 	}
-	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{path}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	o.Summary = func(s *sanity.Summary) any { return s }
-	return Write(ctx, target, set, archive, o)
+	o.Diagnose = status.Read
+	return Write(ctx, s, out, o)
 }
 
 // An interrupt leaves no files.
@@ -158,7 +154,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	out := t.TempDir()
-	if _, err := write(t, ctx, path, filepath.Join(out, "r.tar.gz"), Options{}); !errors.Is(err, context.Canceled) {
+	if _, err := write(t, ctx, path, filepath.Join(out, "r.tar.gz"), Options{}, store.Options{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}
 	if left, err := os.ReadDir(out); err != nil || len(left) > 0 {

@@ -17,12 +17,11 @@ var errStrange = errors.New("has bytes that no such file has, which may be of an
 // binary adds a copy of an index or a producer snapshot, without preallocated zeros
 // and without an incomplete last entry.
 func (b *builder) binary(it *item) error {
-	f, size, err := logdir.OpenFile(it.entry.Path)
+	r, size, err := it.entry.Open()
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	r := b.reading(f)
+	defer r.Close()
 	used, err := b.entries(it, r, size)
 	if err != nil {
 		return err

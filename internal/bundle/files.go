@@ -3,7 +3,6 @@ package bundle
 import (
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -32,11 +31,18 @@ type fileObject struct {
 // list returns the files, and learns the names on the way.
 func (b *builder) list(t *logdir.Target) []item {
 	var entries []logdir.Entry
+	if t.File == nil && b.options.RedactNames {
+		if c := b.store.Cluster(t.LogDir()); c != nil { // findings may name any of its topics
+			for _, topic := range c.Topics {
+				b.names.topic(topic.Name)
+			}
+		}
+	}
 	partition := func(p *logdir.Partition) {
 		if p.HasName {
 			b.names.topic(p.Dir.Topic)
 		}
-		chosen := b.options.Filter.Chosen(p)
+		chosen := b.store.Filter().Chosen(p)
 		for _, e := range p.Files() {
 			if chosen(e) {
 				entries = append(entries, e)
@@ -51,15 +57,15 @@ func (b *builder) list(t *logdir.Target) []item {
 	case t.Dir != nil:
 		entries = append(entries, t.Dir.Files()...)
 		b.learn(t.Dir)
-		for _, ref := range b.options.Filter.Select(t.Dir.Partitions) {
+		for _, ref := range b.store.Filter().Select(t.Dir.Partitions) {
 			p, err := ref.Open()
 			if err != nil {
 				why := goneSince
-				if !isGone(ref.Path, err) {
-					why = b.names.text(err.Error())
+				if !b.isGone(ref.Path, err) {
+					why = b.names.Text(err.Error())
 					b.result.Failures = append(b.result.Failures, err)
 				}
-				b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.path(ref.Path), What: "the partition", Why: why})
+				b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(ref.Path), What: "the partition", Why: why})
 				continue
 			}
 			partition(p)
@@ -74,7 +80,7 @@ func (b *builder) list(t *logdir.Target) []item {
 		if e.File.Kind == logdir.KindLog {
 			b.logSizes[e.Path] = e.Size
 		}
-		items[i] = item{e, b.names.path(e.Path)}
+		items[i] = item{e, b.names.Path(e.Path)}
 	}
 	return items
 }
@@ -87,14 +93,9 @@ func (b *builder) learn(d *logdir.Dir) {
 	for _, e := range d.UnknownDirs {
 		b.names.name(e.Name)
 	}
-	for _, e := range d.Files() {
-		if !e.File.Kind.IsOffsetCheckpoint() {
-			continue
-		}
-		if c, err := statefile.ReadFile(e.Path, statefile.ReadOffsetCheckpoint); err == nil {
-			for i := range c.Entries {
-				b.names.topic(c.Entries[i].Topic)
-			}
+	for _, kind := range logdir.Checkpoints {
+		for _, e := range d.Checkpoint(kind).Value.Sorted() {
+			b.names.topic(e.Topic)
 		}
 	}
 }
@@ -102,12 +103,12 @@ func (b *builder) learn(d *logdir.Dir) {
 // unread records which parts of a log directory aren't read.
 func (b *builder) unread(d *logdir.Dir) {
 	for _, e := range d.UnknownDirs {
-		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.path(e.Path), What: "the directory", Why: "its name is not that of a partition"})
+		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(e.Path), What: "the directory", Why: "its name is not that of a partition"})
 	}
 	if d.RemoteIndexCache != nil {
-		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.path(d.RemoteIndexCache.Path), What: "the directory", Why: "its files belong to segments that are elsewhere"})
+		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(d.RemoteIndexCache.Path), What: "the directory", Why: "its files belong to segments that are elsewhere"})
 	}
-	if left := len(d.Partitions) - len(b.options.Filter.Select(d.Partitions)); left > 0 {
+	if left := len(d.Partitions) - len(b.store.Filter().Select(d.Partitions)); left > 0 {
 		b.result.LeftOut = append(b.result.LeftOut, Omission{What: fmt.Sprintf("%d partitions", left), Why: "--topic or --partition"})
 	}
 }
@@ -118,14 +119,14 @@ func (b *builder) files(list []item) error {
 	for i := range list {
 		e := &list[i].entry
 		o := fileObject{Type: "file", File: list[i].shown, Kind: e.File.Kind.String(), Size: e.Size, ModifiedMs: e.ModTime.UnixMilli(), Link: e.Link != ""}
-		if info, err := os.Stat(e.Path); err == nil {
+		if info, err := e.FS().Stat(e.Path); err == nil {
 			o.Mode = info.Mode().String()
 			if d := logdir.StatOnDisk(info); d.Known {
 				sparse := d.Bytes < info.Size()-info.Size()%4096
 				o.Allocated, o.Sparse = &d.Bytes, &sparse
 			}
 		}
-		_ = l.encoder.Encode(o) // l.end reports the error
+		l.put(o)
 	}
 	return l.w.end()
 }

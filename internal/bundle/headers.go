@@ -32,7 +32,7 @@ type headersEnd struct {
 type headerDump struct {
 	b       *builder
 	out     io.Writer // keeps its first error
-	path    string
+	log     *logdir.Entry
 	file    string // as shown in the bundle
 	decoder recordbatch.Decoder
 	line    []byte
@@ -43,7 +43,7 @@ type headerDump struct {
 // headers adds the headers of a log and, if requested, lengths and checksums of its
 // records.
 func (b *builder) headers(ctx context.Context, it *item) error {
-	f, size, err := logdir.OpenFile(it.entry.Path)
+	f, size, err := it.entry.Open()
 	if err != nil {
 		return err
 	}
@@ -53,13 +53,13 @@ func (b *builder) headers(ctx context.Context, it *item) error {
 		what += ", and lengths and SHA-256 of what is in its records"
 	}
 	w := b.spool.begin("headers/"+it.shown+".ndjson", what)
-	d := headerDump{b: b, out: w, path: it.entry.Path, file: it.shown, end: headersEnd{Type: "headers-end", File: it.shown, Bytes: size}}
+	d := headerDump{b: b, out: w, log: &it.entry, file: it.shown, end: headersEnd{Type: "headers-end", File: it.shown, Bytes: size}}
 	d.decoder.Within(ctx)
 	base := int64(0)
 	if it.entry.File.Kind == logdir.KindLog && it.entry.File.HasOffset {
 		base = max(it.entry.File.BaseOffset, 0)
 	}
-	scanner := recordbatch.NewScanner(b.reading(f), size, recordbatch.Options{File: it.shown, Base: base})
+	scanner := recordbatch.NewScanner(f, size, recordbatch.Options{File: it.shown, Base: base})
 	var failed error
 	for batch, err := range scanner.Batches() {
 		var corrupt *recordbatch.CorruptError
@@ -82,7 +82,7 @@ func (b *builder) headers(ctx context.Context, it *item) error {
 		w.member.Note = fmt.Sprintf("%d of %d batches, by --max-batches %d: the first ones, and damaged ones after them", d.end.Shown, d.end.Batches, b.options.MaxBatches)
 	}
 	if failed != nil {
-		w.member.Note = "up to a failure of reading: " + b.names.text(failed.Error())
+		w.member.Note = "up to a failure of reading: " + b.names.Text(failed.Error())
 	}
 	return errors.Join(w.end(), failed)
 }
@@ -124,8 +124,8 @@ func (d *headerDump) step(batch *recordbatch.Batch, damage *recordbatch.CorruptE
 	}
 	if damage != nil {
 		found := finding.FromCorrupt(damage)
-		found.File = d.path
-		d.b.beside.Judge(&found)
+		found.File = d.log.Path
+		d.log.Partition().Excuse(&found)
 		found.File = d.file
 		d.line = append(d.b.names.finding(&found).AppendJSON(d.line), '\n')
 	}

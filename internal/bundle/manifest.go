@@ -20,6 +20,8 @@ type Manifest struct {
 	Options ManifestOpt `json:"options"`
 	Members []Member    `json:"members"`
 	LeftOut []Omission  `json:"leftOut"`
+	// RecoveryExit is the exit code of recovery. Earlier releases didn't store it.
+	RecoveryExit *int `json:"recoveryExit,omitempty"`
 }
 
 // ManifestOpt lists the options with which the bundle was made.

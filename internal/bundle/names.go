@@ -77,8 +77,8 @@ func hashed(kind, name string) string {
 	return kind + "." + hex.EncodeToString(sum[:8])
 }
 
-// path returns a path as shown in the bundle.
-func (n *namer) path(path string) string {
+// Path returns a path as shown in the bundle.
+func (n *namer) Path(path string) string {
 	rel, err := filepath.Rel(n.base, path)
 	if err != nil {
 		if abs, e := filepath.Abs(path); e == nil {
@@ -86,17 +86,17 @@ func (n *namer) path(path string) string {
 		}
 	}
 	if err != nil || rel == ".." || strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
-		return n.text(path)
+		return n.Text(path)
 	}
 	parts := strings.Split(filepath.ToSlash(rel), "/")
 	for i, part := range parts {
-		parts[i] = n.component(part)
+		parts[i] = n.Partition(part)
 	}
 	return strings.Join(parts, "/")
 }
 
-// component returns one element of a path as shown in the bundle.
-func (n *namer) component(name string) string {
+// Partition returns one element of a path as shown in the bundle.
+func (n *namer) Partition(name string) string {
 	if !n.redact || name == "." || logdir.ParseName(name).Kind != logdir.KindUnknown || name == logdir.RemoteIndexCacheDir {
 		return name
 	}
@@ -123,11 +123,17 @@ func (n *namer) partition(name string) (string, bool) {
 	return shown + name[len(dir.Topic):], known
 }
 
-// text returns a message of kafsck or Kafka as shown in the bundle.
-func (n *namer) text(s string) string {
+// Text returns a message of kafsck or Kafka as shown in the bundle.
+func (n *namer) Text(s string) string {
 	s = unquoted(s)
 	for _, above := range n.above {
-		s = above.ReplaceAllString(s, "$1")
+		s = above.ReplaceAllStringFunc(s, func(match string) string {
+			before := above.FindStringSubmatch(match)[1]
+			if strings.HasSuffix(match, "/") || strings.HasSuffix(match, `\`) {
+				return before
+			}
+			return before + "."
+		})
 	}
 	if !n.redact {
 		return s

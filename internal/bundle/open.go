@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/stream/readonly"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // mostLine is the maximum length of a line in a member, and mostManifest the
@@ -47,33 +49,28 @@ func Open(dir string) (*Opened, error) {
 	return b, nil
 }
 
-// Findings yields the findings of sanity-check, and returns its summary, a JSON
-// object.
-func (b *Opened) Findings(visit func(*finding.Finding) error) (summary []byte, err error) {
+// Findings passes the findings of sanity-check to visit, and returns its summary.
+func (b *Opened) Findings(visit func(*finding.Finding) error) (summary sanity.Summary, err error) {
+	var last []byte
 	for line, err := range b.lines(findingsName) {
 		if err != nil {
-			return nil, err
+			return summary, err
 		}
-		if !strings.HasPrefix(string(line), `{"type":"finding"`) {
-			summary = append([]byte(nil), line...)
+		if !bytes.HasPrefix(line, []byte(`{"type":"finding"`)) {
+			last = bytes.Clone(line)
 			continue
 		}
 		f, err := finding.ParseJSON(line)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			err = visit(&f)
 		}
-		if err := visit(&f); err != nil {
-			return nil, err
+		if err != nil {
+			return summary, err
 		}
 	}
-	return summary, nil
+	err = json.Unmarshal(last, &summary)
+	return summary, err
 }
-
-// Status yields the JSON objects that Options.Status returned.
-func (b *Opened) Status() iter.Seq2[[]byte, error] { return b.lines(statusName) }
-
-// Recovery yields the JSON objects that recovery printed.
-func (b *Opened) Recovery() iter.Seq2[[]byte, error] { return b.lines(recoveryName) }
 
 // lines yields the lines of a member. They are valid until the next one.
 func (b *Opened) lines(name string) iter.Seq2[[]byte, error] {

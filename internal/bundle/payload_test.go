@@ -10,17 +10,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"io"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // marker is the secret that must not get into the bundle. It is long enough that no
@@ -62,25 +60,11 @@ func leaks(data []byte) []string {
 func makeBundle(t testing.TB, path string, o Options) (map[string][]byte, *Result) {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "report.tar.gz")
-	if o.Recovery == nil {
-		o.Recovery = testRecovery()
-	}
-	result, err := write(t, t.Context(), path, out, o)
+	result, err := write(t, t.Context(), path, out, o, store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return unpack(t, out), result
-}
-
-func testRecovery() *Recovery {
-	o := startup.DirOptions{}
-	o.Version, o.Interval, o.MaxIndexSize = kafkaversion.Latest, 4096, 10<<20
-	return &Recovery{
-		Options:  o,
-		Start:    func(s *startup.Start) any { return []any{s.Path, s.Failure} },
-		Plan:     func(p *startup.Plan) any { return []any{p.Path, p.Partition, p.Failure, p.Lost} },
-		Decision: func(d *startup.Decision) any { return d },
-	}
 }
 
 func unpack(t testing.TB, path string) map[string][]byte {
@@ -190,7 +174,7 @@ func TestNoPayloadInTheBundle(t *testing.T) {
 	for _, o := range []Options{{}, {Records: true}, {Records: true, RedactNames: true, MaxBatches: 2}} {
 		members, result := makeBundle(t, root, o)
 		checkBundle(t, members)
-		if result.Findings.Errors > 0 || len(result.Failures) > 0 {
+		if result.Findings.Errors != 1 || len(result.Failures) > 0 { // the record of __transaction_state is none
 			t.Errorf("%v: %s", result.Failures, members["findings.ndjson"])
 		}
 	}
@@ -258,7 +242,7 @@ func TestNoPayloadOfDamagedFiles(t *testing.T) {
 			if err := os.WriteFile(path, damaged, 0o644); err != nil {
 				t.Fatal(err)
 			}
-			members, _ := makeBundle(t, root, Options{Records: true, Workers: 1})
+			members, _ := makeBundle(t, root, Options{Records: true})
 			if checkBundle(t, members); t.Failed() {
 				t.Fatalf("%s: %s of %s", topic, d.Name, d.File)
 			}

@@ -13,12 +13,12 @@ import (
 
 // state adds one of the small text files, written again from the decoded values.
 func (b *builder) state(it *item) error {
-	f, size, err := logdir.OpenFile(it.entry.Path)
+	f, size, err := it.entry.Open()
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	text, err := b.decoded(it.entry.File.Kind, b.reading(f), size)
+	text, err := b.decoded(it.entry.File.Kind, f, size)
 	if err != nil {
 		return err
 	}

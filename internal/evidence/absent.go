@@ -13,7 +13,7 @@ import (
 // Absent returns the accounts of the partitions that belong in this log dir, and that its
 // broker doesn't have. It will create them again, empty. An account has missing offsets if
 // a checkpoint proves any.
-func (d *Dir) Absent(_ []logdir.PartitionRef, filter logdir.Filter) (absent []*Account) {
+func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
 	if d.Live {
 		return nil
 	}

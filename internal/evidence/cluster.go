@@ -35,7 +35,7 @@ type Clusters []*Cluster
 func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
 	var newest *Cluster
 	for _, c := range all {
-		if c.isAbout(logDir, m) && (newest == nil || c.newerThan(newest)) {
+		if c.isAbout(logDir, m) && (newest == nil || c.NewerThan(newest)) {
 			newest = c
 		}
 	}
@@ -53,7 +53,8 @@ func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
 	return *c.ClusterID == *m.ClusterID && (b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID))
 }
 
-func (c *Cluster) newerThan(o *Cluster) bool {
+// NewerThan reports whether a copy reaches further than another one.
+func (c *Cluster) NewerThan(o *Cluster) bool {
 	switch { // a damaged copy counts only up to its damage
 	case c.Whole && !o.Whole:
 		return c.LastOffset >= o.IntactOffset

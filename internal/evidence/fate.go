@@ -72,7 +72,7 @@ func (a *account) unknown() string {
 	d := a.dir
 	node := d.Node()
 	switch {
-	case d.Broker.Mode != KRaft || d.Live || node < 0:
+	case d.Cluster == nil || d.Live || node < 0:
 		return ""
 	case a.p.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
 		return "partition.metadata is missing, so the broker doesn't know the topic id"

@@ -1,7 +1,6 @@
 package finding
 
-// Codes lists all codes, in the order of their explanations. Only the cluster
-// command, which replays the metadata log, reports MetadataReference.
+// Codes lists all codes, in the order of their explanations.
 var Codes = func() []Code {
 	var all []Code
 	for _, e := range Explanations() {

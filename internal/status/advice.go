@@ -2,34 +2,59 @@ package status
 
 import (
 	"fmt"
-	"path/filepath"
-	"slices"
-
-	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"path/filepath"
+	"slices"
 )
 
-// Action is what to do about a problem.
-type Action string
+// Advise sets the advice for each problem, and the next step.
+func (s *Report) Advise() {
+	for _, p := range s.Problems {
+		a := plainAdvice{None, "correct it", [][]string{{"kafsck", "explain", string(p.Code)}}}
+		switch r := p.Replica; {
+		case p.Harmless:
+			a = plainAdvice{Start, "the broker repairs it", nil}
+		case r != nil:
+			a = p.advise(slices.DeleteFunc(slices.Clone(s.replicas[r.key()]), func(o *Replica) bool { return o == r || o.Name.Marker != r.Name.Marker }))
+		case p.Code == finding.FileName, p.Code == finding.CheckpointMalformed:
+			a = plainAdvice{None, "move it away", away(p.Path)}
+		}
+		p.Advice = Advice{a.Action, a.Why, stepOf(a.Why, a.Commands)}
+		if s.Next.IsZero() && len(a.Commands) > 0 {
+			s.Next = p.Step
+		}
+	}
+	if s.Decide(); s.Start == Yes {
+		s.equal()
+	}
+}
 
-// The actions.
-const (
-	Start           Action = "start" // start the broker, which repairs the damage
-	Save            Action = "save"  // save the records before the start
-	Restore         Action = "restore"
-	RebuildIndex    Action = "rebuild-index"
-	RebuildMetadata Action = "rebuild-metadata"
-	Chown           Action = "chown"
-	Wait            Action = "wait"
-	None            Action = "none"
-)
+func stepOf(why string, commands [][]string) advice.Step {
+	step := advice.Do(why)
+	for _, words := range commands {
+		var c advice.Command
+		for _, w := range words {
+			switch {
+			case w == Out:
+				c = c.With(advice.Out)
+			case filepath.IsAbs(w):
+				c = c.Paths(w)
+			default:
+				c = c.Args(w)
+			}
+		}
+		step.Commands = append(step.Commands, c)
+	}
+	return step
+}
 
 // Out is the placeholder for a destination in commands.
 const Out = "OUT"
 
-// Advice is an action, with the reason and the commands.
-type Advice struct {
+// plainAdvice is an action, with the reason and the commands.
+type plainAdvice struct {
 	Action Action
 	// Why is a short reason for the action.
 	Why string
@@ -47,48 +72,48 @@ type Advice struct {
 //	                                  again, any other damage and every gap remains
 //	both were in sync and crashed     the last one to register leads, and the other
 //	                                  truncates its log
-func (p *Problem) advise(peers []*Replica) Advice {
+func (p *Problem) advise(peers []*Replica) plainAdvice {
 	dir := absolute(p.Path)
-	r := p.replica
+	r := p.Replica
 	switch p.Code {
 	case finding.OwnerMismatch:
 		owner := r.Dir.Says.Owner()
-		return Advice{Chown, "give the files to the broker's user", [][]string{{"chown", "-R", fmt.Sprintf("%d:%d", owner.UID, owner.GID), dir}}}
+		return plainAdvice{Chown, "give the files to the broker's user", [][]string{{"chown", "-R", fmt.Sprintf("%d:%d", owner.UID, owner.GID), dir}}}
 	case finding.SnapshotMissing:
-		return Advice{RebuildIndex, "rebuild the snapshots", [][]string{{"kafsck", "rebuild-index", "--kinds", "snapshot", "--in-place", dir}}}
+		return plainAdvice{RebuildIndex, "rebuild the snapshots", [][]string{{"kafsck", "rebuild-index", "--kinds", "snapshot", "--in-place", dir}}}
 	case finding.PartitionDelete:
-		return Advice{Save, "the start deletes it", salvage(dir)}
+		return plainAdvice{Save, "the start deletes it", salvage(dir)}
 	case finding.TopicIDMismatch:
-		return Advice{Restore, "move it away: it has the id of another topic", away(dir)}
+		return plainAdvice{Restore, "move it away: it has the id of another topic", away(dir)}
 	case finding.PartitionStray:
-		if len(r.Dir.Says.Cluster.Topics) == 0 {
-			return Advice{RebuildMetadata, "restore the cluster's metadata", rebuildMetadata(dirsOf(r, peers)...)}
+		if c := r.Dir.Says.Cluster; c != nil && len(c.Topics) == 0 {
+			return plainAdvice{RebuildMetadata, "restore the cluster's metadata", rebuildMetadata(dirsOf(r, peers)...)}
 		}
-		return Advice{Save, "the start renames it", salvage(dir)}
+		return plainAdvice{Save, "the start renames it", salvage(dir)}
 	}
 	switch {
 	case p.Code == finding.PartitionDuplicate:
 		return p.oneOfTwo(peers)
 	case r.Name.IsMetadata():
-		return Advice{RebuildMetadata, "restore the cluster's metadata", rebuildMetadata(dirsOf(r, peers)...)}
+		return plainAdvice{RebuildMetadata, "restore the cluster's metadata", rebuildMetadata(dirsOf(r, peers)...)}
 	case p.Code.Area() == finding.AreaIndex:
 		why := "rebuild its indexes, or lookups go wrong"
-		if p.lost {
+		if p.Lost {
 			why = "rebuild its indexes, or its log ends too early"
 		}
-		return Advice{RebuildIndex, why, [][]string{{"kafsck", "rebuild-index", "--in-place", dir}}}
+		return plainAdvice{RebuildIndex, why, [][]string{{"kafsck", "rebuild-index", "--in-place", dir}}}
 	}
 	return p.byCopies(peers)
 }
 
 // oneOfTwo moves the smaller copy away if a broker has a partition twice.
-func (p *Problem) oneOfTwo(peers []*Replica) Advice {
-	advice := Advice{Restore, "move away the copy with less", nil}
+func (p *Problem) oneOfTwo(peers []*Replica) plainAdvice {
+	advice := plainAdvice{Restore, "move away the copy with less", nil}
 	for _, r := range peers {
-		if r.Dir.Says.Node() != p.replica.Dir.Says.Node() || r.Account == nil || p.replica.Account == nil {
+		if r.Dir.Says.Node() != p.Replica.Dir.Says.Node() || r.Account == nil || p.Replica.Account == nil {
 			continue
 		}
-		less := p.replica
+		less := p.Replica
 		if r.Account.End < less.Account.End {
 			less = r
 		}
@@ -98,8 +123,8 @@ func (p *Problem) oneOfTwo(peers []*Replica) Advice {
 }
 
 // byCopies decides about records that are damaged or missing in this replica.
-func (p *Problem) byCopies(peers []*Replica) Advice {
-	node := p.replica.Dir.Says.Node()
+func (p *Problem) byCopies(peers []*Replica) plainAdvice {
+	node := p.Replica.Dir.Says.Node()
 	inSync := slices.DeleteFunc(slices.Clone(p.Copies.InSync), func(n int32) bool { return n == node })
 	bad := func(r *Replica) bool { return r.worst != nil && r.worst.Severity == finding.Error }
 	others := slices.DeleteFunc(slices.Clone(inSync), func(n int32) bool {
@@ -109,7 +134,7 @@ func (p *Problem) byCopies(peers []*Replica) Advice {
 		for _, r := range peers {
 			if !bad(r) && p.isWholeIn(r) {
 				p.Holder = r.Dir.Says.Node()
-				return Advice{Restore, fmt.Sprintf("replace it: broker %d has it all", p.Holder), p.replica.replaceBy(r)}
+				return plainAdvice{Restore, fmt.Sprintf("replace it: broker %d has it all", p.Holder), p.Replica.replaceBy(r)}
 			}
 		}
 		var from []string
@@ -123,34 +148,34 @@ func (p *Problem) byCopies(peers []*Replica) Advice {
 		case len(from) > 0 || len(p.Copies.Others) > 0:
 			why = "only this copy was in sync"
 		}
-		if p.replica.Partition == nil || !p.replica.damaged && len(from) == 0 { // nothing to salvage
-			return Advice{Restore, "restore a backup: " + why, nil}
+		if p.Replica.Partition == nil || !slices.ContainsFunc(p.Replica.Findings, func(f *finding.Finding) bool { return IsProblem(f) && f.Code != finding.RecordsMissing }) && len(from) == 0 { // nothing to salvage
+			return plainAdvice{Restore, "restore a backup: " + why, nil}
 		}
-		return Advice{Save, why, p.replica.salvageInto(from)}
+		return plainAdvice{Save, why, p.Replica.salvageInto(from)}
 	}
 	p.Holder = others[0]
 	alone := len(p.Copies.InSync) == 1
-	if alone && p.cut {
-		return Advice{Start, fmt.Sprintf("broker %d has it all", p.Holder), nil}
+	if alone && p.Cut {
+		return plainAdvice{Start, fmt.Sprintf("broker %d has it all", p.Holder), nil}
 	}
 	why := fmt.Sprintf("replace it: broker %d has it all", p.Holder)
 	for _, r := range peers {
 		if slices.Contains(others, r.Dir.Says.Node()) {
-			return Advice{Restore, why, p.replica.replaceBy(r)}
+			return plainAdvice{Restore, why, p.Replica.replaceBy(r)}
 		}
 	}
-	if alone && p.replica.Partition != nil {
+	if alone && p.Replica.Partition != nil {
 		// If the directory is gone, the whole partition is fetched again.
-		return Advice{Restore, why, away(p.Path)}
+		return plainAdvice{Restore, why, away(p.Path)}
 	}
-	return Advice{Restore, why, nil}
+	return plainAdvice{Restore, why, nil}
 }
 
 // isWholeIn reports whether another replica has all records of this one, and those
 // that are missing here.
 func (p *Problem) isWholeIn(r *Replica) bool {
-	own := p.replica.Account
-	return own != nil && r.Account != nil && r.Account.End > p.LastOffset && r.Account.End >= own.End && p.replica.truncatedTo(r) >= own.End
+	own := p.Replica.Account
+	return own != nil && r.Account != nil && r.Account.End > p.LastOffset && r.Account.End >= own.End && p.Replica.TruncatedTo(r) >= own.End
 }
 
 // replaceBy returns commands that replace this replica by a copy of another one,
@@ -189,7 +214,7 @@ func (r *Replica) salvageInto(from []string) [][]string {
 	for _, f := range from {
 		flags = append(flags, "--from", f)
 	}
-	if r.Dir.Says.Meta != nil && evidence.TopicID(r.Partition) != statefile.ZeroUUID {
+	if r.Dir.Says.Meta != nil && r.Account.ID != statefile.ZeroUUID {
 		flags = append(flags, "--heal", "--for", absolute(r.Dir.Path))
 	}
 	return salvage(absolute(r.Path), flags...)
@@ -219,35 +244,4 @@ func absolute(path string) string {
 		return abs
 	}
 	return path
-}
-
-// Together returns the advice for a problem, with one command for all problems that
-// have the same solution.
-func Together(problems []*Problem, p *Problem) *Advice {
-	var at int // the word with the partition
-	switch {
-	case len(p.Commands) != 1:
-		return &p.Advice
-	case p.Action == Save:
-		at = 2
-	case p.Action == RebuildIndex, p.Action == Chown:
-		at = len(p.Commands[0]) - 1
-	default:
-		return &p.Advice
-	}
-	alike := func(o *Problem) bool {
-		if o.Action != p.Action || o.Severity != p.Severity || len(o.Commands) != 1 || len(o.Commands[0]) != len(p.Commands[0]) {
-			return false
-		}
-		a, b := slices.Clone(o.Commands[0]), slices.Clone(p.Commands[0])
-		a[at], b[at] = "", ""
-		return slices.Equal(a, b)
-	}
-	words := slices.Clone(p.Commands[0][:at])
-	for _, o := range problems {
-		if alike(o) {
-			words = append(words, o.Commands[0][at])
-		}
-	}
-	return &Advice{p.Action, p.Why, [][]string{append(words, p.Commands[0][at+1:]...)}}
 }

@@ -2,16 +2,12 @@ package status
 
 import (
 	"fmt"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // A log dir of 20,000 segments and 2 TB, most of it holes. Nearly all of it is
@@ -65,18 +61,14 @@ func BenchmarkLargeLogDir(b *testing.B) {
 		}
 	}
 	write(filepath.Join(dir, "recovery-point-offset-checkpoint"), fmt.Appendf(nil, "0\n%d\n%s", partitions, points.String()))
-	o := Options{DirOptions: startup.DirOptions{Workers: 2, Options: startup.Options{Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20}}}
 	for b.Loop() {
-		target, err := logdir.Open(dir)
+		s, err := store.Open(b.Context(), []string{dir}, store.Options{Workers: 2})
 		if err != nil {
 			b.Fatal(err)
 		}
-		if o.Clusters, err = evidence.Load(b.Context(), []string{dir}); err != nil {
-			b.Fatal(err)
-		}
-		report, err := Read(b.Context(), []*logdir.Target{target}, o, false)
-		if err != nil || report.Partitions != partitions || len(report.Problems) > 0 || len(report.Unread) > 0 {
-			b.Fatalf("%v: %d partitions, %+v, unread %v", err, report.Partitions, report.Problems[0].replica.Plan.Failure, report.Unread)
+		report, err := Read(b.Context(), s, Options{Depth: Quick})
+		if err != nil || report.Replicas != partitions || len(report.Problems) > 0 || len(report.Unread) > 0 {
+			b.Fatalf("%v: %d partitions, %+v, unread %v", err, report.Replicas, report.Problems[0].Finding, report.Unread)
 		}
 	}
 }

@@ -1,19 +1,12 @@
-// Package status answers three questions about the log dirs of one or more brokers:
-// is the data safe, what happens if the broker starts, and what must be done
-// before.
+// Package status diagnoses the log dirs of one or more brokers: is the data safe, and what
+// happens if the broker starts? What to do about it is for package repair.
 //
-// It combines the results of other packages: internal/broker/startup predicts what
-// a start would lose, and internal/evidence reports what is already lost and who
-// else has a copy.
+// It weighs what a sanity.Survey finds: the findings about the files, the plan of package
+// startup for what a start loses, and the account of package evidence for what is lost
+// already.
 //
-//	dir, err := status.OpenLogDir(listing, options)
-//	for replica := range dir.Replicas(ctx) {
-//		replica.Plan, replica.Account, replica.Copies …
-//	}
+//	report, err := status.Read(ctx, store, options)
+//	report.Start, report.Problems, report.Forecast(ctx) …
 //
-// Report reads all of them and decides: one problem for each partition, and one
-// action.
-//
-// Data that was not read is never reported as intact. After a clean stop a start
-// reads little, and so does this package, unless it is asked to read everything.
+// Data that was not read is never reported as intact, and doubt is never a yes.
 package status

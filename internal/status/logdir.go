@@ -1,161 +1,184 @@
 package status
 
 import (
-	"context"
-	"iter"
 	"path/filepath"
-	"time"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/statefile"
-	"github.com/kafsck/kafsck/internal/stream/ordered"
 	"github.com/kafsck/kafsck/sanity"
 )
-
-// Options describe the next start.
-type Options struct {
-	startup.DirOptions
-	Clusters evidence.Clusters // see evidence.Load
-	// Config is the broker's server.properties, nil if it isn't known.
-	Config *statefile.ServerProperties
-	Open   evidence.Opener // nil means from disk
-	// Found replays the findings of a check that has already read everything.
-	Found func(visit func(*finding.Finding) error) (sanity.Summary, error)
-}
 
 // LogDir is a log dir before the next start.
 type LogDir struct {
 	Path string
-	// Says is the content of its small files.
-	Says  *evidence.Dir
-	Start *startup.Start
+	// Says has its listing, its small files, its broker and its cluster.
+	Says *evidence.Dir
+	// Judged is false if only some partitions in it were checked, and not its own files.
+	Judged bool
+	// Clean means that the start is one after a clean stop.
+	Clean bool
+	// Refusal stops the broker before it loads any partition here.
+	Refusal *startup.Failure
+	// Findings are all those outside the partitions.
+	Findings []*finding.Finding
+	// Replicas are its chosen partitions, and then those whose directories are missing.
+	Replicas []*Replica
 
-	list    *logdir.Dir
-	whole   bool // all partitions were chosen, not only some by their paths
-	options Options
+	doubts []finding.Finding
+	absent []*evidence.Account
 }
 
-// OpenLogDir reads the files that all partitions of a log dir share.
-func OpenLogDir(list *logdir.Dir, o Options) (*LogDir, error) {
-	says, err := evidence.OpenDir(list.Path, o.Clusters)
-	if err != nil {
-		return nil, err
-	}
-	start, err := startup.Dir(list, o.DirOptions)
-	if err != nil {
-		return nil, err
-	}
-	return &LogDir{Path: list.Path, Says: says, Start: start, list: list, options: o}, nil
-}
-
-// Replica is one partition directory: what the next start does with it, what its
-// files show together, and who has another copy.
+// Replica is one partition directory: what is wrong with it, what the next start does
+// with it, and who has another copy.
 type Replica struct {
-	startup.Loaded // its Partition is nil if the directory doesn't exist
-	Dir            *LogDir
-	Account        *evidence.Account // nil if there is an Err
-	Copies         evidence.Copies
-	// Name is the parsed name of the directory: the partition, and perhaps a
-	// marker.
+	Path string
+	Dir  *LogDir
+	// Name is the parsed name of the directory: the partition, and perhaps a marker.
 	Name logdir.PartitionDir
+	// Partition is nil if the directory doesn't exist or can't be listed.
+	Partition *logdir.Partition
+	// Findings are all of them, also notes.
+	Findings []*finding.Finding
+	// Plan is nil if there is an Err, or if a full check shows that the log loads as it is.
+	// It doesn't depend on a Refusal of the log dir.
+	Plan    *startup.Plan
+	Account *evidence.Account // nil if the directory can't be listed
+	Err     error             // why the start can't be predicted
+	Copies  evidence.Copies
+	// Expires is set if retention deletes all records right after the start.
+	Expires *finding.Finding
 
 	worst *Problem
-	// damaged means that it has problems other than missing records.
-	damaged bool
 }
 
-// Problem returns the worst problem of the replica, nil if there is none. It is
-// known after the replica was added to a report, and its advice after Decide.
+// Problem returns the worst problem of the replica, nil if there is none.
 func (r *Replica) Problem() *Problem { return r.worst }
 
-// Replicas yields the partitions of the log dir in order of their paths, and then
-// those whose directories are missing. It can be iterated only once.
-func (d *LogDir) Replicas(ctx context.Context) iter.Seq[*Replica] {
-	plans := func(yield func(startup.Loaded, error) bool) {
-		for loaded := range d.Start.Plans(ctx) {
-			if !yield(loaded, nil) {
-				return
+// place is a partition of the broker whose first log dir is dir.
+type place struct {
+	dir       *logdir.Dir
+	partition string
+	marker    logdir.Marker
+}
+
+// dirOf returns the entry for a log dir. listing is nil around a partition that is alone.
+func (s *Report) dirOf(listing *logdir.Dir, path string) *LogDir {
+	says := s.store.DirEvidence(listing)
+	if i := slices.IndexFunc(s.Dirs, func(d *LogDir) bool { return d.Says == says && (listing != nil || d.Path == path) }); i >= 0 {
+		return s.Dirs[i]
+	}
+	d := &LogDir{Path: path, Says: says, Clean: says.Clean && !s.options.Unclean}
+	if len(s.Dirs) == 0 {
+		s.BrokerID = says.Node()
+	} else if says.Node() != s.BrokerID {
+		s.BrokerID = -1
+	}
+	s.Dirs, s.Live = append(s.Dirs, d), s.Live || says.Live
+	// A controller writes no marker, and neither has a new disk one.
+	if listing == nil || slices.ContainsFunc(listing.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
+		s.Clean = s.Clean && d.Clean
+	}
+	return d
+}
+
+func (s *Report) addDir(u *sanity.Surveyed) {
+	d := s.dirOf(u.Dir, u.Path)
+	d.Judged, d.Refusal, d.doubts, d.absent = true, startup.Refusal(u.Dir), u.Doubts, u.Absent
+	s.Doubts = append(s.Doubts, u.Doubts...)
+	for _, f := range u.Findings {
+		if f.Code == finding.RecordsMissing {
+			continue // of an absent partition
+		}
+		d.Findings = append(d.Findings, f)
+		if p := d.found(f); p != nil {
+			s.Add(p)
+		}
+	}
+}
+
+func (s *Report) addPartition(u *sanity.Surveyed) {
+	p := u.Partition
+	d := s.dirOf(p.LogDir(), logdir.Parent(p.Path))
+	r := &Replica{Path: u.Path, Dir: d, Name: p.Dir, Partition: p, Findings: u.Findings, Plan: u.Plan, Account: u.Account, Err: u.PlanErr}
+	if r.Plan != nil {
+		r.Plan.Producers, r.Plan.Snapshots = nil, nil // large, and a report holds all plans
+	}
+	for i := range p.Segments {
+		if segment := &p.Segments[i]; segment.Log != nil {
+			s.LogBytes += segment.Log.Size
+			if t := segment.ModTime(); t.After(s.LastWrite) {
+				s.LastWrite = t
 			}
 		}
 	}
-	return func(yield func(*Replica) bool) {
-		work := func(_ context.Context, _ int, loaded startup.Loaded) *Replica { return d.replica(loaded) }
-		for r, err := range ordered.Map(ctx, max(1, d.options.Workers), plans, work, nil) {
-			if err != nil || !yield(r) {
-				return
-			}
+	s.duplicate(r)
+	s.expiry(r)
+	s.add(r)
+}
+
+func (s *Report) addUnlisted(path string, err error) {
+	parent := logdir.Parent(path)
+	r := &Replica{Path: path, Dir: s.dirOf(s.store.FS().Dir(parent), parent), Err: err}
+	r.Name, _ = logdir.ParsePartitionDir(filepath.Base(path))
+	r.Dir.Replicas = append(r.Dir.Replicas, r)
+	s.Replicas++
+}
+
+// addAbsent adds the partitions whose directories are missing.
+func (s *Report) addAbsent(d *LogDir) {
+	for _, a := range d.absent {
+		name, _ := logdir.ParsePartitionDir(filepath.Base(a.Path))
+		r := &Replica{Path: a.Path, Dir: d, Name: name, Plan: startup.Made(a.Path, name), Account: a}
+		for i := range a.Findings {
+			r.Findings = append(r.Findings, &a.Findings[i])
 		}
-		for _, a := range d.Says.Absent(d.list.Partitions, d.options.Filter) {
-			if !yield(d.absent(a)) {
-				return
-			}
-		}
+		s.add(r)
 	}
 }
 
-// Replica returns one partition of the log dir, even if the filter doesn't choose
-// it.
-func (d *LogDir) Replica(ctx context.Context, p *logdir.Partition) *Replica {
-	return d.replica(d.Start.Load(ctx, logdir.PartitionRef{Path: p.Path, Dir: p.Dir, Link: p.Link}))
-}
-
-func (d *LogDir) replica(loaded startup.Loaded) *Replica {
-	r := &Replica{Loaded: loaded, Dir: d}
-	if loaded.Partition == nil {
-		r.Name, _ = logdir.ParsePartitionDir(filepath.Base(loaded.Path))
-		return r
+func (s *Report) add(r *Replica) {
+	if r.Copies.Leader = -1; r.Name.Marker == logdir.NoMarker {
+		r.Copies = r.Dir.Says.Copies(r.Name.Topic, r.Account.ID, r.Name.Partition)
 	}
-	r.Name = loaded.Partition.Dir
-	known := evidence.Known{Unclean: d.options.Unclean, Open: d.options.Open}
-	var err error
-	if r.Account, err = d.Says.Partition(loaded.Partition, known); err != nil && r.Err == nil {
-		r.Err = err
+	if r.existed() {
+		s.Replicas++
 	}
-	if r.Name.Marker == logdir.NoMarker {
-		r.Copies = d.Says.Copies(r.Name.Topic, r.Account.ID, r.Name.Partition)
-	}
-	return r
-}
-
-// Alone returns a partition directory in the state after an unclean stop, without a
-// recovery point. Its log dir is ignored, except for evidence that records existed.
-func Alone(ctx context.Context, p *logdir.Partition, o Options) (*Replica, error) {
-	dir := logdir.Parent(p.Path)
-	says, err := evidence.OpenDir(dir, o.Clusters)
-	if err != nil {
-		return nil, err
-	}
-	d := &LogDir{Path: dir, Says: says, Start: new(startup.Start), list: &logdir.Dir{Path: dir}, options: o}
-	d.options.Unclean = true
-	plan, err := startup.Partition(ctx, p, o.DirOptions.Options)
-	return d.replica(startup.Loaded{Path: p.Path, Partition: p, Plan: plan, Err: err}), nil
-}
-
-// absent returns a partition whose directory is missing: the broker will create it
-// again.
-func (d *LogDir) absent(a *evidence.Account) *Replica {
-	name, _ := logdir.ParsePartitionDir(filepath.Base(a.Path))
-	return &Replica{
-		Loaded:  startup.Loaded{Path: a.Path, Plan: startup.Made(a.Path, name, d.options.Options)},
-		Dir:     d,
-		Account: a,
-		Copies:  d.Says.Copies(name.Topic, a.ID, name.Partition),
-		Name:    name,
+	r.Dir.Replicas = append(r.Dir.Replicas, r)
+	s.replicas[r.key()] = append(s.replicas[r.key()], r)
+	for _, p := range r.Problems() {
+		s.Add(p)
 	}
 }
 
-// LastWrite returns when a log of the replica was last written.
-func (r *Replica) LastWrite() time.Time {
-	var last time.Time
-	if r.Partition != nil {
-		for i := range r.Partition.Segments {
-			if t := r.Partition.Segments[i].ModTime(); t.After(last) {
-				last = t
-			}
-		}
+// existed is false for a missing directory of which no file proves a record.
+func (r *Replica) existed() bool { return r.Partition != nil || r.Err != nil || len(r.Findings) > 0 }
+
+// duplicate finds a second directory of one partition, which stops the broker. A running
+// one has it for a moment at the end of a move.
+func (s *Report) duplicate(r *Replica) {
+	if !r.Dir.Judged || r.Dir.Says.Live || r.Name.IsMetadata() || r.setAside() || r.Account.Fate != evidence.Stays {
+		return
 	}
-	return last
+	at := place{r.Dir.Says.Broker.Dirs[0], r.Name.String(), r.Name.Marker}
+	other, twice := s.loaded[at]
+	if s.loaded[at] = r.Path; !twice {
+		return
+	}
+	failure := startup.Duplicate(r.Partition, other)
+	if r.Plan != nil && r.Plan.Loads {
+		r.Plan.Loads, r.Plan.Failure = false, failure
+	}
+	if !slices.ContainsFunc(r.Findings, func(f *finding.Finding) bool { return f.Code == finding.PartitionDuplicate }) {
+		f := finding.At(finding.PartitionDuplicate, r.Path)
+		f.Message, f.Broker = failure.Message, "the broker does not start"
+		r.Findings = append(r.Findings, &f)
+	}
+}
+
+// setAside reports whether the broker loads the directory, but never serves it.
+func (r *Replica) setAside() bool {
+	return r.Name.Marker == logdir.Delete || r.Name.Marker == logdir.Stray
 }

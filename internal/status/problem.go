@@ -3,14 +3,13 @@ package status
 import (
 	"cmp"
 	"path/filepath"
-	"slices"
 
-	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// Problem is the worst problem of a partition, and what to do about it.
+// Problem is the worst problem of a partition, or one problem of a log dir itself.
 type Problem struct {
 	Partition string // name of the directory; "" for a log dir itself
 	Path      string
@@ -21,167 +20,105 @@ type Problem struct {
 	Records, Bytes          int64
 	FirstOffset, LastOffset int64
 	Copies                  evidence.Copies
+
+	Dir     *LogDir
+	Replica *Replica         // nil for a log dir itself
+	Finding *finding.Finding // never nil; made from the plan if only that shows the problem
+	// Stops means that the broker, its log dir or the partition doesn't come up.
+	Stops bool
+	// Cut means that the log ends here after the start, so a follower fetches the rest
+	// again. Otherwise the damage remains.
+	Cut bool
+	// Lost means that the next start removes intact records, or that new records
+	// get the offsets of missing ones.
+	Lost bool
+	// Harmless means that the start repairs the damage without a loss, or never reads it.
+	Harmless bool
+
 	// Holder is the broker with an intact copy that the advice uses, −1 for none.
 	Holder int32
 	Advice
-
-	replica *Replica
-	// cut means that the next start truncates the log here, and a follower fetches
-	// the rest again. Otherwise the damage remains.
-	cut bool
-	// lost means that the next start removes intact records, or that new records
-	// get the offsets of missing ones.
-	lost bool
-	// stops means that the broker, or the partition, doesn't start.
-	stops bool
 }
 
-// problem returns the worst problem of a replica, or nil.
-func (r *Replica) problem() *Problem {
-	var worst *Problem
-	add := func(p *Problem) {
-		if worst == nil || p.worse(worst) {
-			worst = p
-		}
-	}
-	if r.Plan != nil && !r.Plan.Loads && r.Dir.Start.Failure == nil {
-		p := r.at(codeOf(r.Plan.Failure.Reason), finding.Error)
-		p.stops = true
-		add(p)
-	}
-	if r.Plan != nil && r.Plan.Lost.Any() {
-		if p := r.losing(); p != nil {
-			add(p)
-		}
-	}
-	if r.Plan != nil && r.Plan.PastEnd.Any() {
-		// After a clean stop the end comes from the index, otherwise from the
-		// offsets.
-		code := finding.OffsetNotIncreasing
-		if r.Plan.Options.Clean {
-			code = finding.IndexOffsetMismatch
-		}
-		p := r.at(code, finding.Error)
-		p.amount(&r.Plan.PastEnd)
-		p.lost = true
-		add(p)
-	}
-	if r.Account == nil {
-		return worst
-	}
-	for i := range r.Account.Findings {
-		if p := r.found(&r.Account.Findings[i]); p != nil {
-			add(p)
-		}
-	}
-	if r.Account.Fate == evidence.Stays {
-		for _, f := range r.Account.Damage {
-			if p := r.found(f); p != nil && !r.tail(f) && !r.cuts(f.File) && !r.Account.Explains(f) {
-				add(p)
-			}
-		}
-	}
-	return worst
+// Advice is what to do about a problem. Package repair decides that.
+type Advice struct {
+	Action Action
+	Why    string // a short reason for the action
+	Step   advice.Step
 }
 
-// at returns a new problem of the replica.
-func (r *Replica) at(code finding.Code, severity finding.Severity) *Problem {
-	r.damaged = r.damaged || code != finding.RecordsMissing
+// Action is the kind of an advice.
+type Action string
+
+// The actions.
+const (
+	Start           Action = "start" // start the broker, which repairs the damage
+	Save            Action = "save"  // save the records before the start
+	Restore         Action = "restore"
+	Repair          Action = "repair"
+	RebuildIndex    Action = "rebuild-index"
+	RebuildMetadata Action = "rebuild-metadata"
+	Chown           Action = "chown"
+	Wait            Action = "wait"
+	None            Action = "none"
+)
+
+// NewProblem returns a problem of a file outside the partitions, without any effect.
+func NewProblem(f *finding.Finding) *Problem {
 	return &Problem{
-		Partition: filepath.Base(r.Path), Path: r.Path, Code: code, Severity: severity, Copies: r.Copies,
-		Records: -1, Bytes: -1, FirstOffset: -1, LastOffset: -1, Holder: -1, replica: r,
+		Path: f.File, Code: f.Code, Severity: f.Severity, Finding: f, Records: f.Records(), Bytes: -1, FirstOffset: f.Offset, LastOffset: f.LastOffset,
+		Copies: evidence.Copies{Leader: -1}, Holder: -1, Advice: Advice{Action: None},
 	}
 }
 
-// amount sets what is at stake.
-func (p *Problem) amount(x *startup.Loss) {
-	p.Records, p.Bytes, p.FirstOffset, p.LastOffset = x.Records, x.Bytes, x.FirstOffset, x.LastOffset
-}
-
-// losing returns the problem if a start truncates the log. An incomplete batch at
-// the end is no problem: it was still being written when the machine stopped. If it
-// had been acknowledged nevertheless, other files show that records are missing.
-func (r *Replica) losing() *Problem {
-	code := finding.Code("")
-	for i := range r.Plan.Decisions {
-		if d := &r.Plan.Decisions[i]; d.Lost.Any() && code == "" {
-			code = codeOf(d.Reason)
-		}
-	}
-	tail := code == finding.LogTornTail || code == finding.LogZeroTail || r.Plan.Lost.Records == 0
-	if tail && r.Plan.Lost.IntactRecords == 0 {
-		return nil
-	}
-	p := r.at(code, finding.Error)
-	p.amount(&r.Plan.Lost)
-	p.cut, p.lost = true, r.Plan.Lost.IntactRecords > 0
+// NewProblem returns a problem of the replica, without any effect.
+func (r *Replica) NewProblem(f *finding.Finding) *Problem {
+	p := NewProblem(f)
+	p.Partition, p.Path, p.Dir, p.Replica, p.Copies = filepath.Base(r.Path), r.Path, r.Dir, r, r.Copies
 	return p
 }
 
-// cuts reports whether the start truncates or deletes a log. The loss is then known
-// from the plan.
-func (r *Replica) cuts(file string) bool {
-	return r.Plan != nil && slices.ContainsFunc(r.Plan.Decisions, func(d startup.Decision) bool {
-		return d.File == file && d.SizeAfter < d.SizeBefore
-	})
-}
-
-// tail reports whether the damage is an incomplete last batch.
-func (r *Replica) tail(f *finding.Finding) bool {
-	newest := r.Partition != nil && len(r.Partition.Segments) > 0 && r.Partition.Segments[len(r.Partition.Segments)-1].Log != nil &&
-		r.Partition.Segments[len(r.Partition.Segments)-1].Log.Path == f.File
-	return newest && (f.Code == finding.LogTornTail || f.Code == finding.LogZeroTail)
-}
-
-// worthy are the warnings that count as problems.
-var worthy = map[finding.Code]bool{finding.PartitionDelete: true, finding.SnapshotMissing: true, finding.OwnerMismatch: true}
-
-// found returns the problem for a finding, or nil if it is none.
-func (r *Replica) found(f *finding.Finding) *Problem {
-	if f.Severity < finding.Error && !worthy[f.Code] {
-		return nil
+// Add adds a problem. A replica keeps only its worst. Call Decide afterwards.
+func (s *Report) Add(p *Problem) {
+	switch r := p.Replica; {
+	case r == nil:
+		s.Problems = append(s.Problems, p)
+	case r.worst == nil:
+		r.worst, s.Problems = p, append(s.Problems, p)
+	case Compare(p, r.worst) < 0:
+		*r.worst = *p
 	}
-	p := r.at(f.Code, f.Severity)
-	p.Records, p.FirstOffset, p.LastOffset = f.Records(), f.Offset, f.LastOffset
-	p.stops = f.Code == finding.TopicIDMismatch
-	if f.Code == finding.RecordsMissing && r.Plan != nil {
-		// Missing at the end: new records get the same offsets.
-		p.lost = f.LastOffset >= r.Plan.LogEnd
-		p.cut = p.lost && !r.Plan.PastEnd.Any()
-	}
-	return p
 }
 
-// worse orders problems: errors first, then problems that keep the broker from
-// starting, then by the records at stake.
-func (p *Problem) worse(o *Problem) bool { return compare(p, o) < 0 }
-
-// flag returns a number by which false sorts before true.
-func flag(x bool) int {
-	if x {
-		return 1
-	}
-	return 0
-}
-
-func compare(a, b *Problem) int {
+// Compare puts the worse problem first: errors, then what keeps the broker from starting,
+// then by the records at stake.
+func Compare(a, b *Problem) int {
 	return cmp.Or(
+		first(!a.Harmless, !b.Harmless),
 		cmp.Compare(b.Severity, a.Severity),
-		cmp.Compare(flag(b.stops), flag(a.stops)),
-		cmp.Compare(flag(a.Partition == ""), flag(b.Partition == "")),
-		// Damage of a log comes before that of its index, which can't be rebuilt
-		// from a damaged log.
-		cmp.Compare(flag(a.Code.Area() == finding.AreaIndex), flag(b.Code.Area() == finding.AreaIndex)),
+		first(a.Stops, b.Stops),
+		first(a.ofBroker(), b.ofBroker()),
+		first(a.Partition != "", b.Partition != ""),
+		// An index can't be rebuilt from a damaged log.
+		first(a.Code.Area() != finding.AreaIndex, b.Code.Area() != finding.AreaIndex),
 		cmp.Compare(b.Records, a.Records),
 		cmp.Compare(a.Partition, b.Partition),
 		cmp.Compare(a.Path, b.Path),
+		first(a.Lost, b.Lost),
 		cmp.Compare(a.Code, b.Code))
 }
 
-// codeOf returns the finding code for a reason in the plan of a start.
-func codeOf(reason string) finding.Code {
-	if code, ok := finding.ParseCode(reason); ok {
-		return code
+// ofBroker reports whether the log dir doesn't fit its broker. The problems of its
+// partitions may only follow from that.
+func (p *Problem) ofBroker() bool { return p.Partition == "" && p.Code.Area() == finding.AreaStart }
+
+// first sorts true before false.
+func first(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
 	}
-	return finding.FileName
+	return 1
 }

@@ -3,35 +3,45 @@ package status
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// State is the state of the data.
-type State string
+// Depth is how much is read.
+type Depth uint8
 
-// The states.
+// The depths.
 const (
-	Damaged   State = "damaged"
-	Sound     State = "sound"     // everything was read and is intact
-	Unchecked State = "unchecked" // everything that was read is intact
+	Auto  Depth = iota // Full up to FullUpTo, else Quick
+	Quick              // what a start reads, and the ends of all logs and indexes
+	Full
 )
 
-// When is the answer to whether the broker may be started.
-type When string
+// FullUpTo is the size of the chosen logs, in bytes, up to which Auto reads everything.
+const FullUpTo = 256 << 20
 
-// The answers.
-const (
-	Yes   When = "yes"
-	No    When = "no"    // records would be lost permanently, or the broker doesn't start
-	Later When = "later" // another step comes first
-)
+// Options say how much to read, and about which start.
+type Options struct {
+	Depth Depth
+	// Forecast prepares Report.Forecast. A partition that was named by itself then starts
+	// as after a crash, and its log dir isn't judged.
+	Forecast bool
+	// Unclean and NoRecoveryPoint ignore the clean-shutdown marker and the recovery points.
+	Unclean, NoRecoveryPoint bool
+	// Now is the time of the start; zero means the present.
+	Now time.Time
+	// Each, if not nil, gets all findings in the order of sanity-check.
+	Each func(*finding.Finding) error
+}
 
 // Report is the status of all log dirs together.
 type Report struct {
@@ -41,206 +51,156 @@ type Report struct {
 	State    State
 	Start    When
 	Reason   string // why the answer isn't yes
-	// First are the commands that come before the start if there is no problem, as
-	// those of Advice.
-	First [][]string
-	// Partitions is the number of directories; Problems has the worst first.
-	Partitions int
-	Problems   []*Problem
-	Notes      int64 // number of harmless findings
-	Live       bool  // whether a broker is running on one of them
-	Clean      bool  // whether all were stopped cleanly
-	LastWrite  time.Time
-	// LogBytes is the size of all logs.
-	LogBytes int64
+	// Next is the first thing to do. Package repair sets it.
+	Next advice.Step
+	// Problems has the worst first.
+	Problems []*Problem
+	// Doubts are reasons against a start that the files at hand can't settle.
+	Doubts []finding.Finding
+	// Replicas is the number of partition directories, also of those that are lost.
+	Replicas  int
+	Checked   sanity.Summary
+	Live      bool // whether a broker is running on one of the log dirs
+	Clean     bool // whether all were stopped cleanly
+	LastWrite time.Time
+	// LogBytes is the size of all logs, ReadBytes how much of that was read.
+	LogBytes, ReadBytes int64
 	// Unread are the errors of files that could not be read.
 	Unread []error
 
-	full     bool
+	store    *store.Store
+	options  Options
+	holds    []hold
 	replicas map[key][]*Replica
+	loaded   map[place]string // paths of the partitions that each broker has loaded
 }
 
 // key identifies the replicas of the same partition.
 type key struct {
-	id        [16]byte
+	id        statefile.UUID
 	name      string
 	partition int32
 }
 
 func (r *Replica) key() key {
 	k := key{name: r.Name.Topic, partition: r.Name.Partition}
-	if r.Account != nil {
-		k.id = r.Account.ID
+	switch a := r.Account; {
+	case r.Name.IsMetadata(), r.Dir.Says.Cluster == nil:
+		// Without metadata, a replica that has lost its id must still meet the others.
+	case a.ID == statefile.ZeroUUID && a.Topic != nil:
+		k.id = a.Topic.ID
+	default:
+		k.id = a.ID
 	}
 	return k
 }
 
-// Read reads the files that the next start of each broker reads, all small files,
-// and the ends of all logs. With full it reads everything.
-func Read(ctx context.Context, targets []*logdir.Target, o Options, full bool) (*Report, error) {
-	s := New()
-	dirsFirst := slices.Clone(targets)
-	slices.SortStableFunc(dirsFirst, func(a, b *logdir.Target) int { return cmp.Compare(flag(a.Dir == nil), flag(b.Dir == nil)) })
-	for _, t := range dirsFirst {
-		if err := s.target(ctx, t, o); err != nil {
-			s.Unread = append(s.Unread, err)
-		}
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
+// Read diagnoses the log dirs and partitions of a store.
+func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
+	for _, t := range s.Targets() {
+		if t.File != nil {
+			return nil, fmt.Errorf("%s: a broker starts on a log dir or a partition directory, not a single file", t.Path)
 		}
 	}
-	if len(s.Dirs) == 0 {
-		return nil, errors.Join(s.Unread...)
+	if o.Now.IsZero() {
+		o.Now = time.Now()
 	}
-	if err := s.Check(ctx, targets, o, full); err != nil {
+	if o.Depth == Auto {
+		o.Depth = depthFor(s)
+	}
+	r := &Report{BrokerID: -1, Clean: true, Unread: slices.Clone(s.Failed()), store: s, options: o, replicas: map[key][]*Replica{}, loaded: map[place]string{}}
+	survey := sanity.Survey{Quick: o.Depth == Quick, Around: !o.Forecast, Plans: o.Forecast, CrashAlone: o.Forecast, Unclean: o.Unclean, NoRecoveryPoint: o.NoRecoveryPoint}
+	var err error
+	if r.Checked, err = survey.Run(ctx, s, r.see); err != nil {
 		return nil, err
 	}
-	s.Decide()
-	return s, nil
+	for _, d := range r.Dirs {
+		r.addAbsent(d)
+	}
+	if r.ReadBytes = r.LogBytes; !r.Full() {
+		r.ReadBytes = min(r.LogBytes, s.FS().Counts().Bytes)
+	}
+	r.Decide()
+	return r, nil
 }
 
-// New returns an empty report, for a caller that adds the log dirs itself.
-func New() *Report {
-	return &Report{BrokerID: -1, Clean: true, replicas: make(map[key][]*Replica)}
+// Stored returns an empty report, for the findings of a full check whose files are gone.
+func Stored() *Report { return &Report{BrokerID: -1, options: Options{Depth: Full}} }
+
+// OnlyFiles reports whether all targets are single files. No broker starts on those: only
+// their damage can be known.
+func OnlyFiles(s *store.Store) bool {
+	return !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.File == nil })
 }
 
-func (s *Report) target(ctx context.Context, t *logdir.Target, o Options) error {
-	switch {
-	case t.Dir != nil:
-		d, err := OpenLogDir(t.Dir, o)
-		if err != nil {
-			return err
+// depthFor lists partitions only until it knows that they are too large.
+func depthFor(s *store.Store) Depth {
+	var size int64
+	for p := range s.Partitions() {
+		for _, log := range p.Logs() {
+			size += log.Stored
 		}
-		d.whole = true
-		s.AddDir(d)
-		for r := range d.Replicas(ctx) {
-			s.Add(r)
+		if size > FullUpTo {
+			return Quick
 		}
-		return nil
-	case t.Partition != nil:
-		parent := logdir.Parent(t.Path)
-		at := slices.IndexFunc(s.Dirs, func(d *LogDir) bool { return logdir.Same(d.Path, parent) })
-		if at < 0 {
-			around, err := logdir.Open(parent)
-			if err != nil || around.Dir == nil {
-				return fmt.Errorf("%s: isn't in a log dir, so the effect of a start is unknown: use kafsck sanity-check or kafsck recovery", t.Path)
-			}
-			d, err := OpenLogDir(around.Dir, o)
-			if err != nil {
+	}
+	return Full
+}
+
+// see adds the next log dir or partition.
+func (s *Report) see(u *sanity.Surveyed) error {
+	unread := len(s.Unread)
+	for _, f := range u.Findings {
+		if f.Code.Unchecked() {
+			s.Unread = append(s.Unread, fmt.Errorf("%s: %s", f.File, f.Message))
+		}
+		if s.options.Each != nil {
+			if err := s.options.Each(f); err != nil {
 				return err
 			}
-			at = len(s.Dirs)
-			s.AddDir(d)
 		}
-		if !s.Dirs[at].whole {
-			s.Add(s.Dirs[at].Replica(ctx, t.Partition))
-		}
-		return nil
 	}
-	return fmt.Errorf("%s: status needs a log dir or a partition, not a single file", t.Path)
+	if u.PlanErr != nil && len(s.Unread) == unread {
+		s.Unread = append(s.Unread, fmt.Errorf("%s: can't be predicted: %w", u.Path, u.PlanErr))
+	}
+	switch {
+	case u.Dir != nil:
+		s.addDir(u)
+	case u.Partition != nil:
+		s.addPartition(u)
+	case len(s.Unread) > unread:
+		s.addUnlisted(u.Path, s.Unread[unread])
+	}
+	return nil
 }
 
-// AddDir adds the next log dir.
-func (s *Report) AddDir(d *LogDir) {
-	if i := slices.IndexFunc(s.Dirs, d.ofOneBroker); i >= 0 {
-		d.Start.Beside(s.Dirs[i].Start)
-	}
-	node := d.Says.Node()
-	if len(s.Dirs) == 0 {
-		s.BrokerID = node
-	} else if node != s.BrokerID {
-		s.BrokerID = -1
-	}
-	s.Dirs = append(s.Dirs, d)
-	s.Live = s.Live || d.Says.Live
-	s.Clean = s.Clean && d.Start.Clean
-	if f := d.Start.Failure; f != nil {
-		p := outside(f.File, codeOf(f.Reason), "the broker does not start")
-		p.stops = true
-		if p.Code == finding.FileName {
-			p.Advice = moveAway(f.File, "move it out of the log dir")
-		}
-		s.Problems = append(s.Problems, p)
-	}
-}
+// Full reports whether everything was read.
+func (s *Report) Full() bool { return s.options.Depth == Full && len(s.Unread) == 0 }
 
-// Add adds the next partition directory of a log dir that was added before.
-func (s *Report) Add(r *Replica) {
-	s.Partitions++
-	if r.Err != nil {
-		if _, gone := errors.AsType[*logdir.GoneError](r.Err); !gone {
-			s.Unread = append(s.Unread, r.Err)
-		}
-	}
-	if t := r.LastWrite(); t.After(s.LastWrite) {
-		s.LastWrite = t
-	}
-	if r.Partition != nil {
-		for _, log := range r.Partition.Logs() {
-			s.LogBytes += log.Size
-		}
-	}
-	r.worst = r.problem()
-	s.replicas[r.key()] = append(s.replicas[r.key()], r)
-}
-
-// Check adds what is wrong with the files of the log dirs outside their partitions,
-// and with full everything else.
-func (s *Report) Check(ctx context.Context, targets []*logdir.Target, o Options, full bool) error {
-	byPath := make(map[string]*Replica)
-	for _, replicas := range s.replicas {
-		for _, r := range replicas {
-			byPath[r.Path] = r
-		}
-	}
-	found := o.Found
-	if found == nil || !full {
-		found = func(visit func(*finding.Finding) error) (sanity.Summary, error) {
-			return sanity.Check(ctx, targets, sanity.Options{Workers: o.Workers, Clusters: o.Clusters, Filter: o.Filter, Apart: true, DirsOnly: !full}, visit)
-		}
-	}
-	summary, err := found(func(f *finding.Finding) error {
-		r := byPath[f.File]
-		if r == nil {
-			r = byPath[logdir.Parent(f.File)]
-		}
-		switch {
-		case f.Code.Unchecked():
-			s.Unread = append(s.Unread, fmt.Errorf("%s: %s", f.File, f.Message))
-		case f.Severity == finding.Info:
-			s.Notes++
-		case r == nil:
-			s.besides(f)
-		default:
-			if p := r.found(f); p != nil && (r.worst == nil || p.worse(r.worst)) {
-				r.worst = p
-			}
-		}
-		return nil
+// Partitions returns the replicas at hand of each partition, by topic and number. They
+// include directories with a marker, and replicas whose directory is missing.
+func (s *Report) Partitions() [][]*Replica {
+	keys := slices.SortedFunc(maps.Keys(s.replicas), func(a, b key) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.partition, b.partition), slices.Compare(a.id[:], b.id[:]))
 	})
-	s.full = full && summary.Unchecked == 0
-	return err
+	all := make([][]*Replica, len(keys))
+	for i, k := range keys {
+		all[i] = s.replicas[k]
+	}
+	return all
 }
 
-// Decide sets the advice for each problem, and whether the broker may be started.
-func (s *Report) Decide() {
-	s.Start, s.State = Yes, Unchecked
+// Unseen returns the brokers that have replicas of these partitions, and whose log dirs
+// aren't at hand.
+func (s *Report) Unseen() []int32 {
+	nodes := make(map[int32]bool)
 	for _, replicas := range s.replicas {
-		for _, r := range replicas {
-			if r.worst == nil {
-				continue
-			}
-			peers := slices.DeleteFunc(slices.Clone(replicas), func(o *Replica) bool { return o == r || o.Name.Marker != r.Name.Marker })
-			r.worst.Advice = r.worst.advise(peers)
-			s.Problems = append(s.Problems, r.worst)
+		for _, node := range replicas[0].Copies.Others {
+			nodes[node] = true
 		}
 	}
-	slices.SortFunc(s.Problems, compare)
-	if s.full && len(s.Unread) == 0 {
-		s.State = Sound
+	for _, d := range s.Dirs {
+		delete(nodes, d.Says.Node())
 	}
-	if slices.ContainsFunc(s.Problems, func(p *Problem) bool { return p.Severity == finding.Error }) {
-		s.State = Damaged
-	}
-	s.mayStart()
+	return slices.Sorted(maps.Keys(nodes))
 }

@@ -1,41 +1,30 @@
 package status_test
 
 import (
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/status"
 )
 
 // read returns the status of log dirs.
-func read(t *testing.T, full bool, dirs ...string) *status.Report {
+func read(t *testing.T, dirs ...string) *status.Report {
 	t.Helper()
-	var targets []*logdir.Target
-	for _, dir := range dirs {
-		target, err := logdir.Open(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		targets = append(targets, target)
-	}
-	clusters, err := evidence.Load(t.Context(), dirs)
+	s, err := store.Open(t.Context(), dirs, store.Options{Workers: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := status.Options{Clusters: clusters, DirOptions: startup.DirOptions{Workers: 2, Options: startup.Options{Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20}}}
-	r, err := status.Read(t.Context(), targets, o, full)
+	r, err := status.Read(t.Context(), s, status.Options{Depth: status.Quick})
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.Advise()
 	return r
 }
 
@@ -49,7 +38,7 @@ func TestStates(t *testing.T) {
 				continue // created by hand
 			}
 			dirs++
-			r := read(t, false, dir)
+			r := read(t, dir)
 			torn := filepath.Base(filepath.Dir(dir)) == "torn"
 			if torn != (r.State == status.Damaged) || len(r.Unread) > 0 {
 				t.Errorf("%s: %s, unread %v", dir, r.State, r.Unread)
@@ -85,15 +74,15 @@ func TestAdvice(t *testing.T) {
 	// Three brokers after a clean stop. Their metadata shows which of them leads a
 	// partition.
 	nodes := stopped(t)
-	if r := read(t, false, nodes...); r.Start != status.Yes || len(r.Problems) > 0 || r.Partitions < 9 {
-		t.Errorf("start %s (%s), problems %v, %d partitions", r.Start, r.Reason, r.Problems, r.Partitions)
+	if r := read(t, nodes...); r.Start != status.Yes || len(r.Problems) > 0 || r.Replicas < 9 {
+		t.Errorf("start %s (%s), problems %v, %d partitions", r.Start, r.Reason, r.Problems, r.Replicas)
 	}
 	// Without its metadata log, a controller marks every partition as stray.
 	meta := filepath.Join(nodes[1], evidence.MetadataDir)
 	if err := os.Rename(meta, filepath.Join(t.TempDir(), "away")); err != nil {
 		t.Fatal(err)
 	}
-	if r := read(t, false, nodes...); r.Start != status.Later || len(r.Problems) > 0 || !strings.Contains(r.Reason, "__cluster_metadata-0: if no other") {
+	if r := read(t, nodes...); r.Start != status.Later || len(r.Problems) > 0 || !strings.Contains(r.Reason, "__cluster_metadata-0: if no other") {
 		t.Errorf("without a metadata log: start %s (%s), problems %v", r.Start, r.Reason, r.Problems)
 	}
 }
@@ -105,7 +94,7 @@ func TestAbsentPartition(t *testing.T) {
 	for _, name := range []string{"three-0", "replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"} {
 		remove(t, filepath.Join(nodes[0], name))
 	}
-	if r := read(t, false, nodes...); r.Start != status.Later || !strings.Contains(r.Reason, "three-0 isn't on broker 1") {
+	if r := read(t, nodes...); r.Start != status.Later || !strings.Contains(r.Reason, "three-0 isn't on broker 1") {
 		t.Errorf("start %s: %s", r.Start, r.Reason)
 	}
 }
@@ -147,12 +136,12 @@ func TestIdentity(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodes := stopped(t)
-			r := read(t, false, test.change(nodes[0], nodes[1])...)
+			r := read(t, test.change(nodes[0], nodes[1])...)
 			if r.Start == status.Yes || !strings.Contains(r.Reason, test.want) {
 				t.Errorf("start %s: %s", r.Start, r.Reason)
 			}
-			for _, p := range r.Problems {
-				t.Errorf("%s: %s", p.Path, p.Code)
+			if !r.Failing() {
+				t.Error("what stops a broker is an error")
 			}
 		})
 	}
@@ -161,10 +150,10 @@ func TestIdentity(t *testing.T) {
 // A log dir and a partition in it are one log dir, however their paths are written.
 func TestPartitionOfDir(t *testing.T) {
 	node := stopped(t)[0]
-	alone := read(t, false, node)
-	r := read(t, false, filepath.Join(node, "three-0"), node+string(filepath.Separator))
-	if r.Start != status.Yes || len(r.Dirs) != 1 || r.Partitions != alone.Partitions {
-		t.Errorf("start %s: %s; %d log dirs, %d partitions", r.Start, r.Reason, len(r.Dirs), r.Partitions)
+	alone := read(t, node)
+	r := read(t, filepath.Join(node, "three-0"), node+string(filepath.Separator))
+	if r.Start != status.Yes || len(r.Dirs) != 1 || r.Replicas != alone.Replicas {
+		t.Errorf("start %s: %s; %d log dirs, %d partitions", r.Start, r.Reason, len(r.Dirs), r.Replicas)
 	}
 }
 
@@ -176,7 +165,7 @@ func TestUnreadable(t *testing.T) {
 	if err := os.Symlink(filepath.Join(node, "not-mounted"), partition); err != nil {
 		t.Skip(err)
 	}
-	if r := read(t, false, node); len(r.Unread) == 0 || r.Start == status.Yes {
+	if r := read(t, node); len(r.Unread) == 0 || r.Start == status.Yes {
 		t.Errorf("start %s, unread %v", r.Start, r.Unread)
 	}
 }
@@ -204,8 +193,8 @@ func TestFollowerHasMore(t *testing.T) {
 		t.Fatal(logs, err)
 	}
 	write(t, logs[len(logs)-1], "")
-	r := read(t, false, nodes...)
-	if len(r.Problems) != 1 || r.Problems[0].Action != status.Restore || r.Problems[0].Holder < 2 || len(r.Problems[0].Commands) < 3 {
+	r := read(t, nodes...)
+	if len(r.Problems) != 1 || r.Problems[0].Action != status.Restore || r.Problems[0].Holder < 2 || len(r.Problems[0].Step.Commands) < 3 {
 		t.Errorf("%+v", r.Problems)
 	}
 	// Without the proof that records are missing, only the others show that it ends too
@@ -214,7 +203,7 @@ func TestFollowerHasMore(t *testing.T) {
 		"replication-offset-checkpoint", "recovery-point-offset-checkpoint"} {
 		remove(t, filepath.Join(nodes[0], name))
 	}
-	if r := read(t, false, nodes...); r.Start != status.Later || len(r.Problems) > 0 || len(r.First) == 0 || r.First[0][0] != "cp" {
-		t.Errorf("start %s (%s), first %v, problems %v", r.Start, r.Reason, r.First, r.Problems)
+	if r := read(t, nodes...); r.Start != status.Later || len(r.Problems) > 0 || !strings.HasPrefix(r.Next.Line(), "cp ") {
+		t.Errorf("start %s (%s), first %v, problems %v", r.Start, r.Reason, r.Next, r.Problems)
 	}
 }

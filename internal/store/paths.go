@@ -67,6 +67,9 @@ func (s *Store) open(paths []string) error {
 			s.targets = append(s.targets, t)
 		}
 	}
+	if s.options.ConfigDirs {
+		s.addBlankDisks()
+	}
 	return cmp.Or(s.choosesSomething(), s.readNamedMetadata())
 }
 

@@ -37,7 +37,8 @@ type Options struct {
 	Repeats bool
 
 	// Config is the path of a broker's server.properties. Its log dirs are opened if no
-	// path is given, and with ConfigDirs always.
+	// path is given, and with ConfigDirs always. ConfigDirs also takes disks that are
+	// empty or missing for log dirs.
 	Config     string
 	ConfigDirs bool
 	// Metadata is the path of a metadata log that counts for all log dirs.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/bundle"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/store"
@@ -121,19 +122,12 @@ func sanityVerdict(r *triage.Result, exit int) (verdict, totals string) {
 	return fmt.Sprintf("%s: %s, %s, %s", verdict, text.Count(s.Errors, "error"), text.Count(s.Warnings, "warning"), text.Count(s.Infos, "note")), totals
 }
 
-// SanitySummary is the last JSON object of a check.
-type SanitySummary struct {
-	Type string `json:"type"`
-	sanity.Summary
-	Exit int `json:"exit"`
-}
-
 type sanityJSON struct{ p *Printer }
 
 func (j sanityJSON) finding(f *finding.Finding) { j.p.Show(*f) }
 func (j sanityJSON) unit(*sanity.Unit)          {}
 func (j sanityJSON) end(r *triage.Result) {
-	j.p.Object(SanitySummary{"summary", r.Summary, j.p.Code()})
+	j.p.Object(bundle.CheckSummary{Type: "summary", Summary: r.Summary, Exit: j.p.Code()})
 }
 
 // sanityForCI writes a document for a CI system.

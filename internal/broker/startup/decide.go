@@ -13,7 +13,7 @@ import (
 // decide records what happens to a file that isn't a log.
 func (l *load) decide(d Decision) {
 	if d.Lost == (Loss{}) {
-		d.Lost = noLoss()
+		d.Lost = NoLoss()
 	}
 	if d.Position == 0 {
 		d.Position = -1

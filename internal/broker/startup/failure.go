@@ -24,6 +24,9 @@ type Failure struct {
 
 func (f *Failure) Unwrap() error { return f.KafkaError }
 
+// SimpleClass returns the class of the exception without its package.
+func (f *Failure) SimpleClass() string { return f.Class[strings.LastIndexByte(f.Class, '.')+1:] }
+
 // at adds the file and position to an exception. The file may have been renamed
 // since the start began. If the exception already has a file, or is nil or
 // another error, it is returned unchanged.

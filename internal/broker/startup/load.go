@@ -152,8 +152,8 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	return l.readTopicID()
 }
 
-// metadataTopicID is Uuid.METADATA_TOPIC_ID.
-var metadataTopicID = statefile.UUID{15: 1}
+// MetadataTopicID is Uuid.METADATA_TOPIC_ID.
+var MetadataTopicID = statefile.UUID{15: 1}
 
 // readTopicID reads partition.metadata (UnifiedLog.initializeTopicId). Releases
 // up to 3.6 know only one version of it.
@@ -167,8 +167,8 @@ func (l *load) readTopicID() error {
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
 	}
-	if err == nil && l.plan.Metadata && m.TopicID != metadataTopicID {
-		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", metadataTopicID, l.partition, m.TopicID)
+	if err == nil && l.plan.Metadata && m.TopicID != MetadataTopicID {
+		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
 	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)
 }

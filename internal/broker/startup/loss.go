@@ -72,7 +72,7 @@ func (l *load) account() error {
 		l.filesAsSegments()
 	}
 	if gone := plan.EpochsBefore - len(plan.Epochs); plan.Loads && gone > 0 {
-		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: noLoss(),
+		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
 			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries go", gone, plan.EpochsBefore)})
 	}
 	for name := range l.dir.before {
@@ -118,7 +118,7 @@ func (l *load) lose(p *logPlan) error {
 	if now < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
-	c := count{lost: noLoss(), from: p.kept, above: math.MinInt64, next: p.BaseOffset}
+	c := count{lost: NoLoss(), from: p.kept, above: math.MinInt64, next: p.BaseOffset}
 	switch p.Action {
 	case Remove:
 		c.above = p.above

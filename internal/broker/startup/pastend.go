@@ -24,7 +24,7 @@ func (l *load) findPastEnd() error {
 		return err
 	}
 	defer closeFile()
-	c := count{lost: noLoss(), above: l.plan.LogEnd, next: s.base}
+	c := count{lost: NoLoss(), above: l.plan.LogEnd, next: s.base}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.plan.PastEnd = c.lost

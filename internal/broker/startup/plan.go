@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -72,7 +73,8 @@ type Loss struct {
 	IntactBatches, IntactRecords int64
 }
 
-func noLoss() Loss { return Loss{FirstOffset: -1, LastOffset: -1, FirstTime: -1, LastTime: -1} }
+// NoLoss returns a loss of nothing.
+func NoLoss() Loss { return Loss{FirstOffset: -1, LastOffset: -1, FirstTime: -1, LastTime: -1} }
 
 // Any reports whether anything is lost.
 func (x *Loss) Any() bool { return x.Batches > 0 || x.Bytes > 0 }
@@ -197,6 +199,13 @@ func Pictured(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan, 
 	return plan, picture, err
 }
 
+func newPlan(p *logdir.Partition, o Options) *Plan {
+	return &Plan{
+		Path: p.Path, Partition: partitionOf(p), Marker: p.Dir.Marker, Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
+		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, 0),
+	}
+}
+
 func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
 	p := v.Partition
 	for _, issue := range p.Issues {
@@ -210,13 +219,7 @@ func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
 	l := &load{
 		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logPlan),
 		deleting: strings.HasSuffix(baseOf(p.Path), "-delete"),
-		plan: &Plan{
-			Path: p.Path, Partition: partitionOf(p), Options: o, Lost: noLoss(), PastEnd: noLoss(), Producers: producerstate.New(o.Version, 0),
-			Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
-		},
-	}
-	if p.HasName {
-		l.plan.Marker = p.Dir.Marker
+		plan:     newPlan(p, o),
 	}
 	for _, name := range l.dir.names() {
 		if strings.HasSuffix(strings.TrimSuffix(name, sufSwap), extLog) {
@@ -225,7 +228,7 @@ func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
 				base = -1
 			}
 			size := l.dir.files[name].size
-			l.logs[name] = &logPlan{Decision: Decision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: noLoss()}}
+			l.logs[name] = &logPlan{Decision: Decision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: NoLoss()}}
 		}
 	}
 	if o.replay {
@@ -280,4 +283,18 @@ func (p *Plan) ToRead() (bytes int64) {
 		}
 	}
 	return bytes
+}
+
+// Code returns the finding code that fits the reason of a failure or of a loss.
+func Code(reason string) finding.Code {
+	code, ok := finding.ParseCode(reason)
+	switch {
+	case ok:
+		return code
+	case reason == reasonBelowStart:
+		return finding.CheckpointOffsetOutOfRange
+	case reason == reasonReplaced:
+		return finding.FileLeftover
+	}
+	return finding.LoadFails
 }

@@ -2,13 +2,10 @@ package startup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
-	"path/filepath"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -68,7 +65,8 @@ func Dir(d *logdir.Dir, o DirOptions) (*Start, error) {
 			return nil, err
 		}
 	}
-	return s, s.fatal(d)
+	s.Failure = Refusal(d)
+	return s, nil
 }
 
 // readCheckpoint reads an offset checkpoint. An invalid one counts as empty.
@@ -81,29 +79,6 @@ func readCheckpoint(e *logdir.Entry) (offsets statefile.PartitionOffsets, fault,
 		return nil, err, nil
 	}
 	return c.ByPartition(), nil, err
-}
-
-// fatal finds what prevents the broker from loading anything.
-func (s *Start) fatal(d *logdir.Dir) error {
-	if m := d.MetaProperties; m != nil {
-		_, err := statefile.ReadFile(m.Path, statefile.ReadMetaProperties)
-		err = thrownBy(err, m.Path)
-		thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
-		if isThrown {
-			s.Failure = &Failure{KafkaError: thrown, File: m.Path, Position: -1, Reason: string(finding.MetaPropertiesMalformed)}
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if len(d.UnknownDirs) > 0 {
-		e := d.UnknownDirs[0]
-		s.Failure = &Failure{File: e.Path, Position: -1, Reason: string(finding.FileName), KafkaError: &indexfile.KafkaError{Class: classKafka, Message: fmt.Sprintf(
-			"Found directory %s, '%s' is not in the form of topic-partition or topic-partition.uniqueId-delete (if marked for deletion).\n"+
-				"Kafka's log directories (and children) should only contain Kafka topic data.", e.Path, e.Name)}}
-	}
-	return nil
 }
 
 // Around reads the log dir around a partition directory. It returns nil if no
@@ -174,7 +149,7 @@ func (s *Start) Load(ctx context.Context, ref logdir.PartitionRef) Loaded {
 		return Loaded{Path: ref.Path, Err: err}
 	}
 	if s.Failure != nil {
-		return Loaded{Path: ref.Path, Partition: p, Plan: untouched(p, s.Of(ref.Dir), s.Failure)}
+		return Loaded{Path: ref.Path, Partition: p, Plan: Untouched(p, s.Of(ref.Dir), s.Failure)}
 	}
 	plan, err := Partition(ctx, p, s.Of(ref.Dir))
 	return Loaded{Path: ref.Path, Partition: p, Plan: plan, Err: err}
@@ -198,26 +173,4 @@ func (s *Start) duplicate(p *Plan) {
 	p.Loads = false
 	p.Failure = &Failure{File: p.Path, Position: -1, Reason: string(finding.PartitionDuplicate), KafkaError: &indexfile.KafkaError{Class: classIllegalState, Message: fmt.Sprintf(
 		"Duplicate log directories for %s are found in both %s and %s.", p.Partition, p.Path, other)}}
-}
-
-// untouched returns the plan for a partition that the broker doesn't reach
-// before it stops.
-func untouched(p *logdir.Partition, o Options, failure *Failure) *Plan {
-	plan := &Plan{Path: p.Path, Partition: partitionOf(p), Options: o, Failure: failure, Lost: noLoss(), PastEnd: noLoss(), Producers: producerstate.New(o.Version, 0), Marker: p.Dir.Marker,
-		Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic}
-	for _, s := range p.Segments {
-		if s.Log == nil {
-			continue
-		}
-		plan.Segments = append(plan.Segments, Segment{s.BaseOffset, s.Log.Size})
-		plan.Decisions = append(plan.Decisions, Decision{File: filepath.Clean(s.Log.Path), BaseOffset: s.BaseOffset, Action: Keep,
-			SizeBefore: s.Log.Size, SizeAfter: s.Log.Size, Position: -1, Reason: reasonFails, Lost: noLoss()})
-	}
-	return plan
-}
-
-// Made returns the plan for a partition whose directory is missing: the broker
-// creates an empty one.
-func Made(path string, name logdir.PartitionDir, o Options) *Plan {
-	return &Plan{Path: path, Partition: name.String(), Options: o, Loads: true, Lost: noLoss(), PastEnd: noLoss()}
 }

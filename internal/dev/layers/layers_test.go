@@ -25,7 +25,7 @@ var importers = []struct {
 	{"github.com/olekukonko/tablewriter", "cmd internal/ui", "only ui renders"},
 	{"github.com/schollz/progressbar/v3", "cmd", "only cmd draws progress"},
 	{"golang.org/x/term", "cmd internal/ui", "only ui knows what a terminal is"},
-	{"github.com/klauspost/compress", "recordbatch internal/store/packed", "they bound what decompression may produce"},
+	{"github.com/klauspost/compress", "recordbatch internal/store/packed internal/bundle", "they bound what decompression may produce"},
 	{"github.com/pierrec/lz4/v4", "recordbatch", "one place bounds what decompression may produce"},
 	{"github.com/golang/snappy", "recordbatch", "one place bounds what decompression may produce"},
 	{"os/exec", "", "kafsck starts no other program"},

@@ -1,4 +1,4 @@
-package cmd
+package ui
 
 import (
 	"fmt"
@@ -8,17 +8,17 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
-// part adds the plan for a partition to the page.
-func (r *recoveryRun) part(f *fateOf) {
+// part returns the plan for a partition as a part of the page.
+func (f fateView) part() page.Part {
 	p := f.Plan
-	part := page.Part{Name: recoveryName(p), Path: p.Path, Verdict: f.verdict(), Records: f.atStake()}
+	part := page.Part{Name: f.Name(), Path: p.Path, Verdict: f.verdict(), Records: f.atStake()}
 	if f.deleted() {
 		part.State = page.Warned
-		r.incident.Add(part)
-		return
+		return part
 	}
 	if !p.Loads {
 		part.State = page.Damaged
@@ -28,10 +28,10 @@ func (r *recoveryRun) part(f *fateOf) {
 		part.Notes = append(part.Notes, page.Note{State: x.state, Word: x.word, File: p.Path, Text: x.text})
 	}
 	if p.Lost.IntactBatches > 0 {
-		part.Facts = append(part.Facts, fmt.Sprintf("The lost data includes %s with %s that are intact.", counted(p.Lost.IntactBatches, "batch"), counted(p.Lost.IntactRecords, "record")))
+		part.Facts = append(part.Facts, fmt.Sprintf("The lost data includes %s with %s that are intact.", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record")))
 	}
 	if p.Metadata {
-		part.Facts = append(part.Facts, metadataNote)
+		part.Facts = append(part.Facts, recoveryMetadataNote)
 	}
 	for i := range p.Decisions {
 		d := &p.Decisions[i]
@@ -48,7 +48,7 @@ func (r *recoveryRun) part(f *fateOf) {
 	if p.Loads && len(part.Notes) == 0 {
 		part.Logs = nil // unchanged logs need no drawing
 	}
-	r.incident.Add(part)
+	return part
 }
 
 // decisionRanges returns the ranges of a log that a decision removes.
@@ -73,7 +73,7 @@ func decisionRanges(d *startup.Decision) []page.Range {
 }
 
 func decisionNote(d *startup.Decision) page.Note {
-	n := page.Note{State: page.Noted, Word: string(d.Action), Code: d.Reason, File: d.File, Text: firstLine(withoutPackage(d.Text))}
+	n := page.Note{State: page.Noted, Word: string(d.Action), Code: d.Reason, File: d.File, Text: exceptionLine(d.Text)}
 	if d.Position >= 0 {
 		n.Place = fmt.Sprintf("position %d of %d", d.Position, d.SizeBefore)
 	}
@@ -81,18 +81,18 @@ func decisionNote(d *startup.Decision) page.Note {
 		n.Title = e.Title
 		n.Command = "kafsck explain " + d.Reason
 	}
-	n.Consequence = consequences[d.Action]
+	n.Consequence = decisionConsequences[d.Action]
 	if d.Action == startup.Keep || d.Reason == "load-fails" {
 		n.State = page.Damaged
 	}
 	if d.Lost.Any() {
-		n.State, n.Consequence = page.Damaged, lostText(&d.Lost)
+		n.State, n.Consequence = page.Damaged, lossText(&d.Lost)
 	}
 	return n
 }
 
-// consequences describe actions that lose no records.
-var consequences = map[startup.Action]string{
+// decisionConsequences describe actions that lose no records.
+var decisionConsequences = map[startup.Action]string{
 	startup.Keep:         "the load fails here",
 	startup.RebuildIndex: "the broker reads the segment to its end and rebuilds its indexes; nothing is lost",
 	startup.Split:        "the broker splits the segment; nothing is lost",
@@ -104,40 +104,41 @@ var consequences = map[startup.Action]string{
 	startup.Rewrite:      "the broker rewrites the file; no records are lost",
 }
 
-// finishPage writes the page.
-func (r *recoveryRun) finishPage() {
-	i := &r.incident
-	i.Title, i.Path = "kafsck recovery", strings.Join(r.paths, " ")
+func (r recoveryView) page() {
+	i := &page.Incident{Title: "kafsck recovery", Path: strings.Join(r.p.Paths, " "), Verdict: r.totals()}
+	for _, d := range r.Dirs {
+		if d.Judged {
+			i.Facts = append(append(i.Facts, "The start is one after "+recoveryStop(d)+"."), recoveryObjections(d)...)
+		}
+		for _, f := range r.Fates[d] {
+			i.Add(fateView{f}.part())
+		}
+	}
+	for _, x := range r.Unknown {
+		i.Add(page.Part{Path: x.Path, State: page.Unknown, Verdict: "can't be predicted: " + x.Err.Error()})
+	}
 	switch {
-	case r.code == exitDamage:
+	case r.Exit() == ExitDamage:
 		i.State = page.Damaged
-	case r.code != exitOK:
+	case r.Exit() != ExitOK:
 		i.State = page.Unknown
-	case r.report.Start != status.Yes:
+	case r.Start != status.Yes:
 		i.State = page.Warned
 	}
-	i.Verdict = r.totals()
-	if r.toRead > 0 {
+	if line := r.retention(); line != "" {
+		i.Facts = append(i.Facts, line)
+	}
+	if r.ToRead > 0 {
 		i.Facts = append(i.Facts, r.reading())
 	}
-	i.Do, i.Command = r.advice()
-	advise(i, r.report.Problems, r.paths)
+	if !r.p.Packed {
+		i.Do, i.Command = r.step().Reason, r.step().Line(r.p.Paths...)
+		about := make(map[string]status.Advice, len(r.Problems))
+		for _, x := range r.Problems {
+			about[x.Path] = x.Advice
+		}
+		i.Advise(func(path string) (do, command string) { return about[path].Why, about[path].Step.Line(r.p.Paths...) })
+	}
 	i.Legend = page.Legend{Sound: "stays", Damaged: "where the damage begins", Lost: "lost", Cut: "truncated, no records in it"}
-	r.flush()
-	r.keep(writeIncident(r.global.streams.Out, i))
-}
-
-// startPage adds what applies to all partitions of a log dir.
-func (r *recoveryRun) startPage(s *startup.Start, stop string) {
-	i := &r.incident
-	i.Facts = append(i.Facts, "The start is one after "+stop+".")
-	if s.RecoveryPointsFault != nil {
-		i.Facts = append(i.Facts, "The recovery points don't count, all of them are 0: "+s.RecoveryPointsFault.Error())
-	}
-	if s.LogStartsFault != nil {
-		i.Facts = append(i.Facts, "The log start offsets don't count: "+s.LogStartsFault.Error())
-	}
-	if s.Failure != nil {
-		i.Facts = append(i.Facts, "The broker does not start, and changes no partition here: "+firstLine(withoutPackage(s.Failure.Error())))
-	}
+	r.p.incident(i)
 }

@@ -1,0 +1,62 @@
+package startup
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Refusal returns the exception that stops a broker before it loads any partition of a
+// log directory, or nil.
+func Refusal(d *logdir.Dir) *Failure {
+	meta := d.Meta()
+	if thrown, ok := errors.AsType[*indexfile.KafkaError](thrownBy(meta.Err, meta.Path)); ok {
+		return &Failure{KafkaError: thrown, File: meta.Path, Position: -1, Reason: string(finding.MetaPropertiesMalformed)}
+	}
+	if len(d.UnknownDirs) == 0 {
+		return nil
+	}
+	e := d.UnknownDirs[0]
+	return &Failure{File: e.Path, Position: -1, Reason: string(finding.FileName), KafkaError: &indexfile.KafkaError{Class: classKafka, Message: fmt.Sprintf(
+		"Found directory %s, '%s' is not in the form of topic-partition or topic-partition.uniqueId-delete (if marked for deletion).\n"+
+			"Kafka's log directories (and children) should only contain Kafka topic data.", e.Path, e.Name)}}
+}
+
+// CheckpointFails reports whether a malformed offset checkpoint keeps a broker from using
+// its log directory. LogManager.loadLogs catches the exception and logs only a warning,
+// but since 1.0 the reader has reported an IOException as a failed disk by then
+// (CheckpointFileWithFailureHandler.read). Up to 3.0 a bad number is one too.
+func CheckpointFails(d *logdir.Dir, kind logdir.Kind, v kafkaversion.Version) bool {
+	c := d.Checkpoint(kind)
+	thrown, malformed := errors.AsType[*indexfile.KafkaError](thrownBy(c.Err, c.Path))
+	return malformed && (kind == logdir.KindHighWatermarks || !v.Before(1) && (isIO(thrown) || v.Before(3, 1)))
+}
+
+// Duplicate returns the exception for a partition that a broker has loaded from another
+// directory before.
+func Duplicate(p *logdir.Partition, other string) *Failure {
+	return &Failure{File: p.Path, Position: -1, Reason: string(finding.PartitionDuplicate), KafkaError: &indexfile.KafkaError{Class: classIllegalState, Message: fmt.Sprintf(
+		"Duplicate log directories for %s are found in both %s and %s.", p.Dir, p.Path, other)}}
+}
+
+// Untouched returns the plan for a partition that the broker doesn't reach before it stops.
+func Untouched(p *logdir.Partition, o Options, failure *Failure) *Plan {
+	plan := newPlan(p, o)
+	plan.Failure = failure
+	for _, log := range p.Logs() {
+		plan.Segments = append(plan.Segments, Segment{log.File.BaseOffset, log.Size})
+		plan.Decisions = append(plan.Decisions, Decision{File: log.Path, BaseOffset: log.File.BaseOffset, Action: Keep,
+			SizeBefore: log.Size, SizeAfter: log.Size, Position: -1, Reason: reasonFails, Lost: NoLoss()})
+	}
+	return plan
+}
+
+// Made returns the plan for a partition whose directory is missing: the broker creates an
+// empty one.
+func Made(path string, name logdir.PartitionDir) *Plan {
+	return &Plan{Path: path, Partition: name.String(), Loads: true, Lost: NoLoss(), PastEnd: NoLoss()}
+}

@@ -1,0 +1,69 @@
+package bundle
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// CheckSummary is the last JSON object of sanity-check.
+type CheckSummary struct {
+	Type string `json:"type"`
+	sanity.Summary
+	Exit int `json:"exit"`
+}
+
+// answers adds what sanity-check, recovery and status say about the target.
+func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
+	report, err := b.findings(ctx, t)
+	if err == nil && t.Partition != nil { // recovery assumes another stop than the check does
+		report, err = status.Read(ctx, b.store, status.Options{Depth: status.Quick, Forecast: true})
+	}
+	if err != nil {
+		return err
+	}
+	if t.File != nil {
+		b.result.LeftOut = append(b.result.LeftOut, Omission{What: recoveryName + ", what a broker does on its next start", Why: "a single file has no start"})
+		return nil
+	}
+	if err := b.recovery(report.Forecast(ctx)); err != nil || t.Dir == nil {
+		return err
+	}
+	l := b.lines(statusName, "whether the data is safe and the broker may start, for kafsck status")
+	screen := report.Screen(b.names, false)
+	screen.LogDirs = screen.LogDirs[:0] // the copy of meta.properties has the ids, as far as they are plausible
+	screen.Each(l.put)
+	return l.w.end()
+}
+
+// findings adds the findings. For a log dir, the same reading gives its status.
+func (b *builder) findings(ctx context.Context, t *logdir.Target) (report *status.Report, err error) {
+	l := b.lines(findingsName, "what sanity-check finds, as its JSON")
+	each := func(f *finding.Finding) error {
+		_, err := l.w.Write(append(b.names.finding(f).AppendJSON(nil), '\n'))
+		return err
+	}
+	found := &b.result.Findings
+	if t.Dir == nil {
+		*found, err = sanity.CheckStore(ctx, b.store, sanity.Options{}, each)
+	} else if report, err = b.options.Diagnose(ctx, b.store, status.Options{Depth: status.Full, Forecast: true, Each: each}); err == nil {
+		*found = report.Checked
+	}
+	l.put(CheckSummary{"summary", *found, status.ExitFor(found.Unchecked > 0, found.Errors > 0)})
+	return report, cmp.Or(err, l.w.end())
+}
+
+func (b *builder) recovery(f *status.Forecast) error {
+	l := b.lines(recoveryName, "what a broker does with the files on its next start, as recovery's JSON")
+	f.Each(b.names, l.put)
+	b.recoveryExit = new(f.Exit())
+	for _, r := range f.Unknown {
+		b.result.Failures = append(b.result.Failures, r.Err)
+		b.result.LeftOut = append(b.result.LeftOut, Omission{What: "in " + recoveryName + ", what can't be predicted", Why: b.names.Text(r.Err.Error())})
+	}
+	return l.w.end()
+}

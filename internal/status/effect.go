@@ -1,0 +1,186 @@
+package status
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// IsProblem reports whether a finding is an error, or one of the warnings that count.
+func IsProblem(f *finding.Finding) bool {
+	switch f.Code {
+	case finding.PartitionDelete, finding.PartitionStray, finding.SnapshotMissing, finding.OwnerMismatch:
+		return true
+	}
+	return f.Severity == finding.Error && !f.Code.Unchecked()
+}
+
+// found returns the problem for a finding about the log dir itself, or nil.
+func (d *LogDir) found(f *finding.Finding) *Problem {
+	if !IsProblem(f) && (d.Refusal == nil || d.Refusal.File != f.File) {
+		return nil
+	}
+	p := NewProblem(f)
+	p.Dir, p.Severity = d, finding.Error
+	switch broker := &d.Says.Broker; {
+	case f.Code == finding.CheckpointMalformed:
+		p.Stops = startup.CheckpointFails(d.Says.Listing, kindOf(f), broker.Release)
+		p.Harmless = !p.Stops && kindOf(f) == logdir.KindRecoveryPoints
+	case f.Code == finding.LogDirMissing, f.Code == finding.MetadataLogMissing, f.Code == finding.ModeMismatch && broker.Mode == evidence.KRaft:
+		p.Lost = true
+	default:
+		p.Stops = true
+	}
+	return p
+}
+
+func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.Base(f.File)).Kind }
+
+// Problems returns all problems of a replica.
+func (r *Replica) Problems() []*Problem {
+	if r.Name.IsMetadata() && r.Dir.Says.Broker.Mode == evidence.ZooKeeper {
+		return nil // of a migration that was reverted, or that fetches it anew
+	}
+	all := r.planned()
+	for _, f := range r.Findings {
+		if IsProblem(f) {
+			all = append(all, r.found(f))
+		}
+	}
+	return all
+}
+
+// planned returns the problems that the model of the start shows.
+func (r *Replica) planned() (all []*Problem) {
+	plan := r.Plan
+	if plan == nil {
+		return nil
+	}
+	add := func(code finding.Code, file, message string) *Problem {
+		f := finding.At(code, file)
+		f.Severity, f.Message = finding.Error, message
+		all = append(all, r.NewProblem(&f))
+		return all[len(all)-1]
+	}
+	if f := plan.Failure; f != nil && !slices.ContainsFunc(r.Findings, r.failsAt) {
+		add(startup.Code(f.Reason), f.File, f.Error()).Stops = true
+	}
+	if d := r.firstLoss(); d != nil && !r.setAside() {
+		p := add(startup.Code(d.Reason), d.File, "the start truncates the log")
+		p.amount(&plan.Lost)
+		p.Cut, p.Lost = true, plan.Lost.IntactRecords > 0
+	}
+	if plan.PastEnd.Any() && !r.setAside() {
+		// After a clean stop the end comes from the index, otherwise from the offsets.
+		code := finding.OffsetNotIncreasing
+		if plan.Options.Clean {
+			code = finding.IndexOffsetMismatch
+		}
+		p := add(code, r.Path, "the log ends before its last records")
+		p.amount(&plan.PastEnd)
+		p.Lost = true
+	}
+	return all
+}
+
+func (p *Problem) amount(x *startup.Loss) {
+	p.Records, p.Bytes, p.FirstOffset, p.LastOffset = x.Records, x.Bytes, x.FirstOffset, x.LastOffset
+}
+
+// failsAt reports whether a finding is an error of the file at which the load fails.
+func (r *Replica) failsAt(f *finding.Finding) bool {
+	return r.Plan != nil && !r.Plan.Loads && f.File == r.Plan.Failure.File && f.Severity == finding.Error && f.Code != finding.RecordsMissing && IsProblem(f)
+}
+
+// firstLoss returns where the start begins to remove records, or nil. An incomplete batch
+// at the end doesn't count: it was still being written when the machine stopped. If it had
+// been acknowledged nevertheless, other files show that records are missing.
+func (r *Replica) firstLoss() *startup.Decision {
+	i := slices.IndexFunc(r.Plan.Decisions, func(d startup.Decision) bool { return d.Lost.Any() })
+	if i < 0 {
+		return nil
+	}
+	if lost := &r.Plan.Lost; lost.IntactRecords == 0 && (lost.Records == 0 || isTail(startup.Code(r.Plan.Decisions[i].Reason))) {
+		return nil
+	}
+	return &r.Plan.Decisions[i]
+}
+
+func isTail(code finding.Code) bool {
+	return code == finding.LogTornTail || code == finding.LogZeroTail
+}
+
+// found returns the problem for a finding, with its effect on the start.
+func (r *Replica) found(f *finding.Finding) *Problem {
+	p := r.NewProblem(f)
+	switch {
+	case r.failsAt(f) || r.stopsAt(f):
+		p.Stops = true
+	case f.Code == finding.RecordsMissing && r.Plan != nil:
+		// Missing at the end: new records get the same offsets.
+		p.Lost = f.LastOffset >= r.Plan.LogEnd
+		p.Cut = p.Lost && !r.Plan.PastEnd.Any() && !slices.ContainsFunc(r.Findings, r.remains)
+	case f.Code == finding.RecordsMissing:
+		p.Lost = f.LastOffset >= r.Account.End
+		p.Cut = p.Lost
+	case f.Code == finding.PartitionStray:
+		p.Lost = f.Severity == finding.Error
+	default:
+		p.Harmless = r.mends(f)
+	}
+	return p
+}
+
+// remains reports whether a finding is damage that outlasts the start.
+func (r *Replica) remains(f *finding.Finding) bool {
+	return IsProblem(f) && f.Code.Area() == finding.AreaLog && !r.mends(f)
+}
+
+// stopsAt reports whether a finding stops the broker before or after the load of the log.
+func (r *Replica) stopsAt(f *finding.Finding) bool {
+	says := r.Dir.Says
+	switch f.Code {
+	case finding.PartitionDuplicate, finding.QuorumStateMalformed, finding.OwnerMismatch:
+		return f.Severity == finding.Error
+	case finding.TopicIDMismatch:
+		return r.Account.Topic != nil && r.Account.Topic.Name != r.Name.Topic
+	case finding.KRaftCheckpointMalformed:
+		snapshots := r.Partition.Checkpoints
+		return len(snapshots) > 0 && f.File == snapshots[len(snapshots)-1].Path
+	case finding.MetadataGap:
+		return f.Detail.LogStart != nil
+	case finding.MetadataReference:
+		return says.Broker.Role != evidence.RoleBroker
+	}
+	return f.Code == finding.RecordUndecodable && r.Name.IsMetadata()
+}
+
+// mends reports whether the start removes damage, or never reads it. What it loses on the
+// way is a problem of its own.
+func (r *Replica) mends(f *finding.Finding) bool {
+	area := f.Code.Area()
+	switch {
+	case f.Code == finding.KRaftCheckpointMalformed: // not the newest
+		return true
+	case f.Code == finding.SnapshotCRCMismatch, f.Code == finding.SnapshotSize, f.Code == finding.SnapshotVersion:
+		return true // deleted; the broker replays the log from an earlier one
+	case area != finding.AreaLog && area != finding.AreaIndex, r.Plan == nil, r.Dir.Says.Live:
+		return false
+	case r.setAside():
+		return true
+	}
+	log := logdir.SiblingPath(f.File, logdir.KindLog)
+	i := slices.IndexFunc(r.Plan.Decisions, func(d startup.Decision) bool { return d.File == filepath.Clean(log) })
+	if i < 0 {
+		return false
+	}
+	d := &r.Plan.Decisions[i]
+	if area == finding.AreaIndex {
+		return d.Action != startup.Keep
+	}
+	return d.Action == startup.Split && f.Code == finding.OffsetOverflow || d.Action != startup.Split && d.SizeAfter < d.SizeBefore && d.SizeAfter <= f.Position
+}

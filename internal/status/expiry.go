@@ -1,0 +1,94 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics"
+)
+
+// expiry finds out whether the first retention pass empties a partition. That is legal, so
+// it holds the start back only where server.properties is known and can still prevent it.
+func (s *Report) expiry(r *Replica) {
+	c, a := s.store.Config(r.Partition), r.Account
+	compacted := c.Topic == nil && (c.Cleaned || topics.IsInternal(r.Name.Topic))
+	if r.Dir.Says.Live || r.Partition.LogDir() == nil || r.Name.Marker != logdir.NoMarker || a.Fate != evidence.Stays || !c.Cleanup.Value.Delete || c.Remote.Value || compacted {
+		return
+	}
+	limits := retention.Limits{Ms: c.RetentionMs.Value, Bytes: c.RetentionBytes.Value}
+	limits.LogStart, _ = r.Partition.Checkpointed(logdir.KindLogStarts)
+	f := finding.At(finding.RetentionDue, r.Path)
+	f.Offset, f.LastOffset = max(a.Start, limits.LogStart), a.End-1
+	if f.LastOffset < f.Offset || !r.emptied(limits, s.options.Now) {
+		return
+	}
+	limit, setting := "retention.bytes=0", c.RetentionBytes
+	if limits.Bytes != 0 {
+		limit, setting = text.Period(time.Duration(limits.Ms)*time.Millisecond), c.RetentionMs
+	}
+	verb := "empties"
+	if !setting.Known {
+		verb = "may empty"
+	}
+	f.Message = fmt.Sprintf("retention %s %s right after the start (%s, from %s)", verb, r.Name, limit, setting.Source.Phrase())
+	f.Broker = "deletes all its segments about 30 seconds after the start"
+	r.Expires = &f
+	if c.BrokerKnown && (setting.Source == store.FromConfig || setting.Source == store.FromDefault) {
+		s.Doubts = append(s.Doubts, f)
+	}
+}
+
+// emptied reports whether retention deletes every segment that has batches. For most logs
+// the newest one settles that. The check reports files that can't be read.
+func (r *Replica) emptied(limits retention.Limits, now time.Time) bool {
+	var segments []retention.Segment
+	for _, s := range slices.Backward(r.Partition.Segments) {
+		end := r.Account.Ends[s.BaseOffset]
+		if end.Position == 0 {
+			continue
+		}
+		largest, err := retention.Largest(&s)
+		if err != nil || len(segments) == 0 && limits.Bytes != 0 && !limits.Expired(largest, now) {
+			return false
+		}
+		segments = append(segments, retention.Segment{End: end.Next, Size: end.Position, Largest: largest})
+	}
+	slices.Reverse(segments)
+	return retention.Due(segments, limits, now) == len(segments)
+}
+
+// Amount is a number of partition directories, and of the offsets in them.
+type Amount struct {
+	Partitions int   `json:"partitions"`
+	Records    int64 `json:"records"`
+}
+
+func (a *Amount) add(f *finding.Finding) {
+	a.Partitions++
+	a.Records += f.Records()
+}
+
+// Cautions returns what retention empties right after the start, and what earlier starts
+// have renamed to -stray.
+func (s *Report) Cautions() (expiring, strays Amount) {
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			if r.Expires != nil {
+				expiring.add(r.Expires)
+			}
+			for _, f := range r.Findings {
+				if f.Code == finding.StrayRecords {
+					strays.add(f)
+				}
+			}
+		}
+	}
+	return expiring, strays
+}

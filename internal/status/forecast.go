@@ -1,0 +1,179 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Forecast is what the next start does, for each partition and in all.
+type Forecast struct {
+	*Report
+	// Fates has the partitions of each log dir, Unknown those that can't be predicted.
+	Fates   map[*LogDir][]*Fate
+	Unknown []*Replica
+
+	Plans, Fails int
+	Lost         startup.Loss     // removed by the start
+	PastEnd      startup.Loss     // stays in files past the ends of logs
+	Missing      int64            // offsets that are lost already
+	After        map[string]int64 // records, by the action of an AfterStart
+	ToRead       int64            // bytes of logs that the start reads
+	// Damage means that something is or will be lost, or that the broker doesn't start.
+	Damage bool
+}
+
+// Fate is everything that happens to a partition.
+type Fate struct {
+	*startup.Plan
+	Replica *Replica
+	After   []AfterStart
+	// Missing counts the offsets that are lost already, from First to Last.
+	Missing, First, Last int64
+	// Interval and MaxIndexSize are the settings with which indexes are rebuilt.
+	Interval, MaxIndexSize store.Setting[int64]
+	// Findings are the reasons against the start that the plan doesn't show.
+	Findings []*finding.Finding
+}
+
+// AfterStart is what a broker does with records after it has loaded the logs.
+type AfterStart struct {
+	Action  string `json:"action"`  // delete, stray or truncate
+	Records int64  `json:"records"` // from the headers of all batches
+}
+
+// Truncate means that a follower removes records that its leader doesn't have.
+const Truncate = "truncate"
+
+// Damage reports whether the partition doesn't come up whole. Retention and truncation by
+// a follower are normal.
+func (f *Fate) Damage() bool {
+	worst := f.Replica.worst
+	return !f.Loads || f.Lost.Any() || f.PastEnd.Any() || f.Missing > 0 || f.Replica.Account.Fate == evidence.Stray || worst != nil && worst.Stops
+}
+
+// Forecast returns the forecast of a report that was read with Options.Forecast.
+func (s *Report) Forecast(ctx context.Context) *Forecast {
+	f := &Forecast{Report: s, Fates: map[*LogDir][]*Fate{}, Lost: startup.NoLoss(), PastEnd: startup.NoLoss(), After: map[string]int64{}}
+	f.Damage = slices.ContainsFunc(s.Problems, func(p *Problem) bool { return p.Stops || p.Lost })
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			if r.Err != nil {
+				f.Unknown = append(f.Unknown, r)
+			} else if r.existed() {
+				f.add(s.fateOf(ctx, r))
+			}
+		}
+	}
+	return f
+}
+
+func (f *Forecast) add(fate *Fate) {
+	f.Fates[fate.Replica.Dir] = append(f.Fates[fate.Replica.Dir], fate)
+	f.Plans++
+	f.Lost.Add(fate.Lost)
+	f.PastEnd.Add(fate.PastEnd)
+	f.Missing += fate.Missing
+	f.ToRead += fate.ToRead()
+	f.Damage = f.Damage || fate.Damage()
+	for _, a := range fate.After {
+		f.After[a.Action] += a.Records
+	}
+	if !fate.Loads {
+		f.Fails++
+	}
+}
+
+func (s *Report) fateOf(ctx context.Context, r *Replica) *Fate {
+	f := &Fate{Plan: r.Plan, Replica: r}
+	f.Missing, f.First, f.Last = r.Account.Gone()
+	if r.Partition == nil {
+		return f
+	}
+	config := s.store.Config(r.Partition)
+	f.Interval, f.MaxIndexSize = config.IndexInterval, config.MaxIndexSize
+	if r.Dir.Refusal != nil {
+		f.Plan = startup.Untouched(r.Partition, r.Plan.Options, r.Dir.Refusal)
+	}
+	for _, x := range r.Findings {
+		beyondLoad := r.stopsAt(x) || x.Code.Area() == finding.AreaStart || x.Code == finding.OwnerMismatch || isTail(x.Code) && r.remains(x)
+		if IsProblem(x) && beyondLoad && !r.failsAt(x) {
+			f.Findings = append(f.Findings, x)
+		}
+	}
+	action, from := string(r.Account.Fate), int64(0)
+	if leader := r.Leader(s.replicas[r.key()]); action == "" && leader != nil {
+		action, from = Truncate, r.TruncatedTo(leader)
+	}
+	if action != "" && from < r.Account.End {
+		n, err := r.count(ctx, from)
+		if err != nil {
+			s.Unread = append(s.Unread, err)
+		}
+		if n > 0 || action != Truncate {
+			f.After = []AfterStart{{action, n}}
+		}
+	}
+	return f
+}
+
+// Objections returns the reasons against a start that concern the log dir itself.
+func (d *LogDir) Objections() (all []*finding.Finding) {
+	for _, f := range d.Findings {
+		if d.found(f) != nil {
+			all = append(all, f)
+		}
+	}
+	for i := range d.doubts {
+		all = append(all, &d.doubts[i])
+	}
+	return all
+}
+
+// TruncatedTo returns the offset to which the replica truncates its log as a follower.
+func (r *Replica) TruncatedTo(leader *Replica) int64 {
+	to, ok := leaderepoch.Divergence(leader.Account.Epochs, leader.Account.End, r.Account.Epochs, r.Account.End)
+	if !ok {
+		return min(leader.Account.End, r.Account.End)
+	}
+	return to
+}
+
+// count counts the records from an offset on, by the headers of the batches.
+func (r *Replica) count(ctx context.Context, from int64) (records int64, err error) {
+	err = r.Partition.View(ctx, func(v *logdir.View) error {
+		for b, err := range v.Batches(logdir.ScanOptions{From: from, Headers: true}) {
+			if _, damaged := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damaged {
+				return err
+			}
+			if b != nil && b.LastOffset() >= from {
+				records += max(1, int64(b.Count))
+			}
+		}
+		return nil
+	})
+	return records, err
+}
+
+// Leader returns the replica among others that leads this one after the start, which is
+// the only one that was in sync. It returns nil if that isn't at hand or can't be predicted.
+func (r *Replica) Leader(others []*Replica) *Replica {
+	if len(r.Copies.InSync) != 1 || r.Copies.InSync[0] == r.Dir.Says.Node() {
+		return nil
+	}
+	i := slices.IndexFunc(others, func(o *Replica) bool {
+		return o.Dir.Says.Node() == r.Copies.InSync[0] && o.Name.Marker == logdir.NoMarker
+	})
+	if i < 0 {
+		return nil
+	}
+	return others[i]
+}

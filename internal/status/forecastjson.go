@@ -1,0 +1,181 @@
+package status
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+type startObject struct {
+	Type                string         `json:"type"`
+	Path                string         `json:"path"`
+	CleanShutdownMarker bool           `json:"cleanShutdownMarker"`
+	Clean               bool           `json:"clean"`
+	Partitions          int            `json:"partitions"`
+	RecoveryPoints      string         `json:"recoveryPoints"`
+	LogStarts           string         `json:"logStarts"`
+	Findings            []Objection    `json:"findings"`
+	Failure             *failureObject `json:"failure"`
+}
+
+type decisionObject struct {
+	Type       string           `json:"type"`
+	File       string           `json:"file"`
+	BaseOffset jsonvalue.Offset `json:"baseOffset"`
+	Action     startup.Action   `json:"action"`
+	SizeBefore int64            `json:"sizeBefore"`
+	SizeAfter  int64            `json:"sizeAfter"`
+	Position   jsonvalue.Offset `json:"position"`
+	Reason     string           `json:"reason"`
+	Message    string           `json:"message"`
+	Lost       lossObject       `json:"lost"`
+}
+
+type fateObject struct {
+	Type              string            `json:"type"`
+	Path              string            `json:"path"`
+	Partition         string            `json:"partition"`
+	Loads             bool              `json:"loads"`
+	Failure           *failureObject    `json:"failure"`
+	LogDirOffline     bool              `json:"logDirOffline"`
+	Clean             bool              `json:"clean"`
+	LogStartOffset    *int64            `json:"logStartOffset"`
+	LogEndOffset      *int64            `json:"logEndOffset"`
+	LastStableOffset  *int64            `json:"lastStableOffset"`
+	RecoveryPoint     *int64            `json:"recoveryPoint"`
+	Segments          []startup.Segment `json:"segments"`
+	Lost              lossObject        `json:"lost"`
+	IntactAfterDamage intactObject      `json:"intactAfterDamage"`
+	PastLogEnd        lossObject        `json:"pastLogEnd"`
+	BytesToRead       int64             `json:"bytesToRead"`
+	Forgotten         forgottenObject   `json:"forgotten"`
+	AlreadyLost       lossObject        `json:"alreadyLost"`
+	AfterStart        []AfterStart      `json:"afterStart"`
+	Copies            CopiesObject      `json:"copies"`
+	Findings          []Objection       `json:"findings"`
+	Expiring          int64             `json:"expiring"`
+	Interval          settingObject     `json:"interval"`
+	MaxIndexSize      settingObject     `json:"maxIndexSize"`
+	// The names of IntactAfterDamage and PastLogEnd in the first release.
+	IntactBehindDamage intactObject `json:"intactBehindDamage"`
+	BehindLogEnd       lossObject   `json:"behindLogEnd"`
+	Exit               int          `json:"exit"`
+}
+
+type lossObject struct {
+	Batches        jsonvalue.Offset `json:"batches"` // null if only offsets are known
+	Records        int64            `json:"records"`
+	Bytes          jsonvalue.Offset `json:"bytes"`
+	FirstOffset    jsonvalue.Offset `json:"firstOffset"`
+	LastOffset     jsonvalue.Offset `json:"lastOffset"`
+	FirstTimestamp jsonvalue.Offset `json:"firstTimestamp"`
+	LastTimestamp  jsonvalue.Offset `json:"lastTimestamp"`
+}
+
+type failureObject struct {
+	Class    string           `json:"class"`
+	Message  string           `json:"message"`
+	File     string           `json:"file"`
+	Position jsonvalue.Offset `json:"position"`
+	Reason   string           `json:"reason"`
+}
+
+type intactObject struct {
+	Batches int64 `json:"batches"`
+	Records int64 `json:"records"`
+}
+
+type forgottenObject struct {
+	Producers    int64 `json:"producers"`
+	Transactions int   `json:"transactions"`
+}
+
+type settingObject struct {
+	Value  int64         `json:"value"`
+	Source *store.Source `json:"source"`
+}
+
+// Exit returns the exit code of recovery.
+func (f *Forecast) Exit() int { return ExitFor(len(f.Unread) > 0, f.Damage) }
+
+// Each passes the JSON objects of the forecast to put, in the order of the output.
+func (f *Forecast) Each(names Names, put func(any)) {
+	for _, d := range f.Dirs {
+		if d.Judged {
+			put(d.object(names))
+		}
+		for _, fate := range f.Fates[d] {
+			for i := range fate.Decisions {
+				x := &fate.Decisions[i]
+				put(decisionObject{
+					Type: "recovery-decision", File: names.Path(x.File), BaseOffset: jsonvalue.Offset(x.BaseOffset), Action: x.Action, SizeBefore: x.SizeBefore,
+					SizeAfter: x.SizeAfter, Position: jsonvalue.Offset(x.Position), Reason: x.Reason, Message: names.Text(x.Text), Lost: loss(names, &x.Lost),
+				})
+			}
+			put(fate.object(names))
+		}
+	}
+}
+
+func (d *LogDir) object(names Names) startObject {
+	state := func(kind logdir.Kind) string {
+		if d.Says.Listing.Checkpoint(kind).Damaged() {
+			return "malformed"
+		}
+		return "used"
+	}
+	return startObject{
+		Type: "recovery-log-dir", Path: names.Path(d.Path), CleanShutdownMarker: d.Says.Clean, Clean: d.Clean, Partitions: d.Listed(),
+		RecoveryPoints: state(logdir.KindRecoveryPoints), LogStarts: state(logdir.KindLogStarts),
+		Failure: failure(names, d.Refusal), Findings: objections(names, d.Objections()...),
+	}
+}
+
+// Listed returns the number of chosen partition directories in the log dir.
+func (d *LogDir) Listed() int { return len(d.Replicas) - len(d.absent) }
+
+// Name returns the partition with its marker.
+func (f *Fate) Name() string {
+	if f.Marker == logdir.NoMarker {
+		return f.Partition
+	}
+	return filepath.Base(f.Path)
+}
+
+func (f *Fate) object(names Names) fateObject {
+	o := fateObject{
+		Type: "recovery-summary", Path: names.Path(f.Path), Partition: names.Partition(f.Name()), Loads: f.Loads, Failure: failure(names, f.Failure),
+		LogDirOffline: f.Failed(), Clean: f.Options.Clean, Segments: append([]startup.Segment{}, f.Segments...), Lost: loss(names, &f.Lost),
+		IntactAfterDamage: intactObject{f.Lost.IntactBatches, f.Lost.IntactRecords}, PastLogEnd: loss(names, &f.PastEnd), BytesToRead: f.ToRead(),
+		Forgotten:   forgottenObject{f.Forgotten.Producers, len(f.Forgotten.Transactions)},
+		AlreadyLost: lossObject{-1, names.Number(f.Missing), -1, number(names, f.First), number(names, f.Last), -1, -1},
+		AfterStart:  append([]AfterStart{}, f.After...), Copies: copiesObject(&f.Replica.Copies), Findings: objections(names, f.Findings...),
+		Interval:     settingObject{f.Interval.Value, orNull(f.Interval.Source)},
+		MaxIndexSize: settingObject{f.MaxIndexSize.Value, orNull(f.MaxIndexSize.Source)},
+		Exit:         ExitFor(false, f.Damage()),
+	}
+	o.IntactBehindDamage, o.BehindLogEnd = o.IntactAfterDamage, o.PastLogEnd
+	if x := f.Replica.Expires; x != nil {
+		o.Expiring = names.Number(x.Records())
+	}
+	if f.Loads {
+		o.LogStartOffset, o.LogEndOffset = new(names.Number(f.LogStart)), new(names.Number(f.LogEnd))
+		o.LastStableOffset, o.RecoveryPoint = new(names.Number(f.LastStable)), new(names.Number(f.RecoveryPoint))
+	}
+	return o
+}
+
+func loss(names Names, x *startup.Loss) lossObject {
+	return lossObject{jsonvalue.Offset(x.Batches), x.Records, jsonvalue.Offset(x.Bytes),
+		number(names, x.FirstOffset), number(names, x.LastOffset), number(names, x.FirstTime), number(names, x.LastTime)}
+}
+
+func failure(names Names, f *startup.Failure) *failureObject {
+	if f == nil {
+		return nil
+	}
+	return &failureObject{f.SimpleClass(), names.Text(f.Message), names.Path(f.File), jsonvalue.Offset(f.Position), f.Reason}
+}

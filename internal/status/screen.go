@@ -1,0 +1,190 @@
+package status
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// Screen is all that status shows, as the objects of its JSON. A bundle stores it.
+type Screen struct {
+	Problems []ProblemObject
+	Object
+}
+
+// Object is the verdict.
+type Object struct {
+	Type       string           `json:"type"`
+	Paths      int              `json:"paths"`
+	BrokerID   jsonvalue.Offset `json:"brokerId"`
+	State      State            `json:"state"`
+	Start      When             `json:"start"`
+	Reason     *string          `json:"reason"`
+	Partitions int              `json:"partitions"`
+	Count      int              `json:"problems"`
+	Notes      int64            `json:"notes"`
+	BytesRead  int64            `json:"bytesRead"`
+	BytesTotal int64            `json:"bytesTotal"`
+	Command    *string          `json:"command"`
+	Full       bool             `json:"full"`
+	Live       bool             `json:"live"`
+	Clean      bool             `json:"clean"`
+	LastWrite  jsonvalue.Offset `json:"lastWrite"` // epoch seconds
+	LogDirs    []DirObject      `json:"logDirs"`
+	Elsewhere  int              `json:"unseenLogDirs"`
+	Unseen     []int32          `json:"unseenBrokers"`
+	Doubts     []Objection      `json:"doubts"`
+	Expiring   Amount           `json:"expiring"`
+	Strays     Amount           `json:"strays"`
+	Exit       int              `json:"exit"`
+}
+
+// DirObject identifies a log dir.
+type DirObject struct {
+	Path        string           `json:"path"`
+	NodeID      jsonvalue.Offset `json:"nodeId"`
+	ClusterID   *string          `json:"clusterId"`
+	DirectoryID *statefile.UUID  `json:"directoryId"`
+	Mode        *evidence.Mode   `json:"mode"`
+}
+
+// ProblemObject is a Problem.
+type ProblemObject struct {
+	Type        string           `json:"type"`
+	Partition   *string          `json:"partition"`
+	Path        string           `json:"path"`
+	Code        finding.Code     `json:"code"`
+	Severity    string           `json:"severity"`
+	Records     jsonvalue.Offset `json:"records"`
+	Bytes       jsonvalue.Offset `json:"bytes"`
+	FirstOffset jsonvalue.Offset `json:"firstOffset"`
+	LastOffset  jsonvalue.Offset `json:"lastOffset"`
+	Copies      CopiesObject     `json:"copies"`
+	Why         string           `json:"why"`
+	File        string           `json:"file"`
+	Message     string           `json:"message"`
+	Action      Action           `json:"action"`
+	Command     *string          `json:"command"`
+}
+
+// CopiesObject is an evidence.Copies.
+type CopiesObject struct {
+	Known  bool             `json:"known"`
+	Leader jsonvalue.Offset `json:"leader"`
+	InSync []int32          `json:"inSync"`
+	Others []int32          `json:"others"`
+}
+
+// Objection is a finding that speaks against a start.
+type Objection struct {
+	Code     finding.Code `json:"code"`
+	Severity string       `json:"severity"`
+	File     string       `json:"file"`
+	Message  string       `json:"message"`
+}
+
+// Names rewrite what may be private in an object.
+type Names interface {
+	Path(string) string
+	Partition(string) string // the name of a directory
+	Text(string) string
+	Number(int64) int64 // from a damaged file
+}
+
+// Verbatim are the Names that change nothing.
+var Verbatim Names = verbatim{}
+
+type verbatim struct{}
+
+func (verbatim) Path(s string) string      { return s }
+func (verbatim) Partition(s string) string { return s }
+func (verbatim) Text(s string) string      { return s }
+func (verbatim) Number(n int64) int64      { return n }
+
+// The exit codes that objects state.
+const (
+	exitFailed = 1
+	exitDamage = 3
+)
+
+// ExitFor returns the exit code of an answer that is incomplete, or that shows damage.
+func ExitFor(unread, damage bool) int {
+	switch {
+	case unread:
+		return exitFailed
+	case damage:
+		return exitDamage
+	}
+	return 0
+}
+
+// Screen returns the objects of a report, with or without the commands of its advice.
+func (s *Report) Screen(names Names, commands bool) *Screen {
+	screen := &Screen{Object: Object{
+		Type: "status", Paths: len(s.Dirs), BrokerID: jsonvalue.Offset(s.BrokerID), State: s.State, Start: s.Start, Reason: orNull(names.Text(s.Reason)),
+		Partitions: s.Replicas, Count: len(s.Problems), Notes: s.Checked.Infos, BytesRead: s.ReadBytes, BytesTotal: s.LogBytes,
+		Exit: ExitFor(len(s.Unread) > 0, s.Failing()), Full: s.Full(), Live: s.Live, Clean: s.Clean, LastWrite: jsonvalue.Offset(s.LastWrite.Unix()),
+		LogDirs: []DirObject{}, Unseen: append([]int32{}, s.Unseen()...), Doubts: []Objection{},
+	}}
+	screen.Expiring, screen.Strays = s.Cautions()
+	if commands {
+		screen.Command = orNull(s.Next.Line())
+	}
+	for i := range s.Doubts {
+		screen.Doubts = append(screen.Doubts, objections(names, &s.Doubts[i])...)
+	}
+	for _, d := range s.Dirs {
+		meta := d.Says.Listing.Meta().Value
+		screen.LogDirs = append(screen.LogDirs, DirObject{names.Path(d.Path), jsonvalue.Offset(meta.ID()), meta.ClusterID, meta.DirectoryID, orNull(d.Says.Broker.Mode)})
+		if slices.Index(d.Says.Broker.Dirs, d.Says.Listing) == 0 {
+			screen.Elsewhere += len(d.Says.Elsewhere())
+		}
+	}
+	for _, p := range s.Problems {
+		o := ProblemObject{
+			Type: "problem", Path: names.Path(p.Path), Code: p.Code, Severity: p.Severity.String(),
+			Records: number(names, p.Records), Bytes: jsonvalue.Offset(p.Bytes), FirstOffset: number(names, p.FirstOffset), LastOffset: number(names, p.LastOffset),
+			Copies: copiesObject(&p.Copies), Action: p.Action, Why: names.Text(p.Why), File: names.Path(p.Finding.File), Message: names.Text(p.Finding.Message),
+		}
+		if p.Partition != "" {
+			o.Partition = new(names.Partition(p.Partition))
+		}
+		if commands {
+			o.Command = orNull(p.Step.Line())
+		}
+		screen.Problems = append(screen.Problems, o)
+	}
+	return screen
+}
+
+// Each passes the objects to put, in the order of the output.
+func (s *Screen) Each(put func(any)) {
+	for i := range s.Problems {
+		put(&s.Problems[i])
+	}
+	put(&s.Object)
+}
+
+func objections(names Names, findings ...*finding.Finding) []Objection {
+	all := make([]Objection, len(findings))
+	for i, f := range findings {
+		all[i] = Objection{f.Code, f.Severity.String(), names.Path(f.File), names.Text(f.Message)}
+	}
+	return all
+}
+
+func copiesObject(c *evidence.Copies) CopiesObject {
+	return CopiesObject{c.Known, jsonvalue.Offset(c.Leader), append([]int32{}, c.InSync...), append([]int32{}, c.Others...)}
+}
+
+func number(names Names, n int64) jsonvalue.Offset { return jsonvalue.Offset(names.Number(n)) }
+
+func orNull[S ~string](s S) *S {
+	if s == "" {
+		return nil
+	}
+	return &s
+}

@@ -1,0 +1,203 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+type recoveryView struct {
+	p *Printer
+	*status.Forecast
+	all bool
+}
+
+// Recovery shows the forecast of a start. all also lists the partitions that it doesn't change.
+func (p *Printer) Recovery(f *status.Forecast, all bool) {
+	p.unread(f.Report)
+	p.Exit(f.Exit())
+	for _, d := range f.Dirs {
+		if d.Says.Live {
+			p.Note("%s: a broker is running on it; this is about a start after a crash right now", d.Path)
+		}
+	}
+	switch r := (recoveryView{p, f, all}); p.Format {
+	case JSON:
+		f.Each(status.Verbatim, p.Object)
+	case HTML:
+		r.page()
+	case Table:
+		r.table()
+	default:
+		r.text()
+	}
+}
+
+func (r recoveryView) table() {
+	var rows [][]string
+	for _, d := range r.Dirs {
+		for _, line := range recoveryObjections(d) {
+			r.p.Note("%s: %s", d.Path, line)
+		}
+		for _, f := range r.Fates[d] {
+			rows = append(rows, recoveryRow(f))
+		}
+	}
+	r.p.Table([]string{"partition", "segments", "bytes", "firstOffset", "endOffset", "lostBatches", "lostRecords", "lostBytes", "verdict"}, rows)
+}
+
+func recoveryRow(f *status.Fate) []string {
+	var bytes int64
+	for _, s := range f.Segments {
+		bytes += s.Size
+	}
+	verdict, first, end := "loads", text.Int(f.LogStart), text.Int(f.LogEnd)
+	switch {
+	case !f.Loads:
+		verdict, first, end = "fails: "+f.Failure.SimpleClass(), "-", "-"
+	case f.Lost.Any():
+		verdict = "loses data"
+	case f.PastEnd.Any():
+		verdict = "ends too early"
+	case f.Missing > 0:
+		verdict = "already lost data"
+	case len(f.After) > 0:
+		verdict = "loads; then " + f.After[0].Action
+	case len(f.Findings) > 0:
+		verdict = string(f.Findings[0].Code)
+	}
+	return []string{f.Name(), text.Int(len(f.Segments)), text.Int(bytes), first, end, text.Int(f.Lost.Batches), text.Int(f.Lost.Records), text.Int(f.Lost.Bytes), verdict}
+}
+
+// recoveryStop says after what kind of stop a log dir is loaded.
+func recoveryStop(d *status.LogDir) string {
+	const unclean = "an unclean stop: the broker reads all segments from the recovery points on"
+	switch {
+	case d.Clean:
+		return "a clean stop: the broker doesn't check the contents"
+	case d.Says.Clean:
+		return unclean + " (--unclean ignores the clean-shutdown marker)"
+	}
+	return unclean
+}
+
+// recoveryObjections says what is wrong with a log dir itself.
+func recoveryObjections(d *status.LogDir) (lines []string) {
+	if d.Refusal != nil {
+		lines = append(lines, "THE BROKER DOES NOT START, and changes no partition here: "+exceptionLine(d.Refusal.Error()))
+	}
+	for _, f := range d.Objections() {
+		if d.Refusal == nil || d.Refusal.File != f.File {
+			lines = append(lines, objectionText(f))
+		}
+	}
+	return lines
+}
+
+func objectionText(f *finding.Finding) string {
+	message := f.Message
+	if f.Code.Area() != finding.AreaStart && !strings.Contains(message, f.File) {
+		message = filepath.Base(f.File) + ": " + message
+	}
+	if f.Severity < finding.Error {
+		return fmt.Sprintf("%s (%s)", message, f.Code)
+	}
+	return fmt.Sprintf("%s; %s (%s)", message, f.Broker, f.Code)
+}
+
+// reading says how much the start reads, and how long one thread takes for that.
+func (r recoveryView) reading() string {
+	const rate = 200 << 20 // bytes per second, for a disk that does nothing else
+	line := "the start reads " + text.Size(r.ToRead) + " of logs: "
+	switch d := time.Duration(r.ToRead/rate) * time.Second; {
+	case d < time.Minute:
+		return line + "less than a minute"
+	case d < 2*time.Hour:
+		return line + fmt.Sprintf("about %d minutes at 200 MB/s", int(d.Minutes())+1)
+	default:
+		return line + fmt.Sprintf("about %d hours at 200 MB/s", int(d.Hours()+0.5))
+	}
+}
+
+// totals returns the summary for people. A partition whose outcome is unknown
+// doesn't count as one without losses.
+func (r recoveryView) totals() string {
+	var parts []string
+	add := func(n int64, format string) {
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf(format, text.Count(n, "record")))
+		}
+	}
+	if r.Fails > 0 {
+		parts = append(parts, fmt.Sprintf("%s of %d can't be loaded", text.Count(r.Fails, "partition"), r.Plans))
+	}
+	if lost := r.Lost; lost.Any() {
+		lost.FirstOffset = -1 // offsets of several partitions don't add up
+		parts = append(parts, lossText(&lost))
+	}
+	add(r.Missing, "already lost: %s")
+	if r.PastEnd.Any() {
+		parts = append(parts, fmt.Sprintf("%s, %s are after a log end", text.Count(r.PastEnd.Batches, "batch"), text.Count(r.PastEnd.Records, "record")))
+	}
+	add(r.After[string(evidence.Delete)], "%s will be deleted")
+	add(r.After[string(evidence.Stray)], "%s will be renamed to -stray")
+	add(r.After[status.Truncate], "%s will be truncated")
+	total := cmp.Or(strings.Join(parts, "; "), r.nothingLost())
+	switch unknown := "the outcome for " + text.Count(len(r.Unknown), "partition") + " can't be predicted"; {
+	case len(r.Unknown) == 0:
+		return total
+	case r.Plans == 0:
+		return unknown
+	default:
+		return unknown + "; for the others: " + total
+	}
+}
+
+// nothingLost promises no more than is known.
+func (r recoveryView) nothingLost() string {
+	if expiring, _ := r.Cautions(); r.Start != status.Yes || expiring.Partitions > 0 {
+		return "loading the logs loses no records"
+	}
+	return "nothing is lost"
+}
+
+// retention describes the partitions that the first retention pass empties, or returns "".
+func (r recoveryView) retention() string {
+	for _, d := range r.Dirs {
+		for _, replica := range d.Replicas {
+			if replica.Expires == nil {
+				continue
+			}
+			all, _ := r.Cautions()
+			line := replica.Expires.Message
+			if all.Partitions > 1 {
+				line += ", and " + text.Count(all.Partitions-1, "more partition")
+			}
+			return line + ": " + text.Count(all.Records, "record") + "; see kafsck explain " + string(finding.RetentionDue)
+		}
+	}
+	return ""
+}
+
+// step returns what to do.
+func (r recoveryView) step() advice.Step {
+	switch {
+	case r.Start != status.Yes:
+		return advice.Do("don't start the broker yet: "+r.Reason, r.Next.Commands...)
+	case len(r.Problems) > 0 && r.Problems[0].Action == status.Start && !r.Problems[0].Harmless:
+		return advice.Do("start the broker: " + r.Problems[0].Why)
+	case r.Lost.Any():
+		return advice.Do("the start loses no intact records: start the broker")
+	case len(r.p.Paths) == 0:
+		return advice.Do("start the broker")
+	}
+	return advice.Do("start the broker; to check the contents that it doesn't read", advice.Kafsck("sanity-check").Paths(r.p.Paths...))
+}

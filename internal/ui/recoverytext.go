@@ -1,0 +1,320 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/page"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const recoveryMetadataNote = "the controllers' own log: they load it, always as after an unclean stop, and then its newest snapshot"
+
+// exceptionLine returns the first line of a stack trace, without the package of its class.
+func exceptionLine(s string) string {
+	s, _, _ = strings.Cut(s, "\n")
+	if class, _, ok := strings.Cut(s, ": "); ok && strings.HasSuffix(class, "Exception") {
+		return s[strings.LastIndexByte(class, '.')+1:]
+	}
+	return s
+}
+
+// fateSection is the text about one partition.
+type fateSection struct {
+	lines []string
+	quiet bool  // no records are lost, now or by the start
+	stake int64 // records at stake
+}
+
+func (s *fateSection) line(format string, args ...any) {
+	s.lines = append(s.lines, fmt.Sprintf(format, args...))
+}
+
+func (r recoveryView) text() {
+	var sections []fateSection
+	for _, d := range r.Dirs {
+		if d.Judged {
+			r.p.Line("%s: %s, %s", text.Quote(d.Path), text.Count(d.Listed(), "partition"), recoveryStop(d))
+		}
+		for _, line := range recoveryObjections(d) {
+			r.p.Line("  %s", text.Quote(line))
+		}
+		for _, f := range r.Fates[d] {
+			if d.Refusal == nil || r.all { // else it is the same for all of them
+				sections = append(sections, r.describe(fateView{f}))
+			}
+		}
+	}
+	r.writeSections(sections)
+	r.p.Line("\nin all: %s", r.totals())
+	if line := r.retention(); line != "" {
+		r.p.Lines(text.Quote(line))
+	}
+	if r.ToRead > 0 {
+		r.p.Lines(r.reading())
+	}
+	if !r.p.Packed {
+		r.p.Next(r.step())
+	}
+}
+
+type fateView struct{ *status.Fate }
+
+// harmless reports whether no records are lost, now or by the start.
+func (f fateView) harmless() bool {
+	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
+}
+
+func (r recoveryView) describe(f fateView) fateSection {
+	p := f.Plan
+	s := fateSection{quiet: f.harmless(), stake: f.atStake()}
+	name := f.Name()
+	if len(r.Dirs) > 1 && r.BrokerID < 0 {
+		name = p.Path // several brokers have the partition
+	}
+	s.line("%s: %s", text.Quote(name), text.Quote(f.verdict()))
+	if f.deleted() {
+		return s
+	}
+	switch {
+	case p.Metadata:
+		s.line("  note      %s", recoveryMetadataNote)
+	case p.Marker == logdir.Future:
+		s.line("  note      the broker is moving this copy here: the move continues after the start")
+	}
+	s.decisions(p)
+	if f.ToRead() > 0 && f.Interval.Source != store.FromDefault {
+		s.line("  note      the broker rebuilds indexes with an interval of %d bytes, from %s", f.Interval.Value, f.Interval.Source.Phrase())
+	}
+	for _, x := range f.remarks() {
+		s.line("  %-9s %s", x.word, text.Quote(x.text))
+	}
+	if p.Lost.IntactBatches > 0 {
+		s.line("  the lost data includes %s with %s that are intact", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record"))
+	}
+	return s
+}
+
+// fateRemark describes records that are affected by something other than a decision
+// about a file.
+type fateRemark struct {
+	word, text string
+	state      page.State
+}
+
+func (f fateView) remarks() (all []fateRemark) {
+	if f.PastEnd.Any() {
+		all = append(all, fateRemark{"past end", pastEndText(&f.PastEnd), page.Damaged})
+	}
+	if f.Forgotten.Any() {
+		all = append(all, fateRemark{"forget", forgottenText(&f.Forgotten), page.Warned})
+	}
+	for _, m := range f.Replica.Account.Missing {
+		all = append(all, fateRemark{"missing", strings.TrimPrefix(lossOffsets(m.First, m.Last), ", ") + "; the proof is in " + proof(&m), page.Damaged})
+	}
+	for _, a := range f.After {
+		all = append(all, fateRemark{"then", afterText(a), page.Warned})
+	}
+	for _, x := range f.Findings {
+		all = append(all, fateRemark{x.Severity.String(), objectionText(x), page.Damaged})
+	}
+	if x := f.Replica.Expires; x != nil {
+		all = append(all, fateRemark{"then", x.Message, page.Noted})
+	}
+	return all
+}
+
+// deleted reports whether the broker deletes the directory. What it does with the
+// files before doesn't matter then.
+func (f fateView) deleted() bool {
+	return f.Loads && len(f.After) > 0 && f.After[0].Action == string(evidence.Delete)
+}
+
+// verdict returns the outcome for the partition, in one line.
+func (f fateView) verdict() string {
+	if f.deleted() {
+		return afterText(f.After[0])
+	}
+	if f.Loads {
+		return fmt.Sprintf("log start %d, log end %d, %s; %s", f.LogStart, f.LogEnd, text.Count(len(f.Segments), "segment"), f.outcome())
+	}
+	then := "the broker stops"
+	if f.Failed() {
+		then = "the log dir goes offline"
+	}
+	return "DOES NOT LOAD, " + then + ": " + exceptionLine(f.Failure.Error())
+}
+
+// outcome returns the loss for the headline, whatever its cause.
+func (f fateView) outcome() string {
+	switch {
+	case f.Lost.Any():
+		return lossText(&f.Lost)
+	case f.Missing > 0:
+		return "already lost: " + text.Count(f.Missing, "record")
+	case f.PastEnd.Any():
+		return "it ends too early"
+	case len(f.After) > 0, f.Forgotten.Any(), len(f.Findings) > 0, f.Replica.Expires != nil:
+		return "loading it loses no records"
+	}
+	return "nothing is lost"
+}
+
+// atStake counts the records that are lost or can't be read. A problem that keeps
+// the broker from starting outranks any number.
+func (f fateView) atStake() int64 {
+	if !f.Loads {
+		return math.MaxInt64
+	}
+	return f.Lost.Records + f.PastEnd.Records + f.Missing
+}
+
+// proof returns the strongest evidence that offsets are missing.
+func proof(m *evidence.Missing) string {
+	best := slices.MaxFunc(m.Claims, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
+	return filepath.Base(best.File) + ": " + best.Says
+}
+
+func afterText(a status.AfterStart) string {
+	switch a.Action {
+	case string(evidence.Delete):
+		return "the broker deletes the directory about a minute after the start: " + text.Count(a.Records, "record")
+	case string(evidence.Stray):
+		return "the cluster doesn't know the partition, so the broker renames the directory to -stray: " + text.Count(a.Records, "record")
+	}
+	return "if this broker is a follower, it truncates what the leader doesn't have: " + text.Count(a.Records, "record")
+}
+
+// decisions describes what happens to the files. Decisions that are harmless and
+// alike are only counted.
+func (s *fateSection) decisions(p *startup.Plan) {
+	quiet := map[startup.Action]int64{}
+	for i := 0; i < len(p.Decisions); i++ {
+		d := &p.Decisions[i]
+		if d.Action == startup.Keep && d.Position < 0 || d.Action == startup.Recover {
+			quiet[d.Action]++
+			continue
+		}
+		more := 0
+		for sameStep(d, p.Decisions[i+1:]) {
+			more++
+			i++
+		}
+		s.decision(d, more, d.Lost == p.Lost)
+	}
+	if n := quiet[startup.Recover]; n > 0 {
+		s.line("  recover   %s: the broker reads them to the end and rebuilds their indexes", text.Count(n, "segment"))
+	}
+	if n := quiet[startup.Keep]; n > 0 {
+		s.line("  keep      %s: not read", text.Count(n, "segment"))
+	}
+}
+
+// sameStep reports whether the next decision needs no line of its own.
+func sameStep(d *startup.Decision, rest []startup.Decision) bool {
+	return len(rest) > 0 && rest[0].Action == d.Action && rest[0].Reason == d.Reason &&
+		rest[0].Position < 0 && !d.Lost.Any() && !rest[0].Lost.Any()
+}
+
+// decision describes what happens to a file. If it is the only loss, the headline has
+// the numbers.
+func (s *fateSection) decision(d *startup.Decision, more int, only bool) {
+	where := ""
+	switch d.Action {
+	case startup.Truncate:
+		where = fmt.Sprintf(" at position %d of %d", d.Position, d.SizeBefore)
+	case startup.Split, startup.Keep:
+		where = fmt.Sprintf(" at position %d", d.Position)
+	}
+	lost := ""
+	if d.Lost.Any() && !only {
+		lost = "; " + lossText(&d.Lost)
+	}
+	detail := ""
+	if d.Text != "" {
+		detail = " (" + text.Quote(exceptionLine(d.Text)) + ")"
+	}
+	if more > 0 {
+		where += fmt.Sprintf(" and %d more", more)
+	}
+	s.line("  %-9s %s%s: %s%s%s", d.Action, text.Quote(filepath.Base(d.File)), where, d.Reason, detail, lost)
+}
+
+// pastEndText describes data that stays in the file after the end of the log.
+func pastEndText(x *startup.Loss) string {
+	return fmt.Sprintf("%s, %s%s, stay in the file after the log end: fetches of them fail, and new records get the same offsets",
+		text.Count(x.Batches, "batch"), text.Count(x.Records, "record"), lossOffsets(x.FirstOffset, x.LastOffset))
+}
+
+// forgottenText describes what the broker no longer knows, and the consequence.
+func forgottenText(f *startup.Forgotten) string {
+	s := text.Count(f.Producers, "producer") + ": there is no producer snapshot, and after a clean stop the broker doesn't replay the log"
+	if n := int64(len(f.Transactions)); n > 0 {
+		s += fmt.Sprintf("; the records of %s become visible, even if the transaction is aborted later", text.Count(n, "open transaction"))
+	}
+	return s
+}
+
+// lossText describes a loss for people.
+func lossText(x *startup.Loss) string {
+	if !x.Any() {
+		return "nothing is lost"
+	}
+	s := text.Size(x.Bytes) + " lost"
+	if x.Batches > 0 {
+		s = fmt.Sprintf("%s, %s, %s", text.Count(x.Batches, "batch"), text.Count(x.Records, "record"), s)
+	}
+	s += lossOffsets(x.FirstOffset, x.LastOffset)
+	if x.FirstTime >= 0 {
+		s += fmt.Sprintf(", times %s to %s", text.Time(x.FirstTime), text.Time(x.LastTime))
+	}
+	return s
+}
+
+// writeSections writes the text about the partitions. On a terminal the worst come
+// last, where people look; otherwise first. Partitions that don't change are only
+// counted.
+func (r recoveryView) writeSections(sections []fateSection) {
+	var loud []fateSection
+	for _, s := range sections {
+		if r.all || !s.quiet || len(sections) == 1 {
+			loud = append(loud, s)
+		}
+	}
+	slices.SortStableFunc(loud, func(a, b fateSection) int { return cmp.Compare(b.stake, a.stake) })
+	worstLast := r.p.terminal
+	if worstLast {
+		slices.Reverse(loud)
+	}
+	if n := len(sections) - len(loud); n > 0 {
+		noun := "partition"
+		if len(loud) > 0 {
+			noun = "other partition"
+		}
+		r.p.Line("%s: %s (--all lists them)", text.Count(n, noun), r.nothingLost())
+	}
+	for _, s := range loud {
+		for _, line := range s.lines {
+			r.p.Line("%s", line)
+		}
+	}
+}
+
+func lossOffsets(first, last int64) string {
+	switch {
+	case first < 0:
+		return ""
+	case last <= first:
+		return fmt.Sprintf(", offset %d", first)
+	}
+	return fmt.Sprintf(", offsets %d to %d", first, last)
+}

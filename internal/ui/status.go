@@ -1,0 +1,295 @@
+package ui
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// statusRows is the height of the smallest terminal in use, without the next prompt.
+const statusRows = 23
+
+// Status shows a report: on one screen, unless all problems are asked for.
+func (p *Printer) Status(r *status.Report, all bool) {
+	p.unread(r)
+	next := r.Next
+	if p.Packed {
+		next = advice.Step{}
+	}
+	p.Screen(r.Screen(status.Verbatim, !p.Packed), next, all)
+}
+
+// unread reports the files that could not be read. Opened has reported the paths.
+func (p *Printer) unread(r *status.Report) {
+	p.StopProgress()
+	for _, err := range r.Unread {
+		if !errors.As(err, new(*store.PathError)) {
+			p.Failed(err)
+		}
+	}
+}
+
+// Screen shows the state, whether to start the broker, the worst problems, what was not
+// read, and the next step.
+func (p *Printer) Screen(s *status.Screen, next advice.Step, all bool) {
+	if p.Exit(s.Exit); p.JSON() {
+		s.Each(p.Object)
+		return
+	}
+	v := statusView{p, s}
+	head := slices.Concat(v.whose(all),
+		v.verdict(map[status.State]style{status.Damaged: red, status.Sound: green, status.Unchecked: bold}[s.State], "  state   ", v.state()),
+		v.start())
+	foot := slices.Concat([]string{""}, v.remarks(), v.next(next))
+	p.Lines(head...)
+	if rows := max(3, statusRows-len(head)-len(foot)-2); all {
+		v.problems(len(s.Problems))
+	} else {
+		v.problems(rows)
+	}
+	p.Lines(foot...)
+}
+
+type statusView struct {
+	p *Printer
+	*status.Screen
+}
+
+// whose describes the log dirs and their ids.
+func (v statusView) whose(all bool) []string {
+	var nodes, clusters, modes, paths, directories []string
+	once := func(list *[]string, item string) {
+		if !slices.Contains(*list, item) {
+			*list = append(*list, item)
+		}
+	}
+	if v.BrokerID >= 0 {
+		once(&nodes, text.Int(v.BrokerID))
+	}
+	for _, d := range v.LogDirs {
+		paths = append(paths, d.Path)
+		if d.NodeID >= 0 {
+			once(&nodes, text.Int(d.NodeID))
+		}
+		if d.ClusterID != nil {
+			once(&clusters, "cluster "+*d.ClusterID)
+		}
+		if d.Mode != nil {
+			once(&modes, string(*d.Mode))
+		}
+		if d.DirectoryID != nil && (all || len(v.LogDirs) == 1) {
+			directories = append(directories, "dir "+d.DirectoryID.String())
+		}
+	}
+	line := text.Count(len(paths), "log dir")
+	if v.Elsewhere > 0 {
+		line += fmt.Sprintf(" (the broker has %d more)", v.Elsewhere)
+	}
+	if line += ": " + strings.Join(paths, " "); len(paths) == 0 {
+		line = "in the bundle " + strings.Join(v.p.Paths, " ")
+	}
+	if len(nodes) > 0 {
+		line = text.Plural(len(nodes), "broker") + " " + strings.Join(nodes, " ") + ", " + line
+	}
+	lines := []string{text.Cut(text.Quote(line), v.p.width)}
+	if len(clusters) == 0 {
+		return lines
+	}
+	return append(lines, v.wrap("  ids     ", strings.Join(slices.Concat(modes, clusters, directories), ", "))...)
+}
+
+// wrap breaks a sentence at the edge of a terminal, and leaves it whole elsewhere.
+func (v statusView) wrap(label, sentence string) []string {
+	return text.Wrap(label, strings.Repeat(" ", max(4, len(label))), text.Quote(sentence), v.p.width)
+}
+
+// verdict colours a sentence up to its first punctuation mark.
+func (v statusView) verdict(how style, label, sentence string) []string {
+	lines := v.wrap(label, sentence)
+	word := sentence[:strings.IndexAny(sentence+";", ":;,")]
+	lines[0] = strings.Replace(lines[0], label+word, label+v.p.paint(how, word), 1)
+	for i := 1; i < len(lines); i++ {
+		lines[i] = text.Shorten(lines[i], cmp.Or(v.p.width, len(lines[i]))) // a long path
+	}
+	return lines
+}
+
+func (v statusView) state() string {
+	word := "no problem in what was read"
+	switch {
+	case v.State == status.Damaged:
+		word = "DAMAGED"
+	case v.Count > 0 || len(v.Doubts) > 0 || v.Strays.Partitions > 0:
+		word = "no damage in what was read"
+	case v.State == status.Sound:
+		word = "healthy"
+	}
+	switch {
+	case v.Live:
+		return word + "; a broker is running"
+	case v.Clean:
+		return word + "; stopped cleanly"
+	case v.LastWrite < 0:
+		return word + "; not stopped cleanly"
+	}
+	return word + "; not stopped cleanly, last write " + time.Unix(int64(v.LastWrite), 0).UTC().Format(time.DateTime) + " UTC"
+}
+
+func (v statusView) start() []string {
+	const label = "  start?  "
+	switch reason := *cmp.Or(v.Reason, new("")); {
+	case v.Start == status.Yes:
+		return v.verdict(green, label, "yes")
+	case reason == status.Running:
+		return v.verdict(bold, label, "no: "+reason)
+	case v.Start == status.No:
+		return v.verdict(red, label, "NO: "+reason)
+	default:
+		return v.verdict(yellow, label, "not yet: "+reason)
+	}
+}
+
+// problems writes a table with at most so many lines below its header.
+func (v statusView) problems(most int) {
+	list := v.Problems
+	if len(list) == 0 {
+		return
+	}
+	if len(list) > most {
+		list = list[:most-1]
+	}
+	named := make(map[string]int)
+	for i := range v.Problems {
+		named[*cmp.Or(v.Problems[i].Partition, new(""))]++
+	}
+	rows := [][4]string{{"PARTITION", "PROBLEM", "AT STAKE", "WHAT TO DO"}}
+	for i := range list {
+		x, name := &list[i], list[i].Path
+		if x.Partition != nil && named[*x.Partition] == 1 { // else several brokers have the problem
+			name = *x.Partition
+		}
+		rows = append(rows, [4]string{text.Quote(name), text.Quote(string(x.Code)), statusStake(x), text.Quote(statusToDo(x))})
+	}
+	var widths [4]int
+	for _, row := range rows {
+		for i, cell := range row {
+			widths[i] = max(widths[i], text.Width(cell))
+		}
+	}
+	if v.p.width > 0 {
+		widths[0] = min(widths[0], max(20, v.p.width-widths[1]-widths[2]-widths[3]-2*len(widths)))
+	}
+	v.p.Line("")
+	for _, row := range rows {
+		line := fmt.Sprintf("  %-*s  %-*s  %-*s  %s", widths[0], text.Shorten(row[0], widths[0]), widths[1], row[1], widths[2], row[2], row[3])
+		v.p.Lines(text.Cut(strings.TrimRight(line, " "), v.p.width))
+	}
+	if left := len(v.Problems) - len(list); left > 0 {
+		v.p.Line("  and %s more: --all lists them", text.Number(left))
+	}
+}
+
+func statusStake(x *status.ProblemObject) string {
+	switch {
+	case x.Code.Area() == finding.AreaIndex && x.Bytes < 0: // its offsets may be garbage
+		return "lookups"
+	case x.Records > 0:
+		return text.Count(x.Records, "record")
+	case x.Severity == finding.Error.String() && x.Partition != nil && x.Action != status.Start:
+		return "unknown"
+	}
+	return "-"
+}
+
+func statusToDo(x *status.ProblemObject) string {
+	if (x.Action == status.Save || x.Action == status.Start) && !strings.HasPrefix(x.Why, string(x.Action)) {
+		return string(x.Action) + ": " + x.Why
+	}
+	return x.Why
+}
+
+// remarks says what is fine, what is legal but may be unwanted, and what the verdict covers.
+func (v statusView) remarks() (lines []string) {
+	add := func(format string, args ...any) { lines = append(lines, v.wrap("  ", fmt.Sprintf(format, args...))...) }
+	if fine := v.fine(); fine != "" {
+		add("%s", fine)
+	}
+	if a := v.Expiring; a.Partitions > 0 {
+		add("retention may empty %s after the start: see kafsck recovery", text.Count(a.Partitions, "partition"))
+	}
+	if a := v.Strays; a.Partitions > 0 {
+		add("not served: %s in -stray directories; kafsck salvage saves them", text.Count(a.Records, "record"))
+	}
+	var unseen []string
+	for _, node := range v.Unseen {
+		unseen = append(unseen, text.Int(node))
+	}
+	switch {
+	case len(unseen) > 5:
+		add("not seen: the replicas on %d other brokers; they may differ", len(unseen))
+	case len(unseen) > 0:
+		add("not seen: the replicas on %s %s; they may differ", text.Plural(len(unseen), "broker"), text.List(unseen, "and"))
+	case slices.ContainsFunc(v.LogDirs, func(d status.DirObject) bool { return d.Mode != nil && *d.Mode == evidence.ZooKeeper }):
+		add("not seen: replicas on other brokers, and the ids and configs in ZooKeeper")
+	}
+	switch {
+	case v.Full:
+		add("read: all of %s", text.Size(v.BytesTotal))
+	case v.BytesRead >= v.BytesTotal:
+		add("read: what the next start reads. Everything: --full")
+	default:
+		add("read: %s of %s, what the next start reads. Everything: --full", text.Size(v.BytesRead), text.Size(v.BytesTotal))
+	}
+	return lines
+}
+
+// fine counts the partitions without a problem, and the notes.
+func (v statusView) fine() (line string) {
+	fine := v.Partitions
+	for i := range v.Problems {
+		if v.Problems[i].Partition != nil {
+			fine--
+		}
+	}
+	switch {
+	case fine <= 0:
+		return ""
+	case fine == v.Partitions:
+		line = text.Count(fine, "partition") + ", no problem"
+	case fine == 1:
+		line = "1 other partition has no problem"
+	default:
+		line = text.Number(fine) + " other partitions have no problem"
+	}
+	if v.Notes > 0 {
+		line += fmt.Sprintf(" (%s: kafsck sanity-check --notes)", text.Count(v.Notes, "note"))
+	}
+	return line
+}
+
+func (v statusView) next(step advice.Step) []string {
+	switch {
+	case step.IsZero():
+		return nil
+	case len(step.Commands) == 0:
+		return v.wrap("next: ", step.Reason)
+	}
+	lines := v.p.CommandLines("next: ", step)
+	if step.Reason != "" {
+		lines = append(v.wrap("", stepReason(step)+":"), lines...)
+	}
+	if slices.ContainsFunc(step.Commands, func(c advice.Command) bool { return slices.Contains(c, advice.Out) }) {
+		lines = append(lines, "Replace OUT by a new directory outside of every log dir.")
+	}
+	return lines
+}

@@ -1,0 +1,125 @@
+package sanity
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+// Survey is a check for kafsck's own commands that also returns what the model of a
+// broker and the evidence say. All three share one view of each partition.
+type Survey struct {
+	// Quick reads only what a start reads, and the ends of all logs and indexes.
+	Quick bool
+	// Around also checks the log dirs around the partitions that were named.
+	Around bool
+	// Plans asks for the plan of every partition, even if that reads a log again.
+	Plans bool
+	// Unclean and NoRecoveryPoint ignore the clean-shutdown marker and the recovery
+	// points. CrashAlone ignores both for the partitions that were named.
+	Unclean, NoRecoveryPoint, CrashAlone bool
+}
+
+// Surveyed is a log dir without its partitions, or one partition.
+type Surveyed struct {
+	Path     string
+	Findings []*finding.Finding
+
+	// Dir is set for a log dir. Findings include those of its Absent partitions.
+	Dir    *logdir.Dir
+	Doubts []finding.Finding
+	Absent []*evidence.Account
+
+	// Partition and Account are nil if the partition could not be listed.
+	Partition *logdir.Partition
+	Account   *evidence.Account
+	// Plan is nil with a PlanErr, or if the check shows that the log loads as it is.
+	Plan    *startup.Plan
+	PlanErr error
+}
+
+// Run passes the log dirs and partitions of the store to visit, each log dir before its
+// partitions. An error of visit ends the run.
+func (o Survey) Run(ctx context.Context, s *store.Store, visit func(*Surveyed) error) (Summary, error) {
+	c := newChecker(s, Options{Apart: true})
+	c.survey, c.surveying = o, true
+	return c.run(ctx, func(r *unitResult) error {
+		if r.stopped {
+			return nil
+		}
+		u := &Surveyed{Path: r.path, Findings: r.report.findings, Dir: r.dir, Doubts: r.doubts, Absent: r.absent}
+		if p := r.partition; p != nil {
+			u.Partition, u.Account, u.Plan, u.PlanErr = p.p, p.account, p.plan, p.planErr
+		}
+		return visit(u)
+	})
+}
+
+// quick is the check of Survey.Quick. The model reads the logs that a start recovers.
+func (p *partitionCheck) quick() {
+	p.names()
+	p.orphans()
+	p.partitionMetadata()
+	p.leaderEpochs()
+	p.quorum()
+	found, err := QuickIndexes(p.ctx, p.p, Options{KafkaVersion: p.c.store.Version()})
+	if err != nil {
+		p.report.unreadable(p.p.Path, -1, err)
+	}
+	for _, f := range found {
+		p.addOnce(f)
+	}
+	if n := len(p.p.Checkpoints); n > 0 {
+		p.kraftCheckpoint(&p.p.Checkpoints[n-1])
+	}
+	p.metadataStart()
+	p.start()
+}
+
+// addOnce reports a finding of a second reader of a file, unless the first one has it, or
+// a running broker explains it.
+func (p *partitionCheck) addOnce(f finding.Finding) {
+	known := slices.ContainsFunc(p.report.findings, func(o *finding.Finding) bool {
+		return o.File == f.File && o.Position == f.Position && o.Code == f.Code
+	})
+	if !known && (!p.env.live || !p.p.Excuse(&f)) {
+		p.report.add(f)
+	}
+}
+
+// coordinator reads a partition as its coordinator does after a start
+// (CoordinatorLoaderImpl, TransactionStateManager.loadTransactionMetadata).
+func (p *partitionCheck) coordinator(v *logdir.View) {
+	topic := topics.ForDirectory(p.p.Dir.String())
+	if topic == topics.None || topic == topics.ClusterMetadata || p.env.marker != logdir.NoMarker || p.env.live {
+		return
+	}
+	var file string
+	fold := newFolder(p.report)
+	start, _ := p.p.Checkpointed(logdir.KindLogStarts)
+	reader := topiclog.Reader{Topic: topic, Last: topiclog.All, Visitor: topiclog.Visitor{
+		File: func(e logdir.Entry) { file = e.Path },
+		Finding: func(f finding.Finding) {
+			if p.c.survey.Quick && f.Code != finding.RecordMalformed && len(p.report.findings) < finding.MostOfCode {
+				p.addOnce(f)
+			}
+		},
+		Record: func(r *topiclog.Record) {
+			if r.Damaged() && r.Offset >= start {
+				f := r.Finding(file, r.Batch)
+				f.Code, f.Broker = finding.RecordUndecodable, "the coordinator can't load the partition: its groups or transactions don't work"
+				fold.once(f)
+			}
+		},
+	}}
+	if err := reader.Read(p.ctx, v, v.Logs()); err != nil && p.c.survey.Quick {
+		p.report.unreadable(p.p.Path, -1, err)
+	}
+}
