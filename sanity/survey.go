@@ -80,7 +80,17 @@ func (p *partitionCheck) quick() {
 		p.kraftCheckpoint(&p.p.Checkpoints[n-1])
 	}
 	p.metadataStart()
-	p.start()
+	if p.start(); p.plan == nil {
+		return
+	}
+	for i := range p.plan.Decisions {
+		d := &p.plan.Decisions[i]
+		if code, ok := finding.ParseCode(d.Reason); ok && d.Position >= 0 && d.Lost.Any() {
+			f := finding.At(code, d.File)
+			f.Position, f.Message, f.Broker = d.Position, d.Text, "recovery truncates the log here"
+			p.addOnce(f)
+		}
+	}
 }
 
 // addOnce reports a finding of a second reader of a file, unless the first one has it, or
