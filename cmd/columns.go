@@ -85,3 +85,9 @@ func clockText(ms int64) string {
 	}
 	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
 }
+
+const formatCSV = "csv"
+
+func notNil[T any](list []T) []T { return append([]T{}, list...) }
+
+func idList(ids []int32) string { return strings.Join(namesOf(ids), ",") }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"math"
 	"strings"
 	"testing"
 
@@ -40,16 +39,5 @@ func TestInterruptedOutputEndsWithALine(t *testing.T) {
 	}
 	if rest := lines[len(lines)-1]; rest != "" || len(lines) < 100 {
 		t.Errorf("%d lines, and %q", len(lines), rest)
-	}
-}
-
-func TestAgeOfImpossibleTimes(t *testing.T) {
-	for ms, want := range map[int64]string{
-		90_000:        ", begun 1m30s before the newest record",
-		math.MaxInt64: ", begun 9223372036854775807 ms before the newest record",
-	} {
-		if got := ageText(&ms); got != want {
-			t.Errorf("%d: %s", ms, got)
-		}
 	}
 }

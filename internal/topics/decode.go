@@ -27,8 +27,9 @@ type Decoded struct {
 	// or ErrNoKey.
 	Err error
 
-	reason  string           // the text of Kafka's tool for Err
-	printed *message.Message // the value that it prints: Value, or one of an unknown version
+	reason  string             // the text of Kafka's tool for Err
+	printed *message.Message   // the value that it prints: Value, or one of an unknown version
+	buffers *[2]message.Buffer // for the key and the value
 }
 
 // Error describes which part of a record is damaged, and how.
@@ -62,7 +63,18 @@ var errShort = errors.New("shorter than a version")
 // Decode decodes one record. offset is only used in texts; nil means null. The
 // result aliases key and value. t must not be None.
 func (t Topic) Decode(offset int64, key, value []byte) *Decoded {
-	d := &Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value}
+	return new(Decoder).decode(t, offset, key, value)
+}
+
+// Decoder decodes one record after the other in the same memory.
+type Decoder struct {
+	decoded Decoded
+	buffers [2]message.Buffer
+}
+
+func (c *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
+	d := &c.decoded
+	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &c.buffers}
 	switch t {
 	case ClusterMetadata, RemoteLogMetadata:
 		d.framed()
@@ -96,12 +108,12 @@ func (d *Decoded) keyed() {
 		return
 	}
 	d.Type = t.name
-	m, _, err := t.key.Read(rest, 0)
-	if err != nil {
+	m := &d.buffers[0]
+	if _, err := t.key.ReadInto(m, rest, 0); err != nil {
 		d.fail("key", err, "Could not read record with version %d from key's buffer due to: %s.", id, kafkaText(err))
 		return
 	}
-	d.Key = &m
+	d.Key = &m.Message
 	if d.RawValue != nil {
 		d.keyedValue(t)
 	}
@@ -119,12 +131,12 @@ func (d *Decoded) keyedValue(t recordType) {
 		d.reason = fmt.Sprintf("Found an unknown record version %d for %d type", version, t.id)
 		return
 	}
-	m, _, err := t.value.Read(rest, version)
-	if err != nil {
+	m := &d.buffers[1]
+	if _, err := t.value.ReadInto(m, rest, version); err != nil {
 		d.fail("value", err, "Could not read record with version %d from value's buffer due to: %s.", version, kafkaText(err))
 		return
 	}
-	d.Value, d.printed = &m, &m
+	d.Value, d.printed = &m.Message, &m.Message
 }
 
 func cutInt16(b []byte) (int16, []byte, bool) {

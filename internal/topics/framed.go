@@ -55,20 +55,21 @@ func AppendFramed(dst []byte, m *message.Message) []byte {
 }
 
 func (d *Decoded) framedValue(t recordType, rest []byte) {
-	m, n, err := t.value.Read(rest, d.Version)
+	m := &d.buffers[1].Message
+	n, err := t.value.ReadInto(&d.buffers[1], rest, d.Version)
 	switch left := len(rest) - n; {
 	case err != nil:
 		d.fail("value", err, "Failed to deserialize record with type %d", d.TypeID)
 	case left > 0:
 		d.fail("value", fmt.Errorf("%d bytes are left over", left), "Found %d byte(s) of garbage after %d", left, d.TypeID)
 	default:
-		d.printed = &m
+		d.printed = m
 	}
 	switch {
 	case !t.value.Valid.Has(d.Version):
 		d.Err = &message.UnknownVersionError{Type: t.name, Version: d.Version}
 	case d.Err == nil:
-		d.Value = &m
+		d.Value = m
 	}
 }
 

@@ -5,13 +5,17 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // DecodeRecord decodes a record of a log. The result aliases the record's bytes.
 func (t Topic) DecodeRecord(r *recordbatch.Record) *Decoded {
-	return t.Decode(r.Offset, present(r.HasKey, r.Key), present(r.HasValue, r.Value))
+	return new(Decoder).Decode(t, r)
+}
+
+// Decode is DecodeRecord, but its result is only valid until the next call.
+func (c *Decoder) Decode(t Topic, r *recordbatch.Record) *Decoded {
+	return c.decode(t, r.Offset, present(r.HasKey, r.Key), present(r.HasValue, r.Value))
 }
 
 // present distinguishes an empty key or value from a missing one.
@@ -28,8 +32,8 @@ func present(has bool, b []byte) []byte {
 // Damaged reports whether the topic's coordinator couldn't read the record either.
 // A record of a newer type or version is not damaged.
 func (d *Decoded) Damaged() bool {
-	var damaged *Error
-	return errors.As(d.Err, &damaged) || errors.Is(d.Err, ErrNoKey)
+	_, damaged := errors.AsType[*Error](d.Err)
+	return damaged || errors.Is(d.Err, ErrNoKey)
 }
 
 // Finding returns the finding for a damaged record, in batch b of a file.

@@ -2,101 +2,132 @@ package transactions
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"maps"
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/advice/shell"
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
-// openTransactions returns the open transactions by first offset, and sets the
-// offsets of the summary. It uses the state of the broker after a start. Without a
-// start, or if the log doesn't load, it uses the log.
-func (s *scan) openTransactions() ([]*running, error) {
-	open := slices.Collect(maps.Values(s.open))
-	s.summary.LogEndOffset, s.summary.LastStableOffset = s.end, s.end
-	plan := s.log.Start
-	if plan == nil || !plan.Loads {
-		for _, t := range open {
-			s.summary.LastStableOffset = min(s.summary.LastStableOffset, t.FirstOffset)
-		}
-		return byOffset(open), nil
-	}
-	s.summary.LogEndOffset, s.summary.LastStableOffset = plan.LogEnd, plan.LastStable
-	open = open[:0]
-	for _, e := range plan.Producers.Snapshot() {
-		if !e.InTransaction() {
-			continue
-		}
-		t := s.open[e.ProducerID]
-		delete(s.open, e.ProducerID)
-		if t == nil || t.FirstOffset != e.CurrentTxnFirstOffset {
-			if s.first >= 0 && e.CurrentTxnFirstOffset >= s.first && !s.summary.Damaged {
-				if err := s.ghost(plan, &e); err != nil {
-					return nil, err
-				}
-				continue
-			}
-			if t == nil {
-				t = &running{began: -1, Transaction: Transaction{
-					Type: "transaction", Partition: s.log.Name, ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch,
-					LastOffset: e.LastOffset, State: Open, CoordinatorEpoch: e.CoordinatorEpoch,
-				}}
-			}
-			t.FirstOffset, t.FromSnapshot = e.CurrentTxnFirstOffset, new(s.snapshot(plan))
-		}
-		open = append(open, t)
-	}
-	if plan.Forgotten.NotReplayed {
-		s.summary.Forgotten = int64(len(s.open))
-	}
-	return byOffset(open), nil
+// brokerState is what a broker believes after its start.
+type brokerState struct {
+	end, lastStable int64
+	open            []statefile.ProducerEntry
+	snapshot        string // the path of the one that it loads first
+	notReplayed     bool
 }
 
-func byOffset(open []*running) []*running {
-	slices.SortFunc(open, func(a, b *running) int {
+// afterStart returns nil if only the log counts: for a single file, for a partition
+// that is being deleted, and for one that doesn't load. A partition that is alone and
+// has snapshots is taken as stopped cleanly.
+func (s *source) afterStart(ctx context.Context, v *logdir.View) (b *brokerState, err error) {
+	if s.one != nil || v.Dir.Marker == logdir.Delete {
+		return nil, nil
+	}
+	o := s.store.Start(v.Partition)
+	if o.Brief = true; v.LogDir() == nil || !v.HasName {
+		o.Clean = len(v.Snapshots) > 0
+	}
+	plan, err := startup.Partition(ctx, v.Partition, o)
+	if err != nil || !plan.Loads {
+		return nil, err
+	}
+	b = &brokerState{end: plan.LogEnd, lastStable: plan.LastStable, notReplayed: plan.Forgotten.NotReplayed}
+	if _, some := plan.Producers.FirstUndecidedOffset(); some {
+		for _, e := range plan.Producers.Snapshot() {
+			if e.InTransaction() {
+				b.open = append(b.open, e)
+			}
+		}
+	}
+	for _, e := range v.Snapshots {
+		if e.File.BaseOffset <= plan.LogEnd {
+			b.snapshot = e.Path
+		}
+	}
+	return b, nil
+}
+
+// finish adds the open transactions and the offsets to the report.
+func (s *scan) finish() *Report {
+	r := &s.report
+	if s.broker != nil {
+		s.believed()
+	} else {
+		r.LogEndOffset, r.LastStableOffset = s.end, s.end
+		for _, t := range s.open {
+			r.OpenList, r.LastStableOffset = append(r.OpenList, r.transaction(t, Open)), min(r.LastStableOffset, t.first)
+		}
+	}
+	slices.SortFunc(r.OpenList, func(a, b *Transaction) int {
 		return cmp.Or(cmp.Compare(a.FirstOffset, b.FirstOffset), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
-	return open
-}
-
-// snapshot returns the path of the snapshot that the broker loads first.
-func (s *scan) snapshot(plan *startup.Plan) string {
-	for _, e := range slices.Backward(s.log.Snapshots) {
-		if e.File.BaseOffset <= plan.LogEnd {
-			return e.Path
+	for _, t := range r.OpenList {
+		if r.BlockedBy == nil && r.LastStableOffset < r.LogEndOffset {
+			r.BlockedBy = &t.ProducerID
+		}
+		if step := r.Abort(t); !step.IsZero() {
+			t.Abort = new(step.Line())
 		}
 	}
-	return ""
+	r.Open, r.Ghosts, r.Producers = int64(len(r.OpenList)), int64(len(r.GhostList)), int64(s.state.Len())
+	return r
 }
 
-// ghost reports a transaction that is open for the broker but contradicted by the
-// log.
-func (s *scan) ghost(plan *startup.Plan, e *statefile.ProducerEntry) error {
-	s.summary.Ghosts++
-	if s.summary.BlockedBy == nil && e.CurrentTxnFirstOffset == plan.LastStable {
-		s.summary.BlockedBy = &e.ProducerID
+// believed compares the transactions that are open for the broker with the log.
+func (s *scan) believed() {
+	r, b := &s.report, s.broker
+	r.LogEndOffset, r.LastStableOffset = b.end, b.lastStable
+	for _, e := range b.open {
+		t, inLog := s.open[e.ProducerID]
+		delete(s.open, e.ProducerID)
+		if !inLog {
+			t = txn{producer: e.ProducerID, epoch: e.ProducerEpoch, first: -1, last: e.LastOffset, began: -1, coordinatorEpoch: e.CoordinatorEpoch}
+		}
+		full := r.transaction(t, Open)
+		switch first := e.CurrentTxnFirstOffset; {
+		case t.first == first:
+		case s.first >= 0 && first >= s.first && !r.Damaged:
+			s.ghost(e)
+			continue
+		default:
+			full.FirstOffset, full.FromSnapshot = first, &b.snapshot
+		}
+		r.OpenList = append(r.OpenList, full)
 	}
-	if s.options.Ghost == nil {
-		return nil
+	if b.notReplayed {
+		r.Forgotten = int64(len(s.open))
 	}
-	return s.options.Ghost(&Ghost{
-		Type: "ghost", Partition: s.log.Name, File: s.snapshot(plan),
+}
+
+// ghost reports a transaction that is open for the broker but contradicted by the log.
+func (s *scan) ghost(e statefile.ProducerEntry) {
+	r := &s.report
+	if r.BlockedBy == nil && e.CurrentTxnFirstOffset == r.LastStableOffset {
+		r.BlockedBy = &e.ProducerID
+	}
+	r.GhostList = append(r.GhostList, Ghost{
+		Type: "ghost", Partition: r.Partition, File: s.broker.snapshot,
 		ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch, FirstOffset: e.CurrentTxnFirstOffset,
 		Message: fmt.Sprintf("open since offset %d, but the log has no transaction of this producer that begins there and is open", e.CurrentTxnFirstOffset),
 	})
 }
 
-// abortCommand returns the command that ends a transaction in a running cluster:
-// the tool finds the producer and its epochs by the first offset that the broker
-// knows. It returns nil if the directory's name has no topic.
-func (s *scan) abortCommand(first int64) *string {
-	if logdir.CheckTopic(s.log.Topic) != nil {
-		return nil
+// Abort returns the step that ends an open transaction in a running cluster: the tool
+// finds the producer and its epochs by the first offset. It is the zero step if the
+// directory is not that of a topic's partition.
+func (r *Report) Abort(t *Transaction) advice.Step {
+	dir := r.scan.partition.Dir
+	if logdir.CheckTopic(dir.Topic) != nil || dir.Marker == logdir.Delete {
+		return advice.Step{}
 	}
-	return new(fmt.Sprintf("kafka-transactions.sh --bootstrap-server HOST:PORT abort %s --partition %d --start-offset %d",
-		shell.Flag("--topic", s.log.Topic), s.log.Partition, first))
+	return advice.Do("if its producer is gone, abort it", advice.Run("kafka-transactions.sh", "--bootstrap-server", "HOST:PORT", "abort").
+		Flag("--topic", dir.Topic).Flag("--partition", text.Int(dir.Partition)).Flag("--start-offset", text.Int(t.FirstOffset)))
 }
+
+// RemoveGhosts returns the step that makes the broker believe the log.
+func (r *Report) RemoveGhosts() advice.Step { return advice.RebuildSnapshots(r.scan.partition.Path) }

@@ -3,15 +3,13 @@
 package transactions
 
 import (
-	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/broker/startup"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -22,21 +20,7 @@ func TestMarkerThatIsDeletedMeanwhile(t *testing.T) {
 	marker := batchtest.Marker(1, 1000, 7, 0, true, 0).Encode()
 	for _, live := range []bool{true, false} {
 		path := locktest.Partition(t, live, map[string][]byte{"00000000000000000000.log": data, "00000000000000000001.log": marker})
-		p, err := logdir.OpenPartition(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		picture, err := p.Hold((*logdir.Partition).Logs)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer picture.Close()
-		log := Of(picture)
-		log.Reading = func(r io.ReaderAt) io.ReaderAt {
-			locktest.Remove(t, filepath.Join(path, "00000000000000000001.log"))
-			return r
-		}
-		s, err := Scan(t.Context(), log, Options{Ended: true})
+		s, err := readOne(t, path, storetest.AtFirstRead(func() { locktest.Remove(t, filepath.Join(path, "00000000000000000001.log")) }))
 		if live && (err != nil || s.Open != 0 || s.Committed != 1) || !live && err == nil {
 			t.Errorf("broker %v: %+v %v", live, s, err)
 		}
@@ -49,27 +33,13 @@ func TestMarkerThatIsDeletedMeanwhile(t *testing.T) {
 func TestMarkerThatArrivesMeanwhile(t *testing.T) {
 	data := batchtest.NewBatch(0, 1000, batchtest.KV("k", "v")).WithProducer(7, 0, 0).WithAttributes(batchtest.AttrTransactional).Encode()
 	path := locktest.Partition(t, true, map[string][]byte{"00000000000000000000.log": data})
-	p, err := logdir.OpenPartition(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, picture, err := startup.Pictured(t.Context(), p, startup.Options{
-		Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20, Brief: true,
-		Reading: func(r io.ReaderAt) io.ReaderAt {
-			marker := batchtest.Marker(1, 1000, 7, 0, true, 0).Encode()
-			if err := os.WriteFile(filepath.Join(path, "00000000000000000000.log"), append(data[:len(data):len(data)], marker...), 0o600); err != nil {
-				t.Error(err)
-			}
-			return r
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer picture.Close()
-	log := Of(picture)
-	log.Start = plan
-	if s, err := Scan(t.Context(), log, Options{}); err != nil || s.Open != 1 || s.Committed != 0 || s.Ghosts != 0 || s.LogEndOffset != 1 {
+	s, err := readOne(t, path, storetest.AtFirstRead(func() {
+		marker := batchtest.Marker(1, 1000, 7, 0, true, 0).Encode()
+		if err := os.WriteFile(filepath.Join(path, "00000000000000000000.log"), slices.Concat(data, marker), 0o600); err != nil {
+			t.Error(err)
+		}
+	}))
+	if err != nil || s.Open != 1 || s.Committed != 0 || s.Ghosts != 0 || s.LogEndOffset != 1 {
 		t.Errorf("%+v %v", s, err)
 	}
 }

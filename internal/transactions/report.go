@@ -81,19 +81,3 @@ type Summary struct {
 	LargestTimestamp int64 `json:"largestTimestamp"`
 	Damaged          bool  `json:"damaged"` // whether markers may be missing
 }
-
-// Options choose what to report about a partition.
-type Options struct {
-	// Visit is called for the open transactions by first offset. With Ended it is
-	// first called for the ended ones, in the order of their markers. That needs a
-	// second pass over the log.
-	Visit func(*Transaction) error
-	Ended bool
-	// Ghost is called for transactions that are only in a snapshot, Producer for
-	// the state of each producer at the end. Both may be nil.
-	Ghost    func(*Ghost) error
-	Producer func(*Producer) error
-	// Refused is called for batches that a broker would refuse to replay; that
-	// counts as damage.
-	Refused func(file string, position, offset int64, thrown error) error
-}

@@ -3,152 +3,111 @@ package transactions
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Log is the log to scan: its segments in order, and its snapshots.
-type Log struct {
-	Name      string // topic-partition
-	Topic     string // "" if the path isn't named like a partition
-	Partition int32
-	Segments  []logdir.Segment
-	Snapshots []logdir.Entry
-	// Start is the state of the broker after a start; nil if it wasn't determined.
-	Start *startup.Plan
-	// Reading, if not nil, wraps each file that is read.
-	Reading ratelimit.Reading
-
-	picture *logdir.Picture // opens the logs; nil means from disk
+// txn is a transaction in its small form, since there may be millions.
+type txn struct {
+	producer, first, last int64
+	began                 int64 // timestamp; −1 for none
+	batches, records      int64
+	coordinatorEpoch      int32
+	epoch                 int16
+	aborted               bool
 }
 
-// Of returns the log of a partition directory. The picture must contain the logs of
-// its segments.
-func Of(p *logdir.Picture) *Log {
-	l := &Log{Name: p.Path, Segments: p.Segments, Snapshots: p.Snapshots, picture: p}
-	if p.HasName {
-		l.Name, l.Topic, l.Partition = p.Dir.String(), p.Dir.Topic, p.Dir.Partition
-	}
-	return l
-}
-
-// running is a transaction in progress.
-type running struct {
-	Transaction
-	began int64 // timestamp; −1 for none
-}
-
+// scan replays a log. If a marker is damaged, its transaction stays open, as it does
+// for a broker.
 type scan struct {
-	log     *Log
-	options Options
-	state   *producerstate.State
-	summary Summary
-	open    map[int64]*running
-	first   int64 // offset of the log's first batch; −1 before that
-	newest  int64 // the largest timestamp, if it is already known
-	end     int64
+	source
+	report Report
+	state  *producerstate.State
+	broker *brokerState // nil if no start counts
+	open   map[int64]txn
+	first  int64 // offset of the log's first batch; −1 before that
+	end    int64
+	err    error
+
+	onEnded func(txn) // may be nil
+	kept    [][]txn
+	dropped bool // there were too many to keep
 }
 
-// Scan reports the transactions of a log. Damage of the log is only recorded in the
-// summary: if a marker is damaged, its transaction stays open, as it does for a
-// broker.
-func Scan(ctx context.Context, log *Log, o Options) (*Summary, error) {
-	s := &scan{
-		log: log, options: o, state: producerstate.New(kafkaversion.Latest, 0), open: make(map[int64]*running), first: -1,
-		summary: Summary{Type: "transactions-summary", Partition: log.Name, LargestTimestamp: -1},
-	}
-	s.state.Partition = log.Name
-	if o.Ended {
-		// The age of a transaction is relative to the end of the log, which must be
-		// known before the first one is reported.
-		quiet := Options{}
-		whole, err := Scan(ctx, log, quiet)
-		if err != nil {
-			return nil, err
-		}
-		s.newest = whole.LargestTimestamp
-	}
-	for i := range log.Segments {
-		if log.Segments[i].Log == nil {
-			continue
-		}
-		if err := s.segment(ctx, &log.Segments[i]); err != nil {
-			return nil, err
-		}
-	}
-	return s.finish()
+func newScan(from source) *scan {
+	s := &scan{source: from, state: producerstate.New(kafkaversion.Latest, 0), open: map[int64]txn{}, first: -1}
+	s.report = Report{Summary: Summary{Type: "transactions-summary", Partition: from.name(), LargestTimestamp: -1}, scan: s}
+	s.state.Partition = s.report.Partition
+	return s
 }
 
-func (s *scan) segment(ctx context.Context, segment *logdir.Segment) error {
-	f, size, err := s.log.picture.Open(segment.Log.Path)
+// all reads the batches of a view that begin before an offset.
+func (s *scan) all(v *logdir.View, end int64) {
+	file := ""
+	for b, err := range v.Batches(logdir.ScanOptions{Logs: s.logs(v), Begin: func(log *logdir.Entry) { file = log.Path }}) {
+		switch _, damage := errors.AsType[*recordbatch.CorruptError](err); {
+		case damage:
+			s.report.Damaged = true
+		case err != nil:
+			s.err = err
+			return
+		case b.BaseOffset() < end:
+			s.batch(file, b)
+		}
+	}
+}
+
+// chunk takes the batches that the check has read.
+func (s *scan) chunk(file string, chunk *recordbatch.Chunk, err error) bool {
 	if err != nil {
-		return err
+		s.err = fmt.Errorf("%s: %w", file, err)
+		return false
 	}
-	defer func() { _ = f.Close() }()
-	r := s.log.Reading.Of(f)
-	s.end = max(s.end, segment.BaseOffset)
-	scanner := recordbatch.NewScanner(r, size, recordbatch.Options{File: segment.Log.Path, Base: segment.BaseOffset})
-	for b, err := range scanner.Batches() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err != nil {
-			var damage *recordbatch.CorruptError
-			if !errors.As(err, &damage) {
-				return err
-			}
-			s.summary.Damaged = true
-			continue
-		}
-		if err := s.batch(segment.Log.Path, b); err != nil {
-			return err
+	defer chunk.Release()
+	for i := range chunk.Items {
+		if item := &chunk.Items[i]; item.Err != nil {
+			s.report.Damaged = true
+		} else {
+			s.batch(file, &item.Batch)
 		}
 	}
-	return nil
+	return true
 }
 
-func (s *scan) batch(file string, b *recordbatch.Batch) error {
+const mostRefused = 100
+
+func (s *scan) batch(file string, b *recordbatch.Batch) {
 	if s.first < 0 {
 		s.first = b.BaseOffset()
 	}
 	s.end = max(s.end, b.LastOffset()+1)
-	s.summary.LargestTimestamp = max(s.summary.LargestTimestamp, b.MaxTimestamp)
+	s.report.LargestTimestamp = max(s.report.LargestTimestamp, b.MaxTimestamp)
 	if b.IsLegacy() || b.ProducerID < 0 {
-		return nil
+		return
 	}
-	before, _ := s.state.Producer(b.ProducerID)
-	outcome, thrown := s.state.Append(b)
-	if thrown != nil {
-		s.summary.Damaged = true
-		if s.options.Refused != nil {
-			return s.options.Refused(file, b.Position, b.BaseOffset(), thrown)
+	t, open := s.open[b.ProducerID]
+	if !open && b.IsTransactional() {
+		before, _ := s.state.Producer(b.ProducerID)
+		t = txn{producer: b.ProducerID, first: b.BaseOffset(), began: began(b), coordinatorEpoch: before.CoordinatorEpoch}
+	}
+	t.epoch, t.last = b.ProducerEpoch, b.LastOffset()
+	switch outcome, thrown := s.state.Append(b); {
+	case thrown != nil:
+		if s.report.Damaged = true; len(s.report.Refused) < mostRefused {
+			s.report.Refused = append(s.report.Refused,
+				fmt.Errorf("%s: position %d offset %d: a broker does not replay this batch: %w", file, b.Position, b.BaseOffset(), thrown))
 		}
-		return nil
+	case outcome.Completed && open:
+		t.last, t.aborted = outcome.Txn.LastOffset, outcome.Txn.Aborted
+		s.completed(t)
+	case !b.IsControl() && (open || outcome.Started):
+		t.batches, t.records = t.batches+1, t.records+int64(b.Count)
+		s.open[b.ProducerID] = t
 	}
-	if b.IsControl() {
-		if outcome.Completed {
-			return s.completed(b, outcome.Txn)
-		}
-		return nil
-	}
-	if outcome.Started {
-		s.open[b.ProducerID] = &running{began: began(b), Transaction: Transaction{
-			Type: "transaction", Partition: s.log.Name, ProducerID: b.ProducerID, FirstOffset: b.BaseOffset(),
-			State: Open, CoordinatorEpoch: before.CoordinatorEpoch,
-		}}
-	}
-	if t := s.open[b.ProducerID]; t != nil {
-		t.ProducerEpoch = b.ProducerEpoch
-		t.LastOffset = b.LastOffset()
-		t.Batches++
-		t.Records += int64(b.Count)
-	}
-	return nil
 }
 
 // began returns the time of a batch's first record, as far as the header contains
@@ -160,73 +119,76 @@ func began(b *recordbatch.Batch) int64 {
 	return b.BaseTimestamp
 }
 
-func (s *scan) completed(b *recordbatch.Batch, txn producerstate.CompletedTxn) error {
-	t := s.open[b.ProducerID]
-	delete(s.open, b.ProducerID)
-	if t == nil {
-		return nil
+func (s *scan) completed(t txn) {
+	if delete(s.open, t.producer); t.aborted {
+		s.report.Aborted++
+	} else {
+		s.report.Committed++
 	}
-	t.State = Committed
-	s.summary.Committed++
-	if txn.Aborted {
-		t.State = Aborted
-		s.summary.Committed--
-		s.summary.Aborted++
+	if s.onEnded != nil {
+		after, _ := s.state.Producer(t.producer)
+		t.coordinatorEpoch = after.CoordinatorEpoch
+		s.onEnded(t)
 	}
-	t.LastOffset, t.ProducerEpoch = txn.LastOffset, b.ProducerEpoch
-	if after, ok := s.state.Producer(b.ProducerID); ok {
-		t.CoordinatorEpoch = after.CoordinatorEpoch
-	}
-	if !s.options.Ended {
-		return nil
-	}
-	return s.visit(t)
 }
 
-// visit reports a transaction to the caller.
-func (s *scan) visit(t *running) error {
+// keep holds an ended transaction back: its age counts from the end of the log. Beyond
+// about a million, Report.Ended reads the log again instead.
+func (s *scan) keep(t txn) {
+	const block, blocks = 1 << 10, 1 << 10
+	if n := len(s.kept); n == 0 || len(s.kept[n-1]) == block {
+		s.kept = append(s.kept, make([]txn, 0, block))
+	}
+	last := &s.kept[len(s.kept)-1]
+	if *last = append(*last, t); len(s.kept) > blocks {
+		s.kept, s.dropped, s.onEnded = nil, true, nil
+	}
+}
+
+// Ended visits the committed and aborted transactions in the order of their markers,
+// if Read was asked for them.
+func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
+	each := func(t txn) {
+		if t.aborted {
+			visit(r.transaction(t, Aborted))
+		} else {
+			visit(r.transaction(t, Committed))
+		}
+	}
+	for _, block := range r.scan.kept {
+		for _, t := range block {
+			each(t)
+		}
+	}
+	if !r.scan.dropped {
+		return nil
+	}
+	again := newScan(r.scan.source)
+	again.onEnded = each
+	return again.partition.View(ctx, func(v *logdir.View) error {
+		again.all(v, r.scan.end)
+		return again.err
+	})
+}
+
+func (r *Report) transaction(t txn, state State) *Transaction {
+	full := &Transaction{
+		Type: "transaction", Partition: r.Partition, ProducerID: t.producer, ProducerEpoch: t.epoch, FirstOffset: t.first,
+		LastOffset: t.last, State: state, CoordinatorEpoch: t.coordinatorEpoch, Batches: t.batches, Records: t.records,
+	}
 	if t.began >= 0 {
-		age := max(0, max(s.newest, s.summary.LargestTimestamp)-t.began)
-		t.AgeMs = &age
+		full.AgeMs = new(max(0, r.LargestTimestamp-t.began))
 	}
-	if s.options.Visit == nil {
-		return nil
-	}
-	return s.options.Visit(&t.Transaction)
+	return full
 }
 
-func (s *scan) finish() (*Summary, error) {
-	open, err := s.openTransactions()
-	if err != nil {
-		return nil, err
-	}
-	for i, t := range open {
-		if i == 0 && s.summary.BlockedBy == nil && s.summary.LastStableOffset < s.summary.LogEndOffset {
-			s.summary.BlockedBy = &t.ProducerID
-		}
-		s.summary.Open++
-		t.Abort = s.abortCommand(t.FirstOffset)
-		if err := s.visit(t); err != nil {
-			return nil, err
-		}
-	}
-	s.summary.Producers = int64(s.state.Len())
-	return &s.summary, s.producers()
-}
-
-func (s *scan) producers() error {
-	if s.options.Producer == nil {
-		return nil
-	}
-	for _, e := range s.state.Snapshot() {
-		err := s.options.Producer(&Producer{
-			Type: "producer", Partition: s.log.Name, ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch,
+// EachProducer visits the state of each producer at the end of the log.
+func (r *Report) EachProducer(visit func(*Producer)) {
+	for _, e := range r.scan.state.Snapshot() {
+		visit(&Producer{
+			Type: "producer", Partition: r.Partition, ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch,
 			CoordinatorEpoch: e.CoordinatorEpoch, FirstSequence: e.FirstSequence, LastSequence: e.LastSequence,
 			LastOffset: e.LastOffset, LastTimestamp: e.LastTimestamp, CurrentTxnFirstOffset: e.CurrentTxnFirstOffset,
 		})
-		if err != nil {
-			return err
-		}
 	}
-	return nil
 }

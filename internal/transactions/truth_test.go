@@ -6,14 +6,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -25,27 +27,36 @@ type told struct {
 	producers    map[int64]Producer
 }
 
+// readOne returns the report of one partition. reading may be nil.
+func readOne(t *testing.T, dir string, reading ratelimit.Reading) (r *Report, err error) {
+	t.Helper()
+	for r, err = range Read(t.Context(), storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, dir), true) {
+		break
+	}
+	return r, err
+}
+
 func scanDir(t *testing.T, dir string) told {
 	t.Helper()
-	p, err := logdir.OpenPartition(dir)
+	report, err := readOne(t, dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := told{producers: map[int64]Producer{}}
-	log := Of(&logdir.Picture{Partition: p})
-	o := startup.Options{Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20, Brief: true, Clean: len(p.Snapshots) > 0}
-	if log.Start, err = startup.Partition(t.Context(), p, o); err != nil {
-		t.Fatal(err)
+	r := told{summary: &report.Summary, ghosts: report.GhostList, producers: map[int64]Producer{}}
+	var again []Transaction
+	for _, list := range []*[]Transaction{&r.transactions, &again} {
+		if err := report.Ended(t.Context(), func(txn *Transaction) { *list = append(*list, *txn) }); err != nil {
+			t.Fatal(err)
+		}
+		report.scan.kept, report.scan.dropped = nil, true
 	}
-	r.summary, err = Scan(t.Context(), log, Options{
-		Ended:    true,
-		Visit:    func(txn *Transaction) error { r.transactions = append(r.transactions, *txn); return nil },
-		Ghost:    func(g *Ghost) error { r.ghosts = append(r.ghosts, *g); return nil },
-		Producer: func(p *Producer) error { r.producers[p.ProducerID] = *p; return nil },
-	})
-	if err != nil {
-		t.Fatal(err)
+	if !reflect.DeepEqual(r.transactions, again) {
+		t.Errorf("%s: a second pass finds other transactions than were kept", dir)
 	}
+	for _, txn := range report.OpenList {
+		r.transactions = append(r.transactions, *txn)
+	}
+	report.EachProducer(func(p *Producer) { r.producers[p.ProducerID] = *p })
 	return r
 }
 
@@ -239,23 +250,26 @@ func TestForgottenTransactions(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, batchtest.FileName(102, ".snapshot"))); err != nil {
 		t.Fatal(err)
 	}
-	p, err := logdir.OpenPartition(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, clean := range []bool{true, false} {
-		log := Of(&logdir.Picture{Partition: p})
-		o := startup.Options{Version: kafkaversion.Latest, Interval: 4096, MaxIndexSize: 10 << 20, Brief: true, Clean: clean}
-		if log.Start, err = startup.Partition(t.Context(), p, o); err != nil {
+	for _, file := range []string{"cleaner-offset-checkpoint", ".kafka_cleanshutdown"} {
+		if err := os.WriteFile(filepath.Join(dir, "..", file), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s, err := Scan(t.Context(), log, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s, clean := scanDir(t, dir).summary, file == ".kafka_cleanshutdown"
 		if clean && (s.Forgotten != 2 || s.Open != 0 || s.LastStableOffset != 102 || s.BlockedBy != nil) ||
 			!clean && (s.Forgotten != 0 || s.Open != 2 || s.LastStableOffset != 100 || *s.BlockedBy != 1) {
 			t.Errorf("clean %v: %+v", clean, *s)
 		}
+	}
+}
+
+// A broker doesn't load a partition that it is deleting, but its log still has an end.
+func TestPartitionThatIsBeingDeleted(t *testing.T) {
+	dir := partition(t, 100, nil, data(100, 1000, 1), data(101, 1000, 2))
+	deleted := dir + ".0123456789abcdef0123456789abcdef-delete"
+	if err := os.Rename(dir, deleted); err != nil {
+		t.Fatal(err)
+	}
+	if got := scanDir(t, deleted); got.summary.LogEndOffset != 102 || got.summary.LastStableOffset != 100 || got.transactions[0].Abort != nil {
+		t.Errorf("%+v", *got.summary)
 	}
 }

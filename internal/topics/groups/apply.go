@@ -68,12 +68,20 @@ func (im *image) offsetsTopic(r *topiclog.Record) {
 	k.apply(im, s, m, r.Value)
 }
 
+// repeated returns the text of v, without a copy if it equals the last one.
+func repeated(v *message.Value, last *string) string {
+	if string(v.Bytes) != *last {
+		*last = v.Text()
+	}
+	return *last
+}
+
 func (im *image) commit(r *topiclog.Record) {
 	o := Offset{
-		Topic: r.Key.Get("topic").Text(), Partition: int32(r.Key.Get("partition").Int),
+		Topic: repeated(r.Key.Get("topic"), &im.lastTopic), Partition: int32(r.Key.Get("partition").Int),
 		LeaderEpoch: -1, ExpireTimestamp: -1, RecordOffset: r.Offset, ProducerID: r.Batch.ProducerID,
 	}
-	name := r.Key.Get("group").Text()
+	name := repeated(r.Key.Get("group"), &im.lastGroup)
 	key := partition{o.Topic, o.Partition}
 	if r.Value == nil {
 		o.Offset, o.CommitTimestamp = -1, r.Timestamp

@@ -40,7 +40,7 @@ type Group struct {
 	Members         []Member      `json:"-"`
 	Offsets         []Offset      `json:"-"`
 	ShareOffsets    []ShareOffset `json:"-"`
-	// Later is how many partitions only have commits after Options.Until. Earlier
+	// Later is how many partitions only have commits after Options.At. Earlier
 	// ones were compacted away, or never existed.
 	Later int `json:"-"`
 }
@@ -85,6 +85,7 @@ type Offset struct {
 	RecordOffset    int64            `json:"recordOffset"`    // of the record in __consumer_offsets
 	Pending         bool             `json:"pending"`
 	ProducerID      int64            `json:"producerId"` // −1 outside of transactions
+	Log             *Extent          `json:"-"`          // nil if the partition is not at hand
 }
 
 // ShareOffset is the position of a share group in a partition.

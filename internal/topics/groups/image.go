@@ -26,12 +26,14 @@ type image struct {
 	// topicNames are the names of topic ids, as far as the records contain them.
 	topicNames map[statefile.UUID]string
 	// follow is the group whose commits are kept in history.
-	follow  *string
+	follow  string
 	history []Offset
 	// later has the partitions of each group with commits after the requested time.
 	later map[string]map[partition]bool
 	// skipped counts records that could not be decoded or have a newer type.
 	skipped int64
+	// The names in the last commit, which the next one mostly repeats.
+	lastGroup, lastTopic string
 }
 
 type pendingOffset struct {
@@ -63,12 +65,14 @@ type offsetKey struct {
 // set sets the committed offset of a partition, or deletes it.
 func (im *image) set(s *state, p partition, o *Offset) {
 	key := offsetKey{s, p}
-	if im.offsets[key] != nil {
+	switch old := im.offsets[key]; {
+	case old != nil && o != nil:
+		*old = *o
+	case old != nil:
 		delete(im.offsets, key)
 		s.offsets--
-	}
-	if o != nil {
-		im.offsets[key] = o
+	case o != nil:
+		im.offsets[key] = new(*o)
 		s.offsets++
 	}
 }
@@ -136,7 +140,7 @@ func (s *state) member(id string) *Member {
 
 // remember adds an offset that took effect to the history of its group.
 func (im *image) remember(group string, o Offset) {
-	if im.follow != nil && *im.follow == group {
+	if im.follow == group && group != "" {
 		im.history = append(im.history, o)
 	}
 }
@@ -195,10 +199,14 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 	}
 }
 
-// list returns the groups by name. names has further names of topic ids.
-func (im *image) list(names map[statefile.UUID]string) []Group {
-	all := maps.Clone(im.topicNames)
-	maps.Copy(all, names)
+// list returns the groups by name. named knows further topic ids.
+func (im *image) list(named func(statefile.UUID) string) []Group {
+	all := func(id statefile.UUID) string {
+		if name, ok := im.topicNames[id]; ok {
+			return name
+		}
+		return named(id)
+	}
 	im.endLog()
 	open := map[string][]Offset{}
 	for _, p := range im.open {
@@ -252,19 +260,19 @@ func (s *state) group() Group {
 }
 
 // resolve adds names for topic ids.
-func (g *Group) resolve(names map[statefile.UUID]string) {
+func (g *Group) resolve(name func(statefile.UUID) string) {
 	for i := range g.Members {
 		m := &g.Members[i]
 		for _, list := range [][]TopicPartitions{m.Assigned, m.Revoking, m.Target} {
 			for j := range list {
 				if id := list[j].TopicID; id != nil {
-					list[j].Topic = names[*id]
+					list[j].Topic = name(*id)
 				}
 			}
 		}
 	}
 	for i := range g.ShareOffsets {
-		g.ShareOffsets[i].Topic = names[g.ShareOffsets[i].TopicID]
+		g.ShareOffsets[i].Topic = name(g.ShareOffsets[i].TopicID)
 	}
 }
 

@@ -3,15 +3,17 @@ package groups_test
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics/groups"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -67,7 +69,7 @@ type seen struct {
 
 func load(t *testing.T, path string, o groups.Options) []seen {
 	t.Helper()
-	result, err := groups.Load(t.Context(), path, o, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := groups.Load(t.Context(), storetest.Open(t, path), o, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +103,7 @@ func TestTransactionalOffsets(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "__consumer_offsets-0")
 			write(t, dir, c.entries...)
 			o := groups.All
-			o.Last = c.last
+			o.At.Offset = c.last
 			if diff := cmp.Diff(c.want, load(t, dir, o)); diff != "" {
 				t.Error(diff)
 			}
@@ -109,7 +111,7 @@ func TestTransactionalOffsets(t *testing.T) {
 				return
 			}
 			o = groups.All
-			o.Until = second(c.last) + 500
+			o.At.Time = second(c.last) + 500
 			if diff := cmp.Diff(c.want, load(t, dir, o)); diff != "" {
 				t.Errorf("as of that time: %s", diff)
 			}
@@ -122,10 +124,9 @@ func TestTransactionalOffsets(t *testing.T) {
 func TestHistory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "__consumer_offsets-0")
 	write(t, dir, entry{9, 7}, entry{0, 5}, entry{8, 6}, entry{8, -3}, entry{0, -1}, entry{9, -2}, entry{7, 4})
-	name := "g"
 	o := groups.All
-	o.Group = &name
-	result, err := groups.Load(t.Context(), dir, o, func(f finding.Finding) { t.Errorf("%+v", f) })
+	o.History = "g"
+	result, err := groups.Load(t.Context(), storetest.Open(t, dir), o, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,8 +139,8 @@ func TestHistory(t *testing.T) {
 	}
 	// Partitions that were only committed later had no offset before.
 	o = groups.All
-	o.Until = second(0) - 1
-	if early, err := groups.Load(t.Context(), dir, o, func(finding.Finding) {}); err != nil || len(early.Groups) != 0 || !slices.Equal(early.Newer, []string{"g"}) {
+	o.At.Time, o.Groups = second(0)-1, []string{"g"}
+	if early, err := groups.Load(t.Context(), storetest.Open(t, dir), o, func(finding.Finding) {}); err != nil || len(early.Groups) != 0 || !strings.Contains(fmt.Sprint(early.Missing), "no commit of that time") {
 		t.Errorf("%+v, %v", early, err)
 	}
 }
@@ -152,7 +153,7 @@ func TestTransactionsStayInTheirPartition(t *testing.T) {
 	if diff := cmp.Diff([]seen{{7, true}}, load(t, dir, groups.All)); diff != "" {
 		t.Error(diff)
 	}
-	if _, err := groups.Load(t.Context(), dir, groups.Options{Last: 3}, nil); !errors.Is(err, topiclog.ErrManyPartitions) {
+	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.Options{At: typed.Moment{Offset: 3}}, nil); !errors.Is(err, topiclog.ErrManyPartitions) {
 		t.Errorf("an offset of two partitions: %v", err)
 	}
 }
@@ -169,7 +170,7 @@ func TestUnreadableOffsets(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.Chmod(filepath.Join(dir, "__consumer_offsets-0"), 0o700) })
-	if _, err := groups.Load(t.Context(), dir, groups.All, func(finding.Finding) {}); !errors.Is(err, os.ErrPermission) {
+	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, func(finding.Finding) {}); !errors.Is(err, os.ErrPermission) {
 		t.Error(err)
 	}
 }

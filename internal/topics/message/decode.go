@@ -7,13 +7,31 @@ package message
 //
 // After an error, which is an *Error, the message holds the values read before.
 func (s *Schema) Read(b []byte, version int16) (Message, int, error) {
-	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), last: int16(s.Valid.End - 1)}
-	m := Message{Schema: s, Version: version}
-	m.Value = d.object(s.Fields)
+	var m Message
+	n, err := s.read(&m, b, version, nil, nil)
+	return m, n, err
+}
+
+// Buffer is a message with room for a few values, so that reading a small one into it
+// allocates nothing.
+type Buffer struct {
+	Message
+	items  [16]Value
+	nested [4]Nested
+}
+
+// ReadInto is Read, but overwrites the message in a buffer.
+func (s *Schema) ReadInto(to *Buffer, b []byte, version int16) (int, error) {
+	return s.read(&to.Message, b, version, to.items[:], to.nested[:])
+}
+
+func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested []Nested) (int, error) {
+	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), last: int16(s.Valid.End - 1), items: items, nested: nested}
+	m.Schema, m.Version, m.Value = s, version, d.object(s.Fields)
 	if d.err != nil {
-		return m, d.pos, d.err
+		return d.pos, d.err
 	}
-	return m, d.pos, nil
+	return d.pos, nil
 }
 
 // decoder interprets a schema. It recurses only as deep as the schema: no message
@@ -39,7 +57,7 @@ func (d *decoder) room(fields []Field) *Nested {
 		d.items = make([]Value, max(len(fields), min(d.values, 1024)))
 	}
 	n := &d.nested[0]
-	n.Fields, n.Items = fields, d.items[:len(fields):len(fields)]
+	n.Fields, n.Items, n.Unknown = fields, d.items[:len(fields):len(fields)], nil
 	d.nested, d.items = d.nested[1:], d.items[len(fields):]
 	return n
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -43,7 +42,9 @@ type Reader struct {
 	From int64
 	Visitor
 
-	decoder recordbatch.Decoder
+	decoder  recordbatch.Decoder
+	contents topics.Decoder
+	record   Record
 }
 
 // Read reads the logs in order, up to r.Last. The error joins everything that can't
@@ -107,11 +108,12 @@ func (r *Reader) records(file string, b *recordbatch.Batch) {
 }
 
 func (r *Reader) data(file string, b *recordbatch.Batch, record *recordbatch.Record) {
-	d := r.Topic.DecodeRecord(record)
+	d := r.contents.Decode(r.Topic, record)
 	if d.Damaged() {
 		r.finding(d.Finding(file, b))
 	}
-	r.Record(&Record{Decoded: d, Timestamp: record.Timestamp, Batch: b})
+	r.record = Record{Decoded: d, Timestamp: record.Timestamp, Batch: b}
+	r.Record(&r.record)
 }
 
 func (r *Reader) finding(f finding.Finding) {

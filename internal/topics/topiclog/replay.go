@@ -18,11 +18,11 @@ type Log struct {
 
 // Replayed describes how far the log of a partition was read.
 type Replayed struct {
-	Partition string // such as "__consumer_offsets-12"
+	Partition string `json:"partition"` // such as "__consumer_offsets-12"
 	// LastOffset is that of the last record, LastTimestamp the largest timestamp of
 	// a batch; −1 for none.
-	LastOffset    int64
-	LastTimestamp int64
+	LastOffset    int64 `json:"lastOffset"`
+	LastTimestamp int64 `json:"-"`
 }
 
 // ErrManyPartitions means that an offset was given for several logs, although it is

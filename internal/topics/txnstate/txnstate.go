@@ -11,7 +11,8 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -61,25 +62,20 @@ type Result struct {
 	Skipped    int64 // number of records that could not be decoded, or have a newer type
 }
 
-// Load reads the transactional ids at a path: a log directory, or a partition or
-// log of __transaction_state. It reads up to and including the offset last, or
-// everything with topiclog.All. It calls finding for damage. If something can't be
+// Load reads the transactional ids up to a moment, in log directories, or in partitions
+// or logs of __transaction_state. It calls finding for damage. If something can't be
 // read, it returns the rest together with the error.
-func Load(ctx context.Context, path string, last int64, finding func(finding.Finding)) (*Result, error) {
-	sources, _, err := topiclog.Find(path, topics.TransactionState)
-	var logs []topiclog.Log
-	for _, s := range sources {
-		if len(s.Logs) > 0 {
-			logs = append(logs, topiclog.Log{Topic: topics.TransactionState, Source: s})
-		}
-	}
+func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
+	logs, err := topiclog.Logs(ctx, targets, topics.TransactionState)
+	logs = slices.DeleteFunc(logs, func(l topiclog.Log) bool { return len(l.Source.Logs) == 0 })
 	result := &Result{}
 	states := map[string]State{} // of one partition
 	partition := 0
-	done, readErr := topiclog.Replay(ctx, logs, last, topiclog.Visitor{
+	done, readErr := topiclog.Replay(ctx, logs, at.Offset, topiclog.Visitor{
 		Finding: finding,
 		Record: func(r *topiclog.Record) {
 			switch {
+			case r.Timestamp > at.Time:
 			case r.Err != nil:
 				result.Skipped++
 			case r.Value == nil:
@@ -100,7 +96,7 @@ func Load(ctx context.Context, path string, last int64, finding func(finding.Fin
 		return nil, readErr
 	}
 	result.Partitions = done
-	result.age()
+	result.age(at.Time)
 	return result, errors.Join(err, readErr)
 }
 
@@ -136,10 +132,10 @@ func partitionsOf(v *message.Value) []TopicPartitions {
 }
 
 // age calculates the age of current transactions, and sorts the states.
-func (r *Result) age() {
+func (r *Result) age(until int64) {
 	ends := map[string]int64{}
 	for _, p := range r.Partitions {
-		ends[p.Partition] = p.LastTimestamp
+		ends[p.Partition] = min(p.LastTimestamp, until)
 	}
 	for i := range r.States {
 		s := &r.States[i]

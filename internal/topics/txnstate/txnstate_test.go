@@ -6,11 +6,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/text/typed"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -24,7 +25,7 @@ type listing struct {
 
 func load(t *testing.T, path string, last int64) *txnstate.Result {
 	t.Helper()
-	result, err := txnstate.Load(t.Context(), path, last, func(f finding.Finding) { t.Errorf("%+v", f) })
+	result, err := txnstate.Load(t.Context(), storetest.Open(t, path).Targets(), typed.Moment{Offset: last, Time: typed.Newest.Time}, func(f finding.Finding) { t.Errorf("%+v", f) })
 	if err != nil || result.Skipped > 0 {
 		t.Fatalf("%v, %d skipped", err, result.Skipped)
 	}

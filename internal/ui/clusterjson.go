@@ -1,8 +1,10 @@
-package cmd
+package ui
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -40,22 +42,22 @@ type (
 		Type string `json:"type"`
 		*cluster.Controller
 	}
-	brokerObject struct {
+	clusterBrokerObject struct {
 		Type string `json:"type"`
 		*cluster.Broker
 	}
-	topicObject struct {
+	clusterTopicObject struct {
 		Type string `json:"type"`
 		*cluster.Topic
 		Partitions int `json:"partitions"`
 	}
-	partitionObject struct {
+	clusterPartitionObject struct {
 		Type string `json:"type"`
 		*cluster.Topic
 		Number int32 `json:"partition"`
 		*cluster.Partition
 	}
-	configObject struct {
+	clusterConfigObject struct {
 		Type string `json:"type"`
 		cluster.ConfigEntry
 	}
@@ -88,33 +90,33 @@ type (
 	}
 )
 
-func clusterJSON(e *emitter, r *cluster.Result) {
-	e.object(clusterObject{
+func (p *Printer) clusterJSON(r *cluster.Result) {
+	p.Object(clusterObject{
 		"cluster", r.Path, r.ClusterID, r.NodeID, r.Checkpoint, r.LastOffset, r.LastEpoch, r.LastTimestamp,
 		r.LeaderID, r.LeaderEpoch, r.KRaftVersion, r.NextProducerID, r.QuorumState, r.OpenTransaction, r.Pending,
 	})
-	for _, name := range sortedKeys(r.Features) {
-		e.object(featureObject{"feature", name, r.Features[name]})
+	for _, name := range slices.Sorted(maps.Keys(r.Features)) {
+		p.Object(featureObject{"feature", name, r.Features[name]})
 	}
 	for _, v := range r.Voters {
-		e.object(voterObject{"voter", v})
+		p.Object(voterObject{"voter", v})
 	}
-	for _, id := range sortedKeys(r.Controllers) {
-		e.object(controllerObject{"controller", r.Controllers[id]})
+	for _, id := range slices.Sorted(maps.Keys(r.Controllers)) {
+		p.Object(controllerObject{"controller", r.Controllers[id]})
 	}
 	for _, b := range r.SortedBrokers() {
-		e.object(brokerObject{"broker", b})
+		p.Object(clusterBrokerObject{"broker", b})
 	}
 	partitions := 0
 	for _, t := range r.SortedTopics() {
-		e.object(topicObject{"topic", t, len(t.Partitions)})
+		p.Object(clusterTopicObject{"topic", t, len(t.Partitions)})
 		partitions += len(t.Partitions)
-		for _, n := range sortedKeys(t.Partitions) {
-			e.object(partitionObject{"partition", t, n, t.Partitions[n]})
+		for _, n := range slices.Sorted(maps.Keys(t.Partitions)) {
+			p.Object(clusterPartitionObject{"partition", t, n, t.Partitions[n]})
 		}
 	}
-	clusterAccessJSON(e, r)
-	e.object(clusterSummaryObject{"cluster-summary", r.Records, r.Skipped, len(r.Brokers), len(r.Topics), partitions})
+	p.clusterAccessJSON(r)
+	p.Object(clusterSummaryObject{"cluster-summary", r.Records, r.Skipped, len(r.Brokers), len(r.Topics), partitions})
 }
 
 // finite returns x, or its text if x isn't finite.
@@ -126,22 +128,22 @@ func finite(x float64) any {
 }
 
 // clusterAccessJSON writes configs, quotas, users and ACLs.
-func clusterAccessJSON(e *emitter, r *cluster.Result) {
+func (p *Printer) clusterAccessJSON(r *cluster.Result) {
 	for _, c := range r.SortedConfigs() {
-		e.object(configObject{"config", c})
+		p.Object(clusterConfigObject{"config", c})
 	}
 	for _, a := range r.SortedACLs() {
-		e.object(aclObject{"acl", a})
+		p.Object(aclObject{"acl", a})
 	}
 	for _, q := range r.SortedQuotas() {
-		for _, key := range sortedKeys(q.Values) {
-			e.object(quotaObject{"quota", notNil(q.Entity), key, finite(q.Values[key])})
+		for _, key := range slices.Sorted(maps.Keys(q.Values)) {
+			p.Object(quotaObject{"quota", append([]cluster.QuotaEntity{}, q.Entity...), key, finite(q.Values[key])})
 		}
 	}
 	for _, k := range r.SortedScram() {
-		e.object(scramObject{"scram-credential", k, r.Scram[k]})
+		p.Object(scramObject{"scram-credential", k, r.Scram[k]})
 	}
-	for _, id := range sortedKeys(r.Tokens) {
-		e.object(tokenObject{"delegation-token", r.Tokens[id]})
+	for _, id := range slices.Sorted(maps.Keys(r.Tokens)) {
+		p.Object(tokenObject{"delegation-token", r.Tokens[id]})
 	}
 }

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// ErrTooEarly means that the metadata log has no record of a time or before.
+var ErrTooEarly = errors.New("the metadata log begins after that time")
+
+// ReadAt is Read up to an offset or a time. It also explains a missing metadata log.
+func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
+	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
+	switch {
+	case errors.Is(err, topiclog.ErrNoPartition) && dir.Meta().Value.BrokerID != nil:
+		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk; kafsck usage lists the topics that are here", target.Path)
+	case at.Time == typed.Newest.Time:
+	case err != nil:
+		return nil, err
+	default:
+		if at.Offset, err = offsetAt(ctx, &sources[0], at.Time); err != nil {
+			return nil, err
+		}
+	}
+	return Read(ctx, target, at.Offset, finding)
+}
+
+// offsetAt returns the last offset before the first batch that is newer than a time.
+func offsetAt(ctx context.Context, source *topiclog.Source, time int64) (last int64, err error) {
+	last, passed := -1, false
+	_, err = topiclog.Replay(ctx, []topiclog.Log{{Topic: topics.ClusterMetadata, Source: *source}}, topiclog.All, topiclog.Visitor{
+		Batch: func(b *recordbatch.Batch) {
+			if passed = passed || b.MaxTimestamp > time; !passed {
+				last = b.LastOffset()
+			}
+		},
+	})
+	if err == nil && last < 0 {
+		err = fmt.Errorf("%s: %w", source.Path, ErrTooEarly)
+	}
+	return last, err
+}

@@ -1,0 +1,107 @@
+package groups
+
+import (
+	"context"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+// Extent is the offsets of a partition that a consumer can fetch from, both included.
+type Extent struct{ Start, End int64 }
+
+// OutOfRange reports whether a fetch at the committed offset fails, so that
+// auto.offset.reset decides where the group goes on.
+func (o *Offset) OutOfRange() bool {
+	return o.Log != nil && (int64(o.Offset) < o.Log.Start || int64(o.Offset) > o.Log.End)
+}
+
+// Lag returns the distance to the log end as Kafka's tool shows it, which is negative
+// past the end. It is nil if the partition is not at hand.
+func (o *Offset) Lag() *int64 {
+	if o.Log == nil {
+		return nil
+	}
+	return new(o.Log.End - int64(o.Offset))
+}
+
+// topicsAround is what the log dirs of a run know about the topics that groups read.
+type topicsAround struct {
+	store    *store.Store
+	replicas map[partition][]logdir.PartitionRef
+	leading  map[partition]replica
+	names    map[statefile.UUID]string // nil until a name is needed
+}
+
+type replica struct {
+	topicID statefile.UUID
+	extent  *Extent
+}
+
+func newTopicsAround(s *store.Store) *topicsAround {
+	t := &topicsAround{store: s, replicas: map[partition][]logdir.PartitionRef{}, leading: map[partition]replica{}}
+	for _, d := range s.Dirs() {
+		for _, ref := range d.Partitions {
+			if key := (partition{ref.Dir.Topic, ref.Dir.Partition}); ref.Dir.Marker == logdir.NoMarker {
+				t.replicas[key] = append(t.replicas[key], ref)
+			}
+		}
+	}
+	return t
+}
+
+func (t *topicsAround) offsetsPartitions() int {
+	for _, d := range t.store.Dirs() {
+		if c := t.store.Cluster(d); c != nil {
+			if topic := c.Topic(topics.ConsumerOffsets.String(), statefile.UUID{}); topic != nil {
+				return len(topic.Partitions)
+			}
+		}
+	}
+	return 0
+}
+
+// name returns the name of a topic id from the partition.metadata files, or "".
+func (t *topicsAround) name(id statefile.UUID) string {
+	if t.names == nil {
+		t.names = map[statefile.UUID]string{}
+		for key, refs := range t.replicas {
+			if p, _ := refs[0].Open(); p.TopicID().OK() {
+				t.names[p.TopicID().Value] = key.topic
+			}
+		}
+	}
+	return t.names[id]
+}
+
+// locate gives the offsets of a group the extents of their partitions.
+func (t *topicsAround) locate(ctx context.Context, g *Group) {
+	for i := range g.Offsets {
+		o := &g.Offsets[i]
+		r := t.furthest(ctx, partition{o.Topic, o.Partition})
+		if sameTopic := o.TopicID == nil || r.topicID == (statefile.UUID{}) || r.topicID == *o.TopicID; sameTopic && o.Offset >= 0 {
+			o.Log = r.extent
+		}
+	}
+}
+
+// furthest returns the replica that is furthest ahead. One that can't be read is not
+// at hand.
+func (t *topicsAround) furthest(ctx context.Context, key partition) replica {
+	if r, known := t.leading[key]; known {
+		return r
+	}
+	best := topiclog.End{Epoch: -1, Offset: -1}
+	for _, ref := range t.replicas[key] {
+		if p, err := ref.Open(); err == nil {
+			if end := topiclog.EndOf(ctx, p); end.After(best) {
+				start := t.store.Bounds(p).LogStart
+				best, t.leading[key] = end, replica{p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
+			}
+		}
+	}
+	return t.leading[key]
+}

@@ -1,0 +1,49 @@
+package groups
+
+import (
+	"time"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
+)
+
+func resetOffsets(group string) advice.Command {
+	return advice.Run("kafka-consumer-groups.sh", "--bootstrap-server", "HOST:PORT").Flag("--group", group).Args("--reset-offsets")
+}
+
+// SetBack returns the step that gives a group the offsets of an earlier moment.
+func (g *Group) SetBack(at typed.Moment, paths []string) advice.Step {
+	moment := text.Int(at.Offset)
+	if at.Time != typed.Newest.Time {
+		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
+	}
+	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
+	return advice.Do("stop its consumers, and set the group back to these offsets",
+		export.With(advice.Into).Args("offsets.csv"), resetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
+}
+
+// IntoRange returns the step for the offsets that are out of range, or the zero step.
+// Kafka's tool moves an offset to the nearer end of the leader's log, and a shift by 0
+// changes nothing else. So the step is harmless if a replica here was only lagging.
+func (g *Group) IntoRange() advice.Step {
+	reset, last := resetOffsets(g.Name), ""
+	var chosen []string // as in orders:0,3
+	for i := range g.Offsets {
+		switch o := &g.Offsets[i]; {
+		case o.Pending || !o.OutOfRange():
+		case o.Topic == last:
+			chosen[len(chosen)-1] += "," + text.Int(o.Partition)
+		default:
+			chosen, last = append(chosen, o.Topic+":"+text.Int(o.Partition)), o.Topic
+		}
+	}
+	if chosen == nil {
+		return advice.Step{}
+	}
+	for _, topic := range chosen {
+		reset = reset.Flag("--topic", topic)
+	}
+	return advice.Do("stop its consumers, and move those offsets to the nearest end of the log; otherwise auto.offset.reset decides where they go on",
+		reset.Args("--shift-by", "0", "--execute"))
+}

@@ -1,0 +1,110 @@
+package topiclog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics"
+)
+
+// Logs returns the partitions of the topics in all targets, each once. Of several
+// replicas it takes the one that is furthest ahead. A log dir may have none of them,
+// as long as another target has.
+func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic) ([]Log, error) {
+	if err := oneCluster(targets); err != nil {
+		return nil, err
+	}
+	var logs []Log
+	var errs, without []error
+	for _, t := range targets {
+		var misses []error
+		for _, topic := range wanted {
+			sources, _, err := Sources(t, topic)
+			if _, other := errors.AsType[*OtherTopicError](err); other || errors.Is(err, ErrNoPartition) {
+				misses = append(misses, err)
+				continue
+			}
+			errs = append(errs, err)
+			for _, s := range sources {
+				logs = add(ctx, logs, Log{topic, s})
+			}
+		}
+		switch {
+		case len(misses) < len(wanted):
+		case t.Dir != nil:
+			without = append(without, misses[0])
+		default:
+			errs = append(errs, misses[0])
+		}
+	}
+	if len(logs) == 0 {
+		errs = append(errs, without...)
+	}
+	slices.SortStableFunc(logs, func(a, b Log) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Source.Partition, b.Source.Partition))
+	})
+	return logs, errors.Join(errs...)
+}
+
+func oneCluster(targets []*logdir.Target) error {
+	var first, cluster string
+	for _, t := range targets {
+		switch id := t.LogDir().Meta().Value.ClusterID; {
+		case id == nil:
+		case first == "":
+			first, cluster = t.Path, *id
+		case *id != cluster:
+			return fmt.Errorf("%s and %s belong to different clusters: give the paths of one", first, t.Path)
+		}
+	}
+	return nil
+}
+
+func add(ctx context.Context, logs []Log, log Log) []Log {
+	i := slices.IndexFunc(logs, func(l Log) bool { return l.Source.Name == log.Source.Name })
+	if i < 0 {
+		return append(logs, log)
+	}
+	switch old, s := &logs[i].Source, &log.Source; {
+	case old.single && s.single && old.partition.Path == s.partition.Path: // as from *.log
+		at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].File.BaseOffset > s.Logs[0].File.BaseOffset })
+		old.Logs = slices.Insert(old.Logs, at, s.Logs...)
+	case EndOf(ctx, s.partition).After(EndOf(ctx, old.partition)):
+		*old = *s
+	}
+	return logs
+}
+
+// End is how far a replica has come.
+type End struct {
+	Epoch  int32 // of its last record; −1 if unknown
+	Offset int64 // the log end offset; −1 if the log can't be read
+}
+
+// EndOf returns the end of a replica.
+func EndOf(ctx context.Context, p *logdir.Partition) End {
+	end := End{Epoch: -1}
+	if p.Unread() != nil || p.View(ctx, func(v *logdir.View) (err error) { end.Offset, err = v.End(); return err }) != nil {
+		return End{-1, -1}
+	}
+	for _, e := range p.SoundEpochs() {
+		if e.StartOffset < end.Offset {
+			end.Epoch = e.Epoch
+		}
+	}
+	return end
+}
+
+// After reports whether a replica is ahead of another. A longer log of an older leader
+// isn't: it will be truncated.
+func (e End) After(other End) bool {
+	if e.Epoch != other.Epoch && min(e.Epoch, other.Epoch) >= 0 {
+		return e.Epoch > other.Epoch
+	}
+	return e.Offset > other.Offset
+}

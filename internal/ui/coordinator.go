@@ -1,0 +1,81 @@
+package ui
+
+import (
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// The objects of transactions --coordinator in JSON.
+type (
+	transactionalIDObject struct {
+		Type string `json:"type"`
+		*txnstate.State
+	}
+	coordinatorSummaryObject struct {
+		Type       string              `json:"type"`
+		IDs        int                 `json:"transactionalIds"`
+		Pending    int                 `json:"pending"`
+		Expired    int                 `json:"expired"`
+		Skipped    int64               `json:"skipped"`
+		Partitions []topiclog.Replayed `json:"partitions"`
+	}
+)
+
+// Coordinator prints the transactional ids.
+func (p *Printer) Coordinator(result *txnstate.Result) {
+	defer p.noteSkipped(result.Skipped)
+	if p.JSON() {
+		p.coordinatorJSON(result)
+		return
+	}
+	rows := make([][]string, 0, len(result.States))
+	for i := range result.States {
+		rows = append(rows, coordinatorRow(&result.States[i]))
+	}
+	if p.Format == Table {
+		p.Table(coordinatorColumns, rows)
+	} else if len(result.Partitions) > 0 {
+		p.Columns("", coordinatorColumns, rows)
+		p.Line("%s in %s of __transaction_state", text.Count(len(rows), "transactional id"), text.Count(len(result.Partitions), "partition"))
+	}
+}
+
+var coordinatorColumns = []string{"transactionalId", "state", "producerId", "epoch", "lastUpdate", "pendingMs", "partitions"}
+
+func coordinatorRow(s *txnstate.State) []string {
+	pending := "-"
+	if s.Pending() {
+		pending = text.Int(s.PendingMs)
+	}
+	if s.Expired {
+		pending += " (timeout " + text.Int(s.TimeoutMs) + ")"
+	}
+	var partitions []string
+	for _, tp := range s.Partitions {
+		partitions = append(partitions, tp.Topic+":"+commaList(tp.Partitions))
+	}
+	return []string{
+		s.ID, s.State, text.Int(s.ProducerID), text.Int(s.ProducerEpoch),
+		text.Time(s.LastUpdate), pending, strings.Join(partitions, " "),
+	}
+}
+
+func (p *Printer) coordinatorJSON(result *txnstate.Result) {
+	summary := coordinatorSummaryObject{
+		Type: "transactional-ids-summary", IDs: len(result.States), Skipped: result.Skipped, Partitions: result.Partitions,
+	}
+	for i := range result.States {
+		s := &result.States[i]
+		if s.Pending() {
+			summary.Pending++
+		}
+		if s.Expired {
+			summary.Expired++
+		}
+		p.Object(transactionalIDObject{"transactional-id", s})
+	}
+	p.Object(summary)
+}

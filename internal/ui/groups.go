@@ -1,0 +1,206 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
+	"github.com/kafsck/kafsck/internal/topics/groups"
+)
+
+// Groups prints the chosen groups, or the history of one.
+func (p *Printer) Groups(r *groups.Result, o *groups.Options) {
+	if r == nil {
+		return
+	}
+	p.complain(ExitNotFound, r.Missing...)
+	for _, g := range r.Groups {
+		if g.Later > 0 && len(o.Groups) > 0 {
+			p.Note("%s: %s have only newer commits: compaction removed the older ones, or there were none", g.Name, text.Count(g.Later, "partition"))
+		}
+	}
+	p.noteSkipped(r.Skipped)
+	switch {
+	case p.JSON():
+		p.groupsJSON(r, o.History)
+		return
+	case len(r.Partitions) == 0:
+		return
+	case o.History != "":
+		p.groupHistory(r.History)
+	case p.Format == Table:
+		p.Table([]string{"group", "type", "state", "protocol", "epoch", "members", "offsets", "lag", "outOfRange"}, groupRows(r.Groups))
+	case p.Format == CSV:
+		p.groupsCSV(r.Groups, len(o.Groups) == 1 && len(r.Groups) == 1)
+	default:
+		p.groupsText(r, o)
+		return
+	}
+	if r.Seen < r.Total || r.Total == 0 && len(r.Missing) > 0 {
+		p.Note("note: read %s", groupsSeen(r))
+	}
+}
+
+// groupsSeen says how complete the answer is: each group is in one partition.
+func groupsSeen(r *groups.Result) string {
+	switch {
+	case r.Total == 0:
+		return text.Count(r.Seen, "partition") + " of __consumer_offsets (Kafka's default is 50)"
+	case r.Seen < r.Total:
+		return fmt.Sprintf("%d of %d partitions of __consumer_offsets: add the other log dirs to see all groups", r.Seen, r.Total)
+	}
+	return fmt.Sprintf("%d of %s of __consumer_offsets", r.Seen, text.Count(r.Total, "partition"))
+}
+
+func groupRows(list []groups.Group) (rows [][]string) {
+	for _, g := range list {
+		protocol := g.ProtocolType
+		if g.Protocol != nil {
+			protocol += "/" + *g.Protocol
+		}
+		lag, outside := groupLag(&g)
+		rows = append(rows, []string{g.Name, string(g.Type), g.State, protocol, text.Int(g.Epoch),
+			text.Int(len(g.Members)), text.Int(len(g.Offsets) + len(g.ShareOffsets)), lag, text.Int(outside)})
+	}
+	return rows
+}
+
+// groupLag adds up the lags, with a plus if some partitions are not at hand, and counts
+// the offsets that are out of range.
+func groupLag(g *groups.Group) (lag string, outside int) {
+	sum, more := int64(-1), ""
+	for _, o := range g.Offsets {
+		switch {
+		case o.Pending:
+		case o.Log == nil:
+			more = "+"
+		default:
+			if sum = max(sum, 0) + max(*o.Lag(), 0); o.OutOfRange() {
+				outside++
+			}
+		}
+	}
+	if sum < 0 {
+		return "-", 0
+	}
+	return text.Number(sum) + more, outside
+}
+
+// groupsText prints members and offsets if groups were chosen or all fit on a screen,
+// and else a line for each group.
+func (p *Printer) groupsText(r *groups.Result, o *groups.Options) {
+	const screen = 24
+	lines := 0
+	for _, g := range r.Groups {
+		lines += 3 + len(g.Members) + len(g.Offsets) + len(g.ShareOffsets)
+	}
+	overview := lines > screen && len(o.Groups) == 0 && len(r.Groups) > 1
+	var rows [][]string
+	var next advice.Step
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		lag, outside := groupLag(g)
+		row := []string{g.Name, string(g.Type), g.State, text.Int(len(g.Members)), text.Int(len(g.Offsets) + len(g.ShareOffsets)), lag, ""}
+		if outside > 0 {
+			row[len(row)-1] = text.Int(outside) + " out of range"
+		}
+		if next.IsZero() && o.At == typed.Newest {
+			next = g.IntoRange()
+		}
+		if overview {
+			rows = append(rows, row)
+		} else {
+			p.groupDetails(g)
+		}
+	}
+	p.Columns("", []string{"group", "type", "state", "members", "offsets", "lag", ""}, rows)
+	p.Wrap("", "  ", text.Count(len(r.Groups), "group")+" in "+groupsSeen(r))
+	if overview {
+		p.Line("--group NAME shows members and offsets.")
+	}
+	if o.At != typed.Newest && len(r.Groups) == 1 {
+		next = r.Groups[0].SetBack(o.At, p.Paths)
+	}
+	p.Next(next)
+}
+
+func (p *Printer) groupDetails(g *groups.Group) {
+	p.Line("%s: %s, %s, epoch %s", text.Quote(g.Name), g.Type, g.State, text.OrDash(g.Epoch))
+	var members, offsets, shares [][]string
+	for _, m := range g.Members {
+		var assigned []string
+		for _, tp := range m.Assigned {
+			assigned = append(assigned, cmp.Or(tp.Topic, cellOf(tp.TopicID))+":"+commaList(tp.Partitions))
+		}
+		members = append(members, []string{
+			text.Shorten(*cmp.Or(m.InstanceID, &m.ID), 22), text.Shorten(m.ClientID, 22), m.ClientHost, text.Cut(strings.Join(assigned, " "), 32),
+		})
+	}
+	for _, o := range g.Offsets {
+		start, end := "-", "-"
+		if o.Log != nil {
+			start, end = text.Int(o.Log.Start), text.Int(o.Log.End)
+		}
+		offsets = append(offsets, []string{o.Topic, text.Int(o.Partition), text.OrDash(o.Offset), start, end, cellOf(o.Lag()), text.Time(o.CommitTimestamp), commitRemark(&o)})
+	}
+	for _, o := range g.ShareOffsets {
+		shares = append(shares, []string{cmp.Or(o.Topic, o.TopicID.String()), text.Int(o.Partition),
+			text.OrDash(o.StartOffset), text.OrDash(o.StateEpoch), text.OrDash(o.DeliveryComplete)})
+	}
+	p.Columns("", []string{"member", "client", "host", "assigned"}, members)
+	p.Columns("", []string{"topic", "partition", "offset", "start", "end", "lag", "committed", ""}, offsets)
+	p.Columns("", []string{"topic", "partition", "start offset", "state epoch", "done from there"}, shares)
+	p.Line("")
+}
+
+func commitRemark(o *groups.Offset) string {
+	switch {
+	case o.Pending:
+		return "pending, producer " + text.Int(o.ProducerID)
+	case o.OutOfRange():
+		return "out of range"
+	}
+	return ""
+}
+
+func (p *Printer) groupHistory(commits []groups.Offset) {
+	header := []string{"committed", "topic", "partition", "offset", "metadata", ""}
+	rows := make([][]string, 0, len(commits))
+	for _, o := range commits {
+		offset := text.Int(o.Offset)
+		if o.Offset < 0 {
+			offset = "deleted"
+		}
+		rows = append(rows, []string{text.Time(o.CommitTimestamp), o.Topic, text.Int(o.Partition), offset, o.Metadata, commitRemark(&o)})
+	}
+	if p.Format == Table {
+		p.Table(header, rows)
+	} else {
+		p.Columns("", header, rows)
+	}
+}
+
+// groupsCSV writes committed offsets in the form that kafka-consumer-groups.sh
+// --reset-offsets --from-file reads: topic, partition, offset, without a header. If
+// there may be several groups, the group comes first.
+func (p *Printer) groupsCSV(list []groups.Group, one bool) {
+	var rows [][]string
+	for _, g := range list {
+		for _, o := range g.Offsets {
+			row := []string{g.Name, o.Topic, text.Int(o.Partition), text.Int(o.Offset)}
+			if one {
+				row = row[1:]
+			}
+			if !o.Pending {
+				rows = append(rows, row)
+			}
+		}
+	}
+	if p.keep(csv.NewWriter(p).WriteAll(rows)); rows == nil {
+		p.Exit(ExitNotFound)
+	}
+}

@@ -1,0 +1,72 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/topics/groups"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+)
+
+// The objects of groups in JSON.
+type (
+	groupObject struct {
+		Type string `json:"type"`
+		groups.Group
+		Members int `json:"members"`
+		Offsets int `json:"offsets"`
+	}
+	memberObject struct {
+		Type  string `json:"type"`
+		Group string `json:"group"`
+		groups.Member
+	}
+	groupOffsetObject struct {
+		Type  string `json:"type"`
+		Group string `json:"group"`
+		groups.Offset
+		LogStart   *int64 `json:"logStartOffset"`
+		LogEnd     *int64 `json:"logEndOffset"`
+		Lag        *int64 `json:"lag"`
+		OutOfRange *bool  `json:"outOfRange"`
+	}
+	shareOffsetObject struct {
+		Type  string `json:"type"`
+		Group string `json:"group"`
+		groups.ShareOffset
+	}
+	groupsSummaryObject struct {
+		Type       string              `json:"type"`
+		Groups     int                 `json:"groups"`
+		Skipped    int64               `json:"skipped"`
+		Partitions []topiclog.Replayed `json:"partitions"`
+		Seen       int                 `json:"offsetsPartitionsSeen"`
+		Total      *int                `json:"offsetsPartitions"`
+	}
+)
+
+func (p *Printer) groupsJSON(result *groups.Result, history string) {
+	p.groupOffsetsJSON(history, result.History)
+	for _, g := range result.Groups {
+		p.Object(groupObject{"group", g, len(g.Members), len(g.Offsets) + len(g.ShareOffsets)})
+		for _, m := range g.Members {
+			p.Object(memberObject{"group-member", g.Name, m})
+		}
+		p.groupOffsetsJSON(g.Name, g.Offsets)
+		for _, o := range g.ShareOffsets {
+			p.Object(shareOffsetObject{"share-offset", g.Name, o})
+		}
+	}
+	summary := groupsSummaryObject{"groups-summary", len(result.Groups) + min(1, len(result.History)), result.Skipped, result.Partitions, result.Seen, nil}
+	if result.Total > 0 {
+		summary.Total = &result.Total
+	}
+	p.Object(summary)
+}
+
+func (p *Printer) groupOffsetsJSON(group string, offsets []groups.Offset) {
+	for _, o := range offsets {
+		object := groupOffsetObject{Type: "group-offset", Group: group, Offset: o, Lag: o.Lag()}
+		if o.Log != nil {
+			object.LogStart, object.LogEnd, object.OutOfRange = &o.Log.Start, &o.Log.End, new(o.OutOfRange())
+		}
+		p.Object(object)
+	}
+}

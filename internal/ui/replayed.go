@@ -1,0 +1,44 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Finding is Findings for one finding, as the replay of an internal topic reports it.
+func (p *Printer) Finding(f finding.Finding) { p.Findings(f) }
+
+// complain reports errors that have another exit code than a failure.
+func (p *Printer) complain(code int, errs ...error) {
+	for _, err := range errs {
+		p.Exit(code)
+		p.Flush()
+		Complain(p.stderr, err)
+	}
+}
+
+func (p *Printer) noteSkipped(records int64) {
+	if records > 0 {
+		p.Note("%s could not be decoded or are of a newer type", text.Count(records, "record"))
+	}
+}
+
+// cellOf returns a value for a column, or a dash for none.
+func cellOf[T any](value *T) string {
+	if value == nil {
+		return "-"
+	}
+	return fmt.Sprint(*value)
+}
+
+// commaList returns text such as "1,2,3".
+func commaList(numbers []int32) string {
+	parts := make([]string, len(numbers))
+	for i, n := range numbers {
+		parts[i] = text.Int(n)
+	}
+	return strings.Join(parts, ",")
+}

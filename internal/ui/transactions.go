@@ -1,0 +1,148 @@
+package ui
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"math"
+	"path/filepath"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/transactions"
+)
+
+// TransactionsView says what to list beyond the open transactions.
+type TransactionsView struct{ All, Producers bool }
+
+// Transactions prints the reports as they come. In text, partitions with nothing open
+// or wrong are only counted, unless there is just one.
+func (p *Printer) Transactions(ctx context.Context, reports iter.Seq2[*transactions.Report, error], view TransactionsView) {
+	var rows [][]string
+	var calm []transactions.Summary
+	for r, err := range reports {
+		if p.Failed(err); r == nil {
+			continue
+		}
+		switch {
+		case p.JSON():
+			p.transactionsJSON(ctx, r, view)
+		case p.Format == Table:
+			rows = append(rows, []string{r.Partition, text.Int(r.LogEndOffset), text.Int(r.LastStableOffset), cellOf(r.BlockedBy),
+				text.Int(r.Open), text.Int(r.Committed), text.Int(r.Aborted), text.Int(r.Ghosts)})
+		case r.Open+r.Ghosts+r.Forgotten > 0, r.Damaged, view.All && r.Committed+r.Aborted > 0, view.Producers && r.Producers > 0:
+			p.transactionsText(ctx, r, view)
+		default:
+			calm = append(calm, r.Summary)
+		}
+		p.Findings(r.Findings...)
+		p.complain(ExitDamage, r.Refused...)
+		if p.Exit(ExitFor(false, r.Faulty())); p.JSON() {
+			p.Object(&r.Summary)
+		}
+	}
+	switch {
+	case p.Format == Table:
+		p.Table([]string{"partition", "logEndOffset", "lastStableOffset", "blockedBy", "open", "committed", "aborted", "ghosts"}, rows)
+	case len(calm) == 1:
+		p.transactionsSummary(&calm[0])
+	case len(calm) > 1:
+		var committed, aborted int64
+		for _, s := range calm {
+			committed, aborted = committed+s.Committed, aborted+s.Aborted
+		}
+		p.Line("%s without an open transaction: %s committed, %s aborted", text.Count(len(calm), "partition"), text.Number(committed), text.Number(aborted))
+	}
+}
+
+func (p *Printer) transactionsJSON(ctx context.Context, r *transactions.Report, view TransactionsView) {
+	p.Failed(r.Ended(ctx, func(t *transactions.Transaction) { p.Object(t) }))
+	for _, g := range r.GhostList {
+		p.Object(g)
+	}
+	for _, t := range r.OpenList {
+		p.Object(t)
+	}
+	if view.Producers {
+		r.EachProducer(func(producer *transactions.Producer) { p.Object(producer) })
+	}
+}
+
+func (p *Printer) transactionsSummary(s *transactions.Summary) {
+	p.Line("%s: last stable offset %d of %d: %s open, %s committed, %s aborted", text.Quote(s.Partition), s.LastStableOffset, s.LogEndOffset,
+		text.Number(s.Open), text.Number(s.Committed), text.Number(s.Aborted))
+}
+
+// transactionsListed is how many open transactions the text lists without --all.
+const transactionsListed = 5
+
+func (p *Printer) transactionsText(ctx context.Context, r *transactions.Report, view TransactionsView) {
+	p.transactionsSummary(&r.Summary)
+	p.Failed(r.Ended(ctx, p.transactionLine))
+	for i, t := range r.OpenList {
+		if i == transactionsListed && !view.All {
+			p.transactionsRemark("and %s more: --all lists them", text.Number(len(r.OpenList)-i))
+			break
+		}
+		p.transactionLine(t)
+	}
+	for _, g := range r.GhostList {
+		p.transactionsRemark("ghost: producer %d epoch %d in %s: open since offset %d, but not in the log. The broker trusts the snapshot.",
+			g.ProducerID, g.ProducerEpoch, g.File, g.FirstOffset)
+	}
+	if view.Producers {
+		r.EachProducer(p.producerLine)
+	}
+	if r.BlockedBy != nil {
+		p.transactionsRemark("read_committed consumers stop at offset %d, and compaction too, until producer %d ends it", r.LastStableOffset, *r.BlockedBy)
+	}
+	if r.Forgotten > 0 {
+		p.transactionsRemark("the broker doesn't know %s in the log: there is no producer snapshot, and after a clean stop it doesn't replay the log. "+
+			"Their records are already visible, and an abort doesn't hide them.", text.Count(r.Forgotten, "open transaction"))
+	}
+	if r.Damaged {
+		p.transactionsRemark("the log is damaged: a transaction whose marker is lost looks open, to a broker too")
+	}
+	switch {
+	case r.Ghosts > 0 && !p.Packed:
+		p.Next(r.RemoveGhosts())
+	case r.Open > 0:
+		p.Next(r.Abort(r.OpenList[0]))
+	}
+}
+
+func (p *Printer) transactionsRemark(format string, args ...any) {
+	p.Wrap("  ", "    ", fmt.Sprintf(format, args...))
+}
+
+func (p *Printer) transactionLine(t *transactions.Transaction) {
+	began := ""
+	switch {
+	case t.FromSnapshot != nil:
+		began = ", begun before the start of the log, says " + filepath.Base(*t.FromSnapshot)
+	case t.AgeMs != nil && t.State == transactions.Open:
+		began = ", begun " + transactionAge(*t.AgeMs) + " before the newest record"
+	}
+	p.transactionsRemark("%s: producer %d epoch %d, offsets %d to %d, %s%s", t.State, t.ProducerID, t.ProducerEpoch,
+		t.FirstOffset, t.LastOffset, text.Count(t.Records, "record"), began)
+}
+
+func (p *Printer) producerLine(s *transactions.Producer) {
+	open := ""
+	if s.CurrentTxnFirstOffset >= 0 {
+		open = ", open since " + text.Int(s.CurrentTxnFirstOffset)
+	}
+	p.transactionsRemark("producer %d epoch %d: sequences %d to %d at offset %d, %s%s", s.ProducerID, s.ProducerEpoch,
+		s.FirstSequence, s.LastSequence, s.LastOffset, text.Time(s.LastTimestamp), open)
+}
+
+func transactionAge(ms int64) string {
+	age := time.Duration(ms) * time.Millisecond
+	switch {
+	case ms > math.MaxInt64/int64(time.Millisecond): // no real clock has such a time
+		return text.Int(ms) + " ms"
+	case age > time.Hour:
+		age = age.Truncate(time.Minute)
+	}
+	return text.Period(age)
+}
