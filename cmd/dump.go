@@ -2,110 +2,88 @@ package cmd
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 func newDumpCommand(global *globalOptions) *cobra.Command {
-	var o dumpOptions
-	command := &cobra.Command{
-		Use:   "dump [flags] PATH...",
-		Short: "Print the contents of segments, indexes, snapshots and checkpoints",
-		Long: `Print the contents of the files of a partition or a log dir. The flags and the
+	o := dumpFlags{Options: dump.DefaultOptions()}
+	return command{
+		use:   "dump [flags] PATH...",
+		short: "Print the contents of segments, indexes, snapshots and checkpoints",
+		long: `Print the contents of the files of a partition or a log dir. The flags and the
 text are the same as in kafka-dump-log.sh. This command reads every kind of file,
 continues after damage, and never writes.
 
-Examples:
+--key, --value, --header and --only-undecodable search the logs, and print only the
+records that pass all of them, with their batches and files. A pattern may match
+the bytes or the printed text.
+
+--schemas decodes Avro, Protobuf and JSON. It takes the partition of the registry's
+topic, a log dir with _schemas-0, or a file with the registry's answer to
+GET /schemas?deleted=true. --decode auto and --only-undecodable find _schemas-0
+beside the partition. A record that doesn't decode is no damage: the exit code is 0.`,
+		examples: `
   kafsck dump 00000000000000000000.log
   kafsck dump --print-data-log --files a/00000000000000000000.log,b/00000000000000000000.log
   kafsck dump --from-offset 1000 --to-offset 1010 orders-0
   kafsck dump --offsets-decoder __consumer_offsets-12
-  kafsck dump --decode auto /var/lib/kafka/data
+  kafsck dump --decode auto --key '\b4711\b' /var/lib/kafka/data
   kafsck dump --topic 'orders*' --newest 1 --rate-limit 50MB/s /var/lib/kafka/data
-  kafsck dump --format json --print-data-log --value-format redacted orders-0
+  kafsck dump --format json --print-data-log --committed --value-format redacted orders-0
   kafsck dump --hex --limit 1 00000000000000000000.log
-  alias kafka-dump-log.sh='kafsck dump'
-` + exitStatusHelp,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			options, err := o.build(global, cmd)
-			if err != nil {
-				return err
+  alias kafka-dump-log.sh='kafsck dump'`,
+		group: groupLook, onlyPrints: true, shared: withSelection | withSettings, total: allBytes,
+		paths: pathRules{archives: true, repeats: true, extensions: allExtensions},
+		flags: o.declare, check: o.check,
+		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
+			o.Workers, o.Terminal = s.Workers(), p.Terminal()
+			if o.Terminal && o.Format != dump.Quiet && p.Progress != ui.Always {
+				p.StopProgress() // the data goes to the same screen
 			}
-			paths := append(splitFiles(o.files), args...)
-			if len(paths) == 0 {
-				return usageErrorf("dump needs at least one PATH (or --files)%s", helpHint(cmd))
+			files, err := dump.Run(ctx, s, p, &o.Options)
+			if err == nil && o.Format == dump.Quiet {
+				p.DumpTable(files)
 			}
-			if options.Filter, err = o.selection.filter(paths); err != nil {
-				return err
-			}
-			global.noteEmpty(paths, &options.Filter)
-			p, err := o.startProgress(global, options, paths)
-			if err != nil {
-				return err
-			}
-			defer p.finish()
-			if options.Reading, err = o.selection.reading(cmd.Context()); err != nil {
-				return err
-			}
-			return runDump(cmd.Context(), global, options, paths, p)
-		},
-	}
-	o.addFlags(command)
-	return command
-}
-
-// splitFiles splits the value of --files at commas as Kafka's tool does:
-// String.split drops empty parts at the end, but nowhere else.
-func splitFiles(files string) []string {
-	files = strings.TrimRight(files, ",")
-	if files == "" {
-		return nil
-	}
-	return strings.Split(files, ",")
-}
-
-// startProgress starts a bar, unless the data is printed to the same screen.
-func (o *dumpOptions) startProgress(global *globalOptions, options dump.Options, paths []string) (*progress, error) {
-	if global.progress == "auto" && options.Format != dump.Quiet && isTerminal(global.streams.Out) {
-		return nil, nil
-	}
-	return global.startProgress(func() int64 { return totalBytes(paths, options.Filter) })
-}
-
-func runDump(ctx context.Context, global *globalOptions, options dump.Options, paths []string, p *progress) error {
-	sink := dump.NewSink(global.streams.Out, global.streams.Err, options.Format)
-	sink.Terminal = options.Terminal
-	var rows []dump.FileSummary
-	code := exitOK
-	for _, path := range paths {
-		summaries, err := dump.Path(ctx, sink, path, &options)
-		rows = append(rows, summaries...)
-		if flushed := sink.Flush(); flushed != nil {
-			return flushed
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			if global.tell(err) {
-				code = worseExit(code, exitFailed)
-			}
-		}
-	}
-	p.finish()
-	if sink.Summary.Findings > 0 {
-		code = worseExit(code, exitDamage)
-	}
-	if sink.Summary.Unchecked > 0 {
-		code = worseExit(code, exitFailed)
-	}
-	if options.Format == dump.Quiet {
-		if err := dumpTable(global, rows); err != nil {
 			return err
+		},
+	}.build(global)
+}
+
+// asKafkasTool rewrites a command line of dump from the forms that only the parser of
+// kafka-dump-log.sh takes: flags with one dash, a decoder class without a value, a
+// switch with one, and --version.
+func asKafkasTool(root *cobra.Command, args []string) []string {
+	at := slices.Index(args, "dump")
+	c, _, err := root.Find(args[:at+1])
+	if err != nil || c.Name() != "dump" {
+		return args
+	}
+	c.InitDefaultHelpFlag()
+	out, rest := slices.Clone(args[:at+1]), args[at+1:]
+	for ; len(rest) > 0 && rest[0] != "--"; rest = rest[1:] {
+		word, next := strings.TrimLeft(rest[0], "-"), strings.Join(rest[1:min(2, len(rest))], "")
+		name, _, joined := strings.Cut(word, "=")
+		switch f := c.Flag(name); {
+		case word == "version" && word != rest[0]:
+			return []string{"--version"}
+		case f == nil || word == rest[0]:
+			out = append(out, rest[0])
+		case joined:
+			out = append(out, "--"+word)
+		case strings.HasSuffix(name, "-decoder-class") && (len(rest) == 1 || strings.HasPrefix(next, "-")):
+			out = append(out, "--"+name+"=string")
+		case f.NoOptDefVal == "" && len(rest) > 1, next == "true":
+			out, rest = append(out, "--"+name+"="+next), rest[1:]
+		default:
+			out = append(out, "--"+name)
 		}
 	}
-	return exitWith(code)
+	return append(out, rest...)
 }

@@ -150,7 +150,7 @@ func (e *emitter) end() error {
 }
 
 // quoted makes text from names and files safe for a terminal.
-func quoted(s string) string { return string(dump.AppendQuoted(nil, s)) }
+func quoted(s string) string { return string(text.AppendQuoted(nil, s)) }
 
 // timeText formats a timestamp for people.
 func timeText(ms int64) string {

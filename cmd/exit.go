@@ -122,7 +122,7 @@ func Run(ctx context.Context, args []string, streams Streams) int {
 		}
 	}
 	root = NewRootCommand(Streams{streams.In, out, errOut})
-	root.SetArgs(withStatus(root, args))
+	root.SetArgs(asKafkasTool(root, withStatus(root, args)))
 	code := report(ctx, root.ExecuteContext(ctx), errOut)
 	out.end()
 	errOut.end()

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // The output formats that every command has; sanity-check adds its own.
@@ -53,7 +53,7 @@ func complain(w io.Writer, err error) {
 		}
 		return
 	}
-	_, _ = fmt.Fprintf(w, "kafsck: %s\n", dump.AppendQuoted(nil, err.Error()))
+	_, _ = fmt.Fprintf(w, "kafsck: %s\n", text.AppendQuoted(nil, err.Error()))
 }
 
 // tell reports on stderr that something could not be done. A file that a running

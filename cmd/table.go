@@ -9,8 +9,6 @@ import (
 	"github.com/olekukonko/tablewriter"
 	"github.com/olekukonko/tablewriter/renderer"
 	"github.com/olekukonko/tablewriter/tw"
-
-	"github.com/kafsck/kafsck/internal/dump"
 )
 
 // writeTable draws a table to w, which leads to stdout. Use it only for as many
@@ -108,17 +106,4 @@ func offsetOrDash(n int64) string {
 		return "-"
 	}
 	return strconv.FormatInt(n, 10)
-}
-
-// dumpTable writes one line with counts for each file.
-func dumpTable(global *globalOptions, files []dump.FileSummary) error {
-	rows := make([][]string, 0, len(files))
-	for _, f := range files {
-		rows = append(rows, []string{
-			f.File, f.Kind, strconv.FormatInt(f.Bytes, 10), strconv.FormatInt(f.Batches, 10),
-			strconv.FormatInt(f.Records, 10), offsetOrDash(f.FirstOffset), offsetOrDash(f.LastOffset), strconv.FormatInt(f.Findings, 10),
-		})
-	}
-	return global.writeTable(global.streams.Out,
-		[]string{"file", "kind", "bytes", "batches", "records", "firstOffset", "lastOffset", "findings"}, rows)
 }

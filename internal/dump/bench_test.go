@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 func BenchmarkDump(b *testing.B) {
@@ -35,8 +36,7 @@ func BenchmarkDump(b *testing.B) {
 			b.SetBytes(int64(len(data)))
 			b.ReportAllocs()
 			for b.Loop() {
-				sink := NewSink(io.Discard, io.Discard, o.Format)
-				if _, err := Path(b.Context(), sink, path, &o); err != nil {
+				if _, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, &o); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -1,162 +1,192 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"math"
-	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
-// FileSummary is the row of one file in a table.
-type FileSummary struct {
-	File string
-	Kind string
-	Summary
+// Output receives a dump: its bytes, and what is said about them.
+type Output interface {
+	io.Writer
+	Findings(...finding.Finding)
+	Note(format string, args ...any)
+	Failed(error)
 }
 
-// Path dumps a file, all files of a partition, or all of a log dir. If something
-// can't be read, the rest is still dumped; the error joins all failures.
-func Path(ctx context.Context, sink *Sink, path string, o *Options) ([]FileSummary, error) {
-	target, err := logdir.Open(path)
-	if err != nil {
+// Summary counts the contents of one file.
+type Summary struct {
+	File, Kind  string
+	Bytes       int64
+	Batches     int64
+	Records     int64
+	FirstOffset int64 // −1 if there is no batch
+	LastOffset  int64
+	Findings    int64 // damage
+}
+
+// run is one dump.
+type run struct {
+	*Options
+	ctx   context.Context
+	store *store.Store
+	sink  sink
+	rows  []Summary
+
+	registries registries
+	consumer   *consumer // of the last partition, with Committed
+	judge      judge
+}
+
+// Run dumps the targets of a store. What can't be read is reported to out, and the
+// rest is still dumped. An error ends the dump.
+func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary, error) {
+	r := &run{Options: o, ctx: ctx, store: s, sink: sink{out: out, format: o.Format, terminal: o.Terminal}}
+	if err := r.loadSchemas(); err != nil {
 		return nil, err
 	}
-	switch {
-	case target.File != nil:
-		s, err := file(ctx, sink, nil, *target.File, o)
-		return []FileSummary{s}, err
-	case target.Partition != nil:
-		return partition(ctx, sink, target.Partition, o)
+	for _, t := range s.Targets() {
+		switch {
+		case r.ended() != nil:
+		case t.File != nil:
+			r.failed(r.named(t.File))
+		case t.Partition != nil:
+			r.failed(logdir.Named(r.partition(t.Partition)))
+		default:
+			r.logDir(t.Dir)
+		}
 	}
-	rows, err := entries(ctx, sink, nil, target.Dir.Files(), o)
-	errs := []error{err, target.Dir.Unread()}
-	for _, ref := range o.Filter.Select(target.Dir.Partitions) {
+	if o.searches() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
+		out.Note("no record matches")
+	}
+	return r.rows, r.ended()
+}
+
+func (r *run) ended() error { return cmp.Or(r.sink.err, r.ctx.Err()) }
+
+func (r *run) failed(err error) {
+	if err != nil && r.ended() == nil {
+		r.sink.failed = true
+		r.sink.out.Failed(err)
+	}
+}
+
+func (r *run) named(e *logdir.Entry) error {
+	if r.Committed && e.File.Kind == logdir.KindLog {
+		if p := e.Partition(); r.consumer == nil || r.consumer.partition != p.Path {
+			if err := p.View(r.ctx, r.consume); err != nil {
+				return err
+			}
+		}
+		if !r.consumer.logs[e.Name] {
+			r.sink.out.Note("note: %s is left out: a broker doesn't serve this file", e.Path)
+			return nil
+		}
+	}
+	return r.file(e)
+}
+
+func (r *run) logDir(d *logdir.Dir) {
+	if !r.onlyLogs() || r.byOffset() && !r.searches() && !r.Committed {
+		r.files(d.Files())
+	}
+	r.failed(d.Unread())
+	for _, ref := range r.store.Filter().Select(d.Partitions) {
+		if r.ended() != nil || r.Committed && ref.Dir.Marker != logdir.NoMarker {
+			continue
+		}
 		p, err := ref.Open()
-		if err != nil {
-			errs = append(errs, err)
-			continue
+		if err == nil {
+			err = r.partition(p)
 		}
-		more, err := partition(ctx, sink, p, o)
-		rows = append(rows, more...)
-		errs = append(errs, err)
-		if ctx.Err() != nil {
-			return rows, ctx.Err()
-		}
+		r.failed(err)
 	}
-	return rows, errors.Join(errs...)
 }
 
-// partition dumps the files of a partition that the filter chooses.
-func partition(ctx context.Context, sink *Sink, p *logdir.Partition, o *Options) ([]FileSummary, error) {
-	chosen := o.Filter.Chosen(p)
-	rows, err := entries(ctx, sink, p, slices.DeleteFunc(p.Files(), func(e logdir.Entry) bool { return !chosen(e) || !o.mayHold(p, &e) }), o)
-	return rows, errors.Join(err, p.Unread())
+func (r *run) partition(p *logdir.Partition) error {
+	return p.View(r.ctx, func(v *logdir.View) error {
+		if r.Committed {
+			if err := r.consume(v); err != nil {
+				return err
+			}
+		}
+		if r.onlyLogs() {
+			if b := r.store.Bounds(v.Partition); b.Remote(r.FromOffset, r.ToOffset) {
+				r.sink.out.Note("note: %s: %s", v.Path, b.RemoteNote())
+			}
+		}
+		chosen := r.store.Filter().Chosen(v.Partition)
+		r.judge = judge{view: v}
+		r.files(slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) }))
+		r.judge = judge{}
+		return v.Unread()
+	})
 }
 
-// mayHold reports whether a file of a partition is dumped when a range of offsets
-// is given: only logs that may contain them are. Other files must be named.
-func (o *Options) mayHold(p *logdir.Partition, e *logdir.Entry) bool {
-	if o.FromOffset <= 0 && o.ToOffset == math.MaxInt64 {
-		return true
+// filesOf returns the files of a partition that may hold what is asked for.
+func (o *Options) filesOf(v *logdir.View) (files []logdir.Entry) {
+	if !o.Committed && !o.byOffset() {
+		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return o.onlyLogs() && !e.File.Kind.HasBatches() })
 	}
-	next := p.Next(e.File.BaseOffset)
-	return e.File.Kind == logdir.KindLog && e.File.Suffix == logdir.NoSuffix && e.File.BaseOffset <= o.ToOffset && (next < 0 || next > o.FromOffset)
+	logs := v.Logs()
+	for i, log := range logs {
+		if log.File.BaseOffset <= o.ToOffset && (i+1 == len(logs) || logs[i+1].File.BaseOffset > o.FromOffset) {
+			files = append(files, log)
+		}
+	}
+	return files
 }
 
-// entries dumps the files of a directory, those of p unless that is nil. Files of
-// unknown kinds are skipped. If a running broker has deleted a file since it was
-// listed, the error is a logdir.GoneError.
-func entries(ctx context.Context, sink *Sink, p *logdir.Partition, files []logdir.Entry, o *Options) ([]FileSummary, error) {
-	var rows []FileSummary
-	var errs []error
-	for _, e := range files {
-		if e.File.Kind == logdir.KindUnknown || e.File.Kind == logdir.KindLock {
-			continue
-		}
-		row, err := file(ctx, sink, p, e, o)
-		err = logdir.Listed(e.Path, err)
-		if _, gone := errors.AsType[*logdir.GoneError](err); !gone {
-			rows = append(rows, row)
-		}
-		if err != nil {
-			errs = append(errs, err)
-		}
-		if ctx.Err() != nil {
-			return rows, ctx.Err()
+// files dumps listed files, and skips those of unknown kinds.
+func (r *run) files(list []logdir.Entry) {
+	for i := range list {
+		if e := &list[i]; r.ended() == nil && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
+			r.failed(e.FS().Listed(e.Path, r.file(e)))
+			r.failed(r.judgeWaiting(e))
 		}
 	}
-	return rows, errors.Join(errs...)
 }
 
 // errUnknownKind means that the name of a file doesn't determine its kind. Kafka's
 // tool ignores such a file with a message.
 var errUnknownKind = errors.New("unknown kind of file: the name is none that a broker writes")
 
-func file(ctx context.Context, sink *Sink, p *logdir.Partition, e logdir.Entry, o *Options) (FileSummary, error) {
-	before := sink.Summary
-	sink.Summary = Summary{FirstOffset: -1, LastOffset: -1}
-	row := FileSummary{File: e.Path, Kind: e.File.Kind.String()}
-	err := dispatch(ctx, sink, p, e, o)
-	row.Summary = sink.Summary
-	sink.Summary.add(&before)
-	return row, err
-}
-
-func (s *Summary) add(o *Summary) {
-	s.Bytes += o.Bytes
-	s.Batches += o.Batches
-	s.Records += o.Records
-	s.Findings += o.Findings
-	s.Unchecked += o.Unchecked
-}
-
-func dispatch(ctx context.Context, sink *Sink, p *logdir.Partition, e logdir.Entry, o *Options) error {
-	f, size, err := logdir.OpenFile(e.Path)
+func (r *run) file(e *logdir.Entry) error {
+	kind, open := e.File.Kind, e.Open
+	r.rows = append(r.rows, Summary{File: e.Path, Kind: kind.String(), FirstOffset: -1, LastOffset: -1})
+	r.sink.begin(e, &r.rows[len(r.rows)-1], r.searches() && kind.HasBatches())
+	if kind == logdir.KindProducerSnapshot {
+		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
+	}
+	f, size, err := open()
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := o.Reading.Of(f)
+	r.sink.summary.Bytes = size
 	shown := javaPath(e.Path)
-	if o.Format == Text || o.Format == Hex {
-		if err := sink.printf("Dumping %s\n", sink.path(shown)); err != nil {
-			return err
-		}
+	if r.Format == Text || r.Format == Hex {
+		r.sink.title("Dumping %s\n", r.sink.path(shown))
 	}
-	sink.Summary.Bytes = size
-	name := e.File
-	kind := name.Kind
-	if kind.Numbered() && !name.HasOffset {
-		return fmt.Errorf("%s: the name has no offset in front", e.Path)
-	}
-	ix := indexDump{Options: o, sink: sink, file: shown, fileJSON: appendText(nil, e.Path), base: name.BaseOffset}
-	if kind.HasBatches() {
-		return log(ctx, sink, e, o, r, size)
-	}
-	switch kind {
-	case logdir.KindOffsetIndex:
-		err = ix.offsets(r, size)
-	case logdir.KindTimeIndex:
-		err = ix.times(r, size)
-	case logdir.KindTxnIndex:
-		err = ix.transactions(r, size)
-	case logdir.KindUnknown:
-		return fmt.Errorf("%s: %w", e.Path, errUnknownKind)
-	default:
-		if kind.About().Content == nil {
-			return nil
-		}
-		return state(ctx, sink, e, o, r, size)
-	}
-	if err == nil && (!o.IndexSanityCheck || kind == logdir.KindTxnIndex) {
-		err = ix.judge(ctx, p, &e)
+	switch {
+	case kind.Numbered() && !e.File.HasOffset:
+		err = errors.New("the name has no offset in front")
+	case kind == logdir.KindUnknown:
+		err = errUnknownKind
+	case kind.HasBatches():
+		return r.log(e, f, size)
+	case kind.IsSegment():
+		err = r.index(e, shown, f, size)
+	case kind.About().Content != nil:
+		err = r.state(e, f, size)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", e.Path, err)
@@ -164,57 +194,11 @@ func dispatch(ctx context.Context, sink *Sink, p *logdir.Partition, e logdir.Ent
 	return nil
 }
 
-// log dumps a .log or .checkpoint file, with its first line.
-func log(ctx context.Context, sink *Sink, e logdir.Entry, o *Options, r io.ReaderAt, size int64) error {
-	d := &logDump{
-		Options: o, sink: sink, file: e.Path, fileJSON: appendText(nil, e.Path),
-		keyText: o.ValueFormat.text(o.KeyText), valueText: o.ValueFormat.text(o.ValueText), headerText: StringText,
-	}
-	d.topic, d.ownTopic = o.topicOf(e)
-	if o.Terminal {
-		d.keyText, d.valueText, d.headerText = quoted(d.keyText), quoted(d.valueText), quoted(d.headerText)
-	}
-	first := ""
-	switch e.File.Kind {
-	case logdir.KindLog:
-		d.base = e.File.BaseOffset
-		first = fmt.Sprintf("Log starting offset: %d\n", d.base)
-	case logdir.KindKRaftCheckpoint:
-		first = fmt.Sprintf("Snapshot end offset: %d, epoch: %d\n", e.File.BaseOffset, e.File.Epoch)
-	default:
-		first = "KRaft bootstrap snapshot\n"
-	}
-	if o.Format == Text {
-		if err := sink.printf("%s", first); err != nil {
-			return err
-		}
-	}
-	return d.run(ctx, r, size)
-}
-
-// name is the last element of the file's path.
-func (d *logDump) name() string { return filepath.Base(d.file) }
-
 // javaPath returns a path as java.io.File prints it: without repeated or trailing
 // separators.
 func javaPath(path string) string {
-	clean := make([]byte, 0, len(path))
-	for i := range len(path) {
-		if path[i] == '/' && len(clean) > 0 && clean[len(clean)-1] == '/' {
-			continue
-		}
-		clean = append(clean, path[i])
+	for strings.Contains(path, "//") {
+		path = strings.ReplaceAll(path, "//", "/")
 	}
-	if len(clean) > 1 && clean[len(clean)-1] == '/' {
-		clean = clean[:len(clean)-1]
-	}
-	return string(clean)
-}
-
-// malformed reports a file that its reader rejected.
-func malformed(sink *Sink, code finding.Code, file string, position int64, err error) error {
-	f := finding.At(code, file)
-	f.Position = position
-	f.Message = err.Error()
-	return sink.finding(&f)
+	return cmp.Or(strings.TrimSuffix(path, "/"), path)
 }

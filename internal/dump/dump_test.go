@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -15,11 +16,56 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 const logName = "00000000000000000000.log"
+
+// recorder keeps all that a dump gives.
+type recorder struct {
+	io.Writer
+	fmt.Stringer
+	json     bool
+	messages []byte
+	failure  error
+	rows     []Summary
+	read     int64 // bytes
+}
+
+func (r *recorder) Failed(err error) { r.failure = errors.Join(r.failure, err) }
+
+func (r *recorder) Note(format string, args ...any) {
+	r.messages = fmt.Appendf(r.messages, format+"\n", args...)
+}
+
+func (r *recorder) Findings(list ...finding.Finding) {
+	for _, f := range list {
+		if r.json {
+			_, _ = r.Write(append(f.AppendJSON(nil), '\n'))
+		} else {
+			r.messages = fmt.Appendf(r.messages, "%s: position %d: %s: %s\n", f.File, f.Position, f.Code, f.Message)
+		}
+	}
+}
+
+// dumpOf dumps paths. reading may be nil.
+func dumpOf(t testing.TB, o *Options, reading ratelimit.Reading, paths ...string) *recorder {
+	t.Helper()
+	var out bytes.Buffer
+	r, s := &recorder{Writer: &out, Stringer: &out, json: o.Format == JSON}, storetest.With(t, store.Options{FSOptions: logdir.FSOptions{Reading: reading}}, paths...)
+	rows, err := Run(t.Context(), s, r, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.rows, r.read = rows, s.FS().Counts().Bytes
+	return r
+}
 
 // dumped returns what the dump of a log writes to its two streams, and its counts.
 func dumped(t testing.TB, data []byte, set func(*Options)) (out, errOut string, s Summary) {
@@ -30,16 +76,13 @@ func dumped(t testing.TB, data []byte, set func(*Options)) (out, errOut string, 
 	}
 	o := DefaultOptions()
 	set(&o)
-	var one, two bytes.Buffer
-	sink := NewSink(&one, &two, o.Format)
-	if _, err := Path(t.Context(), sink, path, &o); err != nil {
-		t.Fatal(err)
-	}
-	if err := sink.Flush(); err != nil {
-		t.Fatal(err)
+	r := dumpOf(t, &o, nil, path)
+	if r.failure != nil {
+		t.Fatal(r.failure)
 	}
 	// The path differs between runs.
-	return strings.ReplaceAll(one.String(), path, logName), strings.ReplaceAll(two.String(), path, logName), sink.Summary
+	r.rows[0].File = logName
+	return strings.ReplaceAll(r.String(), path, logName), strings.ReplaceAll(string(r.messages), path, logName), r.rows[0]
 }
 
 // mixed returns a log with batches of all codecs, legacy messages and markers,
@@ -294,12 +337,12 @@ func TestDumpEnds(t *testing.T) {
 	for _, workers := range []int{1, 4} {
 		o := DefaultOptions()
 		o.PrintData, o.Workers = true, workers
-		if _, err := Path(t.Context(), NewSink(&failing{left: 300_000}, &bytes.Buffer{}, Text), path, &o); !errors.Is(err, errClosed) {
+		if _, err := Run(t.Context(), storetest.Open(t, path), &recorder{Writer: &failing{left: 300_000}}, &o); !errors.Is(err, errClosed) {
 			t.Errorf("%d workers into a closed pipe: %v", workers, err)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if _, err := Path(ctx, NewSink(&failing{left: 1 << 30}, &bytes.Buffer{}, Text), path, &o); !errors.Is(err, context.Canceled) {
+		if _, err := Run(ctx, storetest.Open(t, path), &recorder{Writer: &failing{left: 1 << 30}}, &o); !errors.Is(err, context.Canceled) {
 			t.Errorf("%d workers after the end of the context: %v", workers, err)
 		}
 	}

@@ -7,15 +7,33 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // indexDump writes an index file.
 type indexDump struct {
 	*Options
-	sink     *Sink
+	sink     *sink
 	file     string
 	fileJSON []byte
 	base     int64
+}
+
+// index dumps one of the three indexes, under the name that Kafka's tool shows.
+func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (err error) {
+	d := indexDump{Options: r.Options, sink: &r.sink, file: shown, fileJSON: appendText(nil, e.Path), base: e.File.BaseOffset}
+	switch e.File.Kind {
+	case logdir.KindOffsetIndex:
+		err = d.offsets(f, size)
+	case logdir.KindTimeIndex:
+		err = d.times(f, size)
+	default:
+		err = d.transactions(f, size)
+	}
+	if err != nil || r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
+		return err
+	}
+	return r.judgeSoon(e)
 }
 
 // indexKind describes the differences between the three kinds of index.

@@ -1,47 +1,77 @@
 package dump
 
 import (
-	"context"
-
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// judged holds the findings about the indexes of a segment, for its next index.
-type judged struct {
-	partition *logdir.Partition
-	base      int64
-	findings  []finding.Finding
+// judge compares the indexes of a partition with their logs. An .index is dumped before
+// its log, so it waits for its verdict: then one reading of the log serves both.
+type judge struct {
+	view    *logdir.View // nil for a file that was named by itself
+	waiting *logdir.Entry
+	row     int // of the waiting index
+
+	log      *logdir.Entry // whose indexes have the findings
+	findings []finding.Finding
 }
 
-// judge reports what is wrong with an index, by itself and compared with its log. A
-// missing log isn't reported. The partition is nil if the index was named by
-// itself.
-func (d *indexDump) judge(ctx context.Context, p *logdir.Partition, e *logdir.Entry) error {
-	was := &d.sink.judged
-	if p == nil || was.partition != p || was.base != e.File.BaseOffset || e.File.Suffix != logdir.NoSuffix {
-		segment := logdir.Segment{}
-		if p == nil {
-			p, segment = logdir.Around(e)
-			segment = segment.Only(e.File.Kind)
-		} else {
-			segment = p.SegmentOf(e)
+// judgeSoon reports what is wrong with an index, now or after its log.
+func (r *run) judgeSoon(e *logdir.Entry) error {
+	if j := &r.judge; j.view != nil && !j.view.Live && j.waiting == nil && r.MaxBytes < 0 && r.Limit < 0 {
+		if log := j.view.SegmentOf(e).Log; log != nil && e.Name < log.Name {
+			j.waiting, j.row = e, len(r.rows)-1
+			return nil
 		}
-		x, err := sanity.CheckIndexes(ctx, p, &segment, sanity.Options{Workers: d.Workers})
+	}
+	return r.judgeNow(e)
+}
+
+func (j *judge) waitsFor(log *logdir.Entry) bool {
+	return j.waiting != nil && j.view.SegmentOf(j.waiting).Log.Path == log.Path
+}
+
+// judgedChunks yields the log for which an index waits, and checks its indexes meanwhile.
+func (r *run) judgedChunks(yield func(*recordbatch.Chunk, error) bool) {
+	j := &r.judge
+	segment := j.view.SegmentOf(j.waiting)
+	if sanity.TapSegment(r.ctx, r.store, j.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
+		j.log, j.findings = segment.Log, nil
+	}
+}
+
+// judgeWaiting ends the wait of an index if dumped is its log.
+func (r *run) judgeWaiting(dumped *logdir.Entry) error {
+	index := r.judge.waiting
+	if !r.judge.waitsFor(dumped) || r.ended() != nil {
+		return nil
+	}
+	r.judge.waiting = nil
+	r.sink.begin(index, &r.rows[r.judge.row], false)
+	return r.judgeNow(index)
+}
+
+// judgeNow reports what is wrong with an index, by itself and compared with its log. A
+// missing log isn't reported.
+func (r *run) judgeNow(e *logdir.Entry) error {
+	j, p := &r.judge, e.Partition()
+	segment := p.SegmentOf(e)
+	if j.view == nil {
+		segment = segment.Only(e.File.Kind)
+	}
+	if j.view == nil || segment.Log == nil || segment.Log != j.log {
+		x, err := sanity.CheckIndexes(r.ctx, p, &segment, sanity.Options{Workers: r.Workers})
 		if err != nil {
 			return err
 		}
-		*was = judged{p, e.File.BaseOffset, x.Findings}
+		j.log, j.findings = segment.Log, x.Findings
 	}
-	for i := range was.findings {
-		f := &was.findings[i]
-		if f.File != e.Path || f.Severity == finding.Info || f.Code == finding.FileOrphan {
-			continue
-		}
-		if err := d.sink.finding(f); err != nil {
-			return err
+	for _, f := range j.findings {
+		if f.File == e.Path && f.Severity != finding.Info && f.Code != finding.FileOrphan {
+			_ = r.sink.finding(&f)
 		}
 	}
-	return nil
+	return r.sink.err
 }

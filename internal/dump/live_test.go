@@ -12,38 +12,24 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// If a file disappears after it was listed, it is reported as deleted if a broker
-// is running, otherwise as missing. The others are dumped.
+// A file that a running broker deletes during the dump is still dumped. Without a
+// broker it is missing, and the others are dumped.
 func TestFileThatGoes(t *testing.T) {
 	log := batchtest.OneRecord(0)
-	for _, live := range []bool{true, false} {
+	for live, want := range map[bool]int{true: 3, false: 2} {
 		path, logs := locktest.Logs(t, live, log, log, log)
-		var out, messages bytes.Buffer
-		o := DefaultOptions()
-		o.Reading = func(r io.ReaderAt) io.ReaderAt {
-			locktest.Remove(t, logs[1])
-			return r
+		r := dumpOf(t, new(DefaultOptions()), storetest.AtFirstRead(func() { locktest.Remove(t, logs[1]) }), path)
+		if n := strings.Count(r.String(), "Dumping "); n != want || len(r.rows) != 3 {
+			t.Errorf("broker %v: %d files are dumped, in %d rows", live, n, len(r.rows))
 		}
-		sink := NewSink(&out, &messages, o.Format)
-		rows, err := Path(t.Context(), sink, path, &o)
-		if err := sink.Flush(); err != nil {
-			t.Fatal(err)
-		}
-		if n := strings.Count(out.String(), "Dumping "); n != 2 {
-			t.Errorf("broker %v: %d files are dumped", live, n)
-		}
-		_, gone := errors.AsType[*logdir.GoneError](err)
-		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), logs[1]) || gone != live {
-			t.Errorf("broker %v: %v", live, err)
-		}
-		if want := map[bool]int{true: 2, false: 3}[live]; len(rows) != want {
-			t.Errorf("broker %v: %d rows", live, len(rows))
+		if live && r.failure != nil || !live && (!errors.Is(r.failure, fs.ErrNotExist) || !strings.Contains(r.failure.Error(), logs[1])) {
+			t.Errorf("broker %v: %v", live, r.failure)
 		}
 	}
 }
@@ -55,9 +41,8 @@ func TestSegmentThatIsRolled(t *testing.T) {
 	const first, second = "00000000000000000000.log", "00000000000000000001.log"
 	for _, c := range []struct{ live, trimmed bool }{{true, true}, {true, false}, {false, false}} {
 		path := locktest.Partition(t, c.live, map[string][]byte{first: append(bytes.Clone(log), make([]byte, 1<<16)...)})
-		var out, messages bytes.Buffer
 		o := DefaultOptions()
-		o.Reading = func(r io.ReaderAt) io.ReaderAt {
+		reading := func(r io.ReaderAt) io.ReaderAt {
 			return afterwards{r, func() {
 				if c.trimmed {
 					if err := os.Truncate(filepath.Join(path, first), int64(len(log))); err != nil {
@@ -69,12 +54,12 @@ func TestSegmentThatIsRolled(t *testing.T) {
 				}
 			}}
 		}
-		sink := NewSink(&out, &messages, o.Format)
-		if _, err := Path(t.Context(), sink, filepath.Join(path, first), &o); err != nil {
+		r := dumpOf(t, &o, reading, filepath.Join(path, first))
+		if err := r.failure; err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if excused := sink.Summary.Findings == 0; excused != (c.live && c.trimmed) {
-			t.Errorf("%+v: %+v\n%s", c, sink.Summary, messages.String())
+		if excused := r.rows[0].Findings == 0; excused != (c.live && c.trimmed) {
+			t.Errorf("%+v: %+v\n%s", c, r.rows[0], r.messages)
 		}
 	}
 }
@@ -100,9 +85,8 @@ func TestSnapshotThatIsWritten(t *testing.T) {
 		findings    int64
 	}{{true, true, 0}, {true, false, 1}, {false, true, 1}} {
 		path := filepath.Join(locktest.Partition(t, c.live, map[string][]byte{name: whole[:12]}), name)
-		var out, messages bytes.Buffer
 		o := DefaultOptions()
-		o.Reading = func(r io.ReaderAt) io.ReaderAt {
+		reading := func(r io.ReaderAt) io.ReaderAt {
 			return afterwards{r, func() {
 				if c.comes {
 					if err := os.WriteFile(path, whole, 0o644); err != nil {
@@ -111,15 +95,12 @@ func TestSnapshotThatIsWritten(t *testing.T) {
 				}
 			}}
 		}
-		sink := NewSink(&out, &messages, o.Format)
-		if _, err := Path(t.Context(), sink, path, &o); err != nil {
+		r := dumpOf(t, &o, reading, path)
+		if err := r.failure; err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if err := sink.Flush(); err != nil {
-			t.Fatal(err)
-		}
-		if sink.Summary.Findings != c.findings || strings.Contains(out.String(), "producerId: 7") != (c.findings == 0) {
-			t.Errorf("%+v: %d findings\n%s%s", c, sink.Summary.Findings, out.String(), messages.String())
+		if r.rows[0].Findings != c.findings || strings.Contains(r.String(), "producerId: 7") != (c.findings == 0) {
+			t.Errorf("%+v: %d findings\n%s%s", c, r.rows[0].Findings, r.String(), r.messages)
 		}
 	}
 }

@@ -5,28 +5,28 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/stream/ordered"
-	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // logDump writes one log or KRaft checkpoint.
 type logDump struct {
 	*Options
-	sink     *Sink
+	sink     *sink
 	file     string // path, starting with the argument
 	fileJSON []byte // the same, as a JSON string
 	base     int64  // base offset from the name; −1 for a checkpoint
 
 	keyText, valueText, headerText Decoder
 
-	topic    topics.Topic // whose format the records have
-	ownTopic bool         // whether the directory is named after it
+	decoding
+	consumer *consumer // nil unless only its records are dumped
 
 	left  int64 // what is left of Limit
 	order orderCheck
@@ -38,6 +38,7 @@ type rendered struct {
 	findings []placedFinding
 	batches  int64
 	records  int64
+	shown    int64 // records that passed the filters
 	first    int64 // offsets; −1 if there is no batch
 	last     int64
 }
@@ -91,33 +92,57 @@ func (s *share) release() {
 	}
 }
 
-// run dumps the log r of size bytes.
-func (d *logDump) run(ctx context.Context, r io.ReaderAt, size int64) error {
-	end := size
-	if d.MaxBytes >= 0 && d.MaxBytes < size {
-		end = d.MaxBytes
+// log dumps a .log or .checkpoint file, with its first line.
+func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) (err error) {
+	d := &logDump{
+		Options: r.Options, sink: &r.sink, file: e.Path, fileJSON: appendText(nil, e.Path),
+		keyText: r.ValueFormat.text(r.KeyText), valueText: r.ValueFormat.text(r.ValueText), headerText: StringText,
 	}
-	if end == 0 {
+	if d.decoding, err = r.decodingOf(e); err != nil {
+		return err
+	}
+	if r.Terminal {
+		d.keyText, d.valueText, d.headerText = quoted(d.keyText), quoted(d.valueText), quoted(d.headerText)
+	}
+	first := "KRaft bootstrap snapshot"
+	switch e.File.Kind {
+	case logdir.KindLog:
+		d.base, d.consumer = e.File.BaseOffset, r.consumer
+		first = fmt.Sprintf("Log starting offset: %d", d.base)
+	case logdir.KindKRaftCheckpoint:
+		first = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
+	}
+	if r.Format == Text {
+		r.sink.title("%s\n", first)
+	}
+	from, end := r.seek(e, f, size), size
+	if r.MaxBytes >= 0 {
+		end = min(end, r.MaxBytes)
+	}
+	if from >= end {
 		return nil
 	}
-	from := int64(0)
-	if d.FromOffset > d.base && d.base >= 0 {
-		from = d.seek(r, size)
+	chunks := r.judgedChunks
+	if !r.judge.waitsFor(e) {
+		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
 	}
-	scanner := recordbatch.NewScanner(r, size, recordbatch.Options{
-		File: d.file, From: from, To: end, Base: max(d.base, 0),
-	})
+	return d.run(r.ctx, chunks, from, end, size)
+}
+
+// run dumps the chunks between two positions of a log of size bytes.
+func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error], from, end, size int64) error {
 	workers := max(d.Workers, 1)
-	if d.Limit >= 0 || end-from < 256<<10 {
+	if d.Limit >= 0 || end-from < smallLog {
 		workers = 1
 	}
 	renderers := make([]renderer, workers)
 	d.left = d.Limit
 	d.order = orderCheck{file: d.file, base: d.base, last: -1}
 	tail := int64(0)
-	results := ordered.Stream(ctx, workers, d.sequence(scanner), func(ctx context.Context, worker int, w work, emit func(*rendered) bool) {
+	results := ordered.Stream(ctx, workers, d.sequence(chunks), func(ctx context.Context, worker int, w work, emit func(*rendered) bool) {
 		defer w.release()
 		renderers[worker].decoder.Within(ctx)
+		renderers[worker].inspector.Within(ctx)
 		renderers[worker].render(d, w, emit)
 	}, (*rendered).release)
 	for result, err := range results {
@@ -141,8 +166,8 @@ func (d *logDump) run(ctx context.Context, r io.ReaderAt, size int64) error {
 			return nil
 		}
 	}
-	if tail > 0 && d.Format == Text && d.MaxBytes < 0 && !d.OnlyDamaged {
-		return d.sink.write(fmt.Appendf(nil, "Found %d invalid bytes at the end of %s\n", tail, d.name()))
+	if tail > 0 && d.Format == Text && d.MaxBytes < 0 && !d.OnlyDamaged && !d.searches() {
+		return d.sink.write(fmt.Appendf(nil, "Found %d invalid bytes at the end of %s\n", tail, filepath.Base(d.file)))
 	}
 	return nil
 }
@@ -174,9 +199,9 @@ func (d *logDump) write(result *rendered, end, size int64) error {
 
 // sequence yields the batches of the scan in units, together with the damage that
 // only their order shows.
-func (d *logDump) sequence(scanner *recordbatch.Scanner) iter.Seq2[work, error] {
+func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq2[work, error] {
 	return func(yield func(work, error) bool) {
-		for chunk, err := range scanner.Chunks() {
+		for chunk, err := range chunks {
 			if err != nil {
 				yield(work{}, err)
 				return

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -54,7 +53,7 @@ func appendBatchJSON(dst, fileJSON []byte, b *recordbatch.Batch, in recordbatch.
 }
 
 // json appends the object of a record, or of a control record.
-func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Record, decoded *topics.Decoded) []byte {
+func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Record, d decoded) []byte {
 	if b.IsControl() {
 		return w.appendControlJSON(dst, b, r)
 	}
@@ -70,8 +69,15 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		dst = w.headers(dst, r)
 	}
 	dst = append(dst, ']')
-	if decoded != nil {
-		dst = decoded.AppendJSON(append(dst, `,"decoded":`...))
+	if d.internal != nil {
+		dst = d.internal.AppendJSON(append(dst, `,"decoded":`...))
+	} else if d.schema != nil {
+		dst = d.schema.AppendJSON(append(dst, `,"decoded":`...))
+	}
+	if w.doubtful {
+		dst = append(dst, `,"aborted":null`...)
+	} else if w.consumer != nil {
+		dst = append(dst, `,"aborted":false`...)
 	}
 	return append(dst, "}\n"...)
 }

@@ -1,9 +1,10 @@
 package dump
 
 import (
+	"cmp"
 	"strconv"
 
-	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -54,9 +55,8 @@ func appendBatchText(dst []byte, b *recordbatch.Batch) []byte {
 	return append(dst, '\n')
 }
 
-// text appends the line of a record. decoded is nil if it isn't from one of Kafka's
-// internal topics.
-func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Record, decoded *topics.Decoded) []byte {
+// text appends the line of a record.
+func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Record, d decoded) []byte {
 	prefix := " "
 	if w.SkipRecordMetadata {
 		prefix = "| "
@@ -77,20 +77,27 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 			dst = appendControlText(dst, r)
 		}
 	}
-	if decoded != nil {
-		dst = w.appendDecodedText(dst, prefix, decoded)
+	s := cmp.Or(d.schema, &noSchema)
+	if d.internal != nil {
+		dst = w.appendInternalText(dst, prefix, d.internal)
 	} else if w.PrintData && !b.IsControl() {
 		if r.HasKey {
 			dst = append(dst, prefix...)
 			dst = append(dst, "key: "...)
-			dst = w.value(dst, r.Key, &w.keyText)
+			dst = w.side(dst, r.Key, &w.keyText, &s.Key)
 			prefix = " "
 		}
 		if r.HasValue {
 			dst = append(dst, prefix...)
 			dst = append(dst, "payload: "...)
-			dst = w.value(dst, r.Value, &w.valueText)
+			dst = w.side(dst, r.Value, &w.valueText, &s.Value)
 		}
+	}
+	if s.Failed() {
+		dst = text.AppendQuoted(append(dst, " error: "...), s.Failure())
+	}
+	if w.doubtful {
+		dst = append(dst, " aborted: unknown"...)
 	}
 	return append(dst, '\n')
 }

@@ -7,8 +7,6 @@ import (
 	"math"
 	"regexp"
 
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
@@ -29,12 +27,6 @@ type Options struct {
 	Workers  int
 	Terminal bool // stdout is a terminal: control characters are quoted
 
-	// Filter chooses partitions of log directories, and segments of them.
-	Filter logdir.Filter
-	// Reading, if not nil, wraps each file that is read, to count or to limit the
-	// rate. It is called by one goroutine; its results are used by several.
-	Reading ratelimit.Reading
-
 	// Flags of Kafka's tool.
 	PrintData          bool
 	Deep               bool
@@ -49,6 +41,10 @@ type Options struct {
 	// decoded if PrintData is set and ValueFormat isn't.
 	Decode     topics.Topic
 	DecodeAuto bool
+	// UseSchemas decodes other topics with the schemas at the paths of Schemas, or
+	// else with those beside the partition.
+	UseSchemas bool
+	Schemas    []string
 
 	// Flags of kafsck.
 	FromOffset, ToOffset int64 // both inclusive
@@ -56,7 +52,10 @@ type Options struct {
 	Limit                int64 // batches, or records with Deep; −1 means all
 	ProducerID           int64
 	HasProducerID        bool
-	Key                  *regexp.Regexp
+	Key, Value           *regexp.Regexp
+	Headers              []Header
+	OnlyUndecodable      bool
+	Committed            bool
 	OnlyDamaged          bool
 	ValueFormat          ValueFormat
 }
@@ -72,4 +71,17 @@ func DefaultOptions() Options {
 }
 
 // deep reports whether records are decoded.
-func (o *Options) deep() bool { return o.Deep || o.PrintData || o.Key != nil }
+func (o *Options) deep() bool { return o.Deep || o.PrintData || o.Committed || o.searches() }
+
+// searches reports whether records are chosen by their contents.
+func (o *Options) searches() bool {
+	return o.Key != nil || o.Value != nil || o.Headers != nil || o.OnlyUndecodable
+}
+
+func (o *Options) byOffset() bool { return o.FromOffset > 0 || o.ToOffset < math.MaxInt64 }
+
+// onlyLogs reports whether records are chosen in a way that says nothing about a
+// directory's other files. These are only dumped if they are named.
+func (o *Options) onlyLogs() bool {
+	return o.searches() || o.Committed || o.byOffset() || o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
+}

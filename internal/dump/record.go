@@ -19,6 +19,8 @@ type recordWriter struct {
 	lines  [3]*numbers // the start of a line, by timestamp type
 	object *numbers    // the start of an object in JSON
 	part   []byte      // of a value, as text
+
+	doubtful bool // the marker of the batch may be lost
 }
 
 // line returns the start of a line, up to the keys of the headers.
@@ -136,7 +138,7 @@ func (r *RecordJSON) Write(file string, b *recordbatch.Batch, record *recordbatc
 	if d := r.writer.logDump; d.file != file || d.fileJSON == nil {
 		d.file, d.fileJSON, r.writer.object = file, appendText(nil, file), nil
 	}
-	line := bytes.TrimSuffix(r.writer.json(r.line, b, record, nil), []byte("}\n"))
+	line := bytes.TrimSuffix(r.writer.json(r.line, b, record, decoded{}), []byte("}\n"))
 	r.line = r.writer.full(append(append(line, more...), "}\n"...))
 	return r.err
 }

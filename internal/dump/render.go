@@ -1,17 +1,22 @@
 package dump
 
 import (
+	"github.com/kafsck/kafsck/internal/dump/schemas"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // renderer is the state of one worker.
 type renderer struct {
 	recordWriter
-	decoder recordbatch.Decoder
-	out     *rendered            // the current output
-	emit    func(*rendered) bool // receives the output
-	stopped bool                 // nobody wants more
+	decoder   recordbatch.Decoder
+	inspector recordbatch.Decoder // counts the messages of a wrapper while decoder is in it
+	internal  topics.Decoder
+	framed    *schemas.Decoder
+	out       *rendered            // the current output
+	emit      func(*rendered) bool // receives the output
+	stopped   bool                 // nobody wants more
 }
 
 // render converts a unit of work to text or JSON, and emits it in pieces.
@@ -73,22 +78,13 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 	out.last = b.LastOffset()
 	out.batches++
 	out.records += int64(max(b.Count, 0))
-	if !d.wants(b) || d.OnlyDamaged && len(damage) == 0 && !w.damaged(d, b) {
+	if !d.wants(b) || !d.consumer.gets(b) || d.OnlyDamaged && len(damage) == 0 && !w.damaged(d, b) {
 		out.place(damage)
 		return
 	}
-	start := len(out.text)
-	in := recordbatch.Inspection{FirstOffset: b.BaseOffset(), Count: int(b.Count), Valid: b.Valid()}
-	if b.IsLegacy() && d.Format == JSON {
-		in, _ = w.decoder.Inspect(b)
-	}
-	switch d.Format {
-	case Text:
-		out.text = appendBatchText(out.text, b)
-	case JSON:
-		out.text = appendBatchJSON(out.text, d.fileJSON, b, in)
-	case Hex:
-		out.text = appendHex(out.text, b)
+	// A search shows a batch only with its first match.
+	if !d.searches() {
+		w.header(b)
 	}
 	out.place(damage)
 	shown := int64(1)
@@ -98,16 +94,23 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 			shown = w.records(d, b, d.Format)
 		}
 	}
-	// A batch without any matching records isn't shown either.
-	if d.Key != nil && shown == 0 {
-		out.text = out.text[:start]
-		for i := range out.findings {
-			out.findings[i].at = min(out.findings[i].at, start)
-		}
-		return
-	}
-	if d.Limit >= 0 {
+	if w.out.shown += shown; d.Limit >= 0 {
 		d.left -= shown
+	}
+}
+
+func (w *renderer) header(b *recordbatch.Batch) {
+	switch out := w.out; w.Format {
+	case Text:
+		out.text = appendBatchText(out.text, b)
+	case JSON:
+		in := recordbatch.Inspection{FirstOffset: b.BaseOffset(), Count: int(b.Count), Valid: b.Valid()}
+		if b.IsLegacy() {
+			in, _ = w.inspector.Inspect(b)
+		}
+		out.text = appendBatchJSON(out.text, w.fileJSON, b, in)
+	case Hex:
+		out.text = appendHex(out.text, b)
 	}
 }
 
@@ -130,7 +133,8 @@ func (w *renderer) damaged(d *logDump, b *recordbatch.Batch) bool {
 // many records were shown. Text is emitted piece by piece as soon as there is a
 // record, so a batch may decompress to more than fits in memory.
 func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (shown int64) {
-	broken := !b.Valid()
+	broken, search := !b.Valid(), d.searches()
+	w.doubtful = d.consumer.doubts(b)
 	w.decoder.Reset(b)
 	for !w.stopped && w.decoder.Next() {
 		r := w.decoder.Record()
@@ -141,22 +145,28 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 			f.Message = "checksum mismatch of a message inside a wrapper"
 			w.out.place([]finding.Finding{f})
 		}
-		if !d.wantsRecord(r) {
+		if !d.wantsRecord(r) || d.consumer != nil && r.Offset < d.consumer.first {
+			continue
+		}
+		decoded := w.decode(b, r)
+		if search && !w.matches(b, r, decoded) {
 			continue
 		}
 		if d.Limit >= 0 && shown >= d.left {
 			return shown
 		}
-		shown++
-		decoded := d.decode(b, r)
+		if shown++; search && shown == 1 && format != Quiet {
+			w.header(b)
+		}
+		decoded = d.shown(decoded)
 		switch format {
 		case Text:
 			w.out.text = w.text(w.out.text, b, r, decoded)
 		case JSON:
 			w.out.text = w.json(w.out.text, b, r, decoded)
 		}
-		if decoded != nil && d.ownTopic && decoded.Damaged() {
-			w.out.place([]finding.Finding{decoded.Finding(d.file, b)})
+		if own := decoded.internal; own != nil && d.ownTopic && own.Damaged() {
+			w.out.place([]finding.Finding{own.Finding(d.file, b)})
 		}
 		if b.IsControl() {
 			if _, err := recordbatch.ParseControl(r); err != nil {
@@ -193,6 +203,5 @@ func (o *Options) timesRise(b *recordbatch.Batch) bool { return b.Count == 1 || 
 
 func (o *Options) wantsRecord(r *recordbatch.Record) bool {
 	return r.Offset >= o.FromOffset && r.Offset <= o.ToOffset &&
-		r.Timestamp >= o.FromTime && r.Timestamp <= o.ToTime &&
-		(o.Key == nil || (r.HasKey && o.Key.Match(r.Key)))
+		r.Timestamp >= o.FromTime && r.Timestamp <= o.ToTime
 }

@@ -8,33 +8,49 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// seek returns the position from which to scan for FromOffset. It is the position
-// of the index entry for it, if there is an index and the entry leads to an intact
-// batch whose offset isn't larger; otherwise 0.
-func (d *logDump) seek(r io.ReaderAt, size int64) int64 {
-	f, indexSize, err := logdir.OpenFile(logdir.SiblingPath(d.file, logdir.KindOffsetIndex))
-	if err != nil {
+// smallLog is the size up to which a search by time reads the whole log.
+const smallLog = 256 << 10
+
+// seek returns the position from which to scan a log. Indexes are only believed where
+// the log confirms them.
+func (o *Options) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
+	// A table counts all batches of a file.
+	byTime := o.FromTime > 0 && size > smallLog && o.Format != Quiet
+	if e.File.Kind != logdir.KindLog || !byTime && o.FromOffset <= e.File.BaseOffset {
 		return 0
 	}
-	defer f.Close()
-	index := indexfile.NewOffsetReader(f, indexSize, d.base)
-	layout, err := index.Layout()
-	if err != nil {
-		return 0
+	segment := e.Partition().SegmentOf(e)
+	if byTime {
+		position = seekTime(&segment, log, size, o.FromTime)
 	}
-	found, err := index.Lookup(d.FromOffset, layout.Entries, nil)
-	if err != nil || found.Slot < 0 {
-		return 0
-	}
-	position := int64(found.Entry.Position)
-	if position <= 0 || position >= size {
-		return 0
-	}
-	for b, err := range recordbatch.NewScanner(r, size, recordbatch.Options{From: position}).Batches() {
-		if err != nil || b == nil || b.BaseOffset() > d.FromOffset {
-			return 0
+	return max(position, segment.Position(log, size, o.FromOffset))
+}
+
+// seekTime returns a position before which all batches are older than a time. An entry
+// of the time index has the largest timestamp so far, so its batch must have exactly
+// that one, and no batch on the way to it a larger one.
+func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
+	entry := logdir.Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (last indexfile.TimeEntry, _ error) {
+		index := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		for e, err := range index.EntriesBetween(0, index.Slots()) {
+			if err != nil || e.Timestamp >= time || e.Timestamp <= last.Timestamp || e.Offset < last.Offset {
+				break
+			}
+			last = e
 		}
-		return position
+		return last, nil
+	}).Value
+	position := s.Position(log, size, entry.Offset)
+	if position == 0 {
+		return 0
+	}
+	for b, err := range recordbatch.Headers(log, size, position) {
+		switch {
+		case err != nil || b.IsLegacy() || b.MaxTimestamp > entry.Timestamp || b.BaseOffset() > entry.Offset:
+			return 0
+		case b.LastOffset() >= entry.Offset && b.MaxTimestamp == entry.Timestamp:
+			return position
+		}
 	}
 	return 0
 }

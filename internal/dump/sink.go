@@ -1,105 +1,96 @@
 package dump
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Sink receives the output of a dump: contents go to out; findings go between them
-// (JSON) or as lines to errOut (text).
-type Sink struct {
-	out     *bufio.Writer
-	errOut  io.Writer
-	format  Format
-	beside  logdir.Beside
-	judged  judged
-	Summary Summary
-	// Terminal: out is a terminal.
-	Terminal bool
+// sink writes the dump of one file after the other, and counts its contents.
+type sink struct {
+	out      Output
+	format   Format
+	terminal bool
+	err      error // of the first write that failed
+	failed   bool  // something could not be read
+	matches  int64 // records that were shown
+
+	entry   *logdir.Entry
+	summary *Summary
+	search  bool   // a file without a match prints nothing
+	titles  []byte // the lines that wait for the first match
 }
 
-// Summary counts the contents of one file, or of all files of a run.
-type Summary struct {
-	Bytes       int64
-	Batches     int64
-	Records     int64
-	FirstOffset int64 // −1 if there is no batch
-	LastOffset  int64
-	Findings    int64 // damage
-	Unchecked   int64 // could not be checked
+func (s *sink) begin(e *logdir.Entry, summary *Summary, search bool) {
+	s.entry, s.summary, s.search, s.titles = e, summary, search, nil
 }
 
-// NewSink returns a Sink that writes contents to out and messages to errOut.
-func NewSink(out, errOut io.Writer, format Format) *Sink {
-	return &Sink{out: bufio.NewWriterSize(out, 128<<10), errOut: errOut, format: format,
-		Summary: Summary{FirstOffset: -1, LastOffset: -1}}
+// title writes a line that introduces a file. An error comes again with the next write.
+func (s *sink) title(format string, args ...any) {
+	if s.search {
+		s.titles = fmt.Appendf(s.titles, format, args...)
+	} else {
+		_ = s.printf(format, args...)
+	}
 }
 
-// Flush writes buffered output.
-func (s *Sink) Flush() error { return s.out.Flush() }
-
-func (s *Sink) write(b []byte) error {
-	_, err := s.out.Write(b)
-	return err
+func (s *sink) write(b []byte) error {
+	if len(b) == 0 || s.err != nil {
+		return s.err
+	}
+	if s.titles != nil {
+		b, s.titles = append(s.titles, b...), nil
+	}
+	_, s.err = s.out.Write(b)
+	return s.err
 }
 
-func (s *Sink) printf(format string, args ...any) error {
-	_, err := fmt.Fprintf(s.out, format, args...)
-	return err
+func (s *sink) printf(format string, args ...any) error {
+	return s.write(fmt.Appendf(nil, format, args...))
 }
 
 // path returns a path for text output. It is quoted only if a terminal would act on
 // its characters.
-func (s *Sink) path(p string) string {
-	if !s.Terminal {
+func (s *sink) path(p string) string {
+	if !s.terminal {
 		return p
 	}
-	return string(AppendQuoted(nil, p))
+	return text.Quote(p)
 }
 
-func (s *Sink) count(r *rendered) {
-	s.Summary.Batches += r.batches
-	s.Summary.Records += r.records
-	if r.first >= 0 && s.Summary.FirstOffset < 0 {
-		s.Summary.FirstOffset = r.first
+func (s *sink) count(r *rendered) {
+	s.summary.Batches += r.batches
+	s.summary.Records += r.records
+	s.matches += r.shown
+	if r.first >= 0 && s.summary.FirstOffset < 0 {
+		s.summary.FirstOffset = r.first
 	}
 	if r.last >= 0 {
-		s.Summary.LastOffset = r.last
+		s.summary.LastOffset = r.last
 	}
 }
 
-// finding reports a finding: as an object among the others in JSON, otherwise as a
-// line on errOut.
-func (s *Sink) finding(f *finding.Finding) error {
-	s.beside.Judge(f)
-	switch {
-	case f.Code.Unchecked():
-		s.Summary.Unchecked++
-	case f.Severity == finding.Error:
-		s.Summary.Findings++
+// finding reports a finding about the file. Only JSON has those that a running broker
+// explains.
+func (s *sink) finding(f *finding.Finding) error {
+	if s.entry.File.Kind.HasBatches() {
+		s.entry.Partition().Excuse(f)
 	}
-	if s.format == JSON {
-		return s.write(append(f.AppendJSON(nil), '\n'))
+	if f.Severity == finding.Error && !f.Code.Unchecked() {
+		s.summary.Findings++
 	}
-	if f.Severity == finding.Info {
-		return nil
+	if s.format == JSON || f.Severity != finding.Info {
+		s.out.Findings(*f)
 	}
-	// Contents and messages may go to the same terminal: keep their order.
-	if err := s.out.Flush(); err != nil {
-		return err
-	}
-	_, err := s.errOut.Write(AppendFindingLine(nil, f))
-	return err
+	return s.err
 }
 
 // AppendFindingLine appends a finding as a line for people.
 func AppendFindingLine(dst []byte, f *finding.Finding) []byte {
 	dst = append(dst, "kafsck: "...)
-	dst = AppendQuoted(dst, f.File)
+	dst = text.AppendQuoted(dst, f.File)
 	if f.Position >= 0 || f.Slot >= 0 || f.Offset >= 0 {
 		dst = append(dst, ':')
 	}
@@ -116,7 +107,7 @@ func AppendFindingLine(dst []byte, f *finding.Finding) []byte {
 	dst = append(dst, f.Code...)
 	if f.Message != "" {
 		dst = append(dst, ": "...)
-		dst = AppendQuoted(dst, f.Message)
+		dst = text.AppendQuoted(dst, f.Message)
 	}
 	return append(dst, '\n')
 }

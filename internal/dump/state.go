@@ -2,25 +2,23 @@ package dump
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // state dumps one of the small files that hold neither batches nor index entries.
 // Kafka's tool only reads .snapshot files of these.
-func state(ctx context.Context, sink *Sink, e logdir.Entry, o *Options, r io.ReaderAt, size int64) error {
-	content := e.File.Kind.About().Content
-	if e.File.Kind == logdir.KindProducerSnapshot {
-		r, size = logdir.WholeSnapshot(ctx, e.Path, r, size)
-	}
-	err := content.Scan(r, size, func(entry any) error {
-		switch o.Format {
+func (r *run) state(e *logdir.Entry, f io.ReaderAt, size int64) error {
+	content, sink := e.File.Kind.About().Content, &r.sink
+	err := content.Scan(f, size, func(entry any) error {
+		switch r.Format {
 		case Quiet:
 			return nil
 		case JSON:
@@ -32,13 +30,12 @@ func state(ctx context.Context, sink *Sink, e logdir.Entry, o *Options, r io.Rea
 		return sink.write(appendFields(nil, entry))
 	})
 	fault, ok := errors.AsType[*statefile.Error](err)
-	switch {
-	case !ok:
+	if !ok || errors.Is(err, statefile.ErrRead) {
 		return err
-	case errors.Is(err, statefile.ErrRead):
-		return fmt.Errorf("%s: %w", e.Path, err)
 	}
-	return malformed(sink, content.Fault(err), e.Path, fault.Position, err)
+	found := finding.At(content.Fault(err), e.Path)
+	found.Position, found.Message = fault.Position, err.Error()
+	return sink.finding(&found)
 }
 
 // appendProducer appends an entry of a producer snapshot as Kafka's tool prints it:
@@ -77,14 +74,14 @@ func appendFields(dst []byte, value any) []byte {
 		name, _ := decoder.Token()
 		var field json.RawMessage
 		_ = decoder.Decode(&field)
-		text := string(field)
+		shown := string(field)
 		if field[0] == '"' {
-			_ = json.Unmarshal(field, &text)
+			_ = json.Unmarshal(field, &shown)
 		}
 		if n > 0 {
 			dst = append(dst, ' ')
 		}
-		dst = AppendQuoted(fmt.Appendf(dst, "%s: ", name), text)
+		dst = text.AppendQuoted(fmt.Appendf(dst, "%s: ", name), shown)
 	}
 	return append(dst, '\n')
 }

@@ -5,13 +5,14 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/javatext"
 )
 
@@ -23,14 +24,16 @@ type Decoder struct {
 	// the texts of its parts add up to that of the whole. It is nil if the value
 	// can't be split.
 	cut func(b []byte, at int) int
+	// verbatim means that a pattern matches the text exactly if it matches the bytes.
+	verbatim bool
 }
 
 // StringText is Kafka's StringDecoder.
-var StringText = Decoder{javatext.AppendUTF8, javatext.Boundary}
+var StringText = Decoder{javatext.AppendUTF8, javatext.Boundary, true}
 
 var (
-	hexText    = Decoder{hex.AppendEncode, func(_ []byte, at int) int { return at }}
-	base64Text = Decoder{base64.StdEncoding.AppendEncode, func(_ []byte, at int) int { return at - at%3 }}
+	hexText    = Decoder{hex.AppendEncode, func(_ []byte, at int) int { return at }, false}
+	base64Text = Decoder{base64.StdEncoding.AppendEncode, func(_ []byte, at int) int { return at - at%3 }, false}
 )
 
 func integerText(dst, b []byte) []byte {
@@ -61,8 +64,8 @@ var decoders = map[string]Decoder{
 }
 
 // DecoderByName returns the decoder for one of Kafka's class names, or a short
-// name. ok is false if there is none.
-func DecoderByName(name string) (t Decoder, ok bool) {
+// name.
+func DecoderByName(name string) (Decoder, error) {
 	short := name[strings.LastIndexByte(name, '.')+1:]
 	short = strings.ToLower(short)
 	for _, suffix := range []string{"decoder", "deserializer"} {
@@ -74,8 +77,13 @@ func DecoderByName(name string) (t Decoder, ok bool) {
 	case "int":
 		short = "integer"
 	}
-	t, ok = decoders[short]
-	return t, ok
+	if t, ok := decoders[short]; ok {
+		return t, nil
+	}
+	if strings.HasPrefix(name, "io.confluent.") {
+		return Decoder{}, errors.New("kafsck loads no classes: decode Avro, Protobuf and JSON with --schemas")
+	}
+	return Decoder{}, fmt.Errorf("unknown class; there are: %s", strings.Join(DecoderNames(), ", "))
 }
 
 // DecoderNames lists what DecoderByName accepts.
@@ -106,22 +114,7 @@ const (
 	ValueRedacted
 )
 
-// ParseValueFormat returns the value format of that name.
-func ParseValueFormat(name string) (ValueFormat, error) {
-	switch name {
-	case "":
-		return ValueDecoded, nil
-	case "utf8":
-		return ValueUTF8, nil
-	case "hex":
-		return ValueHex, nil
-	case "base64":
-		return ValueBase64, nil
-	case "redacted":
-		return ValueRedacted, nil
-	}
-	return 0, fmt.Errorf("unknown value format %q: utf8, hex, base64 or redacted", name)
-}
+func (v ValueFormat) String() string { return [...]string{"", "utf8", "hex", "base64", "redacted"}[v] }
 
 // text returns the decoder for a format, or the given one if the format has none.
 func (v ValueFormat) text(decoder Decoder) Decoder {
@@ -151,45 +144,13 @@ func appendRedacted(dst, b []byte) []byte {
 // quoted returns t for terminals: control and other invisible characters are
 // escaped.
 func quoted(t Decoder) Decoder {
-	return Decoder{cut: t.cut, append: func(dst, b []byte) []byte {
-		start := len(dst)
-		dst = t.append(dst, b)
-		if printable(dst[start:]) {
-			return dst
-		}
-		text := string(dst[start:])
-		return AppendQuoted(dst[:start], text)
-	}}
+	return Decoder{cut: t.cut, append: func(dst, b []byte) []byte { return quoteFrom(t.append(dst, b), len(dst)) }}
 }
 
-func printable(b []byte) bool {
-	for _, c := range b {
-		if c < ' ' || c >= 0x7f {
-			return false
-		}
+// quoteFrom escapes such characters in dst from a position on.
+func quoteFrom(dst []byte, start int) []byte {
+	if !slices.ContainsFunc(dst[start:], func(c byte) bool { return c < ' ' || c >= 0x7f }) {
+		return dst
 	}
-	return true
-}
-
-// AppendQuoted appends s, and escapes every character that a terminal might act on.
-func AppendQuoted(dst []byte, s string) []byte {
-	for _, r := range s {
-		switch {
-		case r == '\n':
-			dst = append(dst, `\n`...)
-		case r == '\t':
-			dst = append(dst, `\t`...)
-		case r == '\r':
-			dst = append(dst, `\r`...)
-		case r < ' ' || r == 0x7f:
-			dst = fmt.Appendf(dst, `\x%02x`, r)
-		case unicode.IsPrint(r):
-			dst = utf8.AppendRune(dst, r)
-		case r > 0xffff:
-			dst = fmt.Appendf(dst, `\U%08x`, r)
-		default:
-			dst = fmt.Appendf(dst, `\u%04x`, r)
-		}
-	}
-	return dst
+	return text.AppendQuoted(dst[:start], string(dst[start:]))
 }

@@ -61,7 +61,7 @@ var errNoValue = errors.New("the record has no value")
 var errShort = errors.New("shorter than a version")
 
 // Decode decodes one record. offset is only used in texts; nil means null. The
-// result aliases key and value. t must not be None.
+// result aliases key and value. None leaves them raw.
 func (t Topic) Decode(offset int64, key, value []byte) *Decoded {
 	return new(Decoder).decode(t, offset, key, value)
 }
@@ -76,6 +76,7 @@ func (c *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
 	d := &c.decoded
 	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &c.buffers}
 	switch t {
+	case None:
 	case ClusterMetadata, RemoteLogMetadata:
 		d.framed()
 	default:

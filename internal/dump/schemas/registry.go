@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -123,8 +124,8 @@ func (r *Registry) clear(named subject, everywhere bool) {
 
 // Import adds the answer of GET /schemas?deleted=true, or several of its pages one
 // after the other, and returns the number of schemas.
-func (r *Registry) Import(export string) (n int, err error) {
-	for pages := json.NewDecoder(strings.NewReader(export)); pages.More(); {
+func (r *Registry) Import(export io.Reader) (n int, err error) {
+	for pages := json.NewDecoder(export); pages.More(); {
 		var page []stored
 		if err := pages.Decode(&page); err != nil {
 			if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {

@@ -126,11 +126,11 @@ func TestWithoutASubjectEveryByteMustFit(t *testing.T) {
 func TestImport(t *testing.T) {
 	page := `[{"subject":"t-value","version":%d,"id":%[1]d,"schema":"\"int\""}]` + "\n"
 	r := NewRegistry()
-	if n, err := r.Import(fmt.Sprintf(page, 1) + fmt.Sprintf(page, 2)); n != 2 || err != nil || shown(r.Decoder("t", false), framed(2, "\x0e")) != "7" {
+	if n, err := r.Import(strings.NewReader(fmt.Sprintf(page, 1) + fmt.Sprintf(page, 2))); n != 2 || err != nil || shown(r.Decoder("t", false), framed(2, "\x0e")) != "7" {
 		t.Errorf("two pages: %d schemas, %v", n, err)
 	}
 	for _, bad := range []string{`{"error_code":401}`, `["t-value"]`, page[:20], "<html>"} {
-		if _, err := r.Import(bad); err == nil {
+		if _, err := r.Import(strings.NewReader(bad)); err == nil {
 			t.Errorf("%s is accepted", bad)
 		}
 	}

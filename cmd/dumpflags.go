@@ -1,0 +1,112 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/dump"
+	"github.com/kafsck/kafsck/internal/topics"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// dumpFlags are the flags of dump: Kafka's own first, then ours.
+type dumpFlags struct {
+	dump.Options
+	files    []string
+	internal [len(dumpDecoders)]bool
+	decode   string
+	hex      bool
+}
+
+// dumpDecoders are in the order in which they win in Kafka's tool.
+var dumpDecoders = [...]struct {
+	flag  string
+	topic topics.Topic
+}{
+	{"offsets-decoder", topics.ConsumerOffsets}, {"transaction-log-decoder", topics.TransactionState},
+	{"cluster-metadata-decoder", topics.ClusterMetadata}, {"remote-log-metadata-decoder", topics.RemoteLogMetadata},
+	{"share-group-state-decoder", topics.ShareGroupState},
+}
+
+func (o *dumpFlags) declare(f *flagSet) {
+	listFlag(f, &o.files, "files", "dump these `FILE,...`, like PATHs", "paths", certain(splitFiles), certain(expandHome)).completes(files(allExtensions))
+	f.bool(&o.PrintData, "print-data-log", "print keys and values too")
+	f.bool(&o.Deep, "deep-iteration", "print the records of each batch")
+	f.bool(&o.SkipRecordMetadata, "skip-record-metadata", "with --print-data-log: only keys and values")
+	f.size(&o.MaxBytes, "max-bytes", "read only the first `N` bytes of each log")
+	f.size(new(int64(5<<20)), "max-message-size", "has no effect: kafsck reads messages of any size (`N` is accepted for compatibility)").between(math.MinInt64, math.MaxInt64)
+	f.bool(&o.VerifyIndexOnly, "verify-index-only", "check indexes without printing their entries")
+	f.bool(&o.IndexSanityCheck, "index-sanity-check", "run Kafka's own short check of an index instead of printing it")
+	class, classes := certain(dump.DecoderByName), words(dump.DecoderNames())
+	oneFlag(f, &o.KeyText, "key-decoder-class", "decoder of keys: string, integer, long, bytearray, or Kafka's `CLASS`", "choice", class).completes(classes)
+	oneFlag(f, &o.ValueText, "value-decoder-class", "decoder of values: the same names, or Kafka's `CLASS`", "choice", class).completes(classes)
+	for i, d := range dumpDecoders {
+		f.bool(&o.internal[i], d.flag, "decode records of "+d.topic.String())
+	}
+
+	choice(f, &o.decode, "decode", "decode `WHEN`: auto prints data, and decodes Kafka's own topics and those with schemas; never doesn't. JSON with data decodes Kafka's own topics", "auto", "never")
+	f.paths(&o.Schemas, "schemas", "decode keys and values with the schemas at `PATH`; may be repeated", "json")
+	f.number(&o.FromOffset, "from-offset", "start at `OFFSET` (uses the log's index)").between(math.MinInt64, math.MaxInt64)
+	f.number(&o.ToOffset, "to-offset", "stop after `OFFSET`")
+	f.time(&o.FromTime, "from-time", "start at `TIME` (uses the time index)")
+	f.time(&o.ToTime, "to-time", "stop after `TIME`")
+	f.number(&o.Limit, "limit", "print at most `N` batches of each file (or records, if these are printed)")
+	f.number(&o.ProducerID, "producer-id", "only batches of producer `ID`").between(-1, math.MaxInt64)
+	f.regexp(&o.Key, "key", "only records whose key matches `REGEXP`")
+	f.regexp(&o.Value, "value", "only records whose value matches `REGEXP`")
+	listFlag(f, &o.Headers, "header", "only records with such a header: `NAME=REGEXP`, or NAME alone", "regexp", unsplit, certain(dump.ParseHeader))
+	f.bool(&o.Committed, "committed", "only the records that a read_committed consumer gets")
+	f.bool(&o.OnlyUndecodable, "only-undecodable", "only records that a consumer can't decode; every value must have a schema")
+	f.bool(&o.OnlyDamaged, "only-damaged", "only damaged batches")
+	f.bool(&o.hex, "hex", "show and explain batch headers byte by byte")
+	choice(f, &o.ValueFormat, "value-format", "print keys and values undecoded, in this `FORMAT`: utf8, hex, base64 or redacted",
+		dump.ValueUTF8, dump.ValueHex, dump.ValueBase64, dump.ValueRedacted)
+}
+
+// splitFiles splits the value of --files at commas as Kafka's tool does:
+// String.split drops empty parts at the end, but nowhere else.
+func splitFiles(files string) ([]string, error) {
+	if files = strings.TrimRight(files, ","); files == "" {
+		return nil, nil
+	}
+	return strings.Split(files, ","), nil
+}
+
+// check sets what the flags imply.
+func (o *dumpFlags) check(r *request) error {
+	r.paths = append(o.files, r.paths...)
+	switch {
+	case r.format == ui.JSON:
+		o.Format = dump.JSON
+	case r.format == ui.Table:
+		o.Format = dump.Quiet
+	case o.hex:
+		o.Format = dump.Hex
+	}
+	if i := slices.Index(o.internal[:], true); i >= 0 {
+		o.Decode = dumpDecoders[i].topic
+	}
+	if o.MaxBytes == math.MaxInt32 { // Kafka's default, which means all
+		o.MaxBytes = -1
+	}
+	o.UseSchemas = o.decode == "auto" || o.Schemas != nil || o.OnlyUndecodable
+	o.DecodeAuto = o.UseSchemas || o.decode == "" && o.Format == dump.JSON
+	o.PrintData = o.PrintData || o.UseSchemas || o.Decode != topics.None ||
+		slices.ContainsFunc([]string{"key-decoder-class", "value-decoder-class", "value", "header"}, r.changed)
+	o.Deep = o.Deep || r.changed("from-offset") && r.changed("to-offset")
+	o.HasProducerID = r.changed("producer-id")
+	switch {
+	case o.FromOffset > o.ToOffset:
+		return fmt.Errorf("--from-offset %d is larger than --to-offset %d", o.FromOffset, o.ToOffset)
+	case o.FromTime > o.ToTime:
+		return fmt.Errorf("--from-time %s is after --to-time %s", r.set.Lookup("from-time").Value, r.set.Lookup("to-time").Value)
+	case o.UseSchemas && o.decode == "never":
+		return errors.New("--schemas and --only-undecodable decode, and --decode never forbids it")
+	case r.format == ui.Table && slices.ContainsFunc([]string{"value", "header", "only-undecodable", "committed"}, r.changed):
+		return errors.New("--format table counts whole files: choose records with text or json")
+	}
+	return nil
+}
