@@ -67,7 +67,7 @@ func TestSelectionRefuses(t *testing.T) {
 // filter chooses.
 func TestTotalBytes(t *testing.T) {
 	dir := fixture.CaptureDir(t, "kafka-4.4.0")
-	partition, err := logdir.OpenPartition(dir + "/closed/many-0")
+	partition, err := logdir.Disk.Partition(dir + "/closed/many-0")
 	if err != nil || len(partition.Segments) < 2 {
 		t.Fatalf("%d segments, %v", len(partition.Segments), err)
 	}

@@ -106,7 +106,7 @@ const (
 // broker that holds the lock.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(rebuildDir); dir != "" {
-		p, err := logdir.OpenPartition(dir)
+		p, err := logdir.Disk.Partition(dir)
 		if err != nil {
 			panic(err)
 		}

@@ -21,7 +21,7 @@ func defaults() rebuild.Options {
 // run rebuilds a partition directory.
 func run(t testing.TB, dir string, o rebuild.Options) ([]*rebuild.Plan, error) {
 	t.Helper()
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ func TestBrokerServesRebuiltLogDir(t *testing.T) {
 	if !before.OK || before.Failure != nil {
 		t.Fatalf("%+v", before)
 	}
-	target, err := logdir.Open(root)
+	target, err := logdir.Disk.Open(root)
 	if err != nil {
 		t.Fatal(err)
 	}

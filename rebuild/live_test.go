@@ -38,7 +38,7 @@ func TestDryRunBesideABroker(t *testing.T) {
 				}
 			}}
 		}
-		p, err := logdir.OpenPartition(path)
+		p, err := logdir.Disk.Partition(path)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -191,7 +191,7 @@ func TestKindsAndReleases(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	dir := spoiled(t)
 	fixture.RequireUnchanged(t, dir)
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func TestRebuiltIsSound(t *testing.T) {
 			withoutSync := &placetest.Faults{}
 			o.System = withoutSync.System
 			mustRun(t, dir, o)
-			target, err := logdir.Open(dir)
+			target, err := logdir.Disk.Open(dir)
 			if err != nil {
 				t.Fatal(err)
 			}

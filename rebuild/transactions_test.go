@@ -20,7 +20,7 @@ func TestTransactionsBeforeTheSegment(t *testing.T) {
 	const second = "00000000000000000010"
 	want := recovered(t)[second+".txnindex"]
 	only := func(t *testing.T, dir string, o rebuild.Options) *rebuild.Plan {
-		p, err := logdir.OpenPartition(dir)
+		p, err := logdir.Disk.Partition(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

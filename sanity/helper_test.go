@@ -82,7 +82,7 @@ func resolve(t testing.TB, paths ...string) []*logdir.Target {
 	t.Helper()
 	var targets []*logdir.Target
 	for _, path := range paths {
-		target, err := logdir.Open(path)
+		target, err := logdir.Disk.Open(path)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 
 // An interrupted check reports no fault, whatever it is reading.
 func TestInterruptIsNoFinding(t *testing.T) {
-	target, err := logdir.Open(fixture.Copy(t, "kafka-4.4.0/closed/many-0"))
+	target, err := logdir.Disk.Open(fixture.Copy(t, "kafka-4.4.0/closed/many-0"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func newMemory(t testing.TB, name string, files map[string][]byte) *memory {
 		m.files[path] = data
 	}
 	var err error
-	if m.listing, err = logdir.OpenPartition(dir); err != nil {
+	if m.listing, err = logdir.Disk.Partition(dir); err != nil {
 		t.Fatal(err)
 	}
 	return m

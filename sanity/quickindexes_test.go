@@ -12,7 +12,7 @@ import (
 func TestRealIndexesPassTheScreen(t *testing.T) {
 	var segments, failed []string
 	for captured := range fixture.Partitions(t) {
-		p, err := logdir.OpenPartition(captured.Dir(t))
+		p, err := logdir.Disk.Partition(captured.Dir(t))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -64,7 +64,7 @@ func accountOf(t *testing.T, logDir string) *Account {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := logdir.OpenPartition(filepath.Join(logDir, "many-0"))
+	p, err := logdir.Disk.Partition(filepath.Join(logDir, "many-0"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 func TestReadEnd(t *testing.T) {
 	segments := 0
 	for capture := range fixture.Partitions(t) {
-		p, err := logdir.OpenPartition(capture.Dir(t))
+		p, err := logdir.Disk.Partition(capture.Dir(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestReadEndWithWrongIndex(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, name+".index"), index, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		p, err := logdir.OpenPartition(dir)
+		p, err := logdir.Disk.Partition(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -40,7 +40,7 @@ func TestFind(t *testing.T) {
 		"gone":                        "gone",
 		"links":                       "links/here links/host",
 	} {
-		found, err := logdir.Find(filepath.FromSlash(path))
+		found, err := logdir.Disk.Find(filepath.FromSlash(path))
 		for i := range found {
 			found[i] = filepath.ToSlash(found[i])
 		}
@@ -70,7 +70,7 @@ func TestFindLimits(t *testing.T) {
 	}
 	defer os.Chmod(closed, 0o700)
 	if _, err := os.ReadDir(closed); err != nil { // root can read everything
-		if found, err := logdir.Find(root); err != nil || !slices.Contains(found, closed) || len(found) != 2 {
+		if found, err := logdir.Disk.Find(root); err != nil || !slices.Contains(found, closed) || len(found) != 2 {
 			t.Errorf("%v %v", found, err)
 		}
 	}
@@ -79,7 +79,7 @@ func TestFindLimits(t *testing.T) {
 		deep = filepath.Join(deep, fmt.Sprint("d", i))
 	}
 	write(t, deep, "meta.properties")
-	if found, err := logdir.Find(filepath.Join(root, "d0")); err != nil || len(found) != 1 || found[0] != filepath.Join(root, "d0") {
+	if found, err := logdir.Disk.Find(filepath.Join(root, "d0")); err != nil || len(found) != 1 || found[0] != filepath.Join(root, "d0") {
 		t.Errorf("%v %v", found, err)
 	}
 }
@@ -98,7 +98,7 @@ func TestDistinct(t *testing.T) {
 		{[]string{"data/a-0", "link/a-0"}, []string{"data/a-0"}},
 		{[]string{string(filepath.Separator)}, []string{string(filepath.Separator)}},
 	} {
-		if got := logdir.Distinct(c.paths); !slices.Equal(got, c.want) {
+		if got := logdir.Disk.Distinct(c.paths); !slices.Equal(got, c.want) {
 			t.Errorf("%q: %q, want %q", c.paths, got, c.want)
 		}
 	}

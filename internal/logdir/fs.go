@@ -17,7 +17,7 @@ import (
 // archives as directories, and lists each log directory once. Every Entry, Partition
 // and Dir remembers its FS, so that no reader can forget the limit.
 //
-// A nil FS is the plain disk, and remembers nothing. Several goroutines may use an FS.
+// Several goroutines may use an FS.
 type FS struct {
 	ctx     context.Context
 	options FSOptions
@@ -29,6 +29,9 @@ type FS struct {
 	dirs   memo[*Dir]
 	around memo[*Partition] // only those around files that were named
 }
+
+// Disk is the nil FS: the plain disk, outside of any run. It remembers nothing.
+var Disk *FS
 
 // FSOptions configure how files are read.
 type FSOptions struct {

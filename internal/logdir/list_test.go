@@ -69,7 +69,7 @@ func TestRealStates(t *testing.T) {
 	for _, state := range []string{"jbod", "tiered"} {
 		for _, path := range fixture.LogDirs(t, fixture.State(t, state)) {
 			dirs++
-			target, err := logdir.Open(path)
+			target, err := logdir.Disk.Open(path)
 			if err != nil || target.Dir == nil {
 				t.Fatalf("%s: %+v %v", path, target, err)
 			}
@@ -133,7 +133,7 @@ func TestPartitionListing(t *testing.T) {
 		"00000000000000000010.log.deleted", "00000000000000000010.index.bak-20260102T030405Z",
 		"10.log", "x.log", "notes", "leader-epoch-checkpoint", "partition.metadata", "partition.metadata.tmp",
 		"00000000000000000005-0000000001.checkpoint", "00000000000000000005.log/", "dir/")
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestPartitionListing(t *testing.T) {
 
 // openDir lists a log directory.
 func openDir(path string) (*logdir.Dir, error) {
-	target, err := logdir.Open(path)
+	target, err := logdir.Disk.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func TestOpen(t *testing.T) {
 		"./kafka-logs-1//meta.properties": "file ./kafka-logs-1//meta.properties",
 		"other/notes":                     "file other/notes",
 	} {
-		target, err := logdir.Open(filepath.FromSlash(path))
+		target, err := logdir.Disk.Open(filepath.FromSlash(path))
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 			continue
@@ -251,15 +251,15 @@ func TestOpen(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"other", "nothing", "remote-log-index-cache", "etc", "etc/dbus-1", "orders-9"} {
-		if target, err := logdir.Open(path); !errors.Is(err, logdir.ErrNotKafka) || !strings.HasPrefix(err.Error(), path+": ") {
+		if target, err := logdir.Disk.Open(path); !errors.Is(err, logdir.ErrNotKafka) || !strings.HasPrefix(err.Error(), path+": ") {
 			t.Errorf("%s: %+v %v", path, target, err)
 		}
 	}
-	if _, err := logdir.Open("var"); err == nil || errors.Is(err, logdir.ErrNotKafka) || err.Error() != "var: give one of the log directories in it: "+filepath.Join("var", "kafka") {
+	if _, err := logdir.Disk.Open("var"); err == nil || errors.Is(err, logdir.ErrNotKafka) || err.Error() != "var: give one of the log directories in it: "+filepath.Join("var", "kafka") {
 		t.Errorf("the log directory below is not named: %v", err)
 	}
 	t.Chdir("kafka-logs-1/t-0")
-	if target, err := logdir.Open("."); err != nil || target.Partition == nil || target.Partition.Dir.Topic != "t" || target.Partition.Segments[0].Log.Path != "00000000000000000000.log" {
+	if target, err := logdir.Disk.Open("."); err != nil || target.Partition == nil || target.Partition.Dir.Topic != "t" || target.Partition.Segments[0].Log.Path != "00000000000000000000.log" {
 		t.Errorf(".: %+v %v", target, err)
 	}
 }
@@ -274,7 +274,7 @@ func TestMistypedPath(t *testing.T) {
 		"kafka/nothing":       "",
 		"kafka/dat/orders-0":  "; is it kafka/data/orders-0?",
 	} {
-		_, err := logdir.Open(filepath.FromSlash(path))
+		_, err := logdir.Disk.Open(filepath.FromSlash(path))
 		if !errors.Is(err, fs.ErrNotExist) || !strings.HasSuffix(err.Error(), "no such file or directory"+filepath.FromSlash(want)) {
 			t.Errorf("%s: %v", path, err)
 		}
@@ -321,7 +321,7 @@ func TestSymlinks(t *testing.T) {
 
 func TestOpenFile(t *testing.T) {
 	root := write(t, t.TempDir(), "file")
-	f, size, err := logdir.OpenFile(filepath.Join(root, "file"))
+	f, size, err := logdir.Disk.OpenFile(filepath.Join(root, "file"))
 	if err != nil || size != 4 {
 		t.Fatal(size, err)
 	}
@@ -331,10 +331,10 @@ func TestOpenFile(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, _, err := logdir.OpenFile(filepath.Join(root, "gone")); !errors.Is(err, fs.ErrNotExist) {
+	if _, _, err := logdir.Disk.OpenFile(filepath.Join(root, "gone")); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
 	}
-	if _, _, err := logdir.OpenFile(root); err == nil || !strings.Contains(err.Error(), "is a directory") {
+	if _, _, err := logdir.Disk.OpenFile(root); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Error(err)
 	}
 }

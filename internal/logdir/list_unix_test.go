@@ -18,14 +18,14 @@ func TestNamedPipe(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Skip(err)
 	}
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil || len(p.Issues) != 1 || p.Issues[0].Kind != logdir.NotAFile || p.Segments[0].Index != nil {
 		t.Errorf("%+v %v", p, err)
 	}
-	if _, _, err := logdir.OpenFile(pipe); err == nil || !strings.Contains(err.Error(), "named pipe") {
+	if _, _, err := logdir.Disk.OpenFile(pipe); err == nil || !strings.Contains(err.Error(), "named pipe") {
 		t.Error(err)
 	}
-	if _, err := logdir.Open(pipe); err == nil || !strings.Contains(err.Error(), "named pipe") {
+	if _, err := logdir.Disk.Open(pipe); err == nil || !strings.Contains(err.Error(), "named pipe") {
 		t.Error(err)
 	}
 }

@@ -46,16 +46,16 @@ const log0, log5, log9 = "00000000000000000000.log", "00000000000000000005.log",
 func TestListed(t *testing.T) {
 	path := written(t)
 	dir := filepath.Dir(path)
-	_, _, missing := OpenFile(filepath.Join(path, log0))
+	_, _, missing := Disk.OpenFile(filepath.Join(path, log0))
 	isGone := func(path string, err error) bool {
-		_, gone := errors.AsType[*GoneError](Listed(path, err))
+		_, gone := errors.AsType[*GoneError](Disk.Listed(path, err))
 		return gone
 	}
 	check := func(want bool) {
 		t.Helper()
 		for _, path := range []string{path, filepath.Join(path, log0), filepath.Join(dir, "recovery-point-offset-checkpoint")} {
-			if isGone(path, missing) != want || !errors.Is(Listed(path, missing), fs.ErrNotExist) {
-				t.Errorf("%s: %v", path, Listed(path, missing))
+			if isGone(path, missing) != want || !errors.Is(Disk.Listed(path, missing), fs.ErrNotExist) {
+				t.Errorf("%s: %v", path, Disk.Listed(path, missing))
 			}
 		}
 		_, err := PartitionRef{Path: filepath.Join(dir, "u-0")}.Open()
@@ -66,7 +66,7 @@ func TestListed(t *testing.T) {
 	check(false)
 	locktest.Hold(t, dir)
 	check(true)
-	if isGone(path, fs.ErrPermission) || Listed(path, nil) != nil {
+	if isGone(path, fs.ErrPermission) || Disk.Listed(path, nil) != nil {
 		t.Error("something else is taken for gone")
 	}
 }
@@ -95,7 +95,7 @@ func TestFileThatIsCut(t *testing.T) {
 		if err := os.WriteFile(path, append([]byte("data"), make([]byte, 1<<20)...), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		f, size, err := OpenFile(path)
+		f, size, err := Disk.OpenFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}

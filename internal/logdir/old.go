@@ -4,32 +4,30 @@ import "github.com/kafsck/kafsck/internal/stream/readonly"
 
 // These go with their last callers: they bypass the FS of the run.
 
-var disk *FS
+// Open is FS.Open on the plain Disk.
+func Open(path string) (*Target, error) { return Disk.Open(path) }
 
-// Open is FS.Open on the plain disk.
-func Open(path string) (*Target, error) { return disk.Open(path) }
+// Find is FS.Find on the plain Disk.
+func Find(path string) ([]string, error) { return Disk.Find(path) }
 
-// Find is FS.Find on the plain disk.
-func Find(path string) ([]string, error) { return disk.Find(path) }
+// Distinct is FS.Distinct on the plain Disk.
+func Distinct(paths []string) []string { return Disk.Distinct(paths) }
 
-// Distinct is FS.Distinct on the plain disk.
-func Distinct(paths []string) []string { return disk.Distinct(paths) }
+// OpenPartition is FS.Partition on the plain Disk.
+func OpenPartition(path string) (*Partition, error) { return Disk.Partition(path) }
 
-// OpenPartition is FS.Partition on the plain disk.
-func OpenPartition(path string) (*Partition, error) { return disk.Partition(path) }
+// HeldAround is Partition.Running on the plain Disk.
+func HeldAround(partition string) bool { return Disk.running(Parent(partition)) }
 
-// HeldAround is Partition.Running on the plain disk.
-func HeldAround(partition string) bool { return disk.running(Parent(partition)) }
+// HeldNear is FS.RunningNear on the plain Disk.
+func HeldNear(path string) bool { return Disk.RunningNear(path) }
 
-// HeldNear is FS.RunningNear on the plain disk.
-func HeldNear(path string) bool { return disk.RunningNear(path) }
+// Listed is FS.Listed on the plain Disk.
+func Listed(path string, err error) error { return Disk.Listed(path, err) }
 
-// Listed is FS.Listed on the plain disk.
-func Listed(path string, err error) error { return disk.Listed(path, err) }
-
-// NextSegment is Partition.Next on the plain disk.
+// NextSegment is Partition.Next on the plain Disk.
 func NextSegment(dir string, base int64) (int64, error) {
-	p, err := disk.Partition(dir)
+	p, err := Disk.Partition(dir)
 	return p.Next(base), err
 }
 
@@ -39,7 +37,7 @@ func Around(e *Entry) (*Partition, Segment) {
 	return p, p.SegmentOf(e)
 }
 
-// OpenFile is FS.OpenFile on the plain disk.
+// OpenFile is FS.OpenFile on the plain Disk.
 func OpenFile(path string) (*readonly.File, int64, error) {
 	f, size, err := readonly.Open(path)
 	if err == nil {

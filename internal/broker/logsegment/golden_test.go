@@ -34,7 +34,7 @@ func version(t *testing.T, text string) kafkaversion.Version {
 // without a recovery point.
 func recoverPartition(t *testing.T, dir string, o logsegment.Options, each func(base string, r *logsegment.Result, state *producerstate.State)) {
 	t.Helper()
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

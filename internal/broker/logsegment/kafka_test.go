@@ -33,7 +33,7 @@ func sameAsKafka(t *testing.T, k *oracle.Client, dir string, base int64, interva
 		LogOpts:       oracle.LogOpts{IndexInterval: oracle.Bytes(interval), MaxIndexSize: maxIndexSize, NowMs: 1},
 		ProducerState: oracle.FromReplay,
 	})
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestKafkaRecoversCaptures(t *testing.T) {
 			continue
 		}
 		dir := p.Copy(t)
-		partition, err := logdir.OpenPartition(dir)
+		partition, err := logdir.Disk.Partition(dir)
 		if err != nil {
 			t.Fatal(err)
 		}

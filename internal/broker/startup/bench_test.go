@@ -26,7 +26,7 @@ func BenchmarkRecoverSegments(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			p, err := logdir.OpenPartition(dir)
+			p, err := logdir.Disk.Partition(dir)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -62,7 +62,7 @@ func FuzzPartition(f *testing.F) {
 }
 
 func fuzzPlan(t *testing.T, dir string, o startup.Options) *startup.Plan {
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

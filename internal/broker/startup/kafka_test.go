@@ -62,7 +62,7 @@ func latest(t *testing.T) *kafka { return &kafka{loads: oracle.Open(t), version:
 // segments with their sizes, and the names of removed and added files.
 func judge(t *testing.T, k *kafka, name, dir string, o startup.Options) *startup.Plan {
 	t.Helper()
-	listed, err := logdir.OpenPartition(dir)
+	listed, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

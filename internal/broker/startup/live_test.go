@@ -20,7 +20,7 @@ import (
 func TestSegmentThatGoes(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		path, logs := locktest.Logs(t, live, batchtest.OneRecord(0), batchtest.OneRecord(1))
-		p, err := logdir.OpenPartition(path)
+		p, err := logdir.Disk.Partition(path)
 		if err != nil {
 			t.Fatal(err)
 		}

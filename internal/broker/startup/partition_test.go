@@ -18,7 +18,7 @@ func defaults() startup.Options {
 
 func planFor(t testing.TB, dir string, o startup.Options) *startup.Plan {
 	t.Helper()
-	p, err := logdir.OpenPartition(dir)
+	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func completedLoads(t *testing.T, file string) map[string]completed {
 
 func dirPlans(t *testing.T, path string, o startup.DirOptions) (*startup.Start, map[string]*startup.Plan) {
 	t.Helper()
-	target, err := logdir.Open(path)
+	target, err := logdir.Disk.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func compareStart(t *testing.T, before, after string, loads map[string]completed
 // a commit to the last segment after the start.
 func compareFiles(t *testing.T, plan *startup.Plan, dir string) {
 	t.Helper()
-	after, err := logdir.OpenPartition(dir)
+	after, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ import (
 // readSegment reads a captured segment with its index.
 func readSegment(t *testing.T, path string) *Segment {
 	t.Helper()
-	f, size, err := logdir.OpenFile(path)
+	f, size, err := logdir.Disk.OpenFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func readSegment(t *testing.T, path string) *Segment {
 	if err != nil {
 		t.Fatal(err)
 	}
-	index, size, err := logdir.OpenFile(strings.TrimSuffix(path, ".log") + ".index")
+	index, size, err := logdir.Disk.OpenFile(strings.TrimSuffix(path, ".log") + ".index")
 	if err != nil {
 		return s
 	}
