@@ -77,7 +77,7 @@ func (s search) insertExactly(n int, data []byte, ends []int) []byte {
 	within, _ := slices.BinarySearch(ends, len(data)+1)
 	var at []int
 	switch {
-	case n == 1 && within > 0:
+	case n == 1 && within > 0 && s.spend(16*len(data)): // going backwards is that much slower
 		at = c.one(data, ends[:within])
 	case n == 2 && within > 1 && within <= s.endsForTwo && s.spend(32*len(data)):
 		at = c.two(data, ends[:within])
