@@ -128,12 +128,14 @@ func TestParseDay(t *testing.T) {
 }
 
 // The checked-in page matches the table of explanations.
-func TestFindingsPageIsFresh(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "findings.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(page), string(findingsPage())); diff != "" {
-		t.Errorf("docs/findings.md is not up to date; run go generate ./internal/finding (-checked in +made):\n%s", diff)
+func TestGeneratedPagesAreCurrent(t *testing.T) {
+	for name, made := range map[string][]byte{"findings.md": findingsPage(), "commands.md": commandsPage()} {
+		page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(string(page), string(made)); diff != "" {
+			t.Errorf("docs/%s is not up to date; run go generate ./internal/finding ./internal/dev/gendocs (-checked in +made):\n%s", name, diff)
+		}
 	}
 }

@@ -3,10 +3,10 @@
 //
 //	go run ./internal/dev/gendocs -date 2026-01-31 -man man -completions completions
 //
-// It also writes the page about findings and the README's picture, which go generate
-// keeps up to date:
+// It also writes the pages about commands and findings and the README's picture, which
+// go generate keeps up to date:
 //
-//	go run ./internal/dev/gendocs -findings docs/findings.md -picture docs/status.svg
+//	go run ./internal/dev/gendocs -commands docs/commands.md -findings docs/findings.md -picture docs/status.svg
 //
 // It is a separate program so that none of this is linked into kafsck. The same
 // commands, date and version always result in the same bytes.
@@ -35,11 +35,15 @@ func main() {
 	compressed := flag.String("compressed", "", "write man pages, compressed as packages have them, into this `directory`")
 	completions := flag.String("completions", "", "write completions into this `directory`")
 	findings := flag.String("findings", "", "write the page about findings to this `file`")
+	commands := flag.String("commands", "", "write the reference of commands to this `file`")
 	picture := flag.String("picture", "", "write the README's picture to this `file`")
 	flag.Parse()
 	err := run(*date, *version, *man, *compressed, *completions)
 	if err == nil && *findings != "" {
 		err = os.WriteFile(*findings, findingsPage(), 0o644)
+	}
+	if err == nil && *commands != "" {
+		err = os.WriteFile(*commands, commandsPage(), 0o644)
 	}
 	if err == nil && *picture != "" {
 		var svg []byte
