@@ -1,0 +1,251 @@
+package chaos
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// Whole reports whether the replicas together still have everything after the faults.
+func (p *Partition) Whole() bool {
+	for offset := p.LogStart; offset < int64(len(p.records)); offset++ {
+		if !p.intact[offset] && !p.removed[offset] {
+			return false
+		}
+	}
+	return true
+}
+
+// Log is a partition directory as a broker has it after its start.
+type Log struct {
+	path    string
+	start   int64
+	batches []stored
+	// Committed are the records that a read_committed consumer gets, if no transaction is open.
+	Committed []Record
+	has       map[int64]Record
+	aborted   map[int64]bool
+	faults    []error
+}
+
+func (l *Log) fault(format string, args ...any) {
+	if len(l.faults) < 3 {
+		l.faults = append(l.faults, fmt.Errorf("%s: %s", l.path, fmt.Sprintf(format, args...)))
+	}
+}
+
+// Load reads a directory of the partition like a starting broker (LogLoader).
+func (p *Partition) Load(path string) *Log {
+	l := &Log{path: path, has: map[int64]Record{}, aborted: map[int64]bool{}}
+	dir, logs := filepath.Dir(path), files(path, ".log")
+	points, _ := checkpointed(filepath.Join(dir, recoveryPoints))
+	starts, _ := checkpointed(filepath.Join(dir, logStarts))
+	l.start = starts[p.Topic]
+	open := map[int64][]int64{} // offsets, by producer
+	for i, log := range logs {
+		data := read(log)
+		batches, end := split(data)
+		unflushed := !exists(filepath.Join(dir, cleanMarker)) && (i == len(logs)-1 || baseOf(logs[i+1]) > points[p.Topic])
+		recovered := unflushed || !exists(beside(log, ".index"))
+		if !recovered {
+			l.checkIndex(log, batches)
+		}
+		for _, b := range batches {
+			if n := len(l.batches); b.first < baseOf(log) || n > 0 && b.first <= l.batches[n-1].last {
+				l.fault("offset %d is out of order", b.first)
+			}
+			if l.batches = append(l.batches, b); !b.control {
+				for _, r := range b.records() {
+					l.has[r.Offset], open[b.producer] = r, append(open[b.producer], r.Offset)
+				}
+				continue
+			}
+			for _, offset := range open[b.producer] {
+				l.aborted[offset] = b.aborts() && (recovered || indexedAbort(log, &b, offset))
+			}
+			delete(open, b.producer)
+		}
+		if end < len(data) && unflushed {
+			break
+		} else if end < len(data) && !recovered {
+			l.fault("%s stays damaged at position %d", filepath.Base(log), end)
+		}
+	}
+	for _, offset := range slices.Sorted(maps.Keys(l.has)) {
+		// Only plain records, and those with a marker, have an outcome.
+		if aborted, ended := l.aborted[offset]; offset >= l.start && !aborted && (ended || slices.Contains(open[-1], offset)) {
+			l.Committed = append(l.Committed, l.has[offset])
+		}
+	}
+	return l
+}
+
+func (l *Log) checkIndex(log string, batches []stored) {
+	for entry := range slices.Chunk(read(beside(log, ".index")), batchtest.IndexEntrySize) {
+		offset, position := baseOf(log)+int64(binary.BigEndian.Uint32(entry)), int(binary.BigEndian.Uint32(entry[4:]))
+		if position > 0 && !slices.ContainsFunc(batches, func(b stored) bool { return b.position == position && b.first <= offset }) {
+			l.fault("the index of %s misleads at offset %d", filepath.Base(log), offset)
+			return
+		}
+	}
+}
+
+// indexedAbort reports whether the transaction index tells consumers that a marker
+// aborts the record at an offset.
+func indexedAbort(log string, marker *stored, offset int64) bool {
+	for entry := range slices.Chunk(read(beside(log, ".txnindex")), batchtest.TxnIndexEntrySize) {
+		field := func(i int) int64 { return int64(binary.BigEndian.Uint64(entry[2+8*i:])) }
+		if field(0) == marker.producer && field(1) <= offset && field(2) == marker.first {
+			return true
+		}
+	}
+	return false
+}
+
+// Intact returns the offsets at which the log has the records of the partition's history.
+func (p *Partition) Intact(l *Log) (offsets []int64) {
+	for offset, r := range l.has {
+		if p.wrote(r) && p.needs(offset) {
+			offsets = append(offsets, offset)
+		}
+	}
+	return offsets
+}
+
+func (p *Partition) wrote(r Record) bool {
+	return r.Offset >= 0 && r.Offset < int64(len(p.records)) && p.records[r.Offset].key == string(r.Key) && p.records[r.Offset].value == string(r.Value)
+}
+
+func (p *Partition) needs(offset int64) bool {
+	return offset >= p.LogStart && p.intact[offset] && !p.removed[offset] && !p.records[offset].marker
+}
+
+// Leeway is what a judge allows.
+type Leeway struct {
+	// Follows allows a log that is a beginning of the leader's, once it is truncated.
+	Follows *Replica
+	// Assumed allows that committed transactions were aborted for want of evidence.
+	Assumed bool
+}
+
+// Judge returns how a directory breaks the laws: every intact record is there, no other is,
+// and nothing comes back that an abort, a tombstone or DeleteRecords took away.
+func (p *Partition) Judge(path string, allow Leeway) error {
+	l := p.Load(path)
+	end := int64(math.MaxInt64)
+	if r := allow.Follows; r != nil {
+		if end = 0; len(l.batches) > 0 {
+			end = min(r.divergence, l.batches[len(l.batches)-1].last+1)
+		}
+	}
+	for offset, r := range l.has {
+		if offset < end && !p.wrote(r) {
+			l.fault("no producer wrote its record at offset %d", offset)
+		}
+	}
+	for offset := range min(end, int64(len(p.records))) {
+		_, has := l.has[offset]
+		switch {
+		case !p.needs(offset) || allow.Assumed && p.Topic == "txn" && (l.aborted[offset] || !has):
+		case !has || offset < l.start:
+			l.fault("the intact record at offset %d is lost", offset)
+		case l.aborted[offset] && !p.Aborted(offset):
+			l.fault("the committed record at offset %d is aborted", offset)
+		}
+	}
+	latest := map[string]int64{}
+	for _, r := range l.Committed {
+		switch {
+		case r.Offset >= end || !p.wrote(r):
+		case p.Aborted(r.Offset):
+			l.fault("the aborted record at offset %d is committed", r.Offset)
+		case r.Offset < p.LogStart && allow.Follows == nil:
+			l.fault("offset %d is back, below the log start %d", r.Offset, p.LogStart)
+		default:
+			latest[string(r.Key)] = r.Offset
+		}
+	}
+	for key, offset := range latest {
+		if allow == (Leeway{}) && p.knownDeleted(offset, l) {
+			l.fault("the deleted %q is back from offset %d", key, offset)
+		}
+	}
+	return errors.Join(l.faults...)
+}
+
+// knownDeleted reports whether the files after the faults show that the value at an offset
+// was deleted: by the next tombstone, which the log lacks, or by a sound replica without both.
+func (p *Partition) knownDeleted(offset int64, l *Log) bool {
+	value := p.records[offset]
+	for at := offset + 1; value.value != "" && at < int64(len(p.records)); at++ {
+		if r := p.records[at]; r.key == value.key && !r.aborted && r.value == "" {
+			_, has := l.has[at]
+			return !has && (p.intact[at] || slices.ContainsFunc(p.Replicas, func(r *Replica) bool { return !r.Hurt && r.cleanedTo > at }))
+		}
+	}
+	return false
+}
+
+// JudgeReplicas judges all directories of a partition. With ZooKeeper no file says who is in
+// sync, but the cluster knows.
+func (d *Day) JudgeReplicas(p *Partition) (err error) {
+	for _, r := range p.Replicas {
+		var allow Leeway
+		if !r.InSync {
+			allow.Follows = r
+		}
+		err = errors.Join(err, p.Judge(r.Path, allow))
+		if _, ok := checkpointed(filepath.Join(r.Path, epochsFile)); !ok {
+			err = errors.Join(err, fmt.Errorf("%s: its leader epochs stop the broker", r.Path))
+		}
+		id := filepath.Join(r.Path, topicIDFile)
+		if (exists(id) || r.InSync && !d.ZooKeeper) && !bytes.Equal(bytes.TrimSpace(read(id)), bytes.TrimSpace(batchtest.PartitionMetadata(p.id))) {
+			err = errors.Join(err, fmt.Errorf("%s: is not the topic's id", id))
+		}
+	}
+	return err
+}
+
+// JudgeNodes returns what keeps a node from starting, apart from its partitions.
+func (d *Day) JudgeNodes() (err error) {
+	complete := 0
+	for _, n := range d.Nodes {
+		err = errors.Join(err, n.Stops())
+		dir := filepath.Join(n.disks[0].path, metadataDir)
+		log := read(filepath.Join(dir, batchtest.FileName(0, ".log")))
+		if state := read(filepath.Join(dir, "quorum-state")); state != nil && !json.Valid(state) {
+			err = errors.Join(err, fmt.Errorf("%s: its quorum-state stops the node", dir))
+		}
+		if slices.Contains(d.controllers(), n) && bytes.HasPrefix(log, d.metadata) {
+			complete++
+		}
+	}
+	if !d.ZooKeeper && 2*complete <= len(d.controllers()) {
+		err = errors.Join(err, fmt.Errorf("only %d controllers have the metadata", complete))
+	}
+	return err
+}
+
+// Stops returns what in the node's log dirs keeps it from loading any partition.
+func (n *Node) Stops() (err error) {
+	for _, dir := range n.Dirs() {
+		entries, _ := os.ReadDir(dir)
+		for _, e := range entries {
+			path := filepath.Join(dir, e.Name())
+			if _, ok := checkpointed(path); !ok && strings.HasSuffix(path, "-checkpoint") || e.IsDir() && !strings.HasSuffix(path, "-0") && !strings.HasSuffix(path, "-delete") {
+				err = errors.Join(err, fmt.Errorf("%s stops the broker", path))
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,148 @@
+package chaos
+
+import (
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// indexInterval gives even small segments some index entries.
+const indexInterval = 256
+
+// Partition is partition 0 of a topic.
+type Partition struct {
+	Topic     string
+	Compacted bool
+	Replicas  []*Replica // the first one led last
+	// LogStart is the offset below which DeleteRecords has deleted.
+	LogStart int64
+
+	*history
+	id [16]byte
+	// intact are the offsets that some replica still has after the faults, removed those
+	// that some cleaner has removed.
+	intact, removed map[int64]bool
+}
+
+// Name returns the name of its directories.
+func (p *Partition) Name() string { return p.Topic + "-0" }
+
+// Aborted reports whether the record at an offset was aborted.
+func (p *Partition) Aborted(offset int64) bool { return p.records[offset].aborted }
+
+// Replica is a directory of a partition.
+type Replica struct {
+	Path   string
+	InSync bool
+	// Hurt means that a fault has changed its logs.
+	Hurt bool
+
+	partition *Partition
+	disk      *disk
+	log       []batchtest.Batch // before the faults
+	// divergence is the offset from which on it has the batches of an abandoned leader.
+	divergence int64
+	cleanedTo  int64
+	end        int64
+}
+
+func (d *Day) addPartition(topic string, transactions, compacted bool) {
+	r := d.dice
+	p := &Partition{Topic: topic, Compacted: compacted, history: newHistory(r, transactions), removed: map[int64]bool{}}
+	if d.topicIDs {
+		p.id = d.newID()
+	}
+	if !compacted && r.IntN(3) == 0 {
+		p.LogStart = r.Int64N(int64(len(p.records)) / 4)
+	}
+	d.Partitions = append(d.Partitions, p)
+	order := r.Perm(len(d.Nodes))[:2+r.IntN(2)]
+	for i, node := range order {
+		disk := pick(r, d.Nodes[node].disks)
+		replica := &Replica{Path: filepath.Join(disk.path, p.Name()), InSync: true, partition: p, disk: disk, log: p.batches, divergence: math.MaxInt64}
+		shared := len(p.batches)
+		switch last := i == len(order)-1; {
+		case last && d.Diverged:
+			replica.log, shared = p.abandoned(r)
+			replica.InSync, replica.divergence = false, p.batches[shared].BaseOffset
+		case last && r.IntN(4) == 0:
+			shared -= 1 + r.IntN(shared/2)
+			replica.InSync, replica.log = false, p.batches[:shared]
+		}
+		p.Replicas, disk.replicas = append(p.Replicas, replica), append(disk.replicas, replica)
+		d.writeReplica(replica, shared)
+	}
+}
+
+// writeReplica lets the broker roll, clean and delete at its own moments. shared is how many
+// batches it has of the history.
+func (d *Day) writeReplica(replica *Replica, shared int) {
+	r, p := d.dice, replica.partition
+	replica.end = replica.log[len(replica.log)-1].LastOffset() + 1
+	var bases []int64
+	for i := 0; i < len(replica.log); i += 6 + r.IntN(8) {
+		bases = append(bases, replica.log[i].BaseOffset)
+	}
+	whole := replica.log
+	if calm := pick(r, p.calm); p.Compacted && calm < shared {
+		replica.cleanedTo = p.batches[calm].BaseOffset
+		replica.log = p.cleaned(whole, replica.cleanedTo, r.Int64N(2*replica.cleanedTo+1))
+		bases = slices.Compact(slices.Sorted(slices.Values(append(bases, replica.cleanedTo))))
+		for offset := range replica.cleanedTo {
+			p.removed[offset] = p.removed[offset] || !replica.had(offset)
+		}
+	}
+	written := &batchtest.Partition{Topic: p.Topic, TopicID: p.id, IndexInterval: indexInterval, Segments: segments(replica.log, bases), Files: map[string][]byte{}}
+	// The cleaner changes neither snapshots nor leader epochs.
+	bases = bases[:0]
+	for _, s := range written.Segments {
+		bases = append(bases, s.Layout.BaseOffset)
+	}
+	for name, data := range (&batchtest.Partition{Segments: segments(whole, bases)}).Build() {
+		if strings.HasSuffix(name, ".snapshot") {
+			written.Files[name] = data
+		}
+	}
+	written.Files[epochsFile] = epochsFrom(whole, p.LogStart)
+	for ; len(bases) > 1 && bases[1] <= p.LogStart; bases = bases[1:] {
+		for _, extension := range []string{".log", ".index", ".timeindex", ".txnindex", ".snapshot"} {
+			written.Files[batchtest.FileName(bases[0], extension)] = nil
+		}
+	}
+	_, err := written.Write(replica.disk.path)
+	d.check(err)
+}
+
+// had reports whether the replica had the record of the history at an offset.
+func (r *Replica) had(offset int64) bool {
+	return offset < r.divergence && slices.ContainsFunc(r.log, func(b batchtest.Batch) bool {
+		return slices.ContainsFunc(b.Records, func(r batchtest.Record) bool { return b.BaseOffset+int64(r.OffsetDelta) == offset })
+	})
+}
+
+// segments splits a log. A segment that the cleaner has emptied joins the next one.
+func segments(log []batchtest.Batch, bases []int64) (all []*batchtest.Segment) {
+	for _, b := range log {
+		if len(bases) > 0 && bases[0] <= b.BaseOffset {
+			all = append(all, batchtest.NewSegment(bases[0]))
+		}
+		for len(bases) > 0 && bases[0] <= b.BaseOffset {
+			bases = bases[1:]
+		}
+		all[len(all)-1].Add(b)
+	}
+	return all
+}
+
+func epochsFrom(log []batchtest.Batch, start int64) []byte {
+	var epochs []batchtest.EpochStart
+	for _, b := range log {
+		if b.LastOffset() >= start && (epochs == nil || b.LeaderEpoch > epochs[len(epochs)-1].Epoch) {
+			epochs = append(epochs, batchtest.EpochStart{Epoch: b.LeaderEpoch, Offset: max(start, b.BaseOffset)})
+		}
+	}
+	return batchtest.EpochCheckpoint(epochs...)
+}

@@ -1,0 +1,37 @@
+package chaos
+
+import (
+	"os"
+	"strconv"
+	"testing"
+)
+
+// Days returns how many seeds a test tries: KAFSCK_DAYS, or else usual.
+func Days(tb testing.TB, usual uint64) uint64 {
+	text := os.Getenv("KAFSCK_DAYS")
+	if text == "" {
+		return usual
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		tb.Fatal("KAFSCK_DAYS: ", err)
+	}
+	return n
+}
+
+// TempDir returns a directory in memory if the system has one, because flushing costs more
+// than all else. With KAFSCK_DAYS, that of a failed test stays.
+func TempDir(tb testing.TB) string {
+	dir, err := os.MkdirTemp("/dev/shm", "chaos")
+	if err != nil {
+		return tb.TempDir()
+	}
+	tb.Cleanup(func() {
+		if tb.Failed() && os.Getenv("KAFSCK_DAYS") != "" {
+			tb.Log("kept:", dir)
+		} else if err := os.RemoveAll(dir); err != nil {
+			tb.Error(err)
+		}
+	})
+	return dir
+}
