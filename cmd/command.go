@@ -61,22 +61,24 @@ const (
 	groupOther  commandGroup = "Other"
 )
 
-// What the help and the completion need to know of a command is in its annotations.
-const (
-	groupKey   = "group"
-	formatsKey = "formats"
-)
+var commonFormats = []ui.Format{ui.Text, ui.Table, ui.JSON}
+
+// unreadFor is how long a command that only prints may take to determine its exit code
+// after its reader went away.
+const unreadFor = time.Second
+
+var errUnread = errors.New("nobody reads the output")
 
 func allBytes(s *store.Store) int64 { return s.Size().All }
 func logBytes(s *store.Store) int64 { return s.Size().Logs }
 
 // build returns the command for cobra.
 func (c command) build(global *globalOptions) *cobra.Command {
-	c.formats = append([]ui.Format{ui.Text, ui.Table, ui.JSON}, c.formats...)
+	c.formats = slices.Concat(commonFormats, c.formats)
+	global.commands = append(global.commands, c)
 	built := &cobra.Command{
 		Use: c.use, Short: c.short, SuggestFor: c.suggestFor,
 		Long:              c.long + "\n\nExamples:\n" + strings.Trim(c.examples, "\n") + "\n" + exitStatusHelp,
-		Annotations:       map[string]string{groupKey: string(cmp.Or(c.group, groupOther)), formatsKey: strings.Join(namesOf(c.formats), ",")},
 		ValidArgsFunction: c.paths.completion(),
 	}
 	r := &request{flagSet: &flagSet{built, built.Flags()}}
@@ -85,8 +87,8 @@ func (c command) build(global *globalOptions) *cobra.Command {
 		c.flags(r.flagSet)
 	}
 	built.RunE = func(_ *cobra.Command, args []string) error {
-		r.format, r.paths = ui.Format(global.format), args
-		r.Workers, r.Stdin = global.workers, global.streams.In
+		r.format, r.paths = global.printing.Format, args
+		r.Workers, r.Stdin = int(global.workers), global.streams.In
 		if err := c.checkRequest(r); err != nil {
 			return &exitError{code: ui.ExitUsage, err: err}
 		}
@@ -111,13 +113,12 @@ func (c *command) checkRequest(r *request) error {
 func (c *command) execute(ctx context.Context, global *globalOptions, r *request) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	if out, ok := global.streams.Out.(*output); ok && c.onlyPrints {
+	if out, ok := global.streams.Out.(*ui.Stream); ok && c.onlyPrints {
 		out.Lost = func() { time.AfterFunc(unreadFor, func() { end(errUnread) }) }
 	}
-	version, _, _ := versionInfo()
-	p := ui.New(global.streams.Out, global.streams.Err, ui.Options{
-		Format: r.format, Color: ui.When(global.color), Progress: ui.When(global.progress), Quiet: global.quiet, Version: version, Paths: r.paths,
-	})
+	o := global.printing
+	o.Version, o.Paths = r.command.Root().Version, r.paths
+	p := ui.New(global.streams.Out, global.streams.Err, o)
 	for _, note := range r.notes() {
 		p.Note("note: %s", note)
 	}
@@ -140,8 +141,11 @@ func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (er
 	}
 	defer func() { p.Failed(s.Close()) }()
 	p.Packed = len(s.Archives()) > 0
-	if b, err := bundleAmong(s); b != nil || err != nil {
-		return c.runBundle(ctx, r, b, err, p)
+	switch b, err := bundleAmong(s); {
+	case err != nil:
+		return err
+	case b != nil:
+		return c.runBundle(ctx, r, b, p)
 	}
 	if err := c.paths.checkOpened(s); err != nil {
 		return err
@@ -157,10 +161,8 @@ func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (er
 }
 
 // runBundle makes a command print the answer that it gave when the bundle was made.
-func (c *command) runBundle(ctx context.Context, r *request, b *bundle.Opened, err error, p *ui.Printer) error {
+func (c *command) runBundle(ctx context.Context, r *request, b *bundle.Opened, p *ui.Printer) error {
 	switch {
-	case err != nil:
-		return err
 	case len(r.paths) != 1:
 		return usageErrorf("one PATH is a bundle of kafsck report: give no other PATH")
 	case c.bundle == nil:

@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // The extensions of files in partitions and log dirs, by which shells choose.
@@ -28,85 +26,58 @@ var (
 	}()
 )
 
-// pathFiles are the files that the arguments of a command may be.
-var pathFiles = map[string][]string{
-	"dump": allExtensions, "sanity-check": allExtensions, "report": allExtensions,
-	"index": indexExtensions, "cluster": {"log", "checkpoint"},
-	"lookup": logExtensions, "rebuild-index": logExtensions, "salvage": logExtensions, "transactions": logExtensions, "groups": logExtensions, "compare": append([]string{"kfd"}, logExtensions...),
-	"rebuild-metadata": {"kfd"}, "recovery": nil, "scrub": nil, "status": nil, "usage": nil, // directories, and the formats of readPacked
-}
+// describeCompletion gives cobra's command for completion scripts a help like the others.
+func describeCompletion(c *cobra.Command) {
+	c.Use = "completion SHELL"
+	c.Short = "Print a script that completes kafsck in a shell"
+	c.Long = `Print a script that completes commands, flags and their values, the codes of
+findings and file names in a shell: bash, fish, powershell or zsh. The help of
+each shell says where to put it. Packages bring it along. bash and zsh complete
+files by their extension; the others offer all files.
 
-// flagFiles are the files that a flag names; nil stands for directories.
-var flagFiles = map[string][]string{
-	"out-dir": nil, "html": {"html"}, "out": {"gz"}, "baseline": {"ndjson", "json"}, "from": logExtensions, "files": allExtensions,
-}
-
-// flagValues are the values of flags that have few. The items of a list are
-// completed one by one.
-var flagValues = map[string][]string{
-	"color":             {"auto", "always", "never"},
-	"progress":          {"auto", "always", "never"},
-	"depth":             {"headers", "checksums", "records"},
-	"fail-on":           {"error", "warning", "info"},
-	"cleanup-policy":    {"auto", "delete", "compact"},
-	"kinds":             {"offset", "time", "txn"},
-	"rule":              {"recover", "append"},
-	"damaged":           {"refuse", "prefix"},
-	"decode":            {"auto", "never"},
-	"value-format":      {"utf8", "hex", "base64", "redacted"},
-	"key-decoder-class": {"string", "integer", "long", "bytearray"},
-}
-
-// moreFormats are the values of --format that only some commands have.
-var moreFormats = map[string][]string{
-	"sanity-check": {"junit", "sarif", "github", formatHTML},
-	"recovery":     {formatHTML},
-	"groups":       {formatCSV},
-}
-
-// addCompletions registers the shell completions of all commands.
-func addCompletions(root *cobra.Command) {
-	for _, c := range root.Commands() {
-		if c.Annotations[groupKey] != "" {
-			continue
-		}
-		if extensions, ok := pathFiles[c.Name()]; ok {
-			if slices.Contains(readPacked, c.Name()) {
-				extensions = append(slices.Clone(extensions), packed.Extensions...)
-			}
-			c.ValidArgsFunction = files(extensions)
-		}
-		c.Flags().VisitAll(func(f *pflag.Flag) {
-			if extensions, ok := flagFiles[f.Name]; ok {
-				complete(c, f, files(extensions))
-			}
-			switch f.Name {
-			case "only", "ignore":
-				complete(c, f, words(codeNames()))
-			case "value-decoder-class":
-				complete(c, f, words(flagValues["key-decoder-class"]))
-			default:
-				if values, ok := flagValues[f.Name]; ok {
-					complete(c, f, words(values))
-				}
-			}
-		})
+Examples:
+  kafsck completion bash > ~/.local/share/bash-completion/completions/kafsck
+  kafsck completion zsh --help
+` + exitStatusHelp
+	for _, shell := range c.Commands() {
+		shell.Short = "Print the script for " + shell.Name()
+		shell.Long = completionHelp[shell.Name()] + exitStatusHelp
 	}
-	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if values, ok := flagValues[f.Name]; ok {
-			complete(root, f, words(values))
-		}
-	})
-	complete(root, root.PersistentFlags().Lookup("format"), func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-		return words(append([]string{formatText, formatTable, formatJSON}, moreFormats[c.Name()]...))(c, args, typed)
-	})
+	c.Args = func(c *cobra.Command, args []string) error {
+		return usageErrorf("%s needs a SHELL: bash, fish, powershell or zsh", c.Name())
+	}
+	c.RunE = func(*cobra.Command, []string) error { return nil } // makes cobra look at Args
 }
 
-func complete(c *cobra.Command, f *pflag.Flag, with cobra.CompletionFunc) {
-	// It fails for flags that don't exist or have a completion already.
-	if err := c.RegisterFlagCompletionFunc(f.Name, with); err != nil {
-		panic(err)
-	}
+// completionHelp describes for each shell where to install the script.
+var completionHelp = map[string]string{
+	"bash": `Print the script for bash. It needs the package bash-completion, which finds the
+script by its name when kafsck is completed for the first time.
+
+Examples:
+  source <(kafsck completion bash)
+  kafsck completion bash > ~/.local/share/bash-completion/completions/kafsck
+`,
+	"zsh": `Print the script for zsh. It is found by its name, _kafsck, in a directory of
+$fpath, by shells that are started after that. Where completion isn't in use
+yet, ~/.zshrc needs the line: autoload -U compinit; compinit
+
+Examples:
+  source <(kafsck completion zsh)
+  kafsck completion zsh > "${fpath[1]}/_kafsck"
+`,
+	"fish": `Print the script for fish, which finds it by its name.
+
+Examples:
+  kafsck completion fish | source
+  kafsck completion fish > ~/.config/fish/completions/kafsck.fish
+`,
+	"powershell": `Print the script for PowerShell. To have it in each session, put the line of the
+example into the file that $PROFILE names.
+
+Examples:
+  kafsck completion powershell | Out-String | Invoke-Expression
+`,
 }
 
 // files lets the shell complete names of files with one of the extensions, and

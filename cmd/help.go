@@ -3,19 +3,15 @@ package cmd
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-)
 
-// commandGroups has the group of the commands that don't name theirs.
-var commandGroups = map[commandGroup][]string{
-	groupCheck:  {"status", "recovery", "sanity-check", "scrub", "explain"},
-	groupLook:   {"dump", "index", "lookup", "transactions", "groups", "cluster", "compare", "usage"},
-	groupRepair: {"salvage", "rebuild-index", "rebuild-metadata"},
-}
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui"
+)
 
 // writeHelp writes the help of a command: what it does, its usage, its flags and
 // its exit codes. The exit codes come last, where they are easy to find on a
@@ -23,13 +19,13 @@ var commandGroups = map[commandGroup][]string{
 func writeHelp(global *globalOptions, cmd *cobra.Command) {
 	w := bufio.NewWriter(cmd.OutOrStdout())
 	defer func() { _ = w.Flush() }() // the stream keeps write errors
-	width := terminalWidth(global.streams.Out, 0)
+	width := ui.TerminalWidth(global.streams.Out)
 	body, exits := strings.CutSuffix(cmd.Long, exitStatusHelp)
 	if body == "" {
 		body = cmd.Short + "."
 	}
 	_, _ = fmt.Fprintf(w, "%s\n\nUsage:\n  %s\n", reflow(strings.TrimSpace(body), width), cmd.UseLine())
-	writeCommands(w, cmd, width)
+	writeCommands(w, cmd, global.commands, width)
 	if flags := cmd.LocalFlags(); flags.HasAvailableFlags() {
 		_, _ = fmt.Fprintf(w, "\nFlags:\n%s", flags.FlagUsagesWrapped(width))
 	}
@@ -45,76 +41,45 @@ func writeHelp(global *globalOptions, cmd *cobra.Command) {
 }
 
 // writeCommands lists subcommands; those of the root are grouped.
-func writeCommands(w *bufio.Writer, cmd *cobra.Command, width int) {
-	rest := map[string]*cobra.Command{}
-	var names []string
-	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() || c.Name() == "help" {
-			rest[c.Name()] = c
-			names = append(names, c.Name())
-		}
+func writeCommands(w io.Writer, cmd *cobra.Command, ours []command, width int) {
+	rest := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
+	row := func(use, short string) {
+		name, _, _ := strings.Cut(use, " ")
+		name = fmt.Sprintf("  %-17s", name)
+		_, _ = fmt.Fprintln(w, strings.Join(text.Wrap(name, strings.Repeat(" ", len(name)), short, width), "\n"))
 	}
-	list := func(title string, names []string) {
-		_, _ = fmt.Fprintf(w, "\n%s:\n", title)
-		for _, name := range names {
-			indent := strings.Repeat(" ", 19)
-			_, _ = fmt.Fprintf(w, "  %-17s%s\n", name, strings.TrimSpace(wrap(indent, rest[name].Short, width)))
-			delete(rest, name)
-		}
-	}
+	groups, others := []commandGroup{groupCheck, groupLook, groupRepair}, groupOther
 	if cmd.HasParent() {
-		if len(names) > 0 {
-			list("Commands", names)
-		}
-		return
+		groups, others = nil, "Commands"
 	}
-	for _, g := range []commandGroup{groupCheck, groupLook, groupRepair, groupOther} {
-		chosen := slices.Clone(commandGroups[g])
-		for _, name := range names {
-			if c := rest[name]; c != nil && !slices.Contains(chosen, name) && (g == groupOther || c.Annotations[groupKey] == string(g)) {
-				chosen = append(chosen, name)
+	for _, group := range groups {
+		_, _ = fmt.Fprintf(w, "\n%s:\n", group)
+		for _, c := range ours {
+			if c.group == group {
+				row(c.use, c.short)
+				rest = slices.DeleteFunc(rest, func(r *cobra.Command) bool { return r.Use == c.use })
 			}
 		}
-		list(string(g), chosen)
+	}
+	if len(rest) > 0 {
+		_, _ = fmt.Fprintf(w, "\n%s:\n", others)
+	}
+	for _, c := range rest {
+		row(c.Use, c.Short)
 	}
 }
 
 // reflow breaks the paragraphs of a text for 80 columns again if the terminal is
 // narrower. Indented lines and headings stay as they are.
-func reflow(text string, width int) string {
+func reflow(body string, width int) string {
 	if width <= 0 || width >= 80 {
-		return text
+		return body
 	}
-	var paragraphs []string
-	for paragraph := range strings.SplitSeq(text, "\n\n") {
+	paragraphs := strings.Split(body, "\n\n")
+	for i, paragraph := range paragraphs {
 		if !strings.Contains(paragraph, "\n ") {
-			paragraph = wrap("", strings.ReplaceAll(paragraph, "\n", " "), width)
+			paragraphs[i] = strings.Join(text.Fill("", "", strings.Fields(paragraph), width), "\n")
 		}
-		paragraphs = append(paragraphs, paragraph)
 	}
 	return strings.Join(paragraphs, "\n\n")
-}
-
-// wrap breaks text into lines of at most width columns, each after the indent; a
-// width of 0 means no limit.
-func wrap(indent, text string, width int) string {
-	var out strings.Builder
-	at := 0
-	for word := range strings.FieldsSeq(text) {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case at == 0:
-			out.WriteString(indent)
-			at = len(indent)
-		case width > 0 && at+1+n > width:
-			out.WriteString("\n" + indent)
-			at = len(indent)
-		default:
-			out.WriteByte(' ')
-			at++
-		}
-		out.WriteString(word)
-		at += n
-	}
-	return out.String()
 }

@@ -1,10 +1,21 @@
 package cmd
 
-import "github.com/kafsck/kafsck/internal/store"
+import (
+	"io"
 
-// These serve the commands that don't use the frame.
-const (
-	formatHTML           = "html"
-	defaultIndexInterval = store.DefaultIndexInterval
-	defaultMaxIndexSize  = store.DefaultMaxIndexSize
+	"github.com/kafsck/kafsck/internal/ui"
 )
+
+// These serve explain, which doesn't use the frame.
+const formatJSON, formatTable = ui.JSON, ui.Table
+
+func (g *globalOptions) textTableJSON() (ui.Format, error) {
+	return g.printing.Format, (&command{formats: commonFormats, paths: pathRules{none: true}}).checkRequest(&request{format: g.printing.Format})
+}
+
+func (g *globalOptions) writeTable(w io.Writer, header []string, rows [][]string) error {
+	p := ui.New(w, io.Discard, ui.Options{})
+	p.Table(header, rows)
+	p.Flush()
+	return p.Err()
+}

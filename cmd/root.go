@@ -3,28 +3,43 @@ package cmd
 import (
 	"errors"
 	"runtime"
+	"slices"
+	"strings"
 
+	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
-	"github.com/kafsck/kafsck/internal/bundle"
 )
 
 // globalOptions are the flags that all commands have.
 type globalOptions struct {
 	streams  Streams
-	format   string
-	color    string
-	progress string
-	workers  int
-	quiet    bool
+	printing ui.Options
+	workers  int64
+	commands []command // in the order of the help
+}
 
-	named []string // the PATHs as the user gave them
-	found bool     // some log dirs were found below them
-	// packed means that the files were unpacked for this run, so no command for
-	// them can be recommended. bundle is set if they are a bundle.
-	packed bool
-	bundle *bundle.Opened
+// maxWorkers limits the memory reserved for workers before they start.
+const maxWorkers = 1024
+
+func (g *globalOptions) declare(f *flagSet) {
+	o := &g.printing
+	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
+	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", "choice",
+		certain(func(s string) (ui.Format, error) { return ui.Format(strings.ToLower(s)), nil })). // each command checks it
+		shows(string(o.Format)).completes(g.completeFormat)
+	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
+	choice(f, &o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)
+	// Help and man pages must not depend on the machine that prints them.
+	f.number(&g.workers, "workers", "use `N` cores").between(1, maxWorkers).shows("all cores")
+	f.bool(&o.Quiet, "quiet,q", "print no notes and no progress, only data and errors")
+}
+
+func (g *globalOptions) completeFormat(of *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	formats := commonFormats
+	if i := slices.IndexFunc(g.commands, func(c command) bool { return c.use == of.Use }); i >= 0 {
+		formats = g.commands[i].formats
+	}
+	return words(namesOf(formats))(of, args, typed)
 }
 
 // exitStatusHelp is the end of every command's long help.
@@ -34,7 +49,7 @@ EXIT STATUS
   1    failed, or a part could not be checked
   2    wrong usage
   3    done, damage found
-  4    done, but what you asked for doesn't exist (lookup)
+  4    done, but what you asked for doesn't exist
   130  interrupted`
 
 // NewRootCommand builds the whole command tree for the given streams.
@@ -59,12 +74,6 @@ Examples:
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noCommand,
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
-			if err := emptyValue(cmd); err != nil {
-				return err
-			}
-			return global.check()
-		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cmd.Help()
 		},
@@ -72,20 +81,12 @@ Examples:
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
-	root.CompletionOptions.HiddenDefaultCmd = false
 	root.SetFlagErrorFunc(flagError)
 	root.Version, _, _ = versionInfo()
 	root.SetVersionTemplate("kafsck {{.Version}}\n")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeHelp(global, cmd) })
 	root.SuggestionsMinimumDistance = 2
-	flags := root.PersistentFlags()
-	flags.StringVarP(&global.format, "format", "f", "text", "output `FORMAT`: text, table or json (one object per line); some commands have more")
-	flags.StringVar(&global.color, "color", "auto", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)")
-	flags.StringVar(&global.progress, "progress", "auto", "show a progress bar on stderr `WHEN`: auto, always or never")
-	flags.IntVar(&global.workers, "workers", runtime.GOMAXPROCS(0), "use `N` cores")
-	// Help and man pages must not depend on the machine that prints them.
-	flags.Lookup("workers").DefValue = "all cores"
-	flags.BoolVarP(&global.quiet, "quiet", "q", false, "print no notes and no progress, only data and errors")
+	global.declare(&flagSet{root, root.PersistentFlags()})
 
 	root.AddCommand(
 		newDumpCommand(global),
@@ -108,24 +109,8 @@ Examples:
 		newVersionCommand(global),
 	)
 	strictHelp(root)
-	addCompletions(root)
-	resolvePaths(global, root)
 	usageErrors(root)
-	hideZeros(root)
 	return root
-}
-
-// hideZeros hides the default of a number in the help if it means "none": pflag
-// only does so if it is written as 0.
-func hideZeros(cmd *cobra.Command) {
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if kind := f.Value.Type(); f.DefValue == "" && (kind == "int" || kind == "int64" || kind == "int32") {
-			f.DefValue = "0"
-		}
-	})
-	for _, sub := range cmd.Commands() {
-		hideZeros(sub)
-	}
 }
 
 // usageErrors makes cobra's own errors about arguments and commands exit with 2,
@@ -138,7 +123,7 @@ func usageErrors(cmd *cobra.Command) {
 			if err == nil || errors.As(err, &coded) {
 				return err
 			}
-			return &exitError{code: exitUsage, err: err}
+			return &exitError{code: ui.ExitUsage, err: err}
 		}
 	}
 	for _, sub := range cmd.Commands() {

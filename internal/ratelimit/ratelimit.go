@@ -3,11 +3,7 @@ package ratelimit
 
 import (
 	"context"
-	"fmt"
 	"io"
-	"math"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -148,48 +144,4 @@ func (e endsWith) NextData(position int64) (int64, error) {
 // NextData skips holes without waiting.
 func (r *reader) NextData(position int64) (int64, error) {
 	return endsWith{r.ctx, r.r}.NextData(position)
-}
-
-// units of bytes, with the longer names first.
-var units = []struct {
-	name  string
-	bytes float64
-}{
-	{"kib", 1 << 10}, {"mib", 1 << 20}, {"gib", 1 << 30}, {"tib", 1 << 40},
-	{"kb", 1e3}, {"mb", 1e6}, {"gb", 1e9}, {"tb", 1e12}, {"b", 1},
-}
-
-// Parse parses a rate in the format of ParseBytes, with or without /s after it. The
-// minimum is one byte per second.
-func Parse(text string) (int64, error) {
-	rate, found := strings.CutSuffix(strings.TrimSpace(text), "/s")
-	if !found {
-		rate = strings.TrimSuffix(rate, "/S")
-	}
-	if n, err := ParseBytes(rate); err == nil {
-		return n, nil
-	}
-	return 0, fmt.Errorf("rate %q: bytes a second, as in 100MB/s or 64MiB/s", text)
-}
-
-// ParseBytes parses a number of bytes: a number followed by B, kB, MB, GB, TB
-// (powers of 1000) or KiB, MiB, GiB, TiB (powers of 1024). Without a unit it is in
-// bytes. The minimum is 1.
-func ParseBytes(text string) (int64, error) {
-	number, factor := strings.ToLower(strings.TrimSpace(text)), 1.0
-	for _, u := range units {
-		if rest, ok := strings.CutSuffix(number, u.name); ok {
-			number, factor = rest, u.bytes
-			break
-		}
-	}
-	number = strings.TrimRight(number, " ")
-	if strings.Trim(number, "0123456789.") == "" {
-		if n, err := strconv.ParseFloat(number, 64); err == nil {
-			if bytes := n * factor; bytes >= 1 && bytes <= math.MaxInt64/2 {
-				return int64(bytes), nil
-			}
-		}
-	}
-	return 0, fmt.Errorf("%q: a number of bytes, as in 50GB or 64MiB", text)
 }

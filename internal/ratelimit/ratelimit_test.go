@@ -5,32 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 	"sync"
 	"testing"
 	"testing/iotest"
 	"testing/synctest"
 	"time"
 )
-
-func TestParse(t *testing.T) {
-	for text, want := range map[string]int64{
-		"100MB/s": 100e6, "100mb": 100e6, "64MiB/s": 64 << 20, "1.5 GB/s": 15e8, "2GiB": 2 << 30,
-		"4096": 4096, "7B/s": 7, "10kB/s": 10000, "10KB/s": 10000, "1KiB/s": 1024, " 3 TiB/s ": 3 << 40, "1TB": 1e12,
-	} {
-		if got, err := Parse(text); got != want || err != nil {
-			t.Errorf("Parse(%q) = %d, %v, want %d", text, got, err, want)
-		}
-	}
-	for _, text := range []string{
-		"", "0", "0MB/s", "-1MB/s", "MB/s", "/s", "fast", "1e3MB/s", "0x10", "inf", "nan", "1MBps", "100M B/s",
-		"0.4B/s", "99999999999TB/s", "1.2.3MB/s", "100MB/h",
-	} {
-		if got, err := Parse(text); err == nil || !strings.Contains(err.Error(), "100MB/s") {
-			t.Errorf("Parse(%q) = %d, %v", text, got, err)
-		}
-	}
-}
 
 // Ten readers together read as many bytes per second as a single one may.
 func TestRateIsShared(t *testing.T) {

@@ -22,10 +22,10 @@ var importers = []struct {
 }{
 	{"github.com/spf13/cobra", "cmd", "only cmd parses command lines"},
 	{"github.com/spf13/pflag", "cmd", "only cmd parses command lines"},
-	{"github.com/olekukonko/tablewriter", "cmd internal/ui", "only ui renders"},
-	{"github.com/schollz/progressbar/v3", "cmd", "only cmd draws progress"},
-	{"golang.org/x/term", "cmd internal/ui", "only ui knows what a terminal is"},
+	{"github.com/olekukonko/tablewriter", "internal/ui", "only ui renders"},
+	{"golang.org/x/term", "internal/ui", "only ui knows what a terminal is"},
 	{"github.com/klauspost/compress", "recordbatch internal/store/packed internal/bundle", "they bound what decompression may produce"},
+	{"github.com/mikelolasagasti/xz", "internal/store/packed", "it bounds what decompression may produce"},
 	{"github.com/pierrec/lz4/v4", "recordbatch", "one place bounds what decompression may produce"},
 	{"github.com/golang/snappy", "recordbatch", "one place bounds what decompression may produce"},
 	{"os/exec", "", "kafsck starts no other program"},

@@ -85,13 +85,6 @@ func Pad(p []byte, n int, position, size int64) (int, error) {
 	return n, nil
 }
 
-// total is how many bytes the process has read.
-var total atomic.Int64
-
-// BytesRead returns how many bytes the process has read from files so far, without
-// the zeros of holes.
-func BytesRead() int64 { return total.Load() }
-
 func (f *File) readAt(p []byte, position int64) (int, error) {
 	large := len(p) >= largeRead
 	if large && f.sparse {
@@ -104,7 +97,6 @@ func (f *File) readAt(p []byte, position int64) (int, error) {
 		f.guard.before(position, len(p))
 	}
 	n, err := f.file.ReadAt(p, position)
-	total.Add(int64(n))
 	if f.bytes != nil {
 		f.bytes.Add(int64(n))
 		f.reads.Add(1)

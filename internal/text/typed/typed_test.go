@@ -67,7 +67,8 @@ func TestSizeAndRate(t *testing.T) {
 		refused: []string{"4.096", "1.2.3MB", "MB", "-1MB", "9000000TiB", "1Mbit", "NaN"},
 	}
 	sizes.check(t, typed.Size)
-	sizes.refused = append(sizes.refused, "0", "1MB/h")
+	sizes.refused = append(sizes.refused, "0", "0MB/s", "0.4B/s", "/s", "inf", "1MBps", "100M B/s", "1MB/h")
+	sizes.plain[3<<40] = []string{" 3 TiB/s "}
 	sizes.plain[1e8] = []string{"100MB/s", "100 mb/S", "100 MB/sec"}
 	sizes.check(t, typed.Rate)
 }

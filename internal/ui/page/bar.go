@@ -1,6 +1,10 @@
 package page
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
 
 // RangeKind is what happens to a part of a log.
 type RangeKind string
@@ -75,7 +79,7 @@ func newBar(logs []Log) bar {
 			continue
 		}
 		drawn = x
-		b.Boxes = append(b.Boxes, box{x, max(width-gap, 0.6), 5, 18, "sound", fmt.Sprintf("%s, %s", l.Name, BytesText(l.Size))})
+		b.Boxes = append(b.Boxes, box{x, max(width-gap, 0.6), 5, 18, "sound", fmt.Sprintf("%s, %s", l.Name, text.Size(l.Size))})
 		if len(l.Ranges) > 0 {
 			troubled++
 		}
@@ -91,6 +95,6 @@ func newBar(logs []Log) bar {
 			b.Boxes = append(b.Boxes, box{at, w, h[0], h[1], string(r.Kind), fmt.Sprintf("%s, position %d to %d: %s", l.Name, from, to, r.Kind)})
 		}
 	}
-	b.Text = fmt.Sprintf("%s, %s in all; %d of them not sound throughout.", plural(len(logs), "segment", "segments"), BytesText(total), troubled)
+	b.Text = fmt.Sprintf("%s, %s in all; %d of them not sound throughout.", text.Count(len(logs), "segment"), text.Size(total), troubled)
 	return b
 }

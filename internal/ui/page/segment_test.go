@@ -126,7 +126,7 @@ func TestSegmentPage(t *testing.T) {
 	if d.Group != 1 || d.Count != int(s.Batches) || *d.Target != 3000 || d.Index.Entries != 271 || len(d.Index.Odd) != 0 {
 		t.Errorf("group %d, %d of %d batches, target %d, index %+v", d.Group, d.Count, s.Batches, *d.Target, d.Index)
 	}
-	for _, want := range []string{"It is in the batch at position 976745, offsets 2993 to 3000.", "reads 9 entries of the index and scans 1 batch", "<td>4\u202f096</td><td>137</td>"} {
+	for _, want := range []string{"It is in the batch at position 976745, offsets 2993 to 3000.", "reads 9 entries of the index and scans 1 batch", "<td>4,096</td><td>137</td>"} {
 		if !strings.Contains(html, want) {
 			t.Errorf("the page does not say %q", want)
 		}

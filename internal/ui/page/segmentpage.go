@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/index/simulate"
 	"github.com/kafsck/kafsck/internal/lookup"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 var segmentDocument = newDocument("segment", "rule.js", "segment.js")
@@ -97,28 +98,21 @@ func (s *Segment) guess() int64 {
 func (s *Segment) notes() (notes []string) {
 	if s.thinned.group > 1 {
 		notes = append(notes, fmt.Sprintf("The log has %s batches, more than fit on a page: pictures and lookups take %d neighbours together and are about right (≈). The counts at every stop of the slider and in the table are made from all batches, and exact.",
-			numberText(s.Batches), s.thinned.group))
+			text.Number(s.Batches), s.thinned.group))
 	}
 	if n := len(s.Damage) + s.DamageMore; n > 0 {
-		notes = append(notes, fmt.Sprintf("The log is damaged at %s: %s. What lies there is left out of pictures and counts.", plural(n, "place", "places"), s.Damage[0]))
+		notes = append(notes, fmt.Sprintf("The log is damaged at %s: %s. What lies there is left out of pictures and counts.", text.Count(n, "place"), s.Damage[0]))
 	}
 	if x := s.index; x != nil && x.bad > 0 {
-		notes = append(notes, fmt.Sprintf("The index on disk is wrong: %s no batch that begins at or below the offset. They are left out here; kafsck index lists them.", plural(x.bad, "entry leads to", "entries lead to")))
+		notes = append(notes, fmt.Sprintf("The index on disk is wrong: for %s, no batch begins at or below the offset. They are left out here; kafsck index lists them.", text.Count(x.bad, "entry")))
 	}
 	switch x := s.index; {
 	case x == nil:
 		notes = append(notes, "The index on disk is not shown: there is none, or it could not be read. What is drawn is what a broker would write.")
 	case x.more > 0:
-		notes = append(notes, fmt.Sprintf("%s of the index on disk lead elsewhere than a batch's beginning with its last offset; the first %d of them are shown.", plural(x.more+len(x.odd), "entry", "entries"), len(x.odd)))
+		notes = append(notes, fmt.Sprintf("%s of the index on disk lead elsewhere than a batch's beginning with its last offset; the first %d of them are shown.", text.Count(x.more+len(x.odd), "entry"), len(x.odd)))
 	}
 	return notes
-}
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return numberText(int64(n)) + " " + many
 }
 
 func title(r *lookup.Result) string {
@@ -168,7 +162,7 @@ func resultLines(r *lookup.Result) (lines []string) {
 		read += len(w.Time.Read)
 	}
 	return append(lines, fmt.Sprintf("To find out, a broker reads %s of the index and scans %s, %s of %s.",
-		plural(read, "entry", "entries"), plural(w.Batches, "batch", "batches"), BytesText(w.Bytes()), BytesText(w.LogSize)))
+		text.Count(read, "entry"), text.Count(w.Batches, "batch"), text.Size(w.Bytes()), text.Size(w.LogSize)))
 }
 
 var absences = map[lookup.Absence]string{

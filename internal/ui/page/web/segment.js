@@ -6,13 +6,13 @@ const exact = data.group === 1;
 const about = exact ? "" : "≈ ";
 const state = { stop: -1, interval: 0, disk: false, target: 0, index: null, costs: null, found: null };
 
-const number = (n) => n.toString().replace(/\B(?=(\d{3})+$)/g, "\u202f");
+const number = (n) => n.toString().replace(/\B(?=(\d{3})+$)/g, ",");
 const absolute = (relative) => (base + BigInt(Math.round(relative))).toString();
 function bytesText(n) {
-  if (n < 1024) return Math.round(n) + " B";
+  if (n < 1000) return Math.round(n) + " B";
   let i = -1;
-  while (n >= 1024 && i < 5) { n /= 1024; i++; }
-  return n.toFixed(1) + " " + "KMGTPE"[i] + "iB";
+  while (n >= 999.5 && i < 4) { n /= 1000; i++; }
+  return n.toFixed(n < 9.95 ? 1 : 0) + " " + "kMGTP"[i] + "B";
 }
 const counted = (n, one, many) => number(n) + " " + (n === 1 ? one : many);
 

@@ -1,11 +1,8 @@
-package cmd
+package ui
 
 import (
-	"bytes"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,9 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 	"unicode/utf8"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // screen emulates as much of a terminal as the bar and the data need: characters,
@@ -69,33 +63,20 @@ func (s *screen) text() string {
 	return strings.Join(lines, "\n")
 }
 
-// reads replaces bytesRead by a counter, and returns the function that adds to it.
-func reads(t *testing.T) func(n int64) {
-	t.Helper()
-	var total atomic.Int64
-	asked := bytesRead
-	t.Cleanup(func() { bytesRead = asked })
-	bytesRead = total.Load
-	return func(n int64) { total.Add(n) }
-}
-
 // Data, notes and the bar share a terminal, written by several goroutines: at the
 // end the screen shows the data and the notes, complete and in order.
 func TestProgressLeavesDataAlone(t *testing.T) {
-	read := reads(t)
+	var read atomic.Int64
 	synctest.Test(t, func(t *testing.T) {
 		s := &screen{t: t}
-		global := &globalOptions{streams: Streams{Out: s, Err: s}, progress: "always"}
-		p, err := global.startProgress(func() int64 { return 1000 })
-		if err != nil {
-			t.Fatal(err)
-		}
+		p := New(s, s, Options{Progress: Always})
+		p.StartProgress(func() int64 { return 1000 }, read.Load)
 		// isTerminal returns false for the screen, so stdout is guarded here.
-		out, notes := io.Writer(&guardedWriter{p, s}), global.streams.Err
+		out, notes := p.bar.guard(s), p.stderr
 		var want strings.Builder
 		for i := range 100 {
 			time.Sleep(70 * time.Millisecond)
-			read(10)
+			read.Add(10)
 			line := fmt.Sprintf("baseOffset: %d käse\n", i)
 			want.WriteString(line)
 			if i%3 == 0 {
@@ -107,14 +88,14 @@ func TestProgressLeavesDataAlone(t *testing.T) {
 			}
 			_, _ = io.WriteString(out, line)
 			if i%10 == 0 {
-				p.found()
+				p.Found()
 				want.WriteString("kafsck: note\n")
 				_, _ = io.WriteString(notes, "kafsck: note\n")
 			}
 		}
 		time.Sleep(2 * progressInterval)
-		p.finish()
-		p.finish() // calling it twice is harmless
+		p.StopProgress()
+		p.StopProgress() // calling it twice is harmless
 		if got := s.text(); got != want.String() {
 			t.Errorf("on the screen:\n%s", got)
 		}
@@ -127,22 +108,20 @@ func TestProgressLeavesDataAlone(t *testing.T) {
 	})
 }
 
-// The library ends a bar that is full, although the work may go on.
+// The total is an estimate, so the work may go on when the bar is full.
 func TestProgressBeyondItsTotal(t *testing.T) {
-	read := reads(t)
+	var read atomic.Int64
 	for _, total := range []int64{1, 1000, 0} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &screen{t: t}
-			p, err := (&globalOptions{streams: Streams{Err: s}, progress: "always"}).startProgress(func() int64 { return total })
-			if err != nil {
-				t.Fatal(err)
-			}
+			p := New(io.Discard, s, Options{Progress: Always})
+			p.StartProgress(func() int64 { return total }, read.Load)
 			for range 10 {
-				read(5000)
+				read.Add(5000)
 				time.Sleep(progressInterval)
 			}
-			p.finish()
-			if len(s.drawn) < 5 && total != 1 {
+			p.StopProgress()
+			if len(s.drawn) < 5 {
 				t.Errorf("total %d: drawn %d times", total, len(s.drawn))
 			}
 			if got := s.text(); got != "" {
@@ -154,57 +133,25 @@ func TestProgressBeyondItsTotal(t *testing.T) {
 
 func TestWantsProgress(t *testing.T) {
 	for _, c := range []struct {
-		progress     string
+		progress     When
 		quiet, wants bool
 	}{
 		{"auto", false, false}, {"always", false, true}, {"never", false, false},
 		{"auto", true, false}, {"always", true, false}, {"never", true, false},
 	} {
-		g := &globalOptions{streams: Streams{Err: &bytes.Buffer{}}, progress: c.progress, quiet: c.quiet}
-		if wants, err := g.wantsProgress(); wants != c.wants || err != nil {
-			t.Errorf("%s, quiet %v, no terminal: %v, %v", c.progress, c.quiet, wants, err)
+		if p := New(io.Discard, io.Discard, Options{Progress: c.progress, Quiet: c.quiet}); (p.bar != nil) != c.wants {
+			t.Errorf("%s, quiet %v, no terminal: want a bar: %v", c.progress, c.quiet, c.wants)
 		}
 	}
-	g := &globalOptions{streams: Streams{Err: &bytes.Buffer{}}, progress: "sometimes"}
-	if _, err := g.startProgress(nil); err == nil {
-		t.Error("--progress sometimes is accepted")
-	}
 }
 
-// Without a bar, the command writes directly to its streams.
+// Without a bar, nothing is counted, and the command writes directly to its streams.
 func TestNoProgress(t *testing.T) {
-	g := &globalOptions{streams: Streams{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}}, progress: "auto"}
-	before := g.streams
-	p, err := g.startProgress(nil)
-	if p != nil || err != nil {
-		t.Fatalf("%v, %v", p, err)
-	}
-	p.found()
-	p.finish()
-	if g.streams != before {
+	p := New(io.Discard, io.Discard, Options{})
+	p.StartProgress(nil, nil)
+	p.Found()
+	p.StopProgress()
+	if stdout, stderr := p.Streams(); stdout != io.Discard || stderr != io.Discard {
 		t.Error("something is in between")
-	}
-}
-
-// Holes are not read, and not counted in the total: the bar is full when the work
-// is done.
-func TestProgressPassesOverHoles(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "t-0")
-	if err := fixture.CopyTo(dir, "seed/log-demo-0"); err != nil {
-		t.Fatal(err)
-	}
-	log := filepath.Join(dir, "00000000000000000000.log")
-	if err := os.Truncate(log, 64<<20); err != nil {
-		t.Fatal(err)
-	}
-	if info, err := os.Stat(log); err != nil || logdir.StatOnDisk(info).Bytes > 1<<20 {
-		t.Skip("no sparse files here")
-	}
-	total, before := totalBytes([]string{dir}, logdir.Filter{}), bytesRead()
-	if code := Run(t.Context(), []string{"dump", "-f", "table", dir}, Streams{Out: io.Discard, Err: io.Discard}); code != exitDamage {
-		t.Errorf("exit %d", code)
-	}
-	if read := bytesRead() - before; total > 1<<20 || read > 8<<20 || read < 263 {
-		t.Errorf("%d bytes to read, %d read", total, read)
 	}
 }

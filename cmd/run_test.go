@@ -14,6 +14,17 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// The documented exit codes.
+const (
+	exitOK          = 0
+	exitFailed      = 1
+	exitUsage       = 2
+	exitDamage      = 3
+	exitNotFound    = 4
+	exitInterrupted = 130
 )
 
 // fullDisk fails like a file on a full disk, or a pipe without a reader.
@@ -50,11 +61,11 @@ func TestLostOutput(t *testing.T) {
 
 func TestExitFor(t *testing.T) {
 	for want, c := range map[int][2]bool{exitOK: {false, false}, exitDamage: {false, true}, exitFailed: {true, true}} {
-		if got := exitFor(c[0], c[1]); got != want {
+		if got := ui.ExitFor(c[0], c[1]); got != want {
 			t.Errorf("%v: exit %d, want %d", c, got, want)
 		}
 	}
-	if exitFor(true, false) != exitFailed {
+	if ui.ExitFor(true, false) != exitFailed {
 		t.Error("what could not be checked is clean")
 	}
 }
@@ -112,9 +123,9 @@ func TestComplainSaysEachOfJoinedErrors(t *testing.T) {
 		{fmt.Errorf("x: %w", io.ErrUnexpectedEOF), "kafsck: x: unexpected EOF\n"},
 	} {
 		var out strings.Builder
-		complain(&out, tt.err)
+		ui.Complain(&out, tt.err)
 		if out.String() != tt.want {
-			t.Errorf("complain(%q) wrote %q, want %q", tt.err, out.String(), tt.want)
+			t.Errorf("ui.Complain(%q) wrote %q, want %q", tt.err, out.String(), tt.want)
 		}
 	}
 }

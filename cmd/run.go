@@ -1,0 +1,101 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+
+	"github.com/kafsck/kafsck/internal/ui"
+)
+
+// Streams are the three standard streams of a command. Data goes to Out;
+// notes, progress and errors go to Err.
+type Streams struct {
+	In  io.Reader
+	Out io.Writer
+	Err io.Writer
+}
+
+// exitError carries an exit code up to Main. A nil err means that everything was
+// printed already.
+type exitError struct {
+	code int
+	err  error
+}
+
+func (e *exitError) Error() string {
+	if e.err == nil {
+		return fmt.Sprintf("exit status %d", e.code)
+	}
+	return e.err.Error()
+}
+
+func (e *exitError) Unwrap() error { return e.err }
+
+// exitWith returns the error that makes the process end with code without a
+// further message, or nil for ui.ExitOK.
+func exitWith(code int) error {
+	if code == ui.ExitOK {
+		return nil
+	}
+	return &exitError{code: code}
+}
+
+// usageErrorf returns an error in the command line itself: exit 2.
+func usageErrorf(format string, args ...any) error {
+	return &exitError{code: ui.ExitUsage, err: fmt.Errorf(format, args...)}
+}
+
+// Main runs the command line of the process and returns its exit code.
+func Main() int {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(softMemory)
+	}
+	// If the reader goes away (| head), the signal must not kill the process.
+	signal.Ignore(syscall.SIGPIPE)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	// After the first signal the context is cancelled; a second one kills.
+	context.AfterFunc(ctx, stop)
+	return Run(ctx, os.Args[1:], Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr})
+}
+
+// softMemory is the size from which on garbage is collected sooner than at twice the
+// memory in use. What needs more gets it.
+const softMemory = 224 << 20
+
+// Run executes one command line against the given streams and returns the exit
+// code. Main and the tests use it.
+func Run(ctx context.Context, args []string, streams Streams) int {
+	out, errOut := ui.NewStream(streams.Out), ui.NewStream(streams.Err)
+	root := NewRootCommand(Streams{streams.In, out, errOut})
+	root.SetArgs(asKafkasTool(root, withStatus(root, args)))
+	code := report(ctx, root.ExecuteContext(ctx), errOut)
+	if out.Err() != nil {
+		ui.Complain(errOut, fmt.Errorf("the output is incomplete: %w", out.Err()))
+		code = ui.WorseExit(code, ui.ExitFailed)
+	}
+	return code
+}
+
+// report turns an error into a message and an exit code. Nothing else does.
+func report(ctx context.Context, err error, w io.Writer) int {
+	var coded *exitError
+	switch {
+	case err == nil:
+		return ui.ExitOK
+	case ctx.Err() != nil:
+		return ui.ExitInterrupted
+	case !errors.As(err, &coded):
+		ui.Complain(w, err)
+		return ui.ExitFailed
+	case coded.err != nil:
+		ui.Complain(w, coded.err)
+	}
+	return coded.code
+}
