@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -28,6 +29,7 @@ type fact struct {
 	transactional  bool
 	control        bool
 	hasMarker      bool
+	filler         bool // it takes the last offset of an accepted loss
 	thinned        bool // fewer records than offsets: the batch was compacted
 	lastDisproved  bool // the header's last offset can't be trusted
 	unopened       bool // a wrapper that was not decoded: its first offset is unknown
@@ -55,7 +57,8 @@ func (f *fact) set(b *recordbatch.Batch, p *probe) {
 		}
 		return
 	}
-	f.thinned = int64(b.Count) <= int64(b.LastOffsetDelta)
+	f.filler = evidence.IsFiller(b)
+	f.thinned = int64(b.Count) <= int64(b.LastOffsetDelta) && !f.filler
 	if f.last < f.base {
 		f.last = f.base
 	}

@@ -94,12 +94,16 @@ func (s *segmentCheck) gap(cur *fact) {
 	if p.last < 0 {
 		from = s.base
 	}
+	to := cur.base - 1
+	if cur.filler {
+		to++
+	}
 	// The first offset of a wrapper is known only if it was decoded.
-	if cur.base <= from || p.trust.here != 0 || cur.magic < 2 {
+	if to < from || p.trust.here != 0 || cur.magic < 2 {
 		return
 	}
-	f := s.at(finding.OffsetGap, cur.position, cur.position, "no batch has the offsets %d to %d", from, cur.base-1)
-	f.Offset, f.LastOffset = from, cur.base-1
+	f := s.at(finding.OffsetGap, cur.position, cur.position, "no batch has the offsets %d to %d", from, to)
+	f.Offset, f.LastOffset = from, to
 	f.Broker = "consumers skip the gap; it is legal if the topic is or was compacted"
 	p.pending(s.fold, f)
 }
