@@ -1,0 +1,67 @@
+package place
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Draft is a private directory that shows how another one will look: it has links to
+// the files that stay, beside the new ones. Nothing in it is flushed, and no write
+// follows a link.
+type Draft struct{ path string }
+
+// NewDraft creates the directory, and its parents.
+func NewDraft(path string) (Draft, error) { return Draft{path}, os.MkdirAll(path, 0o700) }
+
+// Path returns the path of a file in the draft, or of the draft itself for "".
+func (d Draft) Path(name string) string { return filepath.Join(d.path, name) }
+
+// Link shows an existing file under its own name.
+func (d Draft) Link(path string) error {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return err
+	}
+	link := d.Path(filepath.Base(path))
+	// Windows allows symbolic links only to some users.
+	if err := os.Symlink(path, link); err != nil && os.Link(path, link) != nil {
+		return err
+	}
+	return nil
+}
+
+// Remove removes a name, if the draft has it.
+func (d Draft) Remove(name string) error {
+	if err := os.Remove(d.Path(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Write makes a new file, which replaces whatever has its name.
+func (d Draft) Write(name string, content func(io.Writer) error) error {
+	if err := d.Remove(name); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(d.Path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, 256<<10)
+	if err = content(w); err == nil {
+		err = w.Flush()
+	}
+	return errors.Join(err, f.Close())
+}
+
+// WriteFile is Write for a small file.
+func (d Draft) WriteFile(name string, content []byte) error {
+	return d.Write(name, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}

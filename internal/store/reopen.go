@@ -1,0 +1,27 @@
+package store
+
+import (
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Reopen forgets everything and lists the targets again, after they were locked or
+// changed. No other goroutine may use the store meanwhile.
+func (s *Store) Reopen() (err error) {
+	s.fs.Forget()
+	s.known.Store(s.newKnowledge())
+	for i := 0; i < len(s.targets) && err == nil; i++ {
+		s.targets[i], err = s.fs.Open(s.targets[i].Path)
+	}
+	return err
+}
+
+// Staged returns a store for a partition that this run is building. It lists the files as
+// they are now, knows no cluster, and needs no Close.
+func (s *Store) Staged(path string, settings Typed) (*Store, error) {
+	o := Options{FSOptions: s.options.FSOptions, Workers: s.options.Workers, Version: s.options.Version, Typed: settings, Clusters: evidence.Clusters{}}
+	staged := newStore(s.ctx, o)
+	target, err := staged.fs.Open(path)
+	staged.targets = []*logdir.Target{target}
+	return staged, err
+}
