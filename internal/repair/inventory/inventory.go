@@ -6,6 +6,7 @@ package inventory
 
 import (
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -71,6 +72,8 @@ type Run struct {
 	Epoch int32 `json:"epoch"` // −1 if the batches have none
 	// Healed means that the batches are damaged, and their checksums prove a correction.
 	Healed bool `json:"healed,omitempty"`
+	// StandsIn means that an earlier repair wrote these markers in place of lost ones.
+	StandsIn bool `json:"standsIn,omitempty"`
 }
 
 // Start returns the first offset that the replica should have, or math.MaxInt64 if it
@@ -96,6 +99,11 @@ func (r *Replica) End() int64 {
 
 // Reached returns the log end that the replica is known to have had.
 func (r *Replica) Reached() int64 { return max(r.End(), r.Missing.End()) }
+
+// Damaged reports whether any segment is.
+func (r *Replica) Damaged() bool {
+	return slices.ContainsFunc(r.Segments, func(s Segment) bool { return s.Damaged })
+}
 
 // Held returns the offsets of all runs.
 func (r *Replica) Held() Spans {

@@ -70,8 +70,7 @@ func (m *merger) target(c *Copy) *Target {
 	}
 	f.Gains = inventory.Union(f.Gains...)
 	f.Dropped = held.Minus(inventory.Between(0, c.Limit))
-	damaged := c.Missing != nil || slices.ContainsFunc(c.Segments, func(s inventory.Segment) bool { return s.Damaged })
-	if c.MayLead || damaged || f.Gains != nil || c.Limit < c.HighWatermark {
+	if c.MayLead || c.Damaged() || c.Missing != nil || f.Gains != nil || c.Limit < c.HighWatermark {
 		f.layOut(m.Lost)
 	} else {
 		f.Dropped = nil // a follower truncates what was never committed
@@ -110,7 +109,7 @@ func (m *merger) fill(c, first *Copy, upTo int64) *filling {
 	sources := slices.SortedStableFunc(slices.Values(m.copies), func(a, b *Copy) int {
 		return cmp.Or(cmp.Compare(a.CleanedTo, b.CleanedTo), trueFirst(a == c, b == c), trueFirst(b.Backup, a.Backup))
 	})
-	for grade := localIntact; grade <= remoteHealed; grade++ {
+	for grade := localIntact; grade <= standIn; grade++ {
 		for _, s := range sources {
 			if s.CleanedTo >= f.CleanedTo || s == c {
 				f.take(s, all, grade)
@@ -151,9 +150,13 @@ const (
 	localHealed
 	remoteIntact
 	remoteHealed
+	standIn
 )
 
 func (c *Copy) grade(s *inventory.Segment, run inventory.Run) grade {
+	if run.StandsIn {
+		return standIn
+	}
 	g := localIntact
 	if c.Remote[s.Base] {
 		g = remoteIntact

@@ -1,0 +1,29 @@
+package inventory
+
+import (
+	"math/bits"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+func TestSpansBehaveLikeSets(t *testing.T) {
+	of := func(mask uint32) Spans {
+		var spans []Span
+		for offset := int64(31); offset >= 0; offset-- {
+			if mask>>offset&1 == 1 {
+				spans = append(spans, Span{offset, offset})
+			}
+		}
+		return Union(spans...)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 2000 {
+		a, b := random.Uint32()|random.Uint32(), random.Uint32()>>random.IntN(33)
+		x, y := of(a), of(b)
+		if !slices.Equal(x.Plus(y), of(a|b)) || !slices.Equal(x.Minus(y), of(a&^b)) || !slices.Equal(x.Intersect(y), of(a&b)) ||
+			y.Count() != int64(bits.OnesCount32(b)) || y.End() != int64(bits.Len32(b)) {
+			t.Fatalf("%v and %v", x, y)
+		}
+	}
+}
