@@ -3,16 +3,19 @@ package cmd
 import (
 	"context"
 
+	"github.com/spf13/cobra"
+
 	"github.com/kafsck/kafsck/internal/bundle"
+	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
-	"github.com/spf13/cobra"
 )
 
 func newRecoveryCommand(global *globalOptions) *cobra.Command {
 	o := status.Options{Depth: status.Quick, Forecast: true}
 	var all bool
+	var plan repair.Options
 	return command{
 		use:   "recovery [flags] PATH...",
 		short: "Predict what the broker's next start does with these files",
@@ -45,11 +48,12 @@ recovery point; the log start and the settings come from the log dir around it.`
 			f.bool(&all, "all", "also list partitions that the start doesn't change")
 		},
 		check: func(r *request) error {
+			r.forPlan(&plan)
 			r.ConfigDirs = len(r.paths) == 0
 			return nil
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
-			report, err := diagnose(ctx, s, o)
+			report, err := plan.Diagnose(ctx, s, o)
 			if err == nil {
 				p.Recovery(report.Forecast(ctx), all)
 			}

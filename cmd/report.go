@@ -5,14 +5,16 @@ import (
 	"errors"
 	"runtime"
 
+	"github.com/spf13/cobra"
+
 	"github.com/kafsck/kafsck/internal/bundle"
+	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
-	"github.com/spf13/cobra"
 )
 
 func newReportCommand(global *globalOptions) *cobra.Command {
-	o := bundle.Options{MaxBatches: bundle.DefaultMaxBatches, Diagnose: diagnose}
+	o := bundle.Options{MaxBatches: bundle.DefaultMaxBatches, Diagnose: repair.Options{}.Diagnose}
 	var out string
 	return command{
 		use:   "report [flags] PATH --out FILE.tar.gz",

@@ -99,6 +99,7 @@ Examples:
 		newExplainCommand(global),
 		newSanityCheckCommand(global),
 		newStatusCommand(global),
+		newRepairCommand(global),
 		newRebuildIndexCommand(global),
 		newRebuildMetadataCommand(global),
 		newReportCommand(global),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/bundle"
+	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -16,6 +17,7 @@ import (
 func newStatusCommand(global *globalOptions) *cobra.Command {
 	var o status.Options
 	var all, full, quick bool
+	var plan repair.Options
 	return command{
 		use:   "status [flags] PATH...",
 		short: "Show on one screen whether the data is safe and the broker may start",
@@ -47,6 +49,7 @@ says who must be able to use the files.`,
 			f.bool(&quick, "quick", "read only what the next start reads, however small the logs are")
 		},
 		check: func(r *request) error {
+			r.forPlan(&plan)
 			switch r.ConfigDirs = true; {
 			case full && quick:
 				return errors.New("--full and --quick exclude each other")
@@ -67,7 +70,7 @@ says who must be able to use the files.`,
 			if status.OnlyFiles(s) {
 				return runSanityCheck(ctx, s, p, sanityDefaults())
 			}
-			report, err := diagnose(ctx, s, o)
+			report, err := plan.Diagnose(ctx, s, o)
 			if err == nil {
 				p.Status(report, all)
 			}
@@ -81,13 +84,4 @@ says who must be able to use the files.`,
 			return err
 		},
 	}.build(global)
-}
-
-// diagnose returns the status of a store, with advice.
-func diagnose(ctx context.Context, s *store.Store, o status.Options) (*status.Report, error) {
-	report, err := status.Read(ctx, s, o)
-	if err == nil {
-		report.Advise()
-	}
-	return report, err
 }

@@ -4,6 +4,8 @@ package finding
 // be accepted by a broker.
 var stepSnapshot = Step{"while the broker is stopped, rebuild the snapshots from the log", "kafsck rebuild-index --kinds snapshot --in-place DIR"}
 
+var stepRepair = Step{"see the plan that makes the replicas equal", "kafsck repair LOGDIR OTHER-LOGDIR"}
+
 var stepSaveAll = Step{"copy the records that are still there to another disk", "kafsck salvage DIR --out-dir OUT"}
 
 // evidenceExplanations are about data that is gone, or that the next start
@@ -18,6 +20,26 @@ var evidenceExplanations = []Explanation{
 		Broker:   "It doesn't notice. If the log lost its end, the broker gives the lost offsets to new records. If records in the middle are lost, consumers skip the gap, and no follower ever fills it.",
 		Legal:    "Retention, DeleteRecords and compaction delete records on purpose. None of this is reported: kafsck ignores offsets below the log's start, and gaps between segments if the topic is or may be compacted. Old entries in a preallocated index prove nothing.",
 		Next:     []Step{stepReplica, stepSaveAll},
+	},
+	{
+		Code:     ReplicaIncomplete,
+		Severity: Error,
+		Title:    "it lacks records of another replica",
+		Meaning:  "Another replica has records that this one lacks, and a start doesn't fetch them. Only a comparison shows that, so status reports it, and sanity-check doesn't.",
+		Cause:    "A power failure cost one broker its last writes, a disk was replaced, or the replica was restored or salvaged without the others.",
+		Broker:   "If this replica leads, the others truncate their logs to its end. If it follows, it never fills a hole before its end.",
+		Legal:    "A shorter replica that can't lead isn't reported. With ZooKeeper, no file shows who was in sync, so any replica may lead.",
+		Next:     []Step{stepRepair},
+	},
+	{
+		Code:     ReplicaDiverged,
+		Severity: Error,
+		Title:    "it has records that a later leader lacks",
+		Meaning:  "The leader epochs show that the end of this replica isn't part of the partition's history. Only a comparison shows that, so status reports it, and sanity-check doesn't.",
+		Cause:    "The broker stopped before it could truncate its log, or a replica became the leader after it had lost records.",
+		Broker:   "If this replica follows, it truncates these records. If it leads, the others truncate the later leader's records.",
+		Legal:    "Records that were never committed, on a replica that can't lead, aren't reported.",
+		Next:     []Step{stepReplica, stepRepair},
 	},
 	{
 		Code:     PartitionStray,

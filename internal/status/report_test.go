@@ -1,16 +1,18 @@
 package status_test
 
 import (
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/store"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // read returns the status of log dirs.
@@ -20,11 +22,10 @@ func read(t *testing.T, dirs ...string) *status.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := status.Read(t.Context(), s, status.Options{Depth: status.Quick})
+	r, err := repair.Options{}.Diagnose(t.Context(), s, status.Options{Depth: status.Quick})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Advise()
 	return r
 }
 

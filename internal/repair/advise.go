@@ -1,0 +1,251 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Diagnose returns the status of a store with the advice of the plan. It adds the problems that only a
+// comparison of replicas shows, gives each problem its advice, and sets the next step.
+// Unless the report has read everything, the logs that it skipped count as intact here;
+// the repair itself reads them.
+func (o Options) Diagnose(ctx context.Context, s *store.Store, reading status.Options) (*status.Report, error) {
+	report, err := status.Read(ctx, s, reading)
+	if err != nil {
+		return nil, err
+	}
+	plan := &Plan{store: s, report: report, options: o, full: report.Full()}
+	if err := plan.make(ctx); err != nil {
+		return nil, err
+	}
+	a := adviser{Plan: plan, waitsFor: make(map[*status.Problem]*Decision), repaired: make(map[*status.Problem]bool)}
+	for _, problem := range report.Problems {
+		if problem.Replica == nil {
+			a.adviseLogDir(problem)
+		}
+	}
+	for _, p := range plan.partitions {
+		for _, r := range p.inDirs {
+			if problem := a.problemOf(p, r); problem != nil {
+				a.adviseReplica(problem, p, r)
+			}
+		}
+	}
+	for _, d := range plan.Decisions {
+		if d.Kind == Elsewhere {
+			report.Hold(status.Later, d.Stake)
+		}
+	}
+	report.Unread = plan.Unread
+	report.Decide()
+	report.Next = a.next()
+	return report, nil
+}
+
+// adviser turns a plan into the advice of a report.
+type adviser struct {
+	*Plan
+	waitsFor map[*status.Problem]*Decision
+	repaired map[*status.Problem]bool
+}
+
+// problemOf returns the worst problem of a replica, now that it was compared, or nil.
+func (a *adviser) problemOf(p *partition, r *replica) *status.Problem {
+	own := r.seen.Problem()
+	if r.target == nil || r.absent() && p.name.IsMetadata() || own != nil && !own.Harmless && remedyOf(own.Code) == byMerge {
+		return own
+	}
+	code, offsets := finding.ReplicaIncomplete, r.target.Gains.Plus(r.target.Stale)
+	if r.target.Dropped != nil || p.merged.Disputed == &r.Copy {
+		code, offsets = finding.ReplicaDiverged, r.Held().Minus(inventory.Between(0, r.Limit))
+	}
+	if offsets == nil {
+		return own
+	}
+	f := finding.At(code, r.Path)
+	f.Offset, f.LastOffset, f.Message = offsets[0].First, offsets.End()-1, "the replicas differ in "+offsetsText(offsets)
+	problem := r.seen.NewProblem(&f)
+	problem.Records = offsets.Count()
+	a.report.Add(problem)
+	return r.seen.Problem()
+}
+
+func (a *adviser) adviseLogDir(problem *status.Problem) {
+	path := subject(problem.Dir, problem.Finding)
+	switch step, decision := a.stepAt(path), a.decisionAt(path, problem.Code); {
+	case problem.Harmless:
+		a.set(problem, status.Start, advice.Do("the start repairs it"))
+	case problem.Code == finding.OwnerMismatch:
+		a.set(problem, status.Chown, a.chown(problem.Dir, problem.Finding))
+	case step != nil:
+		a.repaired[problem] = true
+		a.set(problem, status.Repair, a.Command(step.Text))
+	case decision != nil:
+		a.wait(problem, decision)
+	case a.stepFor(problem.Dir, problem.Finding) != nil: // only some partitions were chosen
+		a.set(problem, status.Repair, advice.Repair([]string{problem.Dir.Path}).Because("repair the whole log dir"))
+	default:
+		a.wait(problem, a.manual(problem.Finding, problem.Dir, path))
+	}
+}
+
+func (a *adviser) adviseReplica(problem *status.Problem, p *partition, r *replica) {
+	var decision *Decision
+	if i := slices.IndexFunc(r.decisions, func(d *Decision) bool { return d.Code == problem.Code || d.Kind == Running }); i >= 0 {
+		decision = r.decisions[i]
+	}
+	a.repaired[problem] = len(r.steps) > 0
+	switch {
+	case problem.Harmless:
+		a.set(problem, status.Start, advice.Do("the start repairs it"))
+	case problem.Code == finding.OwnerMismatch && decision == nil:
+		a.set(problem, status.Chown, a.chown(r.dir, problem.Finding))
+	case decision != nil:
+		a.wait(problem, decision)
+	case p.startMends(r):
+		problem.Holder = p.eligible[0]
+		a.set(problem, status.Start, advice.Do(fmt.Sprintf("it fetches from broker %d", problem.Holder)))
+	case p.blocked != nil && (len(r.steps) == 0 || remedyOf(problem.Code) == byMerge):
+		a.wait(problem, p.blocked)
+		if p.blocked.Kind == Unseen && p.assigned == nil && r.Damaged() {
+			a.set(problem, status.Save, p.salvage(r).Because("no other copy is known"))
+		}
+		if len(p.blocked.Fetch) > 0 {
+			problem.Holder = p.blocked.Fetch[0].Node
+		}
+	case len(r.steps) == 0: // another copy could not be read
+		a.wait(problem, a.manual(problem.Finding, r.dir, r.Path))
+	default:
+		a.adviseSteps(problem, p, r)
+	}
+}
+
+// adviseSteps names the smallest command that takes the steps of a replica.
+func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica) {
+	command := a.Command(r.steps[0].Text)
+	if !a.store.Filter().ChoosesPartitions() && !p.name.IsMetadata() {
+		command = a.Command(command.Reason, advice.Run().Flag("--topic", r.Topic).Flag("--partition", text.Int(r.Partition))...)
+	}
+	source := slices.IndexFunc(r.target.Pieces, func(piece merge.Piece) bool { return piece.From != nil && piece.From != &r.Copy })
+	switch {
+	case r.needsOnlyIndexes():
+		a.set(problem, status.RebuildIndex, a.rebuildIndex(r.Path))
+	case problem.Code == finding.SnapshotMissing && !r.rewrites:
+		a.set(problem, status.RebuildIndex, advice.RebuildSnapshots(r.Path))
+	case p.name.IsMetadata() && r.dir.Says.Broker.Role != evidence.RoleBroker:
+		a.set(problem, status.RebuildMetadata, command.Because("repair the controller's log"))
+	case !r.rewrites:
+		a.set(problem, status.Repair, command)
+	case p.losses([]*replica{r}) != nil || source < 0 && r.target.Gains != nil:
+		a.set(problem, status.Save, p.salvage(r).Because("no replica has it intact"))
+	case source >= 0:
+		problem.Holder = r.target.Pieces[source].From.Node
+		a.set(problem, status.Restore, command.Because(fmt.Sprintf("repair it from broker %d", problem.Holder)))
+	default:
+		a.set(problem, status.Repair, command)
+	}
+}
+
+// needsOnlyIndexes reports whether rebuild-index does all that the replica needs.
+func (r *replica) needsOnlyIndexes() bool {
+	return len(r.steps) == 1 && len(r.derive) > 0 && !r.changes() && len(r.decisions) == 0 &&
+		!slices.ContainsFunc(r.derive, func(name string) bool { return !logdir.ParseName(name).Kind.IsIndex() })
+}
+
+func (a *adviser) set(problem *status.Problem, action status.Action, step advice.Step) {
+	problem.Advice = status.Advice{Action: action, Why: step.Reason, Step: step}
+}
+
+// wait gives a problem the advice of a decision. A program may run the command of a
+// problem, so that never makes a decision.
+func (a *adviser) wait(problem *status.Problem, d *Decision) {
+	a.waitsFor[problem] = d
+	if problem.Advice = (status.Advice{Action: cmp.Or(d.action, status.Restore), Why: d.brief}); d.Kind == Manual || d.Kind == Metadata {
+		problem.Step = d.next
+	}
+}
+
+// startMends reports whether a replica only follows, and the start removes all that is
+// wrong with it. It then fetches the rest again.
+func (p *partition) startMends(r *replica) bool {
+	if r.MayLead || len(p.eligible) == 0 || !r.changes() || r.target.Dropped != nil || p.losses([]*replica{r}) != nil && len(p.unseen()) == 0 {
+		return false
+	}
+	end := r.End()
+	if r.seen.Plan != nil {
+		end = r.seen.Plan.LogEnd
+	}
+	return r.target.Gains.Plus(r.Missing).Intersect(inventory.Between(0, end)) == nil &&
+		!slices.ContainsFunc(r.seen.Problems(), func(problem *status.Problem) bool { return !problem.Harmless && !problem.Cut })
+}
+
+// mostNamed is the number of partitions that the next step names. For more it names their
+// log dirs.
+const mostNamed = 3
+
+// next returns the first thing to do: the steps, and then the decisions one by one.
+func (a *adviser) next() advice.Step {
+	problems := slices.DeleteFunc(slices.Clone(a.report.Problems), func(p *status.Problem) bool { return p.Action == status.Start })
+	if a.report.Start == status.Yes && len(a.report.Problems) > 0 {
+		return advice.Do("start the broker, which repairs this")
+	}
+	var indexes []string
+	for _, p := range problems {
+		switch {
+		case p == problems[0] && (p.Action == status.Chown || p.Replica == nil && !a.repaired[p]):
+			return a.nextFor(p) // the other problems may only follow from it
+		case p.Action == status.RebuildIndex && p.Code.Area() == finding.AreaIndex:
+			indexes = append(indexes, p.Path)
+		case a.repaired[p]:
+			return a.Command("apply the plan; without --apply and --keep-in, the command only shows it")
+		}
+	}
+	if len(indexes) > mostNamed && len(a.Steps) > 0 {
+		return a.Command("rebuild the damaged indexes")
+	} else if len(indexes) > 0 {
+		return a.rebuildIndex(indexes...)
+	}
+	// A decision without a command must not hide one that has a command.
+	for _, p := range problems {
+		if step := a.nextFor(p); len(step.Commands) > 0 {
+			return step
+		}
+	}
+	switch {
+	case len(problems) > 0:
+		return a.nextFor(problems[0])
+	case a.report.Start == status.Yes:
+	case slices.ContainsFunc(a.Steps, func(s *Step) bool { return s.Kind == RestoreMetadata }):
+		return a.Command("restore the controller's log")
+	case len(a.Decisions) > 0:
+		return a.Decisions[0].nextStep()
+	}
+	return advice.Step{}
+}
+
+func (a *adviser) nextFor(p *status.Problem) advice.Step {
+	if d := a.waitsFor[p]; d != nil && (!d.next.IsZero() || len(p.Step.Commands) == 0) {
+		return d.nextStep()
+	}
+	return p.Step
+}
+
+// nextStep returns what status says about a decision.
+func (d *Decision) nextStep() advice.Step {
+	if d.next.IsZero() {
+		return advice.Do(`run "kafsck repair" on the same paths for the choices; ` + d.brief)
+	}
+	return d.next
+}

@@ -1,0 +1,111 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Applied is the result of Apply. The plan has only the steps that were taken.
+type Applied struct {
+	*Plan
+	// KeepIn is the directory with the journal; Changed means that it has something to undo.
+	KeepIn  string
+	Changed bool
+	// Resumed is the number of changes that an interrupted run had left.
+	Resumed int
+}
+
+// Apply locks the log dirs, plans their repair, and carries it out. What it replaces
+// goes to the directory keepIn. It first finishes a run that was interrupted there.
+func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writing journal.Options) (_ *Applied, err error) {
+	var dirs []string
+	for _, d := range s.Dirs() {
+		dirs = append(dirs, d.Path)
+	}
+	if dirs == nil {
+		return nil, errors.New("repair needs a log dir, or a partition in one")
+	}
+	j, err := journal.Open(keepIn, dirs, writing)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, j.Close()) }()
+	a := &Applied{KeepIn: keepIn}
+	if a.Resumed, err = j.Resume(ctx); err != nil {
+		return nil, err
+	}
+	// What was listed before the locks were held may have changed.
+	if err := s.Reopen(); err != nil {
+		return nil, err
+	}
+	if a.Plan, err = Read(ctx, s, o); err != nil {
+		return nil, err
+	}
+	changes, err := a.prepare(ctx, j)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.Apply(ctx, changes); err != nil {
+		if j.Changed() {
+			err = fmt.Errorf("%w; the repair is incomplete: run the same command again, or kafsck repair --undo %s", err, keepIn)
+		}
+		return nil, err
+	}
+	a.Changed = j.Changed()
+	return a, nil
+}
+
+// prepare builds and checks all new files, and returns the changes of the whole plan. A
+// partition that fails the check gets a decision instead of its steps.
+func (plan *Plan) prepare(ctx context.Context, j *journal.Journal) (changes []journal.Change, err error) {
+	if len(plan.Steps) == 0 {
+		return nil, nil
+	}
+	stage, err := j.Stage()
+	if err != nil {
+		return nil, err
+	}
+	room, err := place.Open(stage, place.Options{Needs: plan.Bytes()})
+	if err != nil {
+		return nil, err
+	}
+	if err := room.Close(); err != nil {
+		return nil, err
+	}
+	for i, p := range plan.partitions {
+		more, err := p.prepare(ctx, filepath.Join(stage, strconv.Itoa(i)))
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, more...)
+	}
+	for _, s := range plan.Steps {
+		changes = append(changes, s.changes...)
+	}
+	return append(changes, plan.checkpointChanges()...), nil
+}
+
+func (p *partition) prepare(ctx context.Context, stage string) (changes []journal.Change, err error) {
+	for i, r := range p.local() {
+		if len(r.steps) == 0 || r.replaced {
+			continue
+		}
+		more, err := p.draft(ctx, r, filepath.Join(stage, strconv.Itoa(i)))
+		if why, refused := errors.AsType[*refusal](err); refused {
+			p.withdraw()
+			p.ask(p.refused(r, why))
+			return nil, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("%s: %w", r.Path, err)
+		}
+		changes = append(changes, more...)
+	}
+	return changes, nil
+}

@@ -1,0 +1,75 @@
+package repair
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// checkpointAfter returns a replica's entry in a checkpoint after the repair; 0 is none.
+func (p *partition) checkpointAfter(r *replica, kind logdir.Kind) int64 {
+	offset := r.checkpointed(kind)
+	switch {
+	case r.target == nil || p.name.IsMetadata():
+	case kind == logdir.KindLogStarts && (r.rewrites || r.dir.Says.Listing.Checkpoint(kind).Damaged()):
+		return p.merged.LogStart
+	case !r.rewrites:
+	case kind == logdir.KindCleanerOffsets:
+		// The cleaner would drop tombstones there, but not the records that they delete.
+		return min(offset, r.Limit, r.target.CleanedTo)
+	default:
+		return min(offset, r.Limit, r.target.End)
+	}
+	return offset
+}
+
+// editCheckpoint returns a checkpoint of a log dir with the entries after the repair.
+func (plan *Plan) editCheckpoint(d *status.LogDir, kind logdir.Kind) (content []byte, changed bool) {
+	entries := d.Says.Listing.Checkpoint(kind).Value.Sorted()
+	for p, r := range plan.replicasIn(d) {
+		if offset := p.checkpointAfter(r, kind); offset != r.checkpointed(kind) {
+			entries = slices.DeleteFunc(entries, func(e statefile.CheckpointEntry) bool { return e.Topic == r.Topic && e.Partition == r.Partition })
+			entries, changed = append(entries, statefile.CheckpointEntry{Topic: r.Topic, Partition: r.Partition, Offset: offset}), true
+		}
+	}
+	return statefile.AppendOffsetCheckpoint(nil, entries), changed
+}
+
+// checkpointChanges returns what the new logs change in the usable checkpoints.
+func (plan *Plan) checkpointChanges() (changes []journal.Change) {
+	for _, d := range plan.report.Dirs {
+		for _, kind := range logdir.Checkpoints {
+			old := d.Says.Listing.Checkpoint(kind)
+			if content, changed := plan.editCheckpoint(d, kind); changed && (old.OK() || old.Absent()) {
+				changes = append(changes, journal.Write(filepath.Join(d.Path, kind.String()), content))
+			}
+		}
+	}
+	return changes
+}
+
+// restoreLogStarts returns the step for a damaged log-start-offset-checkpoint.
+func (plan *Plan) restoreLogStarts(d *status.LogDir, path string) *Step {
+	content, _ := plan.editCheckpoint(d, logdir.KindLogStarts)
+	step := &Step{Kind: WriteCheckpoint, Path: path, Bytes: int64(len(content)), Text: "write it with the log starts of the other replicas",
+		changes: []journal.Change{journal.Write(path, content)}}
+	knows := func(o *replica) bool {
+		return o.listing == nil || o.listing.LogDir().Checkpoint(logdir.KindLogStarts).OK()
+	}
+	unknown := 0
+	for p, r := range plan.replicasIn(d) {
+		if !p.name.IsMetadata() && r.Held() != nil && !slices.ContainsFunc(p.replicas, knows) {
+			unknown++
+		}
+	}
+	if unknown > 0 {
+		step.Text += fmt.Sprintf("; in %s without one, records that DeleteRecords hid in the oldest segment come back", text.Count(unknown, "partition"))
+	}
+	return step
+}

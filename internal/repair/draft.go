@@ -1,0 +1,261 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// draft is a replica as the repair will leave it, in a log dir of its own.
+type draft struct {
+	p   *partition
+	r   *replica
+	dir place.Draft
+	// changed has the names that were written (true) or removed (false).
+	changed map[string]bool
+}
+
+// draft builds the new files of a replica below a directory, checks the result, and
+// returns the changes that put it in place. The error may be a *refusal.
+func (p *partition) draft(ctx context.Context, r *replica, below string) ([]journal.Change, error) {
+	d := &draft{p: p, r: r, changed: make(map[string]bool)}
+	if err := d.begin(below); err != nil {
+		return nil, err
+	}
+	derive := r.derive
+	if r.rewrites {
+		stale, err := d.writeLogs(ctx)
+		if err != nil {
+			return nil, err
+		}
+		derive = append(stale, derive...)
+	}
+	// Damage hides faults of the files that are derived from a log, so the check may ask
+	// for more of them. It asks for each only once.
+	for first := true; first || len(derive) > 0; first = false {
+		err := d.derive(ctx, derive)
+		if err == nil {
+			derive, err = d.check(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	var changes []journal.Change
+	for _, e := range r.listing.Files() {
+		if written, changed := d.changed[e.Name]; changed && !written {
+			changes = append(changes, journal.MoveAway(e.Path))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.changed)) {
+		if d.changed[name] {
+			changes = append(changes, journal.Put(filepath.Join(r.Path, name), d.dir.Path(name)))
+		}
+	}
+	return changes, nil
+}
+
+// begin makes the log dir, links the replica's files, and writes the small ones.
+func (d *draft) begin(below string) error {
+	around, err := place.NewDraft(below)
+	if err != nil {
+		return err
+	}
+	if d.dir, err = place.NewDraft(around.Path(d.p.name.String())); err != nil {
+		return err
+	}
+	for _, kind := range logdir.Checkpoints {
+		if offset := d.p.checkpointAfter(d.r, kind); offset > 0 {
+			entry := statefile.CheckpointEntry{Topic: d.r.Topic, Partition: d.r.Partition, Offset: offset}
+			err = cmp.Or(err, around.WriteFile(kind.String(), statefile.AppendOffsetCheckpoint(nil, []statefile.CheckpointEntry{entry})))
+		}
+	}
+	if marker := d.r.dir.Says.Listing.CleanShutdown; marker != nil {
+		err = cmp.Or(err, around.Link(marker.Path))
+	}
+	for _, e := range d.r.listing.Files() {
+		err = cmp.Or(err, d.dir.Link(e.Path))
+	}
+	for name, content := range d.r.files {
+		if content == nil {
+			err = cmp.Or(err, d.remove(name))
+		} else {
+			err = cmp.Or(err, d.write(name, content))
+		}
+	}
+	return err
+}
+
+func (d *draft) write(name string, content []byte) error {
+	d.changed[name] = true
+	return d.dir.WriteFile(name, content)
+}
+
+func (d *draft) remove(name string) error {
+	d.changed[name] = false
+	return d.dir.Remove(name)
+}
+
+// open lists the draft as it is now, with the settings of the replica.
+func (d *draft) open(use func(*store.Store, *logdir.Partition) error) error {
+	c := &d.r.config
+	typed := store.Typed{IndexInterval: &c.IndexInterval.Value, MaxIndexSize: &c.MaxIndexSize.Value, Policy: c.Policy()}
+	if d.p.cleanedTo() > 0 {
+		typed.Policy = evidence.PolicyCompact
+	}
+	s, err := d.p.plan.store.Staged(d.dir.Path(""), typed)
+	if err != nil {
+		return err
+	}
+	return use(s, s.Targets()[0].Partition)
+}
+
+// writeLogs writes the segments, and checks them against all copies. It returns the
+// derived files that no longer fit.
+func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
+	r, t := d.r, d.r.target
+	bases := slices.Clone(t.Removes)
+	for _, base := range t.Removes {
+		err = cmp.Or(err, d.remove(fileName(base, logdir.KindLog)))
+	}
+	for _, s := range t.Writes {
+		name := fileName(s.Base, logdir.KindLog)
+		if d.changed[name] = true; err == nil {
+			err = d.dir.Write(name, func(w io.Writer) error { return d.p.writeSegment(ctx, w, s, r.markers) })
+		}
+		bases = append(bases, s.Base)
+		if before := sort.Search(len(r.Segments), func(i int) bool { return r.Segments[i].Base >= s.Base }) - 1; r.logs[s.Base] == nil && before >= 0 {
+			bases = append(bases, r.Segments[before].Base) // it may have been the active one, or longer
+		}
+		// Without a snapshot, a broker forgets the producers after a clean stop.
+		if len(r.listing.Snapshots) == 0 || r.listing.Snapshots[0].File.BaseOffset > r.Limit {
+			stale = append(stale, fileName(s.End(), logdir.KindProducerSnapshot))
+		}
+	}
+	for _, s := range r.listing.Segments {
+		if s.Log == nil {
+			bases = append(bases, s.BaseOffset)
+		}
+	}
+	for _, base := range bases {
+		for _, kind := range indexKinds {
+			stale = append(stale, fileName(base, kind))
+		}
+	}
+	for _, e := range r.listing.Snapshots {
+		if e.File.BaseOffset > min(r.Limit, t.End) {
+			stale = append(stale, e.Name)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return stale, d.open(func(_ *store.Store, listing *logdir.Partition) error {
+		return d.p.check(ctx, r, func(span inventory.Span) batches {
+			var logs []*segmentLog
+			for _, e := range listing.Logs() {
+				if next := listing.Next(e.File.BaseOffset); next < 0 || next > span.First {
+					logs = append(logs, &segmentLog{Entry: e, next: next})
+				}
+			}
+			return overlapping(ctx, logs, span)
+		})
+	})
+}
+
+// derive removes files, and rebuilds those of them that the logs call for.
+func (d *draft) derive(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	wanted, bases, kinds := make(map[string]bool), make(map[int64]bool), make(map[logdir.Kind]bool)
+	for _, name := range names {
+		if err := d.remove(name); err != nil {
+			return err
+		}
+		file := logdir.ParseName(name)
+		wanted[name], kinds[file.Kind], bases[file.BaseOffset] = true, true, bases[file.BaseOffset] || file.Kind.IsIndex()
+	}
+	o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Offset, indexfile.Time}, Snapshots: kinds[logdir.KindProducerSnapshot], Content: true, SkipOldHashes: true}
+	if kinds[logdir.KindTxnIndex] {
+		o.Kinds = append(o.Kinds, indexfile.Txn)
+	}
+	return d.open(func(s *store.Store, listing *logdir.Partition) error {
+		segments := slices.DeleteFunc(slices.Clone(listing.Segments), func(s logdir.Segment) bool { return !bases[s.BaseOffset] })
+		for plan, err := range rebuild.ForStore(s, o).Partition(ctx, listing, segments, d.p.checkpointAfter(d.r, logdir.KindLogStarts)) {
+			if err != nil {
+				return err
+			}
+			if plan.Err != nil {
+				return cmp.Or(ctx.Err(), d.refuse("its indexes can't be rebuilt", plan.Err.Error()))
+			}
+			for _, f := range plan.Files {
+				if name := filepath.Base(f.File); wanted[name] && (f.Kind != indexfile.Txn || f.Bytes > 0) {
+					if err := d.write(name, f.Content()); err != nil {
+						return err
+					}
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func (d *draft) refuse(what, why string) error {
+	return refuse(CheckFailed, "%s: %s", what, strings.ReplaceAll(why, d.dir.Path(""), d.r.Path))
+}
+
+// check runs a sanity check, which includes the model of the broker's start. It returns
+// more files to derive, or refuses a draft with an error that the plan doesn't know.
+func (d *draft) check(ctx context.Context) (derive []string, err error) {
+	var fault *finding.Finding
+	err = d.open(func(s *store.Store, _ *logdir.Partition) error {
+		_, err := sanity.CheckStore(ctx, s, sanity.Options{Depth: sanity.Checksums}, func(f *finding.Finding) error {
+			name, derived := d.r.derivedFile(f)
+			_, tried := d.changed[name]
+			switch {
+			case derived && !tried && (d.r.rewrites || !d.r.changes()):
+				derive = append(derive, name)
+			case f.Severity == finding.Error && fault == nil && !d.expects(f):
+				fault = new(*f)
+			}
+			return nil
+		})
+		return err
+	})
+	if err == nil && derive == nil && fault != nil {
+		err = d.refuse("the result fails the check", fmt.Sprintf("%s in %s: %s", fault.Code, filepath.Base(fault.File), fault.Message))
+	}
+	return derive, err
+}
+
+// expects reports whether an error of the draft is one that the steps aren't meant to remove.
+func (d *draft) expects(f *finding.Finding) bool {
+	switch {
+	case f.Code == finding.OwnerMismatch: // the journal sets the owners
+		return true
+	case !d.r.rewrites:
+		return !d.changed[filepath.Base(f.File)]
+	case f.Code == finding.RecordsMissing:
+		return len(d.p.merged.Epochs) == 0
+	}
+	return remedyOf(f.Code) == byChoice && d.p.where(func(o *replica) bool { return o.found(func(old *finding.Finding) bool { return old.Code == f.Code }) }) != nil
+}

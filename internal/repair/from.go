@@ -1,0 +1,106 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+)
+
+// addFrom adds the partition directories at or below a path as sources.
+func (g *gathering) addFrom(ctx context.Context, path string) error {
+	targets, err := g.store.Also(path)
+	if err != nil {
+		return err
+	}
+	var listings []*logdir.Partition
+	for _, t := range targets {
+		switch {
+		case t.Partition != nil && t.Partition.HasName:
+			listings = append(listings, t.Partition)
+		case t.Dir != nil:
+			for _, ref := range t.Dir.Partitions {
+				listing, err := ref.Open()
+				if err != nil {
+					return err
+				}
+				listings = append(listings, listing)
+			}
+		default:
+			return fmt.Errorf("%s: put the segments into a directory with the name of their partition, such as orders-0", t.Path)
+		}
+	}
+	used := false
+	for _, listing := range listings {
+		r := g.newReplica(listing, nil)
+		p := g.find(r, clusterID(listing.LogDir()))
+		if p == nil || listing.Dir.Marker != logdir.NoMarker {
+			continue
+		}
+		if listing.Running() {
+			return fmt.Errorf("%s: a broker is running on it: copy the segments first", listing.Path)
+		}
+		used = true
+		if fetched, err := p.takeFetched(ctx, listing); err != nil {
+			return err
+		} else if !fetched {
+			r.like = p.replicas[0]
+			p.replicas = append(p.replicas, r)
+		}
+	}
+	if !used {
+		return fmt.Errorf("%s: has no partition with the name and topic id of one in the log dirs", path)
+	}
+	return nil
+}
+
+// takeFetched recognises logs as segments of replicas on other machines, which are then
+// at hand. It reports whether all were; otherwise the directory is a backup.
+func (p *partition) takeFetched(ctx context.Context, listing *logdir.Partition) (all bool, err error) {
+	all = true
+	for _, e := range listing.Logs() {
+		taken := false
+		for _, r := range p.replicas {
+			i := slices.IndexFunc(r.Segments, func(s inventory.Segment) bool { return s.Base == e.File.BaseOffset && s.Size == e.Size })
+			if i < 0 || !r.Remote[e.File.BaseOffset] {
+				continue
+			}
+			log := &segmentLog{Entry: e, next: -1}
+			if i+1 < len(r.Segments) {
+				log.next = r.Segments[i+1].Base
+			}
+			if same, err := log.holds(ctx, r.Segments[i], r.CleanedTo); err != nil {
+				return false, err
+			} else if same {
+				r.logs[e.File.BaseOffset], r.fetched, taken = log, listing, true
+				delete(r.Remote, e.File.BaseOffset)
+			}
+		}
+		all = all && taken
+	}
+	return all, nil
+}
+
+// holds reports whether the log has the runs of a summary. It may have been damaged on
+// its way, or come from another broker.
+func (l *segmentLog) holds(ctx context.Context, s inventory.Segment, cleanedTo int64) (bool, error) {
+	runs, due, position := s.Runs, s.Base, int64(0)
+	for k, err := range l.batches(ctx) {
+		if err != nil {
+			return false, err
+		}
+		adjacent := k.Batch.Position == position
+		if position = k.Batch.EndPosition(); len(runs) == 0 || k.Last < runs[0].First {
+			continue
+		}
+		if k.First > max(due, runs[0].First) && (!adjacent || k.First > cleanedTo) || k.Batch.PartitionLeaderEpoch != runs[0].Epoch && runs[0].Epoch >= 0 {
+			return false, nil
+		}
+		if due = k.Last + 1; due > runs[0].Last {
+			runs = runs[1:]
+		}
+	}
+	return len(runs) == 0, nil
+}

@@ -1,0 +1,53 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Inventory reads the log dirs of one stopped broker completely, and returns what the
+// repair of another broker needs to know of them.
+func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
+	report, err := status.Read(ctx, s, status.Options{Depth: status.Full})
+	switch {
+	case err != nil:
+		return nil, err
+	case report.Live:
+		return nil, errors.New("the broker is running, so its replicas are changing")
+	case report.BrokerID < 0:
+		return nil, errors.New("the log dirs must have the meta.properties of one broker")
+	}
+	dir := report.Dirs[0].Says
+	b := &inventory.Broker{ClusterID: clusterID(dir.Listing), Node: report.BrokerID, MetadataEpoch: -1, MetadataOffset: -1}
+	if dir.Cluster != nil {
+		b.MetadataEpoch, b.MetadataOffset = dir.Cluster.LastEpoch, dir.Cluster.LastOffset
+	}
+	plan := &Plan{store: s, report: report}
+	if err := plan.gather(ctx); err != nil {
+		return nil, err
+	}
+	for _, p := range plan.partitions {
+		r := p.replicas[0]
+		if p.name.IsMetadata() || p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
+			continue // the others count it as not seen
+		}
+		d := doubtfulLogs
+		if r.mayBeCompacted() {
+			d = allLogs
+		}
+		if err := r.survey(ctx, d); err != nil {
+			return nil, err
+		}
+		if r.Path, err = filepath.Abs(r.Path); err != nil {
+			return nil, err
+		}
+		b.Replicas = append(b.Replicas, r.Replica)
+	}
+	return b, nil
+}

@@ -1,0 +1,149 @@
+package repair
+
+import (
+	"fmt"
+	"iter"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/status"
+)
+
+// planLogDir plans the files of a log dir outside its partitions, and the owners of all.
+func (plan *Plan) planLogDir(d *status.LogDir) {
+	plan.planOwner(d)
+	if !plan.isNamed(d) || plan.store.Filter().ChoosesPartitions() {
+		return
+	}
+	for _, f := range plan.faultsOf(d) {
+		if f.Code == finding.OwnerMismatch || plan.stepAt(subject(d, f)) != nil || plan.decisionAt(subject(d, f), f.Code) != nil {
+			continue
+		}
+		if step := plan.stepFor(d, f); step != nil {
+			plan.Steps = append(plan.Steps, step)
+			continue
+		}
+		decision := plan.manual(f, d, subject(d, f))
+		if f.Code == finding.FileName && !d.Says.Live {
+			decision.recommend(status.None, advice.MoveAway(f.File).Because("as its owner, move it out of the log dir"))
+		}
+		plan.Decisions = append(plan.Decisions, decision)
+	}
+}
+
+// faultsOf returns the problems of a log dir itself, and the doubts about it.
+func (plan *Plan) faultsOf(d *status.LogDir) (faults []*finding.Finding) {
+	for _, p := range plan.report.Problems {
+		if p.Dir == d && p.Replica == nil {
+			f := *p.Finding
+			f.Severity, faults = p.Severity, append(faults, &f)
+		}
+	}
+	for i := range plan.report.Doubts {
+		if f := &plan.report.Doubts[i]; f.File == d.Path || logdir.Parent(f.File) == filepath.Clean(d.Path) {
+			faults = append(faults, f)
+		}
+	}
+	return faults
+}
+
+// subject returns the path at which the plan deals with a finding of a log dir.
+func subject(d *status.LogDir, f *finding.Finding) string {
+	if f.Code == finding.MetadataLogMissing {
+		return filepath.Join(d.Path, evidence.MetadataDir)
+	}
+	return f.File
+}
+
+func (plan *Plan) stepAt(path string) *Step {
+	if i := slices.IndexFunc(plan.Steps, func(s *Step) bool { return s.Path == path && s.Kind != Chown }); i >= 0 {
+		return plan.Steps[i]
+	}
+	return nil
+}
+
+func (plan *Plan) decisionAt(path string, code finding.Code) *Decision {
+	if i := slices.IndexFunc(plan.Decisions, func(d *Decision) bool { return d.Path == path && fits(d.Code, code) }); i >= 0 {
+		return plan.Decisions[i]
+	}
+	return nil
+}
+
+// stepFor returns the step for a finding about a file of a log dir, or nil.
+func (plan *Plan) stepFor(d *status.LogDir, f *finding.Finding) *Step {
+	away := func(why string) *Step {
+		return &Step{Kind: MoveAway, Path: f.File, Text: "move it away: " + why, changes: []journal.Change{journal.MoveAway(f.File)}}
+	}
+	switch kind := logdir.ParseName(filepath.Base(f.File)).Kind; {
+	case d.Says.Live:
+	case remedyOf(f.Code) == byCheckpoint && kind == logdir.KindLogStarts:
+		return plan.restoreLogStarts(d, f.File)
+	case remedyOf(f.Code) == byCheckpoint:
+		return away("the broker writes a new one")
+	case remedyOf(f.Code) == byMetadata && kind == logdir.KindBootstrapCheckpoint && d.Says.Cluster != nil && d.Says.Cluster.LastOffset >= 0:
+		return away("only a new cluster needs it")
+	case remedyOf(f.Code) == byMoving && plan.isForeign(d, f.File):
+		return away("it is no partition, and stops the broker")
+	}
+	return nil
+}
+
+// isForeign reports whether path is a directory in a log dir that can be moved, and that
+// is no log dir itself.
+func (plan *Plan) isForeign(d *status.LogDir, path string) bool {
+	inner := plan.store.FS().Dir(path)
+	return slices.ContainsFunc(d.Says.Listing.UnknownDirs, func(e logdir.Entry) bool { return e.Path == path }) && inner.Unread() == nil && inner.MetaProperties == nil
+}
+
+// planOwner gives the files of a log dir to the broker's user, if that user is certain.
+func (plan *Plan) planOwner(d *status.LogDir) {
+	var worst *finding.Finding
+	all := plan.faultsOf(d)
+	for _, r := range plan.replicasIn(d) {
+		all = append(all, r.findings...)
+	}
+	for _, f := range all {
+		if f.Code == finding.OwnerMismatch && (worst == nil || f.Severity > worst.Severity) {
+			worst = f
+		}
+	}
+	switch owner := d.Says.Owner(); {
+	case worst == nil || d.Says.Live:
+	case worst.Severity == finding.Error && plan.isNamed(d):
+		plan.Steps = append(plan.Steps, &Step{Kind: Chown, Path: d.Path, Text: fmt.Sprintf("let user %d own, read and write all files", owner.UID),
+			changes: []journal.Change{journal.Chown(d.Path, int(owner.UID), int(owner.GID)), journal.Permit(d.Path)}})
+	default:
+		decision := plan.manual(worst, d, d.Path)
+		decision.Choices = nil
+		decision.recommend(status.Chown, plan.chown(d, worst))
+		plan.Decisions = append(plan.Decisions, decision)
+	}
+}
+
+// chown returns the commands that end an owner-mismatch in a log dir.
+func (plan *Plan) chown(d *status.LogDir, f *finding.Finding) advice.Step {
+	owner := d.Says.Owner()
+	step := advice.Chown(int(owner.UID), int(owner.GID), d.Path)
+	if access := plan.store.FS().Access(f.File); access.UID == owner.UID || access.Mode&0o600 != 0o600 {
+		step.Commands = append(step.Commands, advice.Run("chmod", "-R", "u+rwX").Paths(d.Path))
+	}
+	return step
+}
+
+// replicasIn yields the replicas of a log dir with their partitions.
+func (plan *Plan) replicasIn(d *status.LogDir) iter.Seq2[*partition, *replica] {
+	return func(yield func(*partition, *replica) bool) {
+		for _, p := range plan.partitions {
+			for _, r := range p.inDirs {
+				if r.dir == d && !yield(p, r) {
+					return
+				}
+			}
+		}
+	}
+}

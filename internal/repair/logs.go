@@ -1,0 +1,242 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// planLogs plans the changes to the logs of all replicas at hand, or none of them.
+func (p *partition) planLogs(ctx context.Context) error {
+	if err := p.merge(ctx); err != nil {
+		return err
+	}
+	for _, r := range p.replicas {
+		if r.listing == nil && r.changes() && (r.target.Gains != nil || r.target.Dropped != nil) {
+			p.ask(p.elsewhere(r))
+		}
+	}
+	changed := p.where(func(r *replica) bool { return r.dir != nil && r.changes() })
+	if len(changed) == 0 && p.merged.Disputed == nil {
+		return nil
+	}
+	p.blocked = p.obstacle(changed)
+	for _, r := range changed {
+		r.handle(func(f *finding.Finding) bool {
+			return remedyOf(f.Code) == byMerge || p.prefer != nil && remedyOf(f.Code) == byChoice
+		})
+		if p.blocked == nil && p.plan.full {
+			if err := p.rehearse(ctx, r); err != nil {
+				return err
+			}
+		}
+	}
+	if p.blocked != nil {
+		p.ask(p.blocked)
+		return nil
+	}
+	for _, r := range changed {
+		p.rewrite(r)
+	}
+	for _, span := range p.losses(changed) {
+		p.plan.Losses = append(p.plan.Losses, &Loss{p.name.String(), span, p})
+	}
+	return nil
+}
+
+// merge surveys the copies, and gives each replica its target.
+func (p *partition) merge(ctx context.Context) error {
+	if !p.plan.full {
+		return p.mergeAt(ctx, damagedLogs)
+	}
+	if err := p.mergeAt(ctx, doubtfulLogs); err != nil {
+		return err
+	}
+	// Only the batches show how far a log is really compacted.
+	compacted := p.cleanedTo() > 0 || slices.ContainsFunc(p.local(), (*replica).mayBeCompacted)
+	if compacted && slices.ContainsFunc(p.replicas, (*replica).changes) {
+		return p.mergeAt(ctx, allLogs)
+	}
+	return nil
+}
+
+func (p *partition) mergeAt(ctx context.Context, d depth) error {
+	o := merge.Options{AcceptLoss: p.accepted}
+	var copies []*merge.Copy
+	for _, r := range p.replicas {
+		if r.listing != nil {
+			if err := r.survey(ctx, d); err != nil {
+				return err
+			}
+		}
+		if copies = append(copies, &r.Copy); r == p.prefer {
+			o.Prefer = &r.Copy
+		}
+	}
+	p.merged = merge.Partition(copies, o)
+	for _, t := range p.merged.Targets {
+		p.replicaOf(t.Copy).target = t
+	}
+	return nil
+}
+
+// losses returns what rewriting these replicas gives up.
+func (p *partition) losses(changed []*replica) []inventory.Span {
+	var written []inventory.Span
+	tail := false
+	for _, r := range changed {
+		tail = tail || r.TailDamaged && p.merged.TailLost
+		for _, s := range r.target.Writes {
+			written = append(written, holes(s.Pieces)...)
+		}
+	}
+	lost := p.merged.Lost.Intersect(inventory.Union(written...))
+	if tail {
+		lost = append(lost, inventory.Span{First: p.merged.End, Last: -1})
+	}
+	return lost
+}
+
+func holes(pieces []merge.Piece) (spans []inventory.Span) {
+	for _, piece := range pieces {
+		if piece.From == nil {
+			spans = append(spans, piece.Span)
+		}
+	}
+	return spans
+}
+
+// obstacle returns the decision that the summaries show to be needed, or nil.
+func (p *partition) obstacle(changed []*replica) *Decision {
+	if c := p.merged.Disputed; c != nil {
+		return p.disputed(p.replicaOf(c))
+	}
+	mends := false // whether anything changes, other than that a loss is accepted
+	for _, r := range changed {
+		switch {
+		case r.target.Stale != nil:
+			return p.refused(r, &refusal{Compaction, fmt.Sprintf("only %s has %s, and its log is compacted differently: a mix could bring back deleted keys",
+				p.replicaOf(r.target.StaleSource).title(), offsetsText(r.target.Stale))})
+		case len(r.listing.Swapped()) > 0:
+			return p.refused(r, &refusal{CheckFailed, "the log cleaner was interrupted, and its .swap files would replace the repaired segments"})
+		case isEmpty(r.dir.Says.Listing) && !slices.ContainsFunc(p.plan.options.Fill, func(dir string) bool { return logdir.Same(dir, r.dir.Path) }):
+			return p.plan.emptyLogDir(r)
+		}
+		mends = mends || r.target.Gains != nil || r.target.Dropped != nil || r.Damaged()
+	}
+	if lost := p.losses(changed); len(lost) > 0 && !p.accepted {
+		if p.assigned == nil || len(p.unseen()) > 0 {
+			return p.unseenReplica(changed[0], lost)
+		}
+		if !mends {
+			return p.lostRecords(changed[0], lost)
+		}
+	}
+	return p.fetch(changed)
+}
+
+// rehearse reads what would be written for a replica, and blocks the partition if that
+// fails the check, or if a transaction would be decided without evidence.
+func (p *partition) rehearse(ctx context.Context, r *replica) error {
+	err := p.checkPlanned(ctx, r)
+	if why, refused := errors.AsType[*refusal](err); refused {
+		p.blocked = p.refused(r, why)
+		return nil
+	}
+	var lost []salvage.Hole
+	for _, s := range r.target.Writes {
+		for _, hole := range holes(s.Pieces) {
+			lost = append(lost, salvage.Hole(hole))
+		}
+	}
+	if err != nil || lost == nil {
+		return err
+	}
+	var witnesses []*logdir.Partition
+	for _, o := range p.replicas {
+		if files := cmp.Or(o.listing, o.fetched); files != nil && o.Limit == math.MaxInt64 {
+			witnesses = append(witnesses, files)
+		}
+	}
+	var undecided []salvage.Undecided
+	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses)
+	for _, u := range undecided {
+		switch id := (TransactionID{p.name.String(), u.FirstOffset}); {
+		case slices.Contains(p.plan.options.Abort, id):
+			r.markers = append(r.markers, u.Abort)
+		case slices.Contains(p.plan.options.Commit, id):
+			r.markers = append(r.markers, u.Commit)
+		case p.blocked == nil:
+			p.blocked = p.undecided(r, id, u)
+		}
+	}
+	r.markers = slices.DeleteFunc(r.markers, func(m salvage.Marker) bool { return m.Batch == nil })
+	slices.SortFunc(r.markers, func(a, b salvage.Marker) int { return cmp.Compare(a.Offset, b.Offset) })
+	return err
+}
+
+// rewrite adds the step that gives a replica its target.
+func (p *partition) rewrite(r *replica) {
+	t := r.target
+	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()}
+	var from []string
+	for _, s := range t.Writes {
+		step.Files = append(step.Files, fileName(s.Base, logdir.KindLog))
+		for _, piece := range s.Pieces {
+			if piece.From == nil {
+				continue
+			}
+			source := piece.Segment
+			step.Bytes += int64(float64(source.Size) * float64(piece.Last-piece.First+1) / float64(source.End-source.Base))
+			if title := p.replicaOf(piece.From).title(); piece.From != &r.Copy && !slices.Contains(from, title) {
+				step.Sources, from = append(step.Sources, piece.From.Path), append(from, title)
+			}
+		}
+	}
+	for _, base := range t.Removes {
+		step.Files = append(step.Files, fileName(base, logdir.KindLog))
+	}
+	var does []string
+	if t.Dropped != nil {
+		does = append(does, "drop "+offsetsText(t.Dropped)+" of another leader")
+	}
+	if t.Gains != nil {
+		does = append(does, "restore "+offsetsText(t.Gains)+" from "+cmp.Or(text.List(from, "and"), "the checksums"))
+	}
+	if lost := p.losses([]*replica{r}); lost != nil {
+		does = append(does, "leave out "+offsetsText(lost))
+	}
+	if len(r.markers) > 0 {
+		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")
+	}
+	step.Text = cmp.Or(strings.Join(does, ", "), "remove bytes that hold no record")
+	r.rewrites = true
+	p.addStep(r, step)
+}
+
+func fileName(base int64, kind logdir.Kind) string { return fmt.Sprintf("%020d%s", base, kind) }
+
+// offsetsText names offsets in a sentence. The last span may have an unknown end.
+func offsetsText(spans []inventory.Span) string {
+	first, last := spans[0].First, spans[len(spans)-1].Last
+	switch {
+	case last < 0:
+		return fmt.Sprintf("damaged records from offset %d on", first)
+	case first == last:
+		return fmt.Sprintf("offset %d", first)
+	case len(spans) == 1:
+		return fmt.Sprintf("offsets %d-%d", first, last)
+	}
+	return fmt.Sprintf("%s between %d and %d", text.Count(inventory.Union(spans...).Count(), "offset"), first, last)
+}

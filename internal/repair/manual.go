@@ -1,0 +1,112 @@
+package repair
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
+)
+
+// needsAction reports whether a finding must have a step or a decision.
+func needsAction(f *finding.Finding) bool {
+	return status.IsProblem(f) || f.Code == finding.StrayRecords
+}
+
+// leaveRest makes one decision for each code that the plan hasn't dealt with.
+func (p *partition) leaveRest(r *replica) {
+	for _, f := range r.findings {
+		if !needsAction(f) || r.handled[f] || r.reverted() || f.Code == finding.OwnerMismatch && !r.dir.Says.Live {
+			continue
+		}
+		d := p.plan.manual(f, r.dir, r.Path)
+		r.handle(func(o *finding.Finding) bool { return o.Code == f.Code || d.Kind == Running })
+		if d.Kind == Manual {
+			p.refine(d, r, f)
+		}
+		r.decisions = append(r.decisions, d)
+		p.ask(d)
+	}
+}
+
+// manual returns the decision about a finding at a path, with the choices that its
+// explanation lists.
+func (plan *Plan) manual(f *finding.Finding, dir *status.LogDir, path string) *Decision {
+	d := &Decision{Kind: Manual, Path: path, Code: f.Code, Offsets: f.Records(), warning: f.Severity < finding.Error, Stake: strings.TrimSuffix(f.Message+"; "+f.Broker, "; ")}
+	if dir.Says.Live && f.Code != finding.PartitionDelete {
+		d.Kind = Running
+		d.recommend(status.Wait, advice.Do("stop the broker, then ask again"))
+		return d
+	}
+	explanation, _ := finding.Explain(f.Code)
+	d.action, d.brief, d.next = status.None, explanation.Title, advice.Explain(string(f.Code))
+	paths := map[string]string{"FILE": f.File, "DIR": path, "LOGDIR": dir.Path}
+	for _, step := range explanation.Next {
+		var command advice.Command
+		for word := range strings.FieldsSeq(step.Command) {
+			if first, rest, _ := strings.Cut(word, "/"); paths[first] != "" {
+				command = command.Paths(paths[first] + "/" + rest)
+			} else {
+				command = command.Args(word)
+			}
+		}
+		if d.Choices = append(d.Choices, advice.Do(step.Do)); command != nil {
+			d.Choices[len(d.Choices)-1].Commands = []advice.Command{command}
+		}
+	}
+	noTopics := dir.Says.Cluster == nil || len(dir.Says.Cluster.Topics) == 0
+	switch f.Code {
+	case finding.PartitionStray, finding.StrayRecords, finding.PartitionDelete:
+		if noTopics && f.Code != finding.PartitionDelete {
+			d.recommend(status.RebuildMetadata, plan.rebuildMetadata())
+			break
+		}
+		d.Choices = []advice.Step{advice.MoveAway(path).Because("move it out of the log dir")}
+		d.recommend(status.Save, advice.Salvage([]string{path}).Because("if you need the records, save them first"))
+	case finding.MetadataLogMissing:
+		d.recommend(status.RebuildMetadata, plan.rebuildMetadata())
+	}
+	return d
+}
+
+// recommend makes a choice the first one, and the one that status prints.
+func (d *Decision) recommend(action status.Action, s advice.Step) {
+	d.Choices, d.action, d.brief, d.next = slices.Insert(d.Choices, 0, s), action, s.Reason, s
+}
+
+// refine adds the choices that depend on the other copies.
+func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
+	switch {
+	case f.Code == finding.TopicIDMismatch && r.config.Topic != nil && r.config.Topic.Name != r.Topic:
+		d.recommend(status.Restore, advice.MoveAway(r.Path).Because("move it away: it has the id of another topic"))
+	case f.Code == finding.PartitionDuplicate:
+		d.recommend(status.Restore, advice.MoveAway(p.plan.smallerOfTwo(r).Path).Because("move away the copy with less"))
+	case f.Code.Area() == finding.AreaIndex && r.listing.LogDir() == nil:
+		d.recommend(status.RebuildIndex, p.plan.rebuildIndex(r.Path))
+	case f.Code.Area() == finding.AreaLog && p.name.Marker == logdir.NoMarker:
+		d.recommend(status.Save, p.salvage(r))
+	}
+	for _, o := range p.local() {
+		if remedyOf(f.Code) == byChoice && o != r && o.Held() != nil && !o.found(needsAction) {
+			d.Choices = append(d.Choices, p.preferring(o))
+			return
+		}
+	}
+}
+
+// smallerOfTwo returns the shorter one of a broker's directories for r's partition.
+func (plan *Plan) smallerOfTwo(r *replica) *replica {
+	for _, p := range plan.partitions {
+		if p.name != r.listing.Dir {
+			continue
+		}
+		for _, o := range slices.Concat(p.inDirs, p.local()) {
+			if o.Node == r.Node && (o.account.End < r.account.End || o.account.End == r.account.End && o.Path > r.Path) {
+				r = o
+			}
+		}
+	}
+	return r
+}

@@ -1,0 +1,117 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/status"
+)
+
+// Options are more copies, and the operator's decisions.
+type Options struct {
+	// Remote are the brokers that are known by their digests, and Digests the paths of these.
+	Remote  []*inventory.Broker
+	Digests []string
+	// From are directories with fetched segments or backups. They are only read.
+	From []string
+
+	// AcceptLoss are patterns for the partitions whose missing records are given up.
+	AcceptLoss []string
+	// Prefer are the copies that win where the copies of their partition differ.
+	Prefer []string
+	// Abort and Commit are transactions whose markers may be lost.
+	Abort, Commit []TransactionID
+	// Fill are empty log dirs that get their partitions from other brokers.
+	Fill []string
+
+	// The commands of the plan repeat these typed flags: Reading are those that status has
+	// too, Deciding those of repair alone.
+	Reading, Deciding advice.Command
+}
+
+// TransactionID names a transaction by its partition and its first offset.
+type TransactionID struct {
+	Partition   string
+	FirstOffset int64
+}
+
+// String returns the form that ParseTransactionID reads.
+func (t TransactionID) String() string { return fmt.Sprintf("%s:%d", t.Partition, t.FirstOffset) }
+
+// ParseTransactionID parses PARTITION:OFFSET.
+func ParseTransactionID(s string) (TransactionID, error) {
+	name, number, _ := strings.Cut(s, ":")
+	offset, err := strconv.ParseUint(number, 10, 63)
+	if _, ok := logdir.ParsePartitionDir(name); !ok || err != nil {
+		return TransactionID{}, errors.New("a partition and the first offset of the transaction, as in orders-0:1200")
+	}
+	return TransactionID{name, int64(offset)}, nil
+}
+
+// applyOptions gives each partition its decisions. One that matches nothing is an error.
+func (plan *Plan) applyOptions() error {
+	for _, pattern := range plan.options.AcceptLoss {
+		used := false
+		for _, p := range plan.partitions {
+			if ok, _ := path.Match(pattern, p.name.String()); ok {
+				p.accepted, used = true, true
+			}
+		}
+		if !used {
+			return fmt.Errorf("--accept-loss %s: no partition has this name", pattern)
+		}
+	}
+	for _, dir := range plan.options.Prefer {
+		if err := plan.prefer(dir); err != nil {
+			return fmt.Errorf("--prefer %s: %w", dir, err)
+		}
+	}
+	for _, dir := range plan.options.Fill {
+		if !slices.ContainsFunc(plan.report.Dirs, func(d *status.LogDir) bool { return logdir.Same(d.Path, dir) }) {
+			return fmt.Errorf("--fill %s: not one of the log dirs", dir)
+		}
+	}
+	return nil
+}
+
+func (plan *Plan) prefer(name string) error {
+	for _, p := range plan.partitions {
+		for _, r := range p.replicas {
+			if r.listing == nil && r.remoteName() != name || r.listing != nil && !logdir.Same(r.Path, name) {
+				continue
+			}
+			if p.prefer != nil && p.prefer != r {
+				return fmt.Errorf("only one copy of %s can win", p.name)
+			}
+			p.prefer = r
+			return nil
+		}
+	}
+	return errors.New("not a partition directory in the log dirs or in --from")
+}
+
+// Command returns the command that applies the plan, with more flags.
+func (plan *Plan) Command(reason string, flags ...advice.Word) advice.Step {
+	o := &plan.options
+	all := slices.Concat(advice.Command(plan.store.SettingFlags()), o.Reading, o.Deciding, flags)
+	return advice.Repair(slices.Concat(plan.store.Named(), o.Digests), all...).Because(reason)
+}
+
+// rebuildIndex returns the command that rebuilds indexes with the settings of the plan.
+func (plan *Plan) rebuildIndex(paths ...string) advice.Step {
+	step := advice.RebuildIndex(paths...)
+	step.Commands[0] = step.Commands[0].With(plan.store.SettingFlags()...)
+	return step
+}
+
+// Status returns the command that says whether the brokers may start.
+func (plan *Plan) Status() advice.Step {
+	return advice.Do("", advice.Kafsck("status").With(plan.store.SettingFlags()...).With(plan.options.Reading...).Paths(plan.store.Named()...).Paths(plan.options.Digests...))
+}

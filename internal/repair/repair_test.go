@@ -1,0 +1,191 @@
+package repair
+
+import (
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	unasked   = Options{}
+	accepting = Options{AcceptLoss: []string{"t-*"}}
+)
+
+func TestEveryErrorHasAStepOrADecision(t *testing.T) {
+	dir := &status.LogDir{Says: new(evidence.Dir)}
+	plan := &Plan{report: new(status.Report)}
+	for _, code := range finding.Codes {
+		f := finding.At(code, "file")
+		if f.Severity < finding.Error && !needsAction(&f) {
+			continue
+		}
+		if remedyOf(code) == noRemedy {
+			t.Errorf("%s: add it to remedyOf", code)
+		}
+		// Each step has cases in which it isn't safe.
+		if d := plan.manual(&f, dir, "path"); len(d.Choices) == 0 || d.brief == "" {
+			t.Errorf("%s: its decision offers nothing", code)
+		}
+	}
+}
+
+// Beside an intact replica, each kind of damage is either repaired to the original bytes,
+// or left as it is with a decision.
+func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
+	p := newPartition("abC+|DE-fGH+I-jKL-mnO+P-qr|stu")
+	p.IndexInterval = -1
+	layout := &p.Segments[1].Layout
+	for _, damage := range slices.Concat(batchtest.LogDamages(), batchtest.IndexDamages(), batchtest.TimeIndexDamages(), batchtest.TxnIndexDamages(), batchtest.SnapshotDamages()) {
+		t.Run(damage.Name, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t)
+			c.add(p)
+			c.add(p)
+			name := filepath.Join(c.replica(0), batchtest.FileName(layout.BaseOffset, damage.File))
+			damaged, _ := damage.Apply(c.read(name), layout)
+			c.ok(os.WriteFile(name, damaged, 0o600))
+			before, intact := c.log(0), c.log(1)
+			applied := c.apply(unasked)
+			after, err := sanity.CheckStore(t.Context(), c.open(), sanity.Options{Apart: true}, func(*finding.Finding) error { return nil })
+			c.ok(err)
+			if log := c.log(0); log != before && log != intact || c.log(1) != intact || after.Errors > 0 && len(applied.Decisions) == 0 {
+				t.Errorf("%d errors are left after %s", after.Errors, describe(applied.Plan))
+			}
+			t.Log(describe(applied.Plan))
+		})
+	}
+}
+
+func TestReplicasRepairEachOther(t *testing.T) {
+	c := newCluster(t, "abc|def|gh", "ab|cdef|ghij")
+	c.zero(0, 4)
+	c.zero(1, 3)
+	intact, err := os.Stat(c.files(0, "*.log")[0])
+	c.ok(err)
+	c.gives(unasked, "abcdefghij", "abcdefghij")
+	if now, err := os.Stat(c.files(0, "*.log")[0]); err != nil || !os.SameFile(intact, now) {
+		t.Errorf("an intact segment was replaced: %v", err)
+	}
+}
+
+func TestAcceptedLossKeepsItsOffsetsAndCanBeFilledLater(t *testing.T) {
+	c, backup := newCluster(t, "abc|def"), newCluster(t, "abcdef")
+	for _, offset := range []int64{1, 4, 5} {
+		c.zero(0, offset)
+	}
+	c.asks(unasked, Unseen)
+	c.gives(accepting, "a_cd._")
+	c.gives(Options{From: backup.dirs}, "abcdef")
+}
+
+func TestIntactBatchesThatDifferNeedAChoice(t *testing.T) {
+	for name, damage := range map[string]func(*testCluster){
+		"in a damaged segment": func(c *testCluster) { c.zero(0, 1) },
+		"before a missing end": func(*testCluster) {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, "abx", "abcd")
+			damage(c)
+			c.asks(unasked, Conflict)
+			c.gives(Options{Prefer: []string{c.replica(1)}}, "abcd", "abcd")
+		})
+	}
+}
+
+func TestLeaderEpochsDecide(t *testing.T) {
+	c := newCluster(t, "abx|yz", "ab/cd")
+	c.zero(1, 1)
+	c.gives(unasked, "abcd", "abcd")
+}
+
+func TestLeaderThatHadLostRecords(t *testing.T) {
+	for want, decide := range map[string]func(*testCluster) Options{
+		"abcd": func(c *testCluster) Options { return Options{Prefer: []string{c.replica(0)}} },
+		"ab":   func(*testCluster) Options { return accepting },
+	} {
+		c := newCluster(t, "abcd", "ab")
+		c.ok(os.WriteFile(filepath.Join(c.replica(1), "leader-epoch-checkpoint"), []byte("0\n2\n0 0\n1 2\n"), 0o600))
+		c.asks(unasked, Conflict)
+		c.gives(decide(c), want, want)
+	}
+}
+
+func TestCompactedRecordsDontComeBack(t *testing.T) {
+	c := newCluster(t, "a.c.e|f", "abcde|f")
+	c.zero(0, 2)
+	c.asks(unasked, Compaction)
+	c.gives(Options{Prefer: []string{c.replica(1)}}, "abcdef", "abcdef")
+	if got := string(c.read(filepath.Join(c.dirs[0], "cleaner-offset-checkpoint"))); got != "0\n1\nt 0 0\n" {
+		t.Errorf("the cleaner would skip the records that came back: %q", got)
+	}
+
+	// d may have been the tombstone for b.
+	c = newCluster(t, "a.c.e|f", "ab|cde|f")
+	c.zero(1, 3)
+	c.gives(unasked, "a.c.ef", "a.c.ef")
+}
+
+func TestLostMarker(t *testing.T) {
+	damaged := func() *testCluster {
+		c := newCluster(t, "AB-CD+")
+		c.zero(0, 2)
+		return c
+	}
+	damaged().gives(accepting, "AB-CD+")
+
+	id := []TransactionID{{"t-0", 0}}
+	for want, o := range map[string]Options{"AB-CD+": {Abort: id}, "AB+CD+": {Commit: id}} {
+		c := damaged()
+		c.remove(0, "*.txnindex")
+		c.asks(accepting, Transaction)
+		o.AcceptLoss = accepting.AcceptLoss
+		c.gives(o, want)
+	}
+}
+
+func TestFlippedBitInAnOffset(t *testing.T) {
+	for offset := range int64(5) {
+		c := newCluster(t, "abc|de")
+		c.edit(0, offset, func(b []byte) { b[7] ^= 32 })
+		c.gives(unasked, "abcde")
+	}
+}
+
+func TestSegmentWithAWrongNameIsNotEmptied(t *testing.T) {
+	c := newCluster(t, "ab|cdef|g")
+	c.remove(0, "*2.*index")
+	c.ok(os.Rename(c.files(0, "*2.log")[0], filepath.Join(c.replica(0), batchtest.FileName(5, ".log"))))
+	c.asks(accepting, Displaced)
+}
+
+func TestRefilledReplicaGetsTheLogStart(t *testing.T) {
+	c := newCluster(t, "ab|cde|f", "ab|cde|f")
+	const name, starts = "log-start-offset-checkpoint", "0\n1\nt 0 3\n"
+	c.ok(os.WriteFile(filepath.Join(c.dirs[0], name), []byte(starts), 0o600))
+	c.ok(os.RemoveAll(c.replica(1)))
+	c.gives(unasked, "abcdef", "..cdef")
+	if got := string(c.read(filepath.Join(c.dirs[1], name))); got != starts {
+		t.Errorf("deleted records come back: %q", got)
+	}
+}
+
+// The check doesn't trust the summaries from which the plan was made.
+func TestCheckRefusesAResultThatLacksABatch(t *testing.T) {
+	c := newCluster(t, "abcd", "abcd")
+	c.zero(0, 1)
+	plan, err := Read(t.Context(), c.open(), unasked)
+	c.ok(err)
+	p := plan.partitions[0]
+	p.replicas[0].target.Writes[0].Pieces[1].From = nil
+	changes, err := p.prepare(t.Context(), t.TempDir())
+	if c.ok(err); len(changes)+len(plan.Steps) > 0 || !strings.Contains(describe(plan), "the result would lack offset 1") {
+		t.Errorf("%d changes, %s", len(changes), describe(plan))
+	}
+}

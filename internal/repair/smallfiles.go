@@ -1,0 +1,148 @@
+package repair
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+var indexKinds = []logdir.Kind{logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex}
+
+// planSmallFiles plans everything in a replica but its logs.
+func (p *partition) planSmallFiles(r *replica) {
+	if r.replaced || r.absent() && !r.rewrites {
+		return
+	}
+	for _, e := range r.listing.Other {
+		if !e.File.HasOffset && r.handle(func(f *finding.Finding) bool { return f.File == e.Path && needsAction(f) }) {
+			p.moveOut(r, e, "a broker can't use its name")
+		}
+	}
+	p.planTopicID(r)
+	p.planEpochs(r)
+	for _, f := range r.findings {
+		if name, ok := r.derivedFile(f); ok {
+			r.handle(func(o *finding.Finding) bool { return o == f })
+			if r.rewrites || p.canDerive(r, logdir.ParseName(name)) {
+				r.derive = append(r.derive, name)
+			}
+		}
+	}
+	slices.Sort(r.derive)
+	if r.derive = slices.Compact(r.derive); len(r.derive) > 0 {
+		what := r.derive[0]
+		if len(r.derive) > 1 {
+			what += " and " + text.Count(len(r.derive)-1, "more file")
+		}
+		p.addStep(r, &Step{Kind: Rebuild, Files: r.derive, Text: "rebuild " + what})
+	}
+}
+
+// setFile plans to write a small file of a replica, or with nil to move it away.
+func (p *partition) setFile(r *replica, name string, content []byte, kind StepKind, what string) {
+	if r.files == nil {
+		r.files = make(map[string][]byte)
+	}
+	if r.files[name] = content; what != "" && !r.absent() {
+		p.addStep(r, &Step{Kind: kind, Files: []string{name}, Bytes: int64(len(content)), Text: what})
+	}
+}
+
+func (p *partition) moveOut(r *replica, e logdir.Entry, why string) {
+	p.setFile(r, e.Name, nil, MoveAway, "move "+e.Name+" away: "+why)
+}
+
+// planTopicID writes partition.metadata where it is missing or damaged. It never replaces
+// an id that can be read.
+func (p *partition) planTopicID(r *replica) {
+	own := r.listing.TopicID()
+	switch {
+	case own.OK() || own.Absent() && p.assigned == nil && !r.absent():
+		return
+	case p.id != statefile.ZeroUUID:
+		content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.id})
+		p.setFile(r, logdir.KindPartitionMetadata.String(), content, WriteTopicID, "write the topic id "+p.id.String())
+	case own.Damaged() && (r.dir.Says.Broker.Mode == evidence.ZooKeeper || p.name.IsMetadata()):
+		p.moveOut(r, *r.listing.Metadata, "the broker writes it again")
+	default:
+		return
+	}
+	r.handle(func(f *finding.Finding) bool { return remedyOf(f.Code) == byTopicID })
+}
+
+// planEpochs writes leader-epoch-checkpoint if it is damaged or gone, or the log changes.
+func (p *partition) planEpochs(r *replica) {
+	own, what := r.listing.Epochs(), ""
+	damaged := r.handle(func(f *finding.Finding) bool { return f.File == own.Path && remedyOf(f.Code) == byCheckpoint })
+	if damaged || own.Absent() && len(r.Epochs) > 0 {
+		what = "rebuild leader-epoch-checkpoint"
+	} else if !r.rewrites {
+		return
+	}
+	history, start, end := r.Epochs, r.Start(), r.Reached()
+	if r.rewrites {
+		if end = r.target.End; len(r.target.Pieces) > 0 {
+			start = min(start, r.target.Pieces[0].First)
+		}
+	}
+	if shared := p.merged.Epochs; len(shared) > 0 && (r.rewrites || r.Limit >= end) {
+		earlier := slices.DeleteFunc(slices.Clone(history), func(e statefile.EpochEntry) bool {
+			return e.Epoch > shared[0].Epoch || e.StartOffset >= shared[0].StartOffset
+		})
+		history = slices.CompactFunc(append(earlier, shared...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
+	}
+	epochs := leaderepoch.NewCache(history)
+	epochs.TruncateFromEnd(end + 1) // an epoch without batches still shows where the others diverge
+	epochs.TruncateFromStart(min(max(start, r.LogStart), end))
+	if what != "" || !slices.Equal(epochs.Entries, own.Value.Entries) {
+		p.setFile(r, logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries), Rebuild, what)
+	}
+}
+
+// derivedFile returns the name of the index or snapshot whose rebuilding removes a finding.
+func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
+	if f.Severity == finding.Info || remedyOf(f.Code) != byRebuild && (f.Code != finding.SnapshotMismatch || !r.rewrites && !needsAction(f)) {
+		return "", false
+	}
+	file := logdir.ParseName(filepath.Base(f.File))
+	switch f.Code {
+	case finding.SnapshotMissing:
+		return fileName(r.target.End, logdir.KindProducerSnapshot), true
+	case finding.IndexMissing:
+		file.Kind = logdir.KindOffsetIndex
+	case finding.TimeIndexMissing:
+		file.Kind = logdir.KindTimeIndex
+	case finding.TxnIndexEntryMissing:
+		file.Kind = logdir.KindTxnIndex
+	}
+	return fileName(file.BaseOffset, file.Kind), file.HasOffset && file.Suffix == logdir.NoSuffix && (file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot)
+}
+
+// canDerive reports whether a file can be rebuilt although the log stays as it is. Near
+// damage, the old file is evidence.
+func (p *partition) canDerive(r *replica, file logdir.Name) bool {
+	if !r.changes() {
+		return true
+	}
+	log := r.logs[file.BaseOffset]
+	if log == nil || file.Kind == logdir.KindProducerSnapshot {
+		return false
+	}
+	needs := inventory.Span{First: file.BaseOffset, Last: r.Reached()}
+	if log.next >= 0 {
+		needs.Last = log.next - 1
+	}
+	if file.Kind == logdir.KindTxnIndex {
+		needs.First = 0
+	}
+	return r.Missing.Within(needs) == nil && !slices.ContainsFunc(r.Segments, func(s inventory.Segment) bool {
+		return s.Damaged && needs.First <= s.Base && s.Base <= file.BaseOffset
+	})
+}

@@ -1,0 +1,134 @@
+package ui
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// RepairPlan prints a plan that wasn't applied.
+func (p *Printer) RepairPlan(plan *repair.Plan) {
+	p.repairExit(plan, len(plan.Steps) > 0)
+	var next advice.Step
+	if len(plan.Steps) > 0 && !p.Packed {
+		next = plan.Command("apply the steps; OUT is a new directory for the old files")
+	}
+	if p.JSON() {
+		p.repairJSON(&repair.Applied{Plan: plan}, next)
+		return
+	}
+	p.repairText(plan, "plan")
+	p.Next(next)
+}
+
+// RepairApplied prints what a repair did, and what it left.
+func (p *Printer) RepairApplied(a *repair.Applied) {
+	p.repairExit(a.Plan, false)
+	next := a.Status()
+	if p.JSON() {
+		p.repairJSON(a, next)
+		return
+	}
+	if a.Resumed > 0 {
+		p.Line("finished an interrupted repair: %s", text.Count(a.Resumed, "change"))
+	}
+	p.repairText(a.Plan, "done")
+	if a.Changed {
+		p.Line("The old files are in %s. Until a broker starts, this restores them:", text.Quote(a.KeepIn))
+		p.Line("  %s", advice.Kafsck("repair", "--undo").Paths(a.KeepIn).Line(a.KeepIn))
+		p.Next(next)
+	}
+}
+
+// RepairUndone prints the result of an undo.
+func (p *Printer) RepairUndone(dir string, restored int) {
+	p.StopProgress()
+	switch {
+	case p.JSON():
+		p.Object(repairUndoJSON{"repair-undo", dir, restored})
+	case restored == 0:
+		p.Line("nothing to undo")
+	default:
+		p.Line("undone: restored %s", text.Count(restored, "path"))
+	}
+}
+
+// Writing returns a function that shows the progress of a journal in place of the reading's.
+func (p *Printer) Writing() func(done, total int64) {
+	var written atomic.Int64
+	var once sync.Once
+	return func(done, total int64) {
+		written.Store(done)
+		once.Do(func() { p.StartProgress(func() int64 { return total }, written.Load) })
+	}
+}
+
+func (p *Printer) repairExit(plan *repair.Plan, pending bool) {
+	p.StopProgress()
+	p.Failed(errors.Join(plan.Unread...))
+	if pending || plan.LeavesDamage() {
+		p.Exit(ExitDamage)
+	}
+}
+
+func (p *Printer) repairText(plan *repair.Plan, title string) {
+	switch {
+	case len(plan.Steps) > 0:
+		p.repairSteps(plan, title)
+	case len(plan.Decisions) > 0:
+		p.Line("nothing can be repaired without a decision")
+	case len(plan.Unread) > 0:
+		p.Line("nothing to repair in what could be read")
+	default:
+		p.Line("%s", p.paint(green, "nothing to repair"))
+	}
+	if len(plan.Losses) > 0 {
+		p.Line("\n%s: no copy has these intact; --from takes them from a backup", p.paint(red, "lost"))
+	}
+	for _, loss := range plan.Losses {
+		p.Line("  %s", text.Quote(loss.String()))
+	}
+	for _, d := range plan.Decisions {
+		p.Line("\n%s (%s): %s", p.paint(yellow, "decide"), cmp.Or(string(d.Code), string(d.Kind)), text.Quote(d.Path))
+		p.Wrap("  ", "  ", d.Stake)
+		for _, choice := range p.repairChoices(d) {
+			p.Step("  - ", advice.Do(choice.Reason, choice.Commands...))
+		}
+	}
+	if len(plan.Steps)+len(plan.Decisions) > 0 {
+		p.Line("")
+	}
+	if scope := plan.Scope(); scope != "" {
+		p.Wrap("", "", scope)
+	}
+}
+
+func (p *Printer) repairChoices(d *repair.Decision) []advice.Step {
+	return slices.DeleteFunc(slices.Clone(d.Choices), func(s advice.Step) bool { return s.Stopped && p.Packed })
+}
+
+func (p *Printer) repairSteps(plan *repair.Plan, title string) {
+	summary := text.Count(len(plan.Steps), "step")
+	if bytes := plan.Bytes(); bytes > 0 {
+		summary += ", about " + text.Size(bytes) + " of new files"
+	}
+	p.Line("%s: %s", p.paint(bold, title), summary)
+	var rows [][]string
+	for i, s := range plan.Steps {
+		if p.Format == Table {
+			rows = append(rows, []string{string(s.Kind), s.Path, s.Text})
+		} else {
+			p.Wrap(fmt.Sprintf("%3d. ", i+1), "     ", s.Path+": "+s.Text)
+		}
+	}
+	if rows != nil {
+		p.Table([]string{"STEP", "PATH", "WHAT"}, rows)
+	}
+}

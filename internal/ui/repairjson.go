@@ -1,0 +1,86 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+type repairStepJSON struct {
+	Type     string          `json:"type"`
+	Kind     repair.StepKind `json:"kind"`
+	Path     string          `json:"path"`
+	Files    []string        `json:"files"`
+	Sources  []string        `json:"sources"`
+	Restored int64           `json:"restoredOffsets"`
+	Bytes    int64           `json:"bytes"`
+	Message  string          `json:"message"`
+}
+
+type repairLossJSON struct {
+	Type        string           `json:"type"`
+	Partition   string           `json:"partition"`
+	FirstOffset int64            `json:"firstOffset"`
+	LastOffset  jsonvalue.Offset `json:"lastOffset"`
+}
+
+type repairDecisionJSON struct {
+	Type    string                 `json:"type"`
+	Kind    repair.DecisionKind    `json:"kind"`
+	Path    string                 `json:"path"`
+	Code    *string                `json:"code"`
+	Offsets jsonvalue.Offset       `json:"offsets"`
+	Message string                 `json:"message"`
+	Fetch   []repair.RemoteSegment `json:"fetch"`
+	Choices []repairChoiceJSON     `json:"choices"`
+}
+
+type repairChoiceJSON struct {
+	Message string  `json:"message"`
+	Command *string `json:"command"`
+}
+
+type repairSummaryJSON struct {
+	Type          string  `json:"type"`
+	Applied       bool    `json:"applied"`
+	KeepIn        *string `json:"keepIn"`
+	Resumed       int     `json:"resumed"`
+	Steps         int     `json:"steps"`
+	Bytes         int64   `json:"bytes"`
+	Losses        int     `json:"losses"`
+	Decisions     int     `json:"decisions"`
+	UnseenBrokers []int32 `json:"unseenBrokers"`
+	ReplicasKnown bool    `json:"replicasKnown"`
+	Command       *string `json:"command"`
+	Exit          int     `json:"exit"`
+}
+
+type repairUndoJSON struct {
+	Type     string `json:"type"`
+	KeepIn   string `json:"keepIn"`
+	Restored int    `json:"restored"`
+}
+
+func (p *Printer) repairJSON(a *repair.Applied, next advice.Step) {
+	for _, s := range a.Steps {
+		p.Object(repairStepJSON{"repair-step", s.Kind, s.Path, neverNull(s.Files), neverNull(s.Sources), s.Restored, s.Bytes, s.Text})
+	}
+	for _, l := range a.Losses {
+		p.Object(repairLossJSON{"repair-loss", l.Partition, l.First, jsonvalue.Offset(l.Last)})
+	}
+	for _, d := range a.Decisions {
+		choices := []repairChoiceJSON{}
+		for _, c := range p.repairChoices(d) {
+			choices = append(choices, repairChoiceJSON{c.Reason, emptyAsNull(c.Line())})
+		}
+		p.Object(repairDecisionJSON{"repair-decision", d.Kind, d.Path, emptyAsNull(string(d.Code)), jsonvalue.Offset(d.Offsets), d.Stake, neverNull(d.Fetch), choices})
+	}
+	p.Object(repairSummaryJSON{
+		Type: "repair-summary", Applied: a.KeepIn != "", KeepIn: emptyAsNull(a.KeepIn), Resumed: a.Resumed,
+		Steps: len(a.Steps), Bytes: a.Bytes(), Losses: len(a.Losses), Decisions: len(a.Decisions),
+		UnseenBrokers: neverNull(a.Unseen), ReplicasKnown: !a.Unassigned, Command: emptyAsNull(next.Line()), Exit: p.Code(),
+	})
+}
+
+// neverNull makes JSON show an empty list as one.
+func neverNull[E any](list []E) []E { return append([]E{}, list...) }
