@@ -4,10 +4,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/topiclog"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func BenchmarkDump(b *testing.B) {
@@ -41,5 +45,42 @@ func BenchmarkDump(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// BenchmarkSchemas dumps captured orders and payments as JSON, with and without their
+// schemas.
+func BenchmarkSchemas(b *testing.B) {
+	root, _ := capture(b)
+	for _, c := range []struct{ format, partition string }{{"avro", "orders-1"}, {"protobuf", "payments-0"}} {
+		var records []batchtest.Record
+		reader := topiclog.Reader{Last: 149, Visitor: topiclog.Visitor{Record: func(r *topiclog.Record) {
+			records = append(records, batchtest.KV(string(r.RawKey), string(r.RawValue)))
+		}}}
+		p := storetest.Open(b, filepath.Join(root, "data", c.partition)).Targets()[0].Partition
+		if err := p.View(b.Context(), func(v *logdir.View) error { return reader.Read(b.Context(), v, v.Logs()) }); err != nil {
+			b.Fatal(err)
+		}
+		const count = 150_000
+		var log []byte
+		for offset := 0; offset < count; offset += 15 {
+			log = batchtest.NewBatch(int64(offset), 1e12, records[offset%len(records):][:15]...).Append(log)
+		}
+		path := filepath.Join(p.Path, logName)
+		if err := os.WriteFile(path, log, 0o600); err != nil {
+			b.Fatal(err)
+		}
+		for _, how := range []string{"raw", "decoded"} {
+			b.Run(c.format+"-"+how, func(b *testing.B) {
+				o := DefaultOptions()
+				o.Format, o.PrintData, o.UseSchemas, o.Workers = JSON, true, how == "decoded", runtime.GOMAXPROCS(0)
+				for b.Loop() {
+					if _, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, &o); err != nil {
+						b.Fatal(err)
+					}
+				}
+				b.ReportMetric(float64(b.N)*count/b.Elapsed().Seconds(), "records/s")
+			})
+		}
 	}
 }

@@ -3,11 +3,13 @@ package dump
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/broker/isolation"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -32,6 +34,7 @@ func (r *run) consume(v *logdir.View) error {
 	}
 	gapIsLoss := sync.OnceValue(func() bool { return r.store.Config(v.Partition).Policy() == evidence.PolicyDelete })
 	end := v.FirstBase()
+	c.resume(v, end)
 	for b, err := range v.Batches(logdir.ScanOptions{}) {
 		if _, damage := errors.AsType[*recordbatch.CorruptError](err); damage {
 			c.Lose(end)
@@ -52,6 +55,20 @@ func (r *run) consume(v *logdir.View) error {
 	}
 	c.last, r.consumer = min(c.last, end-1), c // a running broker may append more
 	return v.Unread()
+}
+
+// resume opens the transactions whose beginning retention has removed. Like a broker, it
+// ignores a damaged snapshot.
+func (c *consumer) resume(v *logdir.View, first int64) {
+	i := slices.IndexFunc(v.Snapshots, func(e logdir.Entry) bool { return e.File.BaseOffset >= first })
+	if i < 0 || first == 0 {
+		return
+	}
+	for _, p := range logdir.Parse(&v.Snapshots[i], statefile.ReadProducerSnapshot).Value.Entries {
+		if p.InTransaction() && p.CurrentTxnFirstOffset < first {
+			c.Begin(p.ProducerID, p.CurrentTxnFirstOffset)
+		}
+	}
 }
 
 // gets reports whether a batch may have records for the consumer; nil gets all.

@@ -273,3 +273,28 @@ func TestPartitionThatIsBeingDeleted(t *testing.T) {
 		t.Errorf("%+v", *got.summary)
 	}
 }
+
+// A run reads each log once, and the metadata once for all partitions.
+func TestLogDirIsReadOnce(t *testing.T) {
+	for _, partitions := range []int{2, 20} {
+		root := fixture.Copy(t, "kafka-4.4.0/closed")
+		segment := batchtest.NewSegment(0)
+		for i := range int64(2000) {
+			segment.Add(data(2*i, 1000, 1).WithProducer(1, 0, int32(i)), batchtest.Marker(2*i+1, 1000, 1, 0, i%9 > 0, 0))
+		}
+		for n := range partitions {
+			if _, err := (&batchtest.Partition{Topic: "more", Number: n, Segments: []*batchtest.Segment{segment}}).Write(root); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s, ended := storetest.Open(t, root), 0
+		for r, err := range Read(t.Context(), s, true) {
+			if err != nil || r.Ended(t.Context(), func(*Transaction) { ended++ }) != nil {
+				t.Fatal(err)
+			}
+		}
+		if read, size := s.FS().Counts().Bytes, s.Size().All; ended < 2000*partitions || read > size*3/2 {
+			t.Errorf("%d partitions: %d transactions; read %d bytes of %d", partitions, ended, read, size)
+		}
+	}
+}

@@ -30,6 +30,14 @@ type span struct {
 	aborted     bool // otherwise the outcome is unknown
 }
 
+// Begin opens a transaction. Call it for those that began before the first batch.
+func (o *Outcomes) Begin(producer, first int64) {
+	if o.open == nil {
+		o.open, o.others = map[int64]pending{}, map[int64][]span{}
+	}
+	o.open[producer] = pending{first: first}
+}
+
 // Add adds the next batch.
 func (o *Outcomes) Add(b *recordbatch.Batch) {
 	if b.IsLegacy() || !b.IsTransactional() {
@@ -38,11 +46,9 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	t, open := o.open[b.ProducerID]
 	switch {
 	case !b.IsControl():
-		if o.open == nil {
-			o.open, o.others = map[int64]pending{}, map[int64][]span{}
-		}
 		if !open {
 			t.first = b.BaseOffset()
+			o.Begin(b.ProducerID, t.first)
 		}
 		t.records += int64(b.Count)
 		o.open[b.ProducerID] = t

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -172,5 +173,42 @@ func TestUnreadableOffsets(t *testing.T) {
 	t.Cleanup(func() { _ = os.Chmod(filepath.Join(dir, "__consumer_offsets-0"), 0o700) })
 	if _, err := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, func(finding.Finding) {}); !errors.Is(err, os.ErrPermission) {
 		t.Error(err)
+	}
+}
+
+// A complete .swap replaces the log that the cleaner was about to remove.
+func TestCompleteSwap(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "__consumer_offsets-0")
+	log := filepath.Join(dir, "00000000000000000000.log")
+	write(t, dir, entry{0, 5}, entry{0, 6})
+	if err := os.Rename(log, log+".swap"); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if got := load(t, dir, groups.All); !slices.Equal(got, []seen{{6, false}}) {
+			t.Error(got)
+		}
+		write(t, dir, entry{0, 5})
+	}
+}
+
+// In either order, the replica that is ahead counts: the longer one, unless the other
+// has a newer leader.
+func TestReplicaThatIsAhead(t *testing.T) {
+	short, long := filepath.Join(t.TempDir(), "__consumer_offsets-0"), filepath.Join(t.TempDir(), "__consumer_offsets-0")
+	write(t, short, entry{0, 5})
+	write(t, long, entry{0, 6}, entry{0, 7})
+	for epoch, want := range []int64{7, 5} {
+		for dir, epoch := range map[string]int{short: epoch, long: 0} {
+			if err := os.WriteFile(filepath.Join(dir, "leader-epoch-checkpoint"), fmt.Appendf(nil, "0\n1\n%d 0\n", epoch), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, paths := range [][]string{{short, long}, {long, short}} {
+			r, err := groups.Load(t.Context(), storetest.Open(t, paths...), groups.All, nil)
+			if err != nil || r.Seen != 1 || int64(r.Groups[0].Offsets[0].Offset) != want {
+				t.Errorf("epoch %d: %+v, %v", epoch, r, err)
+			}
+		}
 	}
 }
