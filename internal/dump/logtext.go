@@ -9,11 +9,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-func appendInt(dst []byte, label string, n int64) []byte {
-	dst = append(dst, label...)
-	return strconv.AppendInt(dst, n, 10)
-}
-
 func appendBool(dst []byte, label string, v bool) []byte {
 	dst = append(dst, label...)
 	return strconv.AppendBool(dst, v)

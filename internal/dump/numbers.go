@@ -1,6 +1,10 @@
 package dump
 
-import "strconv"
+import (
+	"encoding/binary"
+	"math/bits"
+	"strconv"
+)
 
 // numbers is a part of a line that contains numbers. Most of them are the same as
 // in the previous line, or slightly larger. Only the changes are written: for a
@@ -58,7 +62,7 @@ func (n *numbers) rewrite(from int, values []int64) {
 	n.text = n.text[:start]
 	for i := from; i < len(values); i++ {
 		n.text = append(n.text, n.labels[i]...)
-		n.text = strconv.AppendInt(n.text, values[i], 10)
+		n.text = appendNumber(n.text, values[i])
 		n.values[i] = number{values[i], values[i] / 10000, len(n.text)}
 	}
 	n.text = append(n.text, n.labels[len(values)]...)
@@ -74,3 +78,37 @@ const twoDigits = "00010203040506070809" +
 	"70717273747576777879" +
 	"80818283848586878889" +
 	"90919293949596979899"
+
+// appendInt appends a label and a number. A line of a batch has a dozen, which take most
+// of its time with strconv.
+func appendInt(dst []byte, label string, n int64) []byte {
+	return appendNumber(append(dst, label...), n)
+}
+
+const asciiZeros = 0x3030303030303030
+
+func appendNumber(dst []byte, n int64) []byte {
+	switch u := uint64(n); {
+	case u < 10:
+		return append(dst, '0'+byte(u))
+	case u < 1e8:
+		digits := eightDigits(u)
+		zeros := bits.TrailingZeros64(digits) / 8
+		return binary.LittleEndian.AppendUint64(dst, (digits|asciiZeros)>>(8*zeros))[:len(dst)+8-zeros]
+	case n > 0:
+		return binary.LittleEndian.AppendUint64(appendNumber(dst, int64(u/1e8)), eightDigits(u%1e8)|asciiZeros)
+	case n == -1:
+		return append(dst, "-1"...)
+	}
+	return strconv.AppendInt(dst, n, 10)
+}
+
+// eightDigits returns one digit of n < 1e8 in each byte, the first in the lowest. It
+// divides all parts of the word at once: by 10,000, by 100, by 10.
+func eightDigits(n uint64) uint64 {
+	fours := n/1e4 | n%1e4<<32
+	hundreds := fours * 10486 >> 20 & 0x7f_0000007f
+	twos := hundreds | (fours-100*hundreds)<<16
+	tens := twos * 103 >> 10 & 0x000f_000f_000f_000f
+	return tens | (twos-10*tens)<<8
+}

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
+	"math/rand/v2"
+	"strconv"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/text/javatext"
@@ -89,4 +92,15 @@ func pieces(t *testing.T, data []byte, o *Options) (line []byte) {
 	})
 	_, line, _ = bytes.Cut(line, []byte("\n")) // after the line of the batch
 	return line
+}
+
+func TestAppendInt(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for i := range int64(10_001) {
+		for _, n := range []int64{i, -i, i * 1e4, i*1e4 + 9999, math.MaxInt64 - i, math.MinInt64 + i, random.Int64() >> (i % 64)} {
+			if got := string(appendInt(nil, "n", n)); got != "n"+strconv.FormatInt(n, 10) {
+				t.Fatalf("%d is %s", n, got)
+			}
+		}
+	}
 }
