@@ -1,0 +1,32 @@
+//go:build recipes
+
+package recipes
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+// The commands and the query of docs/dump.md find the order, the ten spoiled orders, and
+// the last value that a real consumer got for each key.
+func TestRecords(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "schemas"), "a")
+	blocks := map[string]string{}
+	for _, m := range regexp.MustCompile("(?s)```(sh|sql)\n(.*?)```").FindAllStringSubmatch(read(t, recipe("../dump.md")), -1) {
+		blocks[m[1]] += m[2]
+	}
+	out := run(t, dir, "sh", "-ec", "LOGDIR=data\n"+blocks["sh"])
+	if strings.Count(out, `key: {"id":4711}`) != 1 || strings.Count(out, " error: ") != 10 {
+		t.Errorf("the commands print:\n%s", out)
+	}
+	run(t, dir, "python", "-c", `
+import duckdb, json, sys
+last = {r["key"]["is"]["id"]: r for r in json.load(open("consumed.json", encoding="utf-8"))["customers-0"]}
+want = sorted((r["offset"], id, r["value"]["is"]["after"]["name"]) for id, r in last.items() if r["value"])
+got = sorted((offset, key["id"], value["after"]["name"]) for offset, key, value in duckdb.sql(sys.argv[1]).fetchall())
+assert got == want and 0 < len(want) < len(last), (got, want)`, blocks["sql"])
+}
