@@ -1,11 +1,12 @@
 package cmd
 
 import (
-	"github.com/spf13/cobra"
-
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+
+	"github.com/spf13/cobra"
 
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
@@ -23,7 +24,7 @@ type repairFlags struct {
 func newRepairCommand(global *globalOptions) *cobra.Command {
 	var o repairFlags
 	return command{
-		use:   "repair [flags] LOGDIR...",
+		use:   "repair [flags] LOGDIR... [DIGEST...]",
 		short: "Plan the repair of all problems, apply it, or undo it",
 		long: `Read everything, and print one plan for all problems. Nothing is written without
 --apply. Stop the brokers, and give the log dirs of all that you can reach: their
@@ -36,13 +37,13 @@ everything, until a broker has written to the log dirs.
 
 Whatever could cost records is a decision, which the plan lists with the command
 that makes it. The exit code is 0 if nothing is left to do, and 3 if damage, a
-decision or a loss remains.`,
+decision or a loss remains.` + digestsHelp,
 		examples: `  kafsck repair /var/lib/kafka/data
   kafsck repair --apply --keep-in /backup/kept /var/lib/kafka/data
   kafsck repair --undo /backup/kept`,
 		suggestFor: []string{"fix", "fsck", "undo"},
 		group:      groupRepair,
-		paths:      pathRules{optional: true, needAll: true, archives: true},
+		paths:      pathRules{optional: true, needAll: true, archives: true, extensions: []string{"kfd"}},
 		shared:     withPartitions | withRate | withSettings | withRelease | withUser,
 		flags:      o.declare,
 		check:      o.check,
@@ -79,10 +80,13 @@ func (o *repairFlags) check(r *request) error {
 		return errors.New("--abort and --commit name the same transaction")
 	}
 	r.ConfigDirs = true
-	return new(pathRules).checkCount(r)
+	return cmp.Or(r.takeDigests(&o.Options), new(pathRules).checkCount(r))
 }
 
 func (o *repairFlags) run(ctx context.Context, s *store.Store, p *ui.Printer) error {
+	if err := loadDigests(s, p, &o.Options); err != nil {
+		return err
+	}
 	writing := journal.Options{Progress: p.Writing()}
 	switch {
 	case o.undo != "":

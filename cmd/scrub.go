@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/remote"
 	"github.com/kafsck/kafsck/internal/replicas/scrub"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
@@ -16,6 +18,7 @@ import (
 
 func newScrubCommand(global *globalOptions) *cobra.Command {
 	o := scrub.Options{Every: 28 * 24 * time.Hour}
+	var digest string
 	return command{
 		use:   "scrub [flags] --state DIR LOGDIR...",
 		short: "Verify a part of the logs, every day on every broker",
@@ -29,27 +32,44 @@ segment is intact or deleted; each run checks open errors first.
 
 DIR must not be inside a log dir. It holds the state of the scrub, metrics for the
 node exporter (kafsck.prom), and a digest (digest.kfd). Give the digests of all
-brokers to "kafsck compare" to find replicas that differ.`,
+brokers to "kafsck compare" to find replicas that differ.
+
+--digest is for a bad day, and needs no state. It reads all log dirs of a stopped
+broker, and writes a digest that also lists what each segment holds intact. On other
+machines, "kafsck status" and "kafsck repair" take it in place of these log dirs. The
+exit code is 0 if it was written, whatever damage it lists.`,
 		examples: `
   kafsck scrub --state /tmp/kafsck /var/lib/kafka/data
-  kafsck scrub --state /tmp/kafsck --for 30m --rate-limit 50MB/s /var/lib/kafka/data`,
+  kafsck scrub --state /tmp/kafsck --for 30m --rate-limit 50MB/s /var/lib/kafka/data
+  kafsck scrub --digest broker-1.kfd /var/lib/kafka/data`,
 		group:  groupCheck,
 		paths:  pathRules{archives: true},
-		shared: withRate | withConfig,
+		shared: withRate | withSettings,
 		flags: func(f *flagSet) {
 			f.path(&o.State, "state", "keep the scrub's state in `DIR`, outside of the log dirs")
 			f.period(&o.Every, "every", "verify each segment again after `PERIOD`")
 			f.size(&o.Bytes, "bytes", "read at most `BYTES`, as in 200GB, but at least one segment").between(1, math.MaxInt64)
 			f.period(&o.For, "for", "start no new segment after `PERIOD`, as in 30m")
+			f.path(&digest, "digest", "instead, write the digest of a stopped broker to `FILE`, for a repair on other machines", "kfd")
 		},
-		check: func(*request) error {
-			if o.State == "" {
+		check: func(r *request) error {
+			switch r.ConfigDirs = digest != ""; {
+			case digest != "" && slices.ContainsFunc([]string{"state", "every", "bytes", "for"}, r.changed):
+				return errors.New("--digest reads everything, and keeps no state: leave out --state, --every, --bytes and --for")
+			case digest == "" && o.State == "":
 				return errors.New("scrub needs --state DIR, where it keeps its state")
 			}
 			return nil
 		},
 		total: func(*store.Store) int64 { return o.Bytes },
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
+			if digest != "" {
+				written, err := remote.Write(ctx, s, digest, p.Failed)
+				if err == nil {
+					p.Digest(written)
+				}
+				return err
+			}
 			o.Failed, o.Verified = p.Failed, p.Scrubbed
 			o.Finding = func(f *finding.Finding) error {
 				p.Findings(*f)

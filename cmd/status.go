@@ -34,7 +34,7 @@ indexes. It prints how much that is.
 
 Intact files can stop a broker too. --config adds the checks of its node id, mode,
 disks and retention, --kafka-version those of an upgrade or a downgrade, and --user
-says who must be able to use the files.`,
+says who must be able to use the files.` + digestsHelp,
 		examples: `
   kafsck status /var/lib/kafka/data
   kafsck /var/lib/kafka/data
@@ -58,7 +58,7 @@ says who must be able to use the files.`,
 			case quick:
 				o.Depth = status.Quick
 			}
-			return nil
+			return r.takeDigests(&plan)
 		},
 		total: func(s *store.Store) int64 {
 			if full {
@@ -69,6 +69,9 @@ says who must be able to use the files.`,
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
 			if status.OnlyFiles(s) {
 				return runSanityCheck(ctx, s, p, sanityDefaults())
+			}
+			if err := loadDigests(s, p, &plan); err != nil {
+				return err
 			}
 			report, err := plan.Diagnose(ctx, s, o)
 			if err == nil {

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/repair/remote"
 	"github.com/kafsck/kafsck/internal/replicas/scrub"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -36,4 +37,16 @@ func (p *Printer) Scrub(s *scrub.Summary, state string, interrupted bool) {
 				advice.Kafsck("compare").Paths(scrub.DigestPath(state)).With(advice.Placeholder("OTHER.kfd"))))
 		}
 	}
+}
+
+// Digest shows the digest that was written for a repair on other machines.
+func (p *Printer) Digest(w *remote.Written) {
+	p.StopProgress()
+	if p.JSON() {
+		p.Object(w)
+		return
+	}
+	p.Line("wrote %s: broker %d, %s, %s", text.Quote(w.File), w.BrokerID, text.Count(w.Partitions, "partition"), text.Size(w.Bytes))
+	p.Next(advice.Do("keep the broker stopped, copy the digests of all brokers to each machine, and plan there",
+		advice.Kafsck("repair").With(advice.Placeholder("LOGDIR"), advice.Placeholder("DIGEST..."))))
 }

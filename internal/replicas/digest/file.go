@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"os"
+	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // The file of a digest, digest.kfd:
@@ -91,6 +94,20 @@ func Write(w io.Writer, h *Header, partitions []*Partition) error {
 	}
 	_, err = w.Write(sum.Sum(nil))
 	return err
+}
+
+// Is reports whether a path that the user typed is a digest of any version, by its
+// content. A .kfd file counts too, so that Open reports what is wrong with it.
+func Is(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	var begin [len(magic)]byte
+	if f, _, err := readonly.Open(path); err == nil {
+		_, _ = f.ReadAt(begin[:], 0)
+		_ = f.Close()
+	}
+	return filepath.Ext(path) == ".kfd" || string(begin[:3]) == magic[:3] && begin[3] < '\t'
 }
 
 // Open reads a digest file once and keeps the names of its partitions. The file
