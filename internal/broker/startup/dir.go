@@ -74,10 +74,8 @@ func parse[T any](l *load, f *file, read func(io.ReaderAt, int64) (T, error)) (v
 	return read(r, f.size)
 }
 
-// reading wraps r with Options.Reading, and ends reads when the context ends.
-func (l *load) reading(r io.ReaderAt) io.ReaderAt {
-	return ratelimit.Until(l.ctx, l.options.Reading.Of(r))
-}
+// reading ends reads when the context ends.
+func (l *load) reading(r io.ReaderAt) io.ReaderAt { return ratelimit.Until(l.ctx, r) }
 
 // errShrunk: somebody truncated the file meanwhile, perhaps a running broker.
 var errShrunk = errors.New("the file has become shorter since it was listed")

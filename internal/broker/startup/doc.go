@@ -7,11 +7,6 @@
 //	plan, err := startup.Partition(ctx, partition, options)
 //	plan.Loads, plan.Failure, plan.LogEnd, plan.Decisions, plan.Lost …
 //
-//	start, err := startup.Dir(dir, options)
-//	for loaded := range start.Plans(ctx) {
-//		loaded.Plan …
-//	}
-//
 // With Options.Brief a plan only describes whether and how the log loads, and
 // reads only what the broker reads. After a clean stop that is little. A caller
 // that reads all batches anyway can use package producerstate to find what

@@ -1,12 +1,12 @@
 package startup_test
 
 import (
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -104,22 +104,18 @@ func TestBriefPlanReadsLittle(t *testing.T) {
 	}
 	dir, p := small(t, entries...)
 	writeFile(t, filepath.Join(dir, batchtest.FileName(p.NextOffset(), ".snapshot")), string(batchtest.Snapshot()))
-	read := int64(0)
 	o := defaults()
 	o.Clean, o.Brief = true, true
-	o.Reading = func(r io.ReaderAt) io.ReaderAt { return counted{r, &read} }
-	if plan := planFor(t, dir, o); !plan.Loads || plan.LogEnd != 2000 || read > 100<<10 {
+	fsys := logdir.NewFS(t.Context(), logdir.FSOptions{})
+	listed, err := fsys.Partition(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := startup.Partition(t.Context(), listed, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if read := fsys.Counts().Bytes; !plan.Loads || plan.LogEnd != 2000 || read > 100<<10 {
 		t.Errorf("loads %v, log end %d, %d bytes read", plan.Loads, plan.LogEnd, read)
 	}
-}
-
-type counted struct {
-	io.ReaderAt
-	n *int64
-}
-
-func (c counted) ReadAt(p []byte, at int64) (int, error) {
-	n, err := c.ReaderAt.ReadAt(p, at)
-	*c.n += int64(n)
-	return n, err
 }

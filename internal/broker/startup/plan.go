@@ -13,7 +13,6 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/ratelimit"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -34,9 +33,6 @@ type Options struct {
 	// is then made only from what a broker reads: after a clean stop the end of
 	// the last segment and the small files.
 	Brief bool
-	// Reading, if not nil, wraps each log and index that the model reads.
-	// Several goroutines use the result.
-	Reading ratelimit.Reading
 
 	replay bool // without snapshots: see Replay
 }
@@ -189,14 +185,6 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan,
 		return nil
 	})
 	return plan, cmp.Or(gone, err)
-}
-
-// Pictured goes with its last caller: call Partition within a view.
-func Pictured(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan, picture *logdir.Picture, err error) {
-	if picture, err = p.Hold((*logdir.Partition).Files); err == nil {
-		plan, err = Partition(ctx, picture.Partition, o)
-	}
-	return plan, picture, err
 }
 
 func newPlan(p *logdir.Partition, o Options) *Plan {

@@ -2,7 +2,6 @@ package startup_test
 
 import (
 	"bufio"
-	"context"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +13,8 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // completed is what a broker logged after it loaded a partition.
@@ -51,33 +52,30 @@ func completedLoads(t *testing.T, file string) map[string]completed {
 	return loads
 }
 
-func dirPlans(t *testing.T, path string, o startup.DirOptions) (*startup.Start, map[string]*startup.Plan) {
+// dirPlans returns the plans of a log dir, with the options that the store finds for them.
+func dirPlans(t *testing.T, path string, o status.Options) (*status.LogDir, map[string]*startup.Plan) {
 	t.Helper()
-	target, err := logdir.Disk.Open(path)
+	s, err := store.Open(t.Context(), []string{path}, store.Options{Workers: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
-	start, err := startup.Dir(target.Dir, o)
-	if err != nil {
-		t.Fatal(err)
+	o.Depth, o.Forecast = status.Quick, true
+	report, err := status.Read(t.Context(), s, o)
+	if err != nil || len(report.Unread) > 0 {
+		t.Fatal(err, report)
 	}
 	plans := map[string]*startup.Plan{}
-	for loaded := range start.Plans(context.Background()) {
-		if loaded.Err != nil {
-			t.Fatal(loaded.Err)
+	for _, fate := range report.Forecast(t.Context()).Fates[report.Dirs[0]] {
+		if fate.Replica.Partition != nil {
+			plans[filepath.Base(fate.Path)] = fate.Plan
 		}
-		plans[filepath.Base(loaded.Path)] = loaded.Plan
-		for _, d := range loaded.Plan.Decisions {
-			if d.Reason == "snapshot-above-log-end" && d.BaseOffset <= loaded.Plan.LogEnd {
-				t.Errorf("%s: removed as above the log end %d", d.File, loaded.Plan.LogEnd)
+		for _, d := range fate.Decisions {
+			if d.Reason == "snapshot-above-log-end" && d.BaseOffset <= fate.LogEnd {
+				t.Errorf("%s: removed as above the log end %d", d.File, fate.LogEnd)
 			}
 		}
 	}
-	return start, plans
-}
-
-func dirDefaults() startup.DirOptions {
-	return startup.DirOptions{Options: defaults(), Workers: 2}
+	return report.Dirs[0], plans
 }
 
 // Whole log directories that were killed, torn, trimmed or interrupted, before
@@ -113,7 +111,7 @@ func compareStart(t *testing.T, before, after string, loads map[string]completed
 			base = "d1"
 		}
 		fixture.RequireUnchanged(t, dir)
-		_, plans := dirPlans(t, dir, dirDefaults())
+		_, plans := dirPlans(t, dir, status.Options{})
 		for name, plan := range plans {
 			if plan.Metadata {
 				continue
@@ -180,7 +178,7 @@ func compareFiles(t *testing.T, plan *startup.Plan, dir string) {
 // that is being deleted becomes an empty log.
 func TestForecastOfMovedAndDeleted(t *testing.T) {
 	for _, dir := range fixture.LogDirs(t, fixture.State(t, "jbod", "a/moving-deleted-stopped")) {
-		start, plans := dirPlans(t, dir, dirDefaults())
+		start, plans := dirPlans(t, dir, status.Options{})
 		if !start.Clean {
 			t.Errorf("%s: not clean", dir)
 		}

@@ -1,15 +1,15 @@
 package startup_test
 
 import (
-	"os"
-	"path/filepath"
-	"strings"
-	"testing"
-
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
 )
 
 // logDir writes a log directory of plain partitions: a-0, b-0, b-1, each with
@@ -59,14 +59,14 @@ func TestMarkerAndRecoveryPoints(t *testing.T) {
 		name         string
 		clean        bool
 		change       func(t *testing.T, dir string)
-		o            func(*startup.DirOptions)
+		o            func(*status.Options)
 		loses, fault bool
 	}{
 		{name: "clean stop", clean: true},
 		{name: "recovery points", clean: false},
-		{name: "clean stop ignored, recovery points", clean: true, o: func(o *startup.DirOptions) { o.Unclean = true }},
-		{name: "recovery points ignored", o: func(o *startup.DirOptions) { o.NoRecoveryPoint = true }, loses: true},
-		{name: "clean stop wins", clean: true, o: func(o *startup.DirOptions) { o.NoRecoveryPoint = true }},
+		{name: "clean stop ignored, recovery points", clean: true, o: func(o *status.Options) { o.Unclean = true }},
+		{name: "recovery points ignored", o: func(o *status.Options) { o.NoRecoveryPoint = true }, loses: true},
+		{name: "clean stop wins", clean: true, o: func(o *status.Options) { o.NoRecoveryPoint = true }},
 		{name: "malformed recovery points", change: func(t *testing.T, dir string) {
 			writeFile(t, filepath.Join(dir, "recovery-point-offset-checkpoint"), "0\n2\na 0 7\n")
 		}, loses: true, fault: true},
@@ -84,19 +84,19 @@ func TestMarkerAndRecoveryPoints(t *testing.T) {
 			if c.change != nil {
 				c.change(t, dir)
 			}
-			o := dirDefaults()
+			o := status.Options{}
 			if c.o != nil {
 				c.o(&o)
 			}
 			start, plans := dirPlans(t, dir, o)
-			if len(plans) != 3 || start.Partitions != 3 || plans["a-0"].Lost.Any() || plans["b-0"].Lost.Any() {
+			if len(plans) != 3 || start.Listed() != 3 || plans["a-0"].Lost.Any() || plans["b-0"].Lost.Any() {
 				t.Errorf("plans %v", plans)
 			}
 			if got := plans["b-1"].Lost.Any(); got != c.loses {
 				t.Errorf("loses: %v, want %v", got, c.loses)
 			}
-			if got := start.RecoveryPointsFault != nil; got != c.fault {
-				t.Errorf("fault: %v", start.RecoveryPointsFault)
+			if got := start.Says.Listing.Checkpoint(logdir.KindRecoveryPoints).Damaged(); got != c.fault {
+				t.Errorf("fault: %v", got)
 			}
 		})
 	}
@@ -104,23 +104,23 @@ func TestMarkerAndRecoveryPoints(t *testing.T) {
 
 func TestLogStarts(t *testing.T) {
 	dir := logDir(t, true)
-	_, plans := dirPlans(t, dir, dirDefaults())
+	_, plans := dirPlans(t, dir, status.Options{})
 	end := plans["a-0"].LogEnd
 	writeFile(t, filepath.Join(dir, "log-start-offset-checkpoint"), "0\n1\na 0 5\n")
-	if _, plans = dirPlans(t, dir, dirDefaults()); plans["a-0"].LogStart != 5 || plans["b-0"].LogStart != 0 {
+	if _, plans = dirPlans(t, dir, status.Options{}); plans["a-0"].LogStart != 5 || plans["b-0"].LogStart != 0 {
 		t.Errorf("starts %d and %d", plans["a-0"].LogStart, plans["b-0"].LogStart)
 	}
 	// Above the end: the whole log is deleted, and starts there.
 	writeFile(t, filepath.Join(dir, "log-start-offset-checkpoint"), "0\n1\na 0 999999\n")
-	_, plans = dirPlans(t, dir, dirDefaults())
+	_, plans = dirPlans(t, dir, status.Options{})
 	a := plans["a-0"]
 	if a.LogStart != 999999 || a.LogEnd != 999999 || len(a.Segments) != 1 || a.Lost.FirstOffset != 0 || a.Lost.LastOffset != end-1 {
 		t.Errorf("%d to %d, %v, lost %+v", a.LogStart, a.LogEnd, a.Segments, a.Lost)
 	}
 	writeFile(t, filepath.Join(dir, "log-start-offset-checkpoint"), "0\n1\na 0 x\n")
-	start, plans := dirPlans(t, dir, dirDefaults())
-	if start.LogStartsFault == nil || plans["a-0"].LogStart != 0 || plans["a-0"].Lost.Any() {
-		t.Errorf("%v, %d", start.LogStartsFault, plans["a-0"].LogStart)
+	start, plans := dirPlans(t, dir, status.Options{})
+	if c := start.Says.Listing.Checkpoint(logdir.KindLogStarts); !c.Damaged() || plans["a-0"].LogStart != 0 || plans["a-0"].Lost.Any() {
+		t.Errorf("%v, %d", c.Err, plans["a-0"].LogStart)
 	}
 }
 
@@ -163,9 +163,9 @@ func TestStartFails(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := logDir(t, false)
 			c.change(t, dir)
-			start, plans := dirPlans(t, dir, dirDefaults())
-			if (start.Failure != nil) != c.dirs || c.dirs && simple(start.Failure.Class) != c.class {
-				t.Fatalf("failure of the log dir: %v", start.Failure)
+			start, plans := dirPlans(t, dir, status.Options{})
+			if (start.Refusal != nil) != c.dirs || c.dirs && simple(start.Refusal.Class) != c.class {
+				t.Fatalf("failure of the log dir: %v", start.Refusal)
 			}
 			failed := 0
 			for name, p := range plans {
@@ -190,12 +190,13 @@ func TestStartFails(t *testing.T) {
 	}
 }
 
-func TestFilterOfPartitions(t *testing.T) {
-	dir := logDir(t, true)
-	o := dirDefaults()
-	o.Filter = logdir.Filter{Topic: "b", Partitions: []int32{1}}
-	if _, plans := dirPlans(t, dir, o); len(plans) != 1 || plans["b-1"] == nil {
-		t.Errorf("%v", plans)
+// The log of a tiered topic starts in remote storage, and keeps its first snapshot.
+func TestTieredLogStart(t *testing.T) {
+	_, plans := dirPlans(t, filepath.Join(fixture.State(t, "tiered", "a/d1"), "a", "d1"), status.Options{})
+	cold := plans["cold-0"]
+	first := cold.Segments[0].BaseOffset
+	if cold.LogStart >= first || slices.Contains(cold.Removed, batchtest.FileName(first, ".snapshot")) {
+		t.Errorf("starts at %d, first segment %d, removes %v", cold.LogStart, first, cold.Removed)
 	}
 }
 
@@ -206,7 +207,7 @@ func TestMetadataLogIsAlwaysUnclean(t *testing.T) {
 		t.Fatal("no directories")
 	}
 	for _, dir := range dirs {
-		start, plans := dirPlans(t, dir, dirDefaults())
+		start, plans := dirPlans(t, dir, status.Options{})
 		m := plans["__cluster_metadata-0"]
 		if m == nil || !m.Metadata || m.Options.Clean || !start.Clean || !m.Loads || m.Lost.Any() {
 			t.Errorf("%s: clean %v, %+v", dir, start.Clean, m)
