@@ -73,6 +73,9 @@ func (r *Replica) planned() (all []*Problem) {
 		p := add(startup.Code(d.Reason), d.File, "the start truncates the log")
 		p.amount(&plan.Lost)
 		p.Cut, p.Lost = true, plan.Lost.IntactRecords > 0
+		if r.inSnapshot() {
+			p.Lost, p.Harmless = false, true
+		}
 	}
 	if plan.PastEnd.Any() && !r.setAside() {
 		// After a clean stop the end comes from the index, otherwise from the offsets.
@@ -85,6 +88,14 @@ func (r *Replica) planned() (all []*Problem) {
 		p.Lost = true
 	}
 	return all
+}
+
+// inSnapshot reports whether this is a metadata log whose newest snapshot has all of its
+// records. A node whose log ends too early goes on from there
+// (KafkaMetadataLog.truncateToLatestSnapshot).
+func (r *Replica) inSnapshot() bool {
+	snapshots := r.Partition.Checkpoints
+	return r.Name.IsMetadata() && len(snapshots) > 0 && max(r.Account.End, r.Plan.Lost.LastOffset+1) <= snapshots[len(snapshots)-1].File.BaseOffset
 }
 
 func (p *Problem) amount(x *startup.Loss) {

@@ -1,0 +1,321 @@
+package status_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+const (
+	otherID  = "ZmllbGQtY2FzZXMtaWQtMQ"
+	snapshot = "data/" + evidence.MetadataDir + "/00000000000000000000-0000000000.checkpoint"
+	firstLog = "/00000000000000000000.log"
+	stray    = "data/orders-0.0123456789abcdef0123456789abcdef-stray"
+
+	combined   = "process.roles=broker,controller node.id=1 controller.quorum.voters=1@h:1 "
+	brokerOnly = "process.roles=broker node.id=1 controller.quorum.voters=9@h:1 "
+	zooKeeper  = "broker.id=1 zookeeper.connect=h:1 "
+)
+
+var (
+	ordersID = cluster.UUID{1, 2, 3}
+	written  = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+)
+
+// scene is a directory with log dirs, and what the operator says about them.
+type scene struct {
+	*testing.T
+	root  string
+	paths []string
+	now   time.Time
+	store.Options
+}
+
+// newScene has the log dir "data" of a single KRaft node that was stopped cleanly.
+func newScene(t *testing.T) *scene {
+	t.Helper()
+	s := &scene{T: t, root: t.TempDir(), paths: []string{"data"}, now: written.Add(time.Hour), Options: store.Options{ConfigDirs: true}}
+	segment := func(base int64) *batchtest.Segment {
+		return batchtest.NewSegment(base, batchtest.NewBatch(base, written.UnixMilli(), batchtest.KV("a", "1"), batchtest.KV("b", "2")))
+	}
+	orders := &batchtest.Partition{Topic: "orders", TopicID: ordersID, Segments: []*batchtest.Segment{segment(0), segment(2)}}
+	dir := batchtest.LogDir{NodeID: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qk", DirectoryID: [16]byte{9, 9}, Clean: true, Partitions: []*batchtest.Partition{orders}}
+	s.must(dir.Write(s.at("data")))
+	s.metadata(21, ordersOn(1)...)
+	return s
+}
+
+func ordersOn(node int32) []cluster.Record {
+	p := &cluster.Partition{Replicas: []int32{node}, ISR: []int32{node}, Leader: node}
+	return []cluster.Record{cluster.TopicRecord("orders", ordersID), cluster.PartitionRecord(ordersID, 0, p)}
+}
+
+func (s *scene) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *scene) at(path string) string  { return filepath.Join(s.root, path) }
+func (s *scene) remove(path string)     { s.must(os.RemoveAll(s.at(path))) }
+func (s *scene) rename(from, to string) { s.must(os.Rename(s.at(from), s.at(to))) }
+
+func (s *scene) read(path string) string {
+	data, err := os.ReadFile(s.at(path))
+	s.must(err)
+	return string(data)
+}
+
+func (s *scene) write(path, content string) {
+	s.must(os.MkdirAll(filepath.Dir(s.at(path)), 0o755))
+	s.must(os.WriteFile(s.at(path), []byte(content), 0o644))
+}
+
+func (s *scene) editMeta(dir, pattern, with string) {
+	s.write(dir+"/meta.properties", regexp.MustCompile(pattern).ReplaceAllString(s.read(dir+"/meta.properties"), with))
+}
+
+// captured replaces the scene by log dirs of real brokers.
+func (s *scene) captured(state, below string, paths ...string) {
+	s.root, s.paths, s.now = filepath.Join(fixture.State(s.T, state, below), below), paths, time.Unix(1, 0)
+}
+
+func (s *scene) metadata(level int16, records ...cluster.Record) {
+	s.write(snapshot, string(cluster.AppendCheckpoint(nil, 0, 1, slices.Insert(records, 0, cluster.FeatureRecord("metadata.version", level)))))
+}
+
+func (s *scene) config(settings string, dirs ...string) {
+	for i := range dirs {
+		dirs[i] = filepath.ToSlash(s.at(dirs[i]))
+	}
+	s.write("server.properties", strings.ReplaceAll(settings, " ", "\n")+"\nlog.dirs="+strings.Join(dirs, ","))
+	s.Config = s.at("server.properties")
+}
+
+func (s *scene) newDisk() {
+	s.write("new/meta.properties", s.read("data/meta.properties"))
+	s.editMeta("new", "directory.id=.*", "directory.id="+otherID)
+}
+
+func (s *scene) migrated() {
+	s.editMeta("data", "version=1", "version=0")
+	s.editMeta("data", "node.id", "broker.id")
+}
+
+func (s *scene) withoutMetadata() { s.remove("data/" + evidence.MetadataDir) }
+
+func (s *scene) ofZooKeeper() {
+	s.migrated()
+	s.editMeta("data", "directory.id=.*", "")
+	s.withoutMetadata()
+}
+
+func (s *scene) tornTail() {
+	const log = "data/orders-0/00000000000000000002.log"
+	s.write(log, s.read(log)+string(batchtest.OneRecord(4)[:65]))
+}
+
+func (s *scene) open() *store.Store {
+	var paths []string
+	for _, path := range s.paths {
+		paths = append(paths, s.at(path))
+	}
+	opened, err := store.Open(s.Context(), paths, s.Options)
+	s.must(err)
+	return opened
+}
+
+func (s *scene) status(o status.Options) *status.Report {
+	o.Now = s.now
+	r, err := status.Read(s.Context(), s.open(), o)
+	s.must(err)
+	return r
+}
+
+// starts are situations, each with its answer and the code of its first reason.
+var starts = []struct {
+	name   string
+	want   status.When
+	code   finding.Code
+	change func(*scene)
+}{
+	{"intact", status.Yes, "", func(s *scene) { s.config(combined, "data") }},
+	{"mounted elsewhere", status.Yes, "", func(s *scene) { s.config(combined, "var") }},
+
+	{"another node id", status.No, finding.NodeIDMismatch, func(s *scene) { s.config(combined+"node.id=2", "data") }},
+	{"node id edited", status.No, finding.NodeIDMismatch, func(s *scene) { s.captured("kraft", "a/clean", "n1"); s.editMeta("n1", "node.id=1", "node.id=2") }},
+	{"another cluster id", status.No, finding.ClusterIDMismatch, func(s *scene) {
+		s.captured("kraft", "a/clean", "n1", "n2", "n3")
+		s.editMeta("n1", "cluster.id=.*", "cluster.id="+otherID)
+	}},
+	{"another directory id of a voter", status.Later, finding.QuorumMismatch, func(s *scene) {
+		s.captured("kraft", "a/clean", "n1")
+		s.editMeta("n1", "directory.id=.*", "directory.id="+otherID)
+	}},
+	{"disk of another cluster", status.No, finding.MetaPropertiesConflict, func(s *scene) {
+		s.newDisk()
+		s.editMeta("new", "cluster.id=.*", "cluster.id="+otherID)
+		s.config(combined, "data", "new")
+	}},
+
+	{"no meta.properties", status.No, finding.LogDirUnformatted, func(s *scene) { s.remove("data/meta.properties") }},
+	{"unformatted disk", status.No, finding.LogDirUnformatted, func(s *scene) { s.config(combined, "data", "new") }},
+	{"new disk last", status.Yes, "", func(s *scene) { s.newDisk(); s.config(combined, "data", "new") }},
+	{"new disk first", status.No, finding.MetadataLogMisplaced, func(s *scene) { s.newDisk(); s.config(combined, "new", "data") }},
+	{"disk left out", status.No, finding.LogDirMissing, func(s *scene) { s.captured("jbod", "a/moving-deleted-stopped"); s.config(combined, "d1") }},
+
+	{"only controller without metadata", status.No, finding.MetadataLogMissing, func(s *scene) { s.withoutMetadata(); s.config(combined, "data") }},
+	{"broker without metadata", status.Yes, "", func(s *scene) { s.withoutMetadata(); s.config(brokerOnly, "data") }},
+	{"unknown role without metadata", status.Later, finding.MetadataLogMissing, (*scene).withoutMetadata},
+	{"topics in bootstrap.checkpoint", status.Yes, "", func(s *scene) { s.rename(snapshot, "data/bootstrap.checkpoint"); s.withoutMetadata() }},
+	{"empty bootstrap.checkpoint", status.No, finding.KRaftCheckpointMalformed, func(s *scene) { s.write("data/bootstrap.checkpoint", "") }},
+	{"empty snapshot", status.No, finding.KRaftCheckpointMalformed, func(s *scene) { s.write(snapshot, "") }},
+	{"empty quorum-state", status.No, finding.QuorumStateMalformed, func(s *scene) { s.write("data/"+evidence.MetadataDir+"/quorum-state", "") }},
+	{"metadata record cut short", status.No, finding.RecordUndecodable, func(s *scene) {
+		s.write("data/"+evidence.MetadataDir+firstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.Record{Value: []byte{1, 2, 0, 9}})).Data))
+	}},
+	{"partition of no topic", status.No, finding.MetadataReference, func(s *scene) { s.metadata(21, ordersOn(1)[1]) }},
+	{"commit cut short", status.Later, finding.RecordUndecodable, func(s *scene) {
+		s.ofZooKeeper()
+		s.write("data/__consumer_offsets-0"+firstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.KV("\x00\x01\x00\x09g", ""))).Data))
+	}},
+
+	{"ZooKeeper", status.Yes, "", (*scene).ofZooKeeper},
+	{"ZooKeeper without meta.properties", status.Yes, "", func(s *scene) { s.ofZooKeeper(); s.remove("data/meta.properties"); s.config(zooKeeper, "data") }},
+	{"ZooKeeper with a blank disk", status.Later, finding.LogDirMissing, func(s *scene) { s.ofZooKeeper(); s.config(zooKeeper, "data", "new") }},
+	{"ZooKeeper without a partition", status.Later, finding.RecordsMissing, func(s *scene) { s.ofZooKeeper(); s.remove("data/orders-0") }},
+	{"ZooKeeper under KRaft", status.No, finding.ModeMismatch, func(s *scene) { s.ofZooKeeper(); s.config(combined, "data") }},
+	{"ZooKeeper under 4.0", status.No, finding.ModeMismatch, func(s *scene) { s.ofZooKeeper(); s.Version = kafkaversion.Version{4} }},
+	{"KRaft under ZooKeeper", status.No, finding.ModeMismatch, func(s *scene) { s.config(zooKeeper, "data") }},
+	{"migrated, with a new disk", status.Yes, "", func(s *scene) { s.newDisk(); s.migrated(); s.config(combined, "data", "new") }},
+	{"migrated, with a stray", status.No, finding.PartitionStray, func(s *scene) { s.migrated(); s.metadata(21); s.config(combined, "data") }},
+	{"reverted", status.Yes, "", func(s *scene) { s.migrated(); s.metadata(21); s.config(zooKeeper, "data") }},
+	{"migrated or reverted", status.Later, finding.PartitionStray, func(s *scene) { s.migrated(); s.metadata(21) }},
+
+	{"upgrade", status.Yes, "", func(s *scene) { s.Version = kafkaversion.Latest }},
+	{"downgrade", status.No, finding.ReleaseMismatch, func(s *scene) { s.Version = kafkaversion.Version{3, 8} }},
+	{"upgrade of old metadata", status.No, finding.ReleaseMismatch, func(s *scene) { s.metadata(6, ordersOn(1)...); s.Version = kafkaversion.Latest }},
+	{"upgrade with small segments", status.No, finding.ReleaseMismatch, func(s *scene) {
+		s.metadata(21, append(ordersOn(1), cluster.TopicConfigRecord("orders", "segment.bytes", "1048575"))...)
+		s.Version = kafkaversion.Latest
+	}},
+	{"no topic id", status.No, finding.PartitionStray, func(s *scene) { s.remove("data/orders-0/partition.metadata") }},
+	{"no topic id in 3.6", status.Yes, "", func(s *scene) {
+		s.metadata(14, ordersOn(1)...)
+		s.remove("data/orders-0/partition.metadata")
+		s.Version = kafkaversion.Version{3, 6}
+	}},
+
+	{"all strays", status.Later, finding.StrayRecords, func(s *scene) { s.metadata(21); s.rename("data/orders-0", stray) }},
+	{"only replica a stray", status.Later, finding.StrayRecords, func(s *scene) { s.rename("data/orders-0", stray) }},
+	{"stray that moved", status.Yes, "", func(s *scene) { s.metadata(21, ordersOn(2)...); s.rename("data/orders-0", stray) }},
+	{"old backup", status.Later, finding.RetentionDue, func(s *scene) { s.now = written.AddDate(0, 0, 8); s.config(combined, "data") }},
+	{"old backup kept", status.Yes, "", func(s *scene) { s.now = written.AddDate(0, 0, 8); s.config(combined+"log.retention.hours=200", "data") }},
+
+	{"zeroed cleaner offsets", status.No, finding.CheckpointMalformed, func(s *scene) { s.write("data/cleaner-offset-checkpoint", "\x00\x00") }},
+	{"bad number in the log starts", status.Later, finding.CheckpointMalformed, func(s *scene) { s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 x\n") }},
+	{"log start past the end", status.No, finding.CheckpointOffsetOutOfRange, func(s *scene) { s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 99\n") }},
+	{"torn tail after a clean stop", status.Later, finding.LogTornTail, (*scene).tornTail},
+	{"torn tail after a crash", status.Yes, "", func(s *scene) { s.tornTail(); s.remove("data/.kafka_cleanshutdown") }},
+	{"garbage index", status.Later, finding.IndexPositionOutOfRange, func(s *scene) {
+		s.write("data/orders-0/00000000000000000000.index", "\x00\x00\x00\x01\xff\xff\x00\x00")
+	}},
+}
+
+// firstReason returns the code of the worst problem or doubt that holds the start back.
+func firstReason(r *status.Report) finding.Code {
+	switch {
+	case len(r.Problems) > 0 && !r.Problems[0].Harmless:
+		return r.Problems[0].Code
+	case len(r.Doubts) > 0:
+		return r.Doubts[0].Code
+	}
+	return ""
+}
+
+// A quick status, a full one and recovery give the same answer. What stops a broker is an
+// error in all of them, and sanity-check finds it too.
+func TestStart(t *testing.T) {
+	seen := map[finding.Code]bool{}
+	for _, c := range starts {
+		seen[c.code] = true
+		t.Run(c.name, func(t *testing.T) {
+			s := newScene(t)
+			c.change(s)
+			for _, o := range []status.Options{{Depth: status.Quick}, {Depth: status.Full}, {Depth: status.Quick, Forecast: true}} {
+				r := s.status(o)
+				if r.Start != c.want || firstReason(r) != c.code || len(r.Unread) > 0 {
+					t.Fatalf("depth %d: %s by %q (%s), unread %v", o.Depth, r.Start, firstReason(r), r.Reason, r.Unread)
+				}
+				if c.want == status.No && (!r.Failing() || o.Forecast && !r.Forecast(t.Context()).Damage) {
+					t.Errorf("%+v: no error", o)
+				}
+			}
+			found := false
+			_, err := sanity.CheckStore(t.Context(), s.open(), sanity.Options{}, func(f *finding.Finding) error {
+				found = found || f.Code == c.code
+				return nil
+			})
+			if s.must(err); c.want == status.No && !found {
+				t.Error("sanity-check doesn't find it")
+			}
+		})
+	}
+	for _, code := range finding.Codes {
+		if code.Area() == finding.AreaStart && !seen[code] {
+			t.Errorf("%s: no situation", code)
+		}
+	}
+}
+
+// A partition has the same loss whether it is named by itself or by its log dir.
+func TestForecastOfOnePartition(t *testing.T) {
+	s := newScene(t)
+	s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 99\n")
+	for _, path := range []string{"data", "data/orders-0"} {
+		s.paths = []string{path}
+		if f := s.status(status.Options{Depth: status.Quick, Forecast: true}).Forecast(t.Context()); f.Lost.Records != 4 || !f.Damage {
+			t.Errorf("%s: %+v", path, f.Lost)
+		}
+	}
+}
+
+// Without the broker's configuration, an old backup gets a caution.
+func TestExpiringByDefault(t *testing.T) {
+	s := newScene(t)
+	for days, want := range map[int]status.Amount{7: {}, 8: {Partitions: 1, Records: 4}} {
+		s.now = written.AddDate(0, 0, days)
+		if got, _ := s.status(status.Options{}).Cautions(); got != want {
+			t.Errorf("after %d days: %+v", days, got)
+		}
+	}
+}
+
+// A full status reads each log once, even where a start recovers it, and through the
+// store, which limits the rate.
+func TestReadsOnce(t *testing.T) {
+	s := newScene(t)
+	s.root, s.paths = fixture.Copy(t, "kafka-4.4.0/closed"), []string{"."}
+	s.remove(".kafka_cleanshutdown")
+	s.remove("recovery-point-offset-checkpoint")
+	opened := s.open()
+	r, err := status.Read(t.Context(), opened, status.Options{})
+	if s.must(err); !r.Full() || opened.FS().Counts().Bytes < r.LogBytes || opened.FS().Counts().Bytes > r.LogBytes*14/10 {
+		t.Errorf("full %v: read %d bytes for logs of %d", r.Full(), opened.FS().Counts().Bytes, r.LogBytes)
+	}
+}

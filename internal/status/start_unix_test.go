@@ -1,0 +1,81 @@
+//go:build unix
+
+package status_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/status"
+)
+
+// No second broker starts on a locked log dir, and that is no alarm.
+func TestLocked(t *testing.T) {
+	s := newScene(t)
+	s.remove("data/.kafka_cleanshutdown")
+	_, release := locktest.Hold(t, s.at("data"))
+	defer release()
+	if r := s.status(status.Options{}); r.Start != status.No || r.Reason != status.Running || r.Failing() {
+		t.Errorf("%s (%s), %s", r.Start, r.Reason, r.State)
+	}
+}
+
+func TestNamedUser(t *testing.T) {
+	s := newScene(t)
+	for spec, want := range map[string]status.When{"54321:54321": status.No, "54321": status.No, "root": status.Yes} {
+		var err error
+		s.User, err = evidence.ParseUser(spec)
+		s.must(err)
+		if r := s.status(status.Options{}); r.Start != want {
+			t.Errorf("%s: %s (%s)", spec, r.Start, r.Reason)
+		}
+	}
+	for _, spec := range []string{"", "-1", "1:", "no such user", "1:2:3"} {
+		if u, err := evidence.ParseUser(spec); err == nil {
+			t.Errorf("%q is %+v", spec, u)
+		}
+	}
+}
+
+// The broker's user is inferred from the owners, and doubt is never a yes.
+func TestInferredUser(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can give files away")
+	}
+	for name, c := range map[string]struct {
+		dir, files int
+		mode       fs.FileMode
+		ofRoot     string
+		want       status.When
+	}{
+		"as the broker leaves it":   {1000, 1000, 0o755, "", status.Yes},
+		"volume shared by a group":  {0, 1000, 0o775, "", status.Yes},
+		"volume open to all":        {2000, 1000, 0o777, "", status.Yes},
+		"meta.properties of root":   {1000, 1000, 0o755, "meta.properties", status.Yes},
+		"lock of root":              {1000, 1000, 0o755, ".lock", status.No},
+		"partition of root":         {0, 1000, 0o777, "orders-0", status.No},
+		"mount point of root":       {0, 1000, 0o755, "", status.No},
+		"the image changed to 1000": {1000, 0, 0o755, "", status.Later},
+	} {
+		s := newScene(t)
+		s.write("data/.lock", "")
+		s.must(os.Chmod(s.at(snapshot), 0o400))
+		s.must(filepath.WalkDir(s.at("data"), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.Name() == c.ofRoot {
+				return err
+			}
+			return os.Chown(path, c.files, c.files)
+		}))
+		s.must(os.Chown(s.at("data"), c.dir, 3000))
+		s.must(os.Chmod(s.at("data"), c.mode))
+		r := s.status(status.Options{})
+		if denied := c.want != status.Yes; r.Start != c.want || r.Failing() != denied || denied && firstReason(r) != finding.OwnerMismatch || r.Dirs[0].Says.Owner().UID != 1000 {
+			t.Errorf("%s: %s (%s), owner %+v", name, r.Start, r.Reason, r.Dirs[0].Says.Owner())
+		}
+	}
+}
