@@ -9,13 +9,12 @@ import (
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
 // expiry finds out whether the first retention pass empties a partition. That is legal, so
-// it holds the start back only where server.properties is known and can still prevent it.
+// it is a caution, and doesn't hold the start back.
 func (s *Report) expiry(r *Replica) {
 	c, a := s.store.Config(r.Partition), r.Account
 	compacted := c.Topic == nil && (c.Cleaned || topics.IsInternal(r.Name.Topic))
@@ -40,9 +39,6 @@ func (s *Report) expiry(r *Replica) {
 	f.Message = fmt.Sprintf("retention %s %s right after the start (%s, from %s)", verb, r.Name, limit, setting.Source.Phrase())
 	f.Broker = "deletes all its segments about 30 seconds after the start"
 	r.Expires = &f
-	if c.BrokerKnown && (setting.Source == store.FromConfig || setting.Source == store.FromDefault) {
-		s.Doubts = append(s.Doubts, f)
-	}
 }
 
 // emptied reports whether retention deletes every segment that has batches. For most logs

@@ -224,8 +224,6 @@ var starts = []struct {
 	{"all strays", status.Later, finding.StrayRecords, func(s *scene) { s.metadata(21); s.rename("data/orders-0", stray) }},
 	{"only replica a stray", status.Later, finding.StrayRecords, func(s *scene) { s.rename("data/orders-0", stray) }},
 	{"stray that moved", status.Yes, "", func(s *scene) { s.metadata(21, ordersOn(2)...); s.rename("data/orders-0", stray) }},
-	{"old backup", status.Later, finding.RetentionDue, func(s *scene) { s.now = written.AddDate(0, 0, 8); s.config(combined, "data") }},
-	{"old backup kept", status.Yes, "", func(s *scene) { s.now = written.AddDate(0, 0, 8); s.config(combined+"log.retention.hours=200", "data") }},
 
 	{"zeroed cleaner offsets", status.No, finding.CheckpointMalformed, func(s *scene) { s.write("data/cleaner-offset-checkpoint", "\x00\x00") }},
 	{"bad number in the log starts", status.Later, finding.CheckpointMalformed, func(s *scene) { s.write("data/log-start-offset-checkpoint", "0\n1\norders 0 x\n") }},
@@ -251,7 +249,7 @@ func firstReason(r *status.Report) finding.Code {
 // A quick status, a full one and recovery give the same answer. What stops a broker is an
 // error in all of them, and sanity-check finds it too.
 func TestStart(t *testing.T) {
-	seen := map[finding.Code]bool{}
+	seen := map[finding.Code]bool{finding.RetentionDue: true} // see TestExpiring
 	for _, c := range starts {
 		seen[c.code] = true
 		t.Run(c.name, func(t *testing.T) {
@@ -295,13 +293,20 @@ func TestForecastOfOnePartition(t *testing.T) {
 	}
 }
 
-// Without the broker's configuration, an old backup gets a caution.
-func TestExpiringByDefault(t *testing.T) {
-	s := newScene(t)
-	for days, want := range map[int]status.Amount{7: {}, 8: {Partitions: 1, Records: 4}} {
-		s.now = written.AddDate(0, 0, days)
-		if got, _ := s.status(status.Options{}).Cautions(); got != want {
-			t.Errorf("after %d days: %+v", days, got)
+// An old backup gets a caution, unless a setting keeps its records.
+func TestExpiring(t *testing.T) {
+	for _, c := range []struct {
+		days    int
+		config  string
+		records int64
+	}{{7, "", 0}, {8, "", 4}, {8, "log.retention.hours=200", 0}, {8, "log.cleanup.policy=compact", 0}, {1, "log.retention.minutes=5", 4}, {0, "log.retention.bytes=0", 4}} {
+		s := newScene(t)
+		if s.now = written.AddDate(0, 0, c.days); c.config != "" {
+			s.config(combined+c.config, "data")
+		}
+		r := s.status(status.Options{})
+		if got, _ := r.Cautions(); got.Records != c.records || r.Start != status.Yes {
+			t.Errorf("%+v: %+v, start %s", c, got, r.Start)
 		}
 	}
 }
