@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"slices"
 )
 
 // Layout of a producer snapshot. All integers are big-endian.
@@ -81,6 +82,9 @@ type ProducerSnapshot struct {
 func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 	var s ProducerSnapshot
 	info, err := ScanProducerSnapshot(r, size, func(e ProducerEntry) error {
+		if n := int64(len(s.Entries)); n == int64(cap(s.Entries)) { // in few steps, and not beyond the file
+			s.Entries = slices.Grow(s.Entries, int(max(1, min(7*n, size/snapshotEntrySize-n))))
+		}
 		s.Entries = append(s.Entries, e)
 		return nil
 	})
@@ -268,6 +272,7 @@ func FirstSequence(last, delta int32) int32 {
 // entries. FirstSequence is not stored.
 func AppendProducerSnapshot(dst []byte, entries []ProducerEntry) []byte {
 	start := len(dst)
+	dst = slices.Grow(dst, snapshotHeaderSize+len(entries)*snapshotEntrySize)
 	dst = binary.BigEndian.AppendUint16(dst, snapshotVersion)
 	dst = binary.BigEndian.AppendUint32(dst, 0)
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(entries)))

@@ -144,8 +144,8 @@ func (s *State) timesAreOfBatches() bool { return s.version.Before(2, 4, 1) }
 
 // entry returns the state of a producer, or ProducerStateEntry.empty.
 func (s *State) entry(id int64) statefile.ProducerEntry {
-	if e, ok := s.producers[id]; ok {
-		return e
+	if e := s.producers.get(id); e != nil {
+		return *e
 	}
 	return statefile.ProducerEntry{
 		ProducerID: id, ProducerEpoch: -1, CoordinatorEpoch: -1, CurrentTxnFirstOffset: -1,
@@ -154,10 +154,7 @@ func (s *State) entry(id int64) statefile.ProducerEntry {
 }
 
 func (s *State) store(e statefile.ProducerEntry, b *recordbatch.Batch) {
-	s.producers[b.ProducerID] = e
-	if s.saved != nil {
-		s.unsaved[b.ProducerID] = struct{}{}
-	}
+	s.producers.set(e)
 	s.end = b.LastOffset() + 1
 }
 

@@ -3,6 +3,7 @@ package producerstate
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -18,8 +19,7 @@ type State struct {
 	// Partition is the topic and partition ("t-0") used in Kafka's messages.
 	Partition string
 
-	producers map[int64]statefile.ProducerEntry
-	unsaved   map[int64]struct{} // changed since saved, if that isn't nil
+	producers table
 	saved     *Saved
 	open      openTxns
 	end       int64
@@ -30,7 +30,7 @@ type State struct {
 func New(version kafkaversion.Version, offset int64) *State {
 	return &State{
 		version:   version,
-		producers: make(map[int64]statefile.ProducerEntry),
+		producers: newTable(0),
 		open:      newOpenTxns(),
 		end:       offset,
 	}
@@ -41,9 +41,10 @@ func New(version kafkaversion.Version, offset int64) *State {
 // The caller must have checked that the snapshot is valid: a broker deletes an
 // invalid one and uses the next older one. Unlike in a broker, producers that
 // were idle for too long don't expire. That never concerns a producer in a
-// transaction.
+// transaction. The state keeps entries, which must not be changed afterwards.
 func (s *State) Load(entries []statefile.ProducerEntry, offset int64) {
 	s.Reset(offset)
+	s.producers = newTable(len(entries))
 	for i := range entries {
 		e := entries[i]
 		if !e.HasBatch() {
@@ -52,13 +53,17 @@ func (s *State) Load(entries []statefile.ProducerEntry, offset int64) {
 		if !e.InTransaction() {
 			e.CurrentTxnFirstOffset = -1
 		}
-		s.load(e)
+		if e == entries[i] {
+			s.load(&entries[i])
+		} else {
+			s.load(new(e))
+		}
 	}
 }
 
 // load adds the snapshot's entry of one producer (loadProducerEntry).
-func (s *State) load(e statefile.ProducerEntry) {
-	s.producers[e.ProducerID] = e
+func (s *State) load(e *statefile.ProducerEntry) {
+	s.producers.share(e)
 	if e.InTransaction() {
 		s.open.start(e.CurrentTxnFirstOffset, e.ProducerID)
 	}
@@ -66,8 +71,7 @@ func (s *State) load(e statefile.ProducerEntry) {
 
 // Reset drops all producers and moves to an offset.
 func (s *State) Reset(offset int64) {
-	clear(s.producers)
-	s.unsaved, s.saved = nil, nil
+	s.producers, s.saved = newTable(0), nil
 	s.open = newOpenTxns()
 	s.end = offset
 }
@@ -81,18 +85,20 @@ func (s *State) EndOffset() int64 { return s.end }
 func (s *State) SetEndOffset(offset int64) { s.end = offset }
 
 // Len returns the number of known producers.
-func (s *State) Len() int { return len(s.producers) }
+func (s *State) Len() int { return len(s.producers.entries) }
 
 // Producer returns what is known about one producer before the next batch.
 func (s *State) Producer(id int64) (statefile.ProducerEntry, bool) {
-	e, ok := s.producers[id]
-	return e, ok
+	if e := s.producers.get(id); e != nil {
+		return *e, true
+	}
+	return statefile.ProducerEntry{}, false
 }
 
 // HighestProducer returns the highest known producer id, −1 if there is none.
 func (s *State) HighestProducer() int64 {
 	highest := int64(-1)
-	for id := range s.producers {
+	for id := range s.producers.slots {
 		highest = max(highest, id)
 	}
 	return highest
@@ -102,12 +108,20 @@ func (s *State) HighestProducer() int64 {
 // A broker writes the same entries in the order of a hash map: compare entries,
 // not bytes.
 func (s *State) Snapshot() []statefile.ProducerEntry {
-	entries := make([]statefile.ProducerEntry, 0, len(s.producers))
-	for _, e := range s.producers {
-		entries = append(entries, e)
+	return slices.AppendSeq(make([]statefile.ProducerEntry, 0, s.Len()), s.All())
+}
+
+// All yields the entries of Snapshot without a copy of all of them.
+func (s *State) All() iter.Seq[statefile.ProducerEntry] {
+	return func(yield func(statefile.ProducerEntry) bool) {
+		entries := slices.Clone(s.producers.entries)
+		slices.SortFunc(entries, func(a, b *statefile.ProducerEntry) int { return cmp.Compare(a.ProducerID, b.ProducerID) })
+		for _, e := range entries {
+			if !yield(*e) {
+				return
+			}
+		}
 	}
-	slices.SortFunc(entries, ByID)
-	return entries
 }
 
 // ByID compares the ids of two producers.

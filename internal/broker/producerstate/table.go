@@ -1,0 +1,58 @@
+package producerstate
+
+import "github.com/kafsck/kafsck/internal/statefile"
+
+// table holds one entry for each producer. There may be millions, so it shares
+// entries with the snapshots that were loaded and saved, until they change.
+type table struct {
+	slots   map[int64]int32 // by producer id
+	entries []*statefile.ProducerEntry
+	own     []bool  // nobody else has the entry
+	changed []int32 // the slots of those entries
+}
+
+func newTable(producers int) table {
+	return table{slots: make(map[int64]int32, producers), entries: make([]*statefile.ProducerEntry, 0, producers)}
+}
+
+// get returns nil for an unknown producer. The caller must not change the entry.
+func (t *table) get(id int64) *statefile.ProducerEntry {
+	if slot, ok := t.slots[id]; ok {
+		return t.entries[slot]
+	}
+	return nil
+}
+
+func (t *table) slot(id int64) int32 {
+	slot, ok := t.slots[id]
+	if !ok {
+		slot = int32(len(t.entries))
+		t.slots[id], t.entries, t.own = slot, append(t.entries, nil), append(t.own, false)
+	}
+	return slot
+}
+
+// share fills a new table with an entry that will never be changed.
+func (t *table) share(e *statefile.ProducerEntry) {
+	slot := t.slot(e.ProducerID)
+	t.entries[slot] = e
+}
+
+func (t *table) set(e statefile.ProducerEntry) {
+	slot := t.slot(e.ProducerID)
+	if !t.own[slot] {
+		t.entries[slot], t.own[slot], t.changed = new(statefile.ProducerEntry), true, append(t.changed, slot)
+	}
+	*t.entries[slot] = e
+}
+
+// release returns the entries that were set since the last call, and shares
+// them from now on.
+func (t *table) release() []*statefile.ProducerEntry {
+	entries := make([]*statefile.ProducerEntry, len(t.changed))
+	for i, slot := range t.changed {
+		entries[i], t.own[slot] = t.entries[slot], false
+	}
+	t.changed = nil
+	return entries
+}
