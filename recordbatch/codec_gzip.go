@@ -49,12 +49,15 @@ func (g *gzipReader) begin(deflate []byte) error {
 		g.deflate = flate.NewReader(&g.in)
 	}
 	r := g.deflate.(flate.Resetter)
-	g.in.Reset(gzipForget)
-	if err := r.Reset(&g.in, nil); err != nil {
-		return err
-	}
-	if _, err := g.deflate.Read(g.probe[:]); err != io.EOF {
-		return err
+	// A single block that is stored, or has the fixed codes, needs no tables.
+	if len(deflate) == 0 || deflate[0]&0b101 != 0b001 {
+		g.in.Reset(gzipForget)
+		if err := r.Reset(&g.in, nil); err != nil {
+			return err
+		}
+		if _, err := g.deflate.Read(g.probe[:]); err != io.EOF {
+			return err
+		}
 	}
 	g.in.Reset(deflate)
 	g.member, g.crc, g.size = true, 0, 0

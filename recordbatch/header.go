@@ -147,32 +147,13 @@ func AddSequence(sequence, increment int32) int32 {
 // least minHeader bytes. Fields past the end of data keep their "none" value.
 // Nothing is validated here.
 func parseHeader(b *Batch, data []byte, position int64) {
-	length := int32(binary.BigEndian.Uint32(data[8:]))
-	*b = Batch{
-		Position:             position,
-		Size:                 LogOverhead + int64(length),
-		Magic:                int8(data[MagicPosition]),
-		Offset:               int64(binary.BigEndian.Uint64(data)),
-		PartitionLeaderEpoch: -1,
-		BaseTimestamp:        -1,
-		MaxTimestamp:         -1,
-		ProducerID:           -1,
-		ProducerEpoch:        -1,
-		BaseSequence:         -1,
-		Count:                -1,
-	}
-	if b.Magic < 2 {
-		b.CRC = binary.BigEndian.Uint32(data[12:])
-		if len(data) > 17 {
-			b.Attributes = Attributes(data[17])
-		}
-		if b.Magic == 1 && len(data) >= 26 {
-			b.MaxTimestamp = int64(binary.BigEndian.Uint64(data[18:]))
-		}
-		return
-	}
+	// Each field is written once: this runs for every batch.
+	b.Position, b.Offset = position, int64(binary.BigEndian.Uint64(data))
+	b.Size, b.Magic = LogOverhead+int64(int32(binary.BigEndian.Uint32(data[8:]))), int8(data[MagicPosition])
 	b.PartitionLeaderEpoch = int32(binary.BigEndian.Uint32(data[12:]))
-	if len(data) < HeaderSize {
+	b.ComputedCRC, b.Checked, b.Data, b.source = 0, false, nil, nil
+	if b.Magic < 2 || len(data) < HeaderSize {
+		parseShortHeader(b, data)
 		return
 	}
 	b.CRC = binary.BigEndian.Uint32(data[17:])
@@ -184,6 +165,24 @@ func parseHeader(b *Batch, data []byte, position int64) {
 	b.ProducerEpoch = int16(binary.BigEndian.Uint16(data[51:]))
 	b.BaseSequence = int32(binary.BigEndian.Uint32(data[53:]))
 	b.Count = int32(binary.BigEndian.Uint32(data[57:]))
+}
+
+// parseShortHeader completes parseHeader for a legacy message, and for a batch
+// whose header is cut.
+func parseShortHeader(b *Batch, data []byte) {
+	b.CRC, b.Attributes, b.LastOffsetDelta = 0, 0, 0
+	b.BaseTimestamp, b.MaxTimestamp, b.Count = -1, -1, -1
+	b.ProducerID, b.ProducerEpoch, b.BaseSequence = -1, -1, -1
+	if !b.IsLegacy() {
+		return
+	}
+	b.PartitionLeaderEpoch, b.CRC = -1, binary.BigEndian.Uint32(data[12:])
+	if len(data) > 17 {
+		b.Attributes = Attributes(data[17])
+	}
+	if b.Magic == 1 && len(data) >= 26 {
+		b.MaxTimestamp = int64(binary.BigEndian.Uint64(data[18:]))
+	}
 }
 
 // Checksum returns the polynomial of an entry's checksum, and the first byte that it

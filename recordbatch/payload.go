@@ -66,16 +66,33 @@ func (j *judge) around(from, found int64) (int64, error) {
 // seriesEnd returns the end of the series of intact batches at position, or −1
 // if it is too long to be part of a record.
 func (j *judge) seriesEnd(position int64) (int64, error) {
-	for end := position; end-position < maxPayload; {
-		sound, err := j.soundAtPosition(end)
-		if err != nil || !sound {
-			return end, err
+	var ahead []byte // the bytes from end on that were read
+	var b Batch
+	for end := position; end-position < maxPayload; end = b.EndPosition() {
+		if len(ahead) >= maxHeader {
+			parseHeader(&b, ahead, end)
 		}
-		batch, err := j.header(end)
-		if err != nil {
-			return 0, err
+		if len(ahead) < maxHeader || b.Size > int64(len(ahead)) {
+			// Read ahead in proportion to the series, so that a short one stays cheap.
+			ahead = j.look(min(j.end-end, maxHeader+3*(end-position), blocks.Size))
+			if err := blocks.ReadFull(j.r, ahead, end); err != nil || len(ahead) < minHeader {
+				return end, err
+			}
+			parseHeader(&b, ahead, end)
 		}
-		end = batch.EndPosition()
+		switch {
+		case !j.fits(&b):
+			return end, nil
+		case b.Size > int64(len(ahead)):
+			if sound, err := j.proves(&b); err != nil || !sound {
+				return end, err
+			}
+			ahead = nil
+		case b.CRC != checksum(b.Magic, ahead[:b.Size]):
+			return end, nil
+		default:
+			ahead = ahead[b.Size:]
+		}
 	}
 	return -1, nil
 }

@@ -30,8 +30,10 @@ type segmentCheck struct {
 	size      int64
 	fold      *folder
 
-	held   fact // waits for its successor
-	before fact // the batch before held
+	facts  [3]fact // take turns as the following three, so that none is copied
+	spare  *fact
+	held   *fact // waits for its successor
+	before *fact // the batch before held
 	holds  bool
 	faulty bool // held has a fault
 
@@ -53,7 +55,9 @@ type logFacts struct {
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
 	p.trust.segment = 0
-	return &segmentCheck{partition: p, file: file, base: base, next: next, fold: newFolder(p.report), log: logFacts{maxTimestamp: -1}}
+	s := &segmentCheck{partition: p, file: file, base: base, next: next, fold: newFolder(p.report), log: logFacts{maxTimestamp: -1}}
+	s.spare, s.held, s.before = &s.facts[0], &s.facts[1], &s.facts[2]
+	return s
 }
 
 // at returns a new finding in this file.
@@ -92,9 +96,9 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 		s.damage(&item.Batch, item.Err)
 		return
 	}
-	var f fact
+	f := s.spare
 	f.set(&item.Batch, p)
-	s.settle(&f)
+	s.settle(f)
 	for i := range p.faults {
 		s.fault(p.faults[i])
 	}
@@ -108,7 +112,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
 	s.partition.report.summary.Batches++
 	s.partition.report.summary.Records += p.records
-	s.held, s.holds = f, true
+	s.held, s.spare, s.holds = f, s.held, true
 }
 
 // settle passes the batch held back to the observers. next is its successor, or
@@ -118,7 +122,7 @@ func (s *segmentCheck) settle(next *fact) {
 		return
 	}
 	s.holds = false
-	cur, p := &s.held, s.partition
+	cur, p := s.held, s.partition
 	if cur.unopened { // only the previous batch limits its first offset
 		cur.base = min(cur.last, max(s.base, p.last+1))
 	}
@@ -134,7 +138,7 @@ func (s *segmentCheck) settle(next *fact) {
 	}
 	s.indexes.batch(s, cur)
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
-	s.before = *cur
+	s.before, s.held = cur, s.before
 	p.trust.here = 0
 	if cur.suspectOffsets || cur.doubtful {
 		p.trust.segment |= disordered
