@@ -79,6 +79,10 @@ func (d *Decompressor) nextGzip(p []byte) (int, error) {
 			return 0, err
 		}
 		d.pos += n
+		if n, read, ok := inflateFixed(p, d.src[d.pos:]); ok {
+			d.pos, g.crc, g.size = d.pos+read, crc32.ChecksumIEEE(p[:n]), uint32(n)
+			return n, d.gzipTrailer()
+		}
 		if err := g.begin(d.src[d.pos:]); err != nil {
 			return 0, d.corrupt(d.pos, "%v", err)
 		}

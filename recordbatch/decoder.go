@@ -212,7 +212,9 @@ func (d *Decoder) checkEnd() {
 	if d.ended || d.batch.Count == 0 {
 		return
 	}
-	d.ended = true
+	if d.ended = true; len(d.window) == 0 && d.stream == nil && d.broken == nil {
+		return
+	}
 	d.fill(1)
 	if d.err != nil || len(d.window) == 0 {
 		return

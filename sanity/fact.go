@@ -38,17 +38,16 @@ type fact struct {
 }
 
 func (f *fact) set(b *recordbatch.Batch, p *probe) {
-	*f = fact{
-		position: b.Position, end: b.EndPosition(),
-		base: b.Offset, last: b.LastOffset(), lastRecord: p.last,
-		maxTimestamp: b.MaxTimestamp, producerID: b.ProducerID, crc: b.CRC,
-		epoch: b.PartitionLeaderEpoch, baseSequence: b.BaseSequence, lastSequence: b.LastSequence(),
-		offsetDelta: b.LastOffsetDelta, count: b.Count,
-		coordinator: p.coordinator, marker: p.marker, hasMarker: p.hasMarker,
-		producerEpoch: b.ProducerEpoch, magic: b.Magic,
-		transactional: b.IsTransactional(), control: b.IsControl(),
-		lastDisproved: p.lastDisproved, doubtful: p.doubtful(),
-	}
+	*f = fact{} // a literal with the fields would be built aside, and copied
+	f.position, f.end = b.Position, b.EndPosition()
+	f.base, f.last, f.lastRecord = b.Offset, b.LastOffset(), p.last
+	f.maxTimestamp, f.producerID, f.crc = b.MaxTimestamp, b.ProducerID, b.CRC
+	f.epoch, f.baseSequence, f.lastSequence = b.PartitionLeaderEpoch, b.BaseSequence, b.LastSequence()
+	f.offsetDelta, f.count = b.LastOffsetDelta, b.Count
+	f.coordinator, f.marker, f.hasMarker = p.coordinator, p.marker, p.hasMarker
+	f.producerEpoch, f.magic = b.ProducerEpoch, b.Magic
+	f.transactional, f.control = b.IsTransactional(), b.IsControl()
+	f.lastDisproved, f.doubtful = p.lastDisproved, p.doubtful()
 	if b.IsLegacy() {
 		if p.first >= 0 {
 			f.base = p.first

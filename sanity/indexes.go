@@ -62,11 +62,11 @@ func (p *partitionCheck) openIndexes(segment *logdir.Segment, s *segmentCheck) {
 // batch passes a settled batch to the checks of the indexes.
 func (x *indexes) batch(s *segmentCheck, cur *fact) {
 	t := &s.partition.trust
-	b := indexcheck.Batch{
-		Position: cur.position, End: cur.end, First: cur.base, Last: cur.last, MaxTimestamp: cur.maxTimestamp, Magic: cur.magic,
-		Loose: cur.unopened || cur.thinned, Suspect: cur.suspectOffsets, Doubtful: cur.doubtful,
-		AfterGap: t.here != 0, Incomplete: t.partition.any(damaged | thinned), Abort: cur.aborted,
-	}
+	var b indexcheck.Batch // filled in place: this runs for every batch
+	b.Position, b.End, b.First = cur.position, cur.end, cur.base
+	b.Last, b.MaxTimestamp, b.Magic = cur.last, cur.maxTimestamp, cur.magic
+	b.Loose, b.Suspect, b.Doubtful = cur.unopened || cur.thinned, cur.suspectOffsets, cur.doubtful
+	b.AfterGap, b.Incomplete, b.Abort = t.here != 0, t.partition.any(damaged|thinned), cur.aborted
 	if x.offsets != nil {
 		x.offsets.Batch(&b)
 	}

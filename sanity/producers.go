@@ -51,7 +51,8 @@ func (p *producers) get(id int64) *producer { return p.byID[id] }
 
 // seen records that the producer has written again.
 func (p *producers) seen(v *producer) {
-	if v.firstOffset < 0 {
+	// The order only matters once some may have to be forgotten.
+	if v.firstOffset < 0 && len(p.byID) > mostProducers/2 {
 		p.quiet.MoveToBack(v.place)
 	}
 }

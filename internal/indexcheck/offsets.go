@@ -74,7 +74,9 @@ func (e *offsetEntry) impossible() state {
 
 // Batch handles the next intact batch.
 func (x *Offsets) Batch(b *Batch) {
-	x.resolve(b)
+	if len(x.waiting) > 0 {
+		x.resolve(b)
+	}
 	for slot, ok := x.head(); ok && int64(x.entries[slot].position) <= b.Position; slot, ok = x.head() {
 		x.next++
 		x.states[slot] = x.meet(&x.entries[slot], int32(slot), b)
@@ -125,9 +127,6 @@ func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
 
 // resolve checks the entries that wait for b.
 func (x *Offsets) resolve(b *Batch) {
-	if len(x.waiting) == 0 {
-		return
-	}
 	if b.Suspect || b.Doubtful || b.AfterGap {
 		x.giveUp()
 		return
