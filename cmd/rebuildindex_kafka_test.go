@@ -106,7 +106,7 @@ func withoutRepair(t *testing.T, k *oracle.Client, original, victim string) []by
 	broker := k.ClusterUp(oracle.BrokerOpts{Topics: []string{"orders"},
 		Properties: map[string]string{"log.initial.task.delay.ms": "0", "log.retention.check.interval.ms": "100"}}, root)
 	defer broker.Kill()
-	for deadline := time.Now().Add(oracle.Patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if _, err := os.Stat(doomed); err != nil {
 			break
 		}
@@ -129,7 +129,7 @@ func writeOrders(t *testing.T, k *oracle.Client, root string) map[string]oracle.
 	topics := []oracle.Topic{{Name: "orders", Partitions: 2,
 		Config: map[string]string{"index.interval.bytes": "1024", "retention.ms": "-1", "internal.segment.bytes": "12000"}}}
 	if !*writeExample {
-		topics = append(topics, oracle.Topic{Name: "recent", Partitions: 2})
+		topics = append(topics, oracle.Topic{Name: "recent", Partitions: 2, Config: map[string]string{"retention.ms": "604800000"}})
 	}
 	broker := k.ClusterUp(oracle.BrokerOpts{Format: true, Create: topics}, root)
 	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.Address()), kgo.ProducerLinger(0),

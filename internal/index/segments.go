@@ -5,11 +5,15 @@ package index
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // visit calls read for each chosen partition of a store with its chosen segments, and
@@ -81,4 +85,36 @@ func Largest(t *logdir.Target) (segment logdir.Segment, of int, err error) {
 		return segment, 0, fmt.Errorf("%s: --html needs a .log", t.Path)
 	}
 	return segment, of, nil
+}
+
+// Files is a segment that is open to be drawn.
+type Files struct {
+	Log     *logdir.Entry
+	Size    int64
+	Headers iter.Seq2[*recordbatch.Batch, error] // as recordbatch.Scanner.Headers
+	Index   *indexfile.OffsetReader              // nil if there is none
+}
+
+// WithFiles calls use with the log and the .index of a segment. If only the index can't
+// be opened, use gets none, and that is the error.
+func WithFiles(s logdir.Segment, use func(*Files) error) error {
+	if !s.Log.File.HasOffset {
+		return fmt.Errorf("%s: a page needs a .log named by its base offset", s.Log.Path)
+	}
+	log, size, err := s.Log.Open()
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	files := &Files{Log: s.Log, Size: size, Headers: recordbatch.NewScanner(log, size, recordbatch.Options{File: s.Log.Path, Base: s.BaseOffset}).Headers()}
+	if s.Index == nil {
+		return use(files)
+	}
+	f, size, err := s.Index.Open()
+	if err == nil {
+		defer f.Close()
+		files.Index = indexfile.NewOffsetReader(f, size, s.BaseOffset)
+		files.Index.File = s.Index.Path
+	}
+	return errors.Join(err, use(files))
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// usualInterval is the default of index.interval.bytes.
-const usualInterval = 4096
+// leastDistance is the distance between entries that Due assumes at least. The
+// interval may have changed since they were written, so it is not the topic's.
+const leastDistance = 4096
 
 // Offsets checks an .index.
 type Offsets struct {
@@ -242,7 +243,7 @@ func (x *Offsets) due() bool {
 // many bytes of the log, judging by the largest distance between entries and
 // the largest batch.
 func Due(bytes, distance, largestBatch int64) bool {
-	return bytes > 2*(max(distance, usualInterval)+largestBatch)
+	return bytes > 2*(max(distance, leastDistance)+largestBatch)
 }
 
 // Gap returns the longest stretch of the log without an entry, in bytes, and

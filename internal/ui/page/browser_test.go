@@ -209,7 +209,7 @@ func TestReaderActs(t *testing.T) {
 // its own clock. That depends on the machine, so it is only logged.
 func TestLargeSegmentOpensSoon(t *testing.T) {
 	log := batchtest.Uniform(1<<30, 1<<14, 0)
-	uniform, err := ReadSegment(t.Context(), log, log.Size(), "00000000000000000000.log", 0)
+	uniform, err := scanSegment(t.Context(), log, log.Size(), "00000000000000000000.log", 0)
 	if err != nil {
 		t.Fatal(err)
 	}

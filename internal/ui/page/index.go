@@ -12,8 +12,8 @@ const (
 	oddBytes = 26   // the maximum size of such an entry
 )
 
-// index is the part of the .index on disk that a page shows.
-type index struct {
+// drawnIndex is the part of the .index on disk that a page shows.
+type drawnIndex struct {
 	entries   int
 	fileBytes int64
 	// marks has a bit for each item: it is set if an entry leads to its first batch
@@ -36,7 +36,7 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 	}
 	items := len(s.thinned.text()) // merges neighbours as far as necessary
 	limit := min(maxOdd, s.thinned.room(base64.StdEncoding.DecodedLen(items))/oddBytes)
-	x := &index{odd: [][2]int64{}, entries: layout.Entries, fileBytes: layout.FileBytes, marks: make([]byte, (len(s.thinned.items)+7)/8)}
+	x := &drawnIndex{odd: [][2]int64{}, entries: layout.Entries, fileBytes: layout.FileBytes, marks: make([]byte, (len(s.thinned.items)+7)/8)}
 	for e, err := range r.EntriesBetween(0, layout.Entries) {
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ type indexData struct {
 	More      int        `json:"more"`
 }
 
-func (x *index) data() *indexData {
+func (x *drawnIndex) data() *indexData {
 	if x == nil {
 		return nil
 	}

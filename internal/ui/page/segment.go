@@ -3,7 +3,7 @@ package page
 import (
 	"context"
 	"errors"
-	"io"
+	"iter"
 	"math"
 
 	"github.com/kafsck/kafsck/internal/index/simulate"
@@ -26,22 +26,22 @@ type Segment struct {
 
 	thinned thinned
 	last    int64 // the highest offset, relative
-	index   *index
+	index   *drawnIndex
 }
 
 // maxDamage is how many places of damage are kept.
 const maxDamage = 64
 
-// ReadSegment reads the headers of a log, once. The error is a read error, or the
+// NewSegment takes the headers of a log, once. The error is a read error, or the
 // context's.
-func ReadSegment(ctx context.Context, r io.ReaderAt, size int64, file string, baseOffset int64) (*Segment, error) {
+func NewSegment(ctx context.Context, headers iter.Seq2[*recordbatch.Batch, error], size int64, file string, baseOffset int64) (*Segment, error) {
 	s := &Segment{File: file, BaseOffset: baseOffset, Size: size, last: -1}
 	var rules []*simulate.Simulator
 	for _, interval := range stops(size) {
 		rules = append(rules, simulate.New(simulate.Rule{Interval: interval}))
 	}
 	last := int64(-1)
-	for b, err := range recordbatch.NewScanner(r, size, recordbatch.Options{File: file, Base: baseOffset}).Headers() {
+	for b, err := range headers {
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			if len(s.Damage) < maxDamage {
 				s.Damage = append(s.Damage, e)

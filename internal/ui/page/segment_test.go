@@ -2,9 +2,11 @@ package page
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"io"
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
@@ -18,6 +20,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/lookup"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -30,7 +33,7 @@ func readSegment(t *testing.T, path string) *Segment {
 	}
 	defer f.Close()
 	base := logdir.ParseName(filepath.Base(path)).BaseOffset
-	s, err := ReadSegment(t.Context(), f, size, path, base)
+	s, err := scanSegment(t.Context(), f, size, path, base)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -282,4 +285,8 @@ func openLookup(t *testing.T, path string) (*lookup.Partition, error) {
 	}
 	p, _, err := lookup.At(t.Context(), s, s.Targets()[0], lookup.Target{}, lookup.Options{})
 	return p, err
+}
+
+func scanSegment(ctx context.Context, r io.ReaderAt, size int64, file string, base int64) (*Segment, error) {
+	return NewSegment(ctx, recordbatch.NewScanner(r, size, recordbatch.Options{File: file, Base: base}).Headers(), size, file, base)
 }
