@@ -224,6 +224,9 @@ func (c *checker) partition(ctx context.Context, p *logdir.Partition, member boo
 		case c.survey.Quick:
 			check.quick()
 		default:
+			if c.survey.Tap != nil && !v.Live {
+				check.tap = c.survey.Tap(p)
+			}
 			check.all()
 		}
 		if c.surveying && ctx.Err() == nil {

@@ -25,6 +25,9 @@ type Survey struct {
 	// Unclean and NoRecoveryPoint ignore the clean-shutdown marker and the recovery
 	// points. CrashAlone ignores both for the partitions that were named.
 	Unclean, NoRecoveryPoint, CrashAlone bool
+	// Tap, if not nil, returns who else gets the batches of a stopped partition. Several
+	// goroutines call it.
+	Tap func(*logdir.Partition) Tap
 }
 
 // Surveyed is a log dir without its partitions, or one partition.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
@@ -22,14 +23,11 @@ import (
 // Unless the report has read everything, the logs that it skipped count as intact here;
 // the repair itself reads them.
 func (o Options) Diagnose(ctx context.Context, s *store.Store, reading status.Options) (*status.Report, error) {
-	report, err := status.Read(ctx, s, reading)
-	if err != nil {
+	plan := &Plan{store: s, options: o}
+	if err := plan.read(ctx, reading); err != nil {
 		return nil, err
 	}
-	plan := &Plan{store: s, report: report, options: o, full: report.Full()}
-	if err := plan.make(ctx); err != nil {
-		return nil, err
-	}
+	report := plan.report
 	a := adviser{Plan: plan, waitsFor: make(map[*status.Problem]*Decision), repaired: make(map[*status.Problem]bool)}
 	for _, problem := range report.Problems {
 		if problem.Replica == nil {
@@ -44,7 +42,7 @@ func (o Options) Diagnose(ctx context.Context, s *store.Store, reading status.Op
 		}
 	}
 	for _, d := range plan.Decisions {
-		if d.Kind == Elsewhere {
+		if d.Kind == Elsewhere || d.Kind == Conflict {
 			report.Hold(status.Later, d.Stake)
 		}
 	}
@@ -142,7 +140,7 @@ func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica)
 	switch {
 	case r.needsOnlyIndexes():
 		a.set(problem, status.RebuildIndex, a.rebuildIndex(r.Path))
-	case problem.Code == finding.SnapshotMissing && !r.rewrites:
+	case problem.Code == finding.SnapshotMissing && !r.changes():
 		a.set(problem, status.RebuildIndex, advice.RebuildSnapshots(r.Path))
 	case p.name.IsMetadata() && r.dir.Says.Broker.Role != evidence.RoleBroker:
 		a.set(problem, status.RebuildMetadata, command.Because("repair the controller's log"))
@@ -201,21 +199,26 @@ func (a *adviser) next() advice.Step {
 	if a.report.Start == status.Yes && len(a.report.Problems) > 0 {
 		return advice.Do("start the broker, which repairs this")
 	}
-	var indexes []string
+	var indexes, snapshots []string
 	for _, p := range problems {
 		switch {
 		case p == problems[0] && (p.Action == status.Chown || p.Replica == nil && !a.repaired[p]):
 			return a.nextFor(p) // the other problems may only follow from it
 		case p.Action == status.RebuildIndex && p.Code.Area() == finding.AreaIndex:
 			indexes = append(indexes, p.Path)
+		case p.Action == status.RebuildIndex:
+			snapshots = append(snapshots, p.Path)
 		case a.repaired[p]:
-			return a.Command("apply the plan; without --apply and --keep-in, the command only shows it")
+			return a.Command(`apply the plan that "kafsck repair" shows`)
 		}
 	}
-	if len(indexes) > mostNamed && len(a.Steps) > 0 {
-		return a.Command("rebuild the damaged indexes")
-	} else if len(indexes) > 0 {
+	switch {
+	case len(indexes)+len(snapshots) > mostNamed && len(a.Steps) > 0:
+		return a.Command("rebuild the damaged files")
+	case len(indexes) > 0:
 		return a.rebuildIndex(indexes...)
+	case len(snapshots) > 0:
+		return advice.RebuildSnapshots(snapshots...)
 	}
 	// A decision without a command must not hide one that has a command.
 	for _, p := range problems {
@@ -229,8 +232,10 @@ func (a *adviser) next() advice.Step {
 	case a.report.Start == status.Yes:
 	case slices.ContainsFunc(a.Steps, func(s *Step) bool { return s.Kind == RestoreMetadata }):
 		return a.Command("restore the controller's log")
-	case len(a.Decisions) > 0:
-		return a.Decisions[0].nextStep()
+	default: // no problem holds the start, but a doubt or a comparison does
+		if i := slices.IndexFunc(a.Decisions, func(d *Decision) bool { return strings.HasPrefix(d.Stake, a.report.Reason) }); i >= 0 {
+			return a.Decisions[i].nextStep()
+		}
 	}
 	return advice.Step{}
 }

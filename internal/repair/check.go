@@ -57,7 +57,7 @@ func (p *partition) checkSpan(ctx context.Context, r *replica, span inventory.Sp
 	var witnesses []*witness
 	for _, o := range p.replicas {
 		if p.prefer == nil || p.prefer == o {
-			w := &witness{cursor: newCursor(o.within(ctx, span)), partition: p, of: o}
+			w := &witness{cursor: newCursor(o.within(ctx, span)), partition: p, of: o, isTarget: o == r}
 			defer w.stop()
 			if o == r {
 				w.removed = r.Held().Plus(r.Compacted()).Intersect(inventory.Between(0, min(r.CleanedTo, r.Limit)))
@@ -120,7 +120,8 @@ func overlapping(ctx context.Context, logs []*segmentLog, span inventory.Span) b
 type witness struct {
 	*cursor
 	*partition
-	of *replica
+	of       *replica
+	isTarget bool
 	// removed are offsets at which the result must have no more than this copy, whose
 	// cleaner has worked on them.
 	removed inventory.Spans
@@ -142,6 +143,9 @@ func (w *witness) see(result salvage.Kept) error {
 			if own.First >= w.cleanedTo() {
 				return refuse(CheckFailed, "the result would lack offset %d, which is intact in %s", own.First, w.of.Path)
 			}
+			if w.isTarget && own.First >= w.surelyCleanedTo() {
+				return refuse(Compaction, "the source lacks offset %d, and nothing proves that compaction removed it", own.First)
+			}
 		case !w.agree(own, result):
 			return refuse(Conflict, "%s has another intact batch at offset %d, and the leader epochs don't decide", w.of.Path, own.First)
 		}
@@ -155,10 +159,18 @@ func (w *witness) see(result salvage.Kept) error {
 // agree reports whether two batches are the same, or what two cleaners left of one.
 func (w *witness) agree(a, b salvage.Kept) bool {
 	same := a.First == b.First && a.Last == b.Last && a.Batch.ProducerID == b.Batch.ProducerID
-	if a.First < w.cleanedTo() {
+	if a.First < w.cleanedTo() || a.Records != b.Records {
 		return same || a.Batch.IsLegacy()
 	}
 	return same && a.Batch.CRC == b.Batch.CRC
+}
+
+// surelyCleanedTo is cleanedTo without what only gaps suggest: an earlier loss leaves them too.
+func (p *partition) surelyCleanedTo() (offset int64) {
+	for _, r := range p.replicas {
+		offset = max(offset, r.CleanedTo-r.CleanedByGaps)
+	}
+	return offset
 }
 
 // cleanedTo returns how far the furthest cleaner has come.

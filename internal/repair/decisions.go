@@ -124,7 +124,7 @@ func (p *partition) salvage(r *replica) advice.Step {
 		}
 	}
 	if r.dir.Says.Meta != nil && r.listing.TopicID().OK() {
-		flags = flags.Args("--for").Paths(r.dir.Path)
+		flags = flags.Args("--heal", "--for").Paths(r.dir.Path)
 	}
 	return advice.Salvage([]string{r.Path}, flags...)
 }
@@ -160,7 +160,7 @@ func (plan *Plan) emptyLogDir(r *replica) *Decision {
 
 // fetch returns the decision that names the segments to bring here, or nil if all are.
 func (p *partition) fetch(changed []*replica) *Decision {
-	d := &Decision{Kind: Fetch, Path: changed[0].Path}
+	d := &Decision{Kind: Fetch}
 	var nodes []int32
 	var spans []inventory.Span
 	var commands []advice.Command
@@ -170,7 +170,7 @@ func (p *partition) fetch(changed []*replica) *Decision {
 			if from == nil || !from.Remote[piece.Segment.Base] {
 				continue
 			}
-			spans = append(spans, piece.Span)
+			d.Path, spans = r.Path, append(spans, piece.Span)
 			to := path.Join("FETCHED", text.Int(from.Node), p.name.String())
 			if !slices.Contains(nodes, from.Node) {
 				nodes, commands = append(nodes, from.Node), append(commands, advice.Run("mkdir", "-p", to))

@@ -79,8 +79,17 @@ func (g *gathering) addLocal(seen *status.Replica) {
 	r := g.newReplica(listing, seen.Dir)
 	r.seen, r.account, r.findings = seen, seen.Account, slices.Clone(seen.Findings)
 	for _, problem := range seen.Problems() { // some only show in the model of the start
-		if !r.found(func(f *finding.Finding) bool { return f == problem.Finding || f.Code == problem.Code && needsAction(f) }) {
-			r.findings = append(r.findings, problem.Finding)
+		f := *problem.Finding
+		if logs := listing.Logs(); f.File == r.Path && len(logs) > 0 { // the log ends before its last records
+			switch newest := logs[len(logs)-1].Path; f.Code {
+			case finding.OffsetNotIncreasing:
+				f.File = newest
+			case finding.IndexOffsetMismatch:
+				f.File = logdir.SiblingPath(newest, logdir.KindOffsetIndex)
+			}
+		}
+		if !r.found(func(o *finding.Finding) bool { return o.File == f.File && o.Code == f.Code && needsAction(o) }) {
+			r.findings = append(r.findings, &f)
 		}
 	}
 	name, cluster := r.listing.Dir, clusterID(r.dir.Says.Listing)

@@ -28,13 +28,14 @@ func (p *partition) planLogs(ctx context.Context) error {
 		}
 	}
 	changed := p.where(func(r *replica) bool { return r.dir != nil && r.changes() })
-	if len(changed) == 0 && p.merged.Disputed == nil {
-		return nil
+	conflict, err := p.compareContents(ctx)
+	if err != nil {
+		return err
 	}
-	p.blocked = p.obstacle(changed)
+	p.blocked = cmp.Or(conflict, p.obstacle(changed))
 	for _, r := range changed {
 		r.handle(func(f *finding.Finding) bool {
-			return remedyOf(f.Code) == byMerge || p.prefer != nil && remedyOf(f.Code) == byChoice
+			return remedyOf(f.Code) == byMerge || f.Code == finding.LoadFails || p.prefer != nil && remedyOf(f.Code) == byChoice
 		})
 		if p.blocked == nil && p.plan.full {
 			if err := p.rehearse(ctx, r); err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
@@ -66,6 +67,10 @@ func (plan *Plan) manual(f *finding.Finding, dir *status.LogDir, path string) *D
 		d.Choices = []advice.Step{advice.MoveAway(path).Because("move it out of the log dir")}
 		d.recommend(status.Save, advice.Salvage([]string{path}).Because("if you need the records, save them first"))
 	case finding.MetadataLogMissing:
+		if dir.Says.Broker.Role == evidence.RoleUnknown { // it may be a broker, which fetches the log
+			d.recommend(status.None, advice.Do("only a controller needs the log: show the node's role", advice.Kafsck("status", "--config", "server.properties")))
+			break
+		}
 		d.recommend(status.RebuildMetadata, plan.rebuildMetadata())
 	}
 	return d

@@ -101,7 +101,16 @@ func (plan *Plan) prefer(name string) error {
 func (plan *Plan) Command(reason string, flags ...advice.Word) advice.Step {
 	o := &plan.options
 	all := slices.Concat(advice.Command(plan.store.SettingFlags()), o.Reading, o.Deciding, flags)
-	return advice.Repair(slices.Concat(plan.store.Named(), o.Digests), all...).Because(reason)
+	paths := plan.store.Named()
+	if plan.report.Live { // a repair locks all log dirs that it gets
+		paths = nil
+		for _, t := range plan.store.Targets() {
+			if !t.LogDir().Running() {
+				paths = append(paths, t.Path)
+			}
+		}
+	}
+	return advice.Repair(slices.Concat(paths, o.Digests), all...).Because(reason)
 }
 
 // rebuildIndex returns the command that rebuilds indexes with the settings of the plan.

@@ -79,7 +79,10 @@ func (plan *Plan) newReplica(listing *logdir.Partition, dir *status.LogDir) *rep
 	r.Node = dir.Says.Node()
 	if topic := r.config.Topic; topic != nil && topic.Name == r.Topic && topic.Partitions[r.Partition] != nil {
 		state := topic.Partitions[r.Partition]
-		r.TopicID, r.Assigned = topic.ID, state.Replicas
+		if r.TopicID = topic.ID; dir.Says.Cluster.IntactOffset < dir.Says.Cluster.LastOffset {
+			return r // the assignment may have changed in the damaged part
+		}
+		r.Assigned = state.Replicas
 		r.Eligible = slices.Concat(dir.Says.Copies(r.Topic, topic.ID, r.Partition).InSync, state.ELR)
 	}
 	return r
@@ -183,6 +186,11 @@ func (p *partition) decide(ctx context.Context) (err error) {
 	}
 	for _, r := range p.inDirs {
 		p.leaveRest(r)
+	}
+	if !slices.ContainsFunc(p.replicas, func(r *replica) bool { return len(r.steps) > 0 || r.changes() }) {
+		for _, r := range p.replicas {
+			r.logs = nil // a plan holds all partitions
+		}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -29,6 +30,7 @@ type Plan struct {
 	report     *status.Report
 	options    Options
 	partitions []*partition
+	contents   contents
 	full       bool // every log was checked
 	// anyMayLead is set if the controllers' log changes, and with it who was in sync.
 	anyMayLead bool
@@ -130,15 +132,18 @@ type RemoteSegment struct {
 
 // Read reads the log dirs completely, and plans their repair. It writes nothing.
 func Read(ctx context.Context, s *store.Store, o Options) (*Plan, error) {
-	report, err := status.Read(ctx, s, status.Options{Depth: status.Full})
-	if err != nil {
-		return nil, err
-	}
-	plan := &Plan{store: s, report: report, options: o, full: true}
-	return plan, plan.make(ctx)
+	plan := &Plan{store: s, options: o}
+	return plan, plan.read(ctx, status.Options{Depth: status.Full})
 }
 
-func (plan *Plan) make(ctx context.Context) error {
+func (plan *Plan) read(ctx context.Context, reading status.Options) (err error) {
+	if len(plan.store.Dirs()) > 1 {
+		plan.contents.cells, reading.Tap = make(map[string]*digest.Cells), plan.contents.tap
+	}
+	if plan.report, err = status.Read(ctx, plan.store, reading); err != nil {
+		return err
+	}
+	plan.full = reading.Depth == status.Full || plan.report.Full()
 	if err := plan.gather(ctx); err != nil {
 		return err
 	}

@@ -1,16 +1,18 @@
 package repair
 
 import (
-	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
-	"github.com/kafsck/kafsck/sanity"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 var (
@@ -39,8 +41,10 @@ func TestEveryErrorHasAStepOrADecision(t *testing.T) {
 // Beside an intact replica, each kind of damage is either repaired to the original bytes,
 // or left as it is with a decision.
 func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
-	p := newPartition("abC+|DE-fGH+I-jKL-mnO+P-qr|stu")
-	p.IndexInterval = -1
+	profile := batchtest.Transactional()
+	profile.Batches = 200 // enough aborted transactions for each damage of their index
+	p := batchtest.GeneratePartition(101, profile, 3)
+	p.Topic, p.Number, p.IndexInterval = "t", 0, -1
 	layout := &p.Segments[1].Layout
 	for _, damage := range slices.Concat(batchtest.LogDamages(), batchtest.IndexDamages(), batchtest.TimeIndexDamages(), batchtest.TxnIndexDamages(), batchtest.SnapshotDamages()) {
 		t.Run(damage.Name, func(t *testing.T) {
@@ -60,6 +64,25 @@ func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
 			}
 			t.Log(describe(applied.Plan))
 		})
+	}
+}
+
+// Whatever real brokers were doing, their intact log dirs need no step.
+func TestNothingToRepairInRealStates(t *testing.T) {
+	for _, name := range fixture.States(t) {
+		together := make(map[string][]string)
+		for _, dir := range fixture.LogDirs(t, fixture.State(t, name)) {
+			if state := filepath.Dir(dir); filepath.Base(state) != "torn" && filepath.Base(state) != "stray-before" {
+				together[state] = append(together[state], dir)
+			}
+		}
+		for state, dirs := range together {
+			c := &testCluster{T: t, dirs: dirs}
+			plan, err := Read(t.Context(), c.open(), unasked)
+			if c.ok(err); len(plan.Steps) > 0 || plan.LeavesDamage() {
+				t.Errorf("%s: %s", state, describe(plan))
+			}
+		}
 	}
 }
 
@@ -86,13 +109,9 @@ func TestAcceptedLossKeepsItsOffsetsAndCanBeFilledLater(t *testing.T) {
 }
 
 func TestIntactBatchesThatDifferNeedAChoice(t *testing.T) {
-	for name, damage := range map[string]func(*testCluster){
-		"in a damaged segment": func(c *testCluster) { c.zero(0, 1) },
-		"before a missing end": func(*testCluster) {},
-	} {
+	for name, picture := range map[string]string{"in the middle": "axcd", "before a missing end": "abx"} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, "abx", "abcd")
-			damage(c)
+			c := newCluster(t, picture, "abcd")
 			c.asks(unasked, Conflict)
 			c.gives(Options{Prefer: []string{c.replica(1)}}, "abcd", "abcd")
 		})

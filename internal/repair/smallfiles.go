@@ -64,7 +64,7 @@ func (p *partition) moveOut(r *replica, e logdir.Entry, why string) {
 func (p *partition) planTopicID(r *replica) {
 	own := r.listing.TopicID()
 	switch {
-	case own.OK() || own.Absent() && p.assigned == nil && !r.absent():
+	case own.OK() || own.Absent() && !r.absent() && (p.assigned == nil || r.Held() == nil && !r.rewrites):
 		return
 	case p.id != statefile.ZeroUUID:
 		content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.id})

@@ -45,7 +45,7 @@ func (r *replica) survey(ctx context.Context, d depth) error {
 	s := survey{replica: r}
 	r.Segments, r.Epochs, r.logs = nil, r.listing.SoundEpochs(), make(map[int64]*segmentLog)
 	r.LogStart, r.HighWatermark = r.checkpointed(logdir.KindLogStarts), r.checkpointed(logdir.KindHighWatermarks)
-	r.CleanedTo = r.checkpointed(logdir.KindCleanerOffsets)
+	r.CleanedTo, r.CleanedByGaps = r.checkpointed(logdir.KindCleanerOffsets), 0
 	r.EpochsInferred = len(r.Epochs) == 0
 	if r.account == nil || len(r.listing.Swapped()) > 0 || r.EpochsInferred && d > damagedLogs {
 		d = allLogs
@@ -165,7 +165,8 @@ func (s *survey) read(ctx context.Context, log *segmentLog) error {
 	if s.tailDamaged = position != log.Size; s.tailDamaged {
 		segment.Damaged = true
 		s.missing = append(s.missing, inventory.Span{First: segment.End, Last: log.next - 1})
-		s.TailDamaged = log.next < 0 && !last.Healed && s.found(func(f *finding.Finding) bool {
+		closed := s.listing.LogDir().Clean() && s.checkpointed(logdir.KindRecoveryPoints) == segment.End
+		s.TailDamaged = log.next < 0 && !closed && !last.Healed && s.found(func(f *finding.Finding) bool {
 			return f.File == log.Path && f.Position >= position && f.Severity == finding.Error &&
 				f.Code != finding.LogTornTail && f.Code != finding.LogZeroTail && f.Code != finding.RecordsMissing
 		})
@@ -225,6 +226,9 @@ func (s *survey) finish() {
 		s.Epochs = s.epochs.History()
 	}
 	if s.compacted() {
+		if s.gaps < manyGaps {
+			s.CleanedByGaps = max(0, s.gapEnd-s.CleanedTo)
+		}
 		s.CleanedTo = max(s.CleanedTo, s.gapEnd)
 	}
 	if s.account == nil {
@@ -244,8 +248,8 @@ func (s *survey) finish() {
 	s.Missing = inventory.Union(s.missing...).Minus(s.Held())
 	if s.compacted() && !s.cleanerKnown() {
 		for i := 1; i < len(s.Segments); i++ {
-			if base := s.Segments[i].Base; inventory.Between(s.Segments[i-1].End, base).Minus(s.Missing) != nil {
-				s.CleanedTo = max(s.CleanedTo, base)
+			if base := s.Segments[i].Base; inventory.Between(s.Segments[i-1].End, base).Minus(s.Missing) != nil && base > s.CleanedTo {
+				s.CleanedTo, s.CleanedByGaps = base, s.CleanedByGaps+base-s.CleanedTo
 			}
 		}
 	}

@@ -41,6 +41,8 @@ type Options struct {
 	Now time.Time
 	// Each, if not nil, gets all findings in the order of sanity-check.
 	Each func(*finding.Finding) error
+	// Tap is that of sanity.Survey.
+	Tap func(*logdir.Partition) sanity.Tap
 }
 
 // Report is the status of all log dirs together.
@@ -109,7 +111,7 @@ func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
 		o.Depth = depthFor(s)
 	}
 	r := &Report{BrokerID: -1, Clean: true, Unread: slices.Clone(s.Failed()), store: s, options: o, replicas: map[key][]*Replica{}, loaded: map[place]string{}}
-	survey := sanity.Survey{Quick: o.Depth == Quick, Around: !o.Forecast, Plans: o.Forecast, CrashAlone: o.Forecast, Unclean: o.Unclean, NoRecoveryPoint: o.NoRecoveryPoint}
+	survey := sanity.Survey{Quick: o.Depth == Quick, Around: !o.Forecast, Plans: o.Forecast, CrashAlone: o.Forecast, Unclean: o.Unclean, NoRecoveryPoint: o.NoRecoveryPoint, Tap: o.Tap}
 	var err error
 	if r.Checked, err = survey.Run(ctx, s, r.see); err != nil {
 		return nil, err

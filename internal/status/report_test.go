@@ -95,7 +95,7 @@ func TestAbsentPartition(t *testing.T) {
 	for _, name := range []string{"three-0", "replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"} {
 		remove(t, filepath.Join(nodes[0], name))
 	}
-	if r := read(t, nodes...); r.Start != status.Later || !strings.Contains(r.Reason, "three-0 isn't on broker 1") {
+	if r := read(t, nodes...); r.Start != status.Later || len(r.Problems) != 1 || r.Problems[0].Code != finding.ReplicaIncomplete {
 		t.Errorf("start %s: %s", r.Start, r.Reason)
 	}
 }
@@ -195,7 +195,7 @@ func TestFollowerHasMore(t *testing.T) {
 	}
 	write(t, logs[len(logs)-1], "")
 	r := read(t, nodes...)
-	if len(r.Problems) != 1 || r.Problems[0].Action != status.Restore || r.Problems[0].Holder < 2 || len(r.Problems[0].Step.Commands) < 3 {
+	if len(r.Problems) != 1 || r.Problems[0].Action != status.Restore || r.Problems[0].Holder < 2 || !strings.Contains(r.Problems[0].Step.Line(), "--topic three --partition 0") {
 		t.Errorf("%+v", r.Problems)
 	}
 	// Without the proof that records are missing, only the others show that it ends too
@@ -204,7 +204,7 @@ func TestFollowerHasMore(t *testing.T) {
 		"replication-offset-checkpoint", "recovery-point-offset-checkpoint"} {
 		remove(t, filepath.Join(nodes[0], name))
 	}
-	if r := read(t, nodes...); r.Start != status.Later || len(r.Problems) > 0 || !strings.HasPrefix(r.Next.Line(), "cp ") {
+	if r := read(t, nodes...); r.Start != status.Later || len(r.Problems) != 1 || !strings.HasPrefix(r.Next.Line(), "kafsck repair ") {
 		t.Errorf("start %s (%s), first %v, problems %v", r.Start, r.Reason, r.Next, r.Problems)
 	}
 }

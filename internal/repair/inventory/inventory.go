@@ -45,6 +45,8 @@ type Replica struct {
 	HighWatermark int64 `json:"highWatermark,omitempty"`
 	// CleanedTo is the offset below which compaction may have removed records.
 	CleanedTo int64 `json:"cleanedTo,omitempty"`
+	// CleanedByGaps is how much of CleanedTo only a few gaps suggest.
+	CleanedByGaps int64 `json:"cleanedByGaps,omitempty"`
 	// Missing are offsets that the replica had, and that are damaged or gone.
 	Missing Spans `json:"missing,omitempty"`
 	// TailDamaged means that records with unknown offsets may follow the last intact
