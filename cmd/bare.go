@@ -8,13 +8,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kafsck/kafsck/internal/advice/serverlog"
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // withStatus puts "status" in front of a command line that begins with a path:
 // "kafsck PATH..." is "kafsck status PATH...". A word that names a command is
 // always taken as that command. A word that is neither a command nor an existing
-// path is left alone, and reported as an unknown command.
+// path is left alone, and reported as an unknown command. A broker's server.log gets
+// "explain" instead.
 func withStatus(root *cobra.Command, args []string) []string {
 	command, _, err := root.Find([]string{"status"})
 	if err != nil {
@@ -33,6 +35,9 @@ func withStatus(root *cobra.Command, args []string) []string {
 	}
 	if _, err := os.Lstat(word); err != nil && !own && word != packed.Stdin && !strings.ContainsAny(word, `/`+string(os.PathSeparator)) {
 		return args
+	}
+	if !own && serverlog.Is(word) {
+		return append([]string{"explain"}, args...)
 	}
 	return append([]string{"status"}, args...)
 }

@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text/similar"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -96,11 +94,5 @@ func (o *sanityFlags) show(s *store.Store, p *ui.Printer, check func(*ui.SanityV
 
 // codes declares a list of finding codes.
 func (f *flagSet) codes(to *[]finding.Code, name, usage string) {
-	listFlag(f, to, name, usage, "choices", atCommas, certain(func(s string) (finding.Code, error) {
-		code, ok := finding.ParseCode(s)
-		if !ok {
-			return "", fmt.Errorf("unknown code %q%s", s, similar.Question(finding.SimilarCodes(s), "; kafsck explain lists them"))
-		}
-		return code, nil
-	})).completes(words(codeNames()))
+	listFlag(f, to, name, usage, "choices", atCommas, certain(parseCode)).completes(words(codeNames()))
 }

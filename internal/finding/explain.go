@@ -12,14 +12,24 @@ import "github.com/kafsck/kafsck/internal/text/similar"
 // LOGDIR the log dir of the partition, OUT a new directory.
 type Explanation struct {
 	Code     Code
-	Severity Severity // unless the circumstances change it
-	Title    string   // one line, without a period
-	Meaning  string   // what is wrong, or legal and useful to know
-	Cause    string   // possible causes
-	Broker   string   // what brokers do about it, and which ones
-	Legal    string   // when this is not a fault, and is reported only as info or not at all
-	Rule     string   // when the severity differs from the code's own; "" if it never does
-	Next     []Step   // what to do, in this order
+	Severity Severity  // unless the circumstances change it
+	Title    string    // one line, without a period
+	Meaning  string    // what is wrong, or legal and useful to know
+	Cause    string    // possible causes
+	Broker   string    // what brokers do about it, and which ones
+	Legal    string    // when this is not a fault, and is reported only as info or not at all
+	Rule     string    // when the severity differs from the code's own; "" if it never does
+	Next     []Step    // what to do, in this order
+	Logged   []Message // what Kafka logs when it meets this
+}
+
+// Message is a pattern for an entry of a broker's log.
+type Message struct {
+	Exception string // the name by which people know it, without its package; "" if there is none
+	// Text is a part of one line; "" means the exception's name. Further parts, each after
+	// " … ", may be anywhere in the entry or its stack trace. Entries below the level WARN
+	// match only if the text begins with "INFO ".
+	Text string
 }
 
 // Step is one thing to do next. Command can be run as it is, once the

@@ -10,6 +10,12 @@ var batchExplanations = []Explanation{
 		Broker:   "One wrong length hides the rest of the file. Below 14, the broker throws a CorruptRecordException; past the end of the file, the log silently ends here. After an unclean stop, recovery truncates the log here and deletes all later segments.",
 		Legal:    "Never.",
 		Next:     []Step{stepLook, stepSalvage, stepRecovery, stepReplica, stepRefetch},
+		Logged: []Message{
+			{"CorruptRecordException", "Found record size … smaller than minimum"},
+			{"CorruptRecordException", "Record size … than the minimum record overhead"},
+			{"CorruptRecordException", "exceeds the largest allowable message size"},
+			{"CorruptRecordException", "Record batch is corrupt (the size"},
+		},
 	},
 	{
 		Code:     BatchBadMagic,
@@ -20,6 +26,7 @@ var batchExplanations = []Explanation{
 		Broker:   "Recovery truncates the log at a magic below 0, and at a magic of 0 or 1 in a batch of magic 2. It doesn't notice a magic of 3 or more; clients that fetch the batch refuse it.",
 		Legal:    "Never: Kafka up to 4.4 knows only the magics 0, 1 and 2. With --kafka-version, a magic that this release doesn't know is reported too: magic 1 is new in 0.10, magic 2 in 0.11.",
 		Next:     []Step{stepLook, stepSalvage, stepRecovery, stepReplica, stepRefetch},
+		Logged:   []Message{{"CorruptRecordException", "Invalid magic found in record"}},
 	},
 	{
 		Code:     BatchBadCodec,
@@ -30,6 +37,7 @@ var batchExplanations = []Explanation{
 		Broker:   "Recovery doesn't check codecs: it keeps the batch if its checksum is right. Consumers stop at the batch, and so does the log cleaner on a compacted topic.",
 		Legal:    "Never. With --kafka-version, a codec that this release doesn't know is reported too: lz4 is new in 0.8.2, zstd in 2.1.",
 		Next:     []Step{stepLook, stepReplica, stepSalvage, stepRefetch},
+		Logged:   []Message{{"", "Unknown compression type id"}},
 	},
 	{
 		Code:     BatchUnknownAttributes,
@@ -56,6 +64,11 @@ var batchExplanations = []Explanation{
 			stepLook, stepRecovery, stepSalvage, stepReplica, stepRefetch,
 			{Do: "if there is no intact copy, let the consumers continue after lastOffset"},
 		},
+		Logged: []Message{
+			{"CorruptRecordException", "is corrupt (stored crc"},
+			{"InvalidMessageException", "Message is corrupt"},
+			{"CorruptRecordException", "failed its CRC checksum"},
+		},
 	},
 	{
 		Code:     BatchDecompressFailed,
@@ -70,6 +83,11 @@ var batchExplanations = []Explanation{
 			stepReplica, stepSalvage,
 			{Do: "let the consumers continue after lastOffset, and repair the client that wrote the batch"},
 		},
+		Logged: []Message{
+			{"", "Failed to decompress record stream"},
+			{"", "FAILED_TO_UNCOMPRESS"},
+			{"", "Stream frame descriptor corrupted"},
+		},
 	},
 	{
 		Code:     BatchCountMismatch,
@@ -80,6 +98,10 @@ var batchExplanations = []Explanation{
 		Broker:   "Recovery doesn't decode records and keeps the batch. Clients refuse the batch, or stop after the last record that they can read.",
 		Legal:    "Compaction removes records from batches: the count may be smaller than the last offset delta suggests, and a batch may be empty.",
 		Next:     []Step{{"see the header and the records", "kafsck dump --deep-iteration --only-damaged FILE"}, stepReplica, stepSalvage},
+		Logged: []Message{
+			{"InvalidRecordException", "Incorrect declared batch size"},
+			{"InvalidRecordException", "Found invalid record count"},
+		},
 	},
 	{
 		Code:     BatchTrailingBytes,
@@ -123,6 +145,10 @@ var batchExplanations = []Explanation{
 			{"see which records of the batch can be read", "kafsck dump --deep-iteration --only-damaged FILE"},
 			stepReplica, stepSalvage,
 			{Do: "let the consumers continue after the batch, and repair the client that wrote it"},
+		},
+		Logged: []Message{
+			{"InvalidRecordException", "Found invalid record structure"},
+			{"InvalidRecordException", "Invalid record size"},
 		},
 	},
 	{

@@ -20,6 +20,7 @@ var evidenceExplanations = []Explanation{
 		Broker:   "It doesn't notice. If the log lost its end, the broker gives the lost offsets to new records. If records in the middle are lost, consumers skip the gap, and no follower ever fills it.",
 		Legal:    "Retention, DeleteRecords and compaction delete records on purpose. None of this is reported: kafsck ignores offsets below the log's start, and gaps between segments if the topic is or may be compacted. Old entries in a preallocated index prove nothing.",
 		Next:     []Step{stepReplica, stepSaveAll},
+		Logged:   []Message{{"", "is smaller than logStartOffset … Deleting all segments"}},
 	},
 	{
 		Code:     ReplicaIncomplete,
@@ -53,6 +54,12 @@ var evidenceExplanations = []Explanation{
 			{Do: "don't start the broker yet"},
 			stepSaveAll,
 			{"see which topics the controllers know", "kafsck cluster LOGDIR"},
+		},
+		Logged: []Message{
+			{"", "INFO treat it as a stray log"},
+			{"", "INFO Found stray log dir"},
+			{"", "marked stray and renamed to"},
+			{"", "is marked as stray and renamed to"},
 		},
 	},
 	{
@@ -104,6 +111,13 @@ var evidenceExplanations = []Explanation{
 		Rule:     "error if the user was named, or wrote the checkpoints",
 		Next: []Step{
 			{Do: "give the files to the broker's user: chown -R USER:GROUP LOGDIR"},
+		},
+		Logged: []Message{
+			{"AccessDeniedException", ""},
+			{"FileNotFoundException", "(Permission denied)"},
+			{"IOException", "IOException: Permission denied"},
+			{"FileSystemException", "Operation not permitted … FileSystemException"},
+			{"IOException", "IOException: Could not read file"},
 		},
 	},
 }

@@ -25,6 +25,7 @@ var indexExplanations = []Explanation{
 		Legal:    "If the .log is empty: the broker creates indexes on first use. Also if there is an .index.swap for it, in the middle of a compaction.",
 		Rule:     "error with --kafka-version before 0.8.1",
 		Next:     []Step{stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"", "Could not find offset index file"}},
 	},
 	{
 		Code:     IndexSize,
@@ -35,6 +36,7 @@ var indexExplanations = []Explanation{
 		Broker:   brokerTrustsIndex + "The broker ignores the incomplete entry. " + brokerUnclean,
 		Legal:    "Never.",
 		Next:     []Step{stepIndexEntries, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"CorruptIndexException", ".index is corrupt, found"}},
 	},
 	{
 		Code:     IndexNotIncreasing,
@@ -55,6 +57,7 @@ var indexExplanations = []Explanation{
 		Broker:   brokerTrustsIndex + "Lookups of this offset and of larger ones start at the entry's position. " + brokerUnclean,
 		Legal:    "In the preallocated index of the newest segment, after the last valid entry: see index-stale-tail.",
 		Next:     []Step{stepIndexEntries, stepLookup, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"CorruptIndexException", "Corrupt index found"}},
 	},
 	{
 		Code:     IndexPositionOutOfRange,
@@ -65,6 +68,7 @@ var indexExplanations = []Explanation{
 		Broker:   brokerTrustsIndex + "Fetches that use the entry fail, because there is no batch header to read. " + brokerUnclean,
 		Legal:    "In the preallocated index of the newest segment, after the last valid entry: see index-stale-tail.",
 		Next:     []Step{stepIndexEntries, stepLookup, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"EOFException", "Failed to read … log header"}},
 	},
 	{
 		Code:     IndexPositionNotABatch,
@@ -116,6 +120,7 @@ var indexExplanations = []Explanation{
 		Legal:    "On a newest segment, if there is no .kafka_cleanshutdown or it is the metadata log's. The marker doesn't prove that the file was trimmed: the machine may have failed just after the broker wrote the marker. The next start trusts the file as it is.",
 		Rule:     "with --kafka-version, in an older segment or after a clean stop: warning before 2.0, which rebuilds it; error before 0.9",
 		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --in-place DIR"}},
+		Logged:   []Message{{"", "Attempt to append to a full index"}},
 	},
 	{
 		Code:     IndexStaleTail,

@@ -20,6 +20,12 @@ var offsetExplanations = []Explanation{
 		Broker:   "If recovery writes an index entry for this batch, it throws an InvalidOffsetException and the broker empties the whole segment (as in KAFKA-3919). Otherwise the broker doesn't notice. Consumers see records twice or not at all.",
 		Legal:    "Never.",
 		Next:     []Step{{"see whether the batches repeat each other or conflict", "kafsck dump FILE"}, stepRecovery, stepSalvage, stepReplica, stepRefetch},
+		Logged: []Message{
+			{"InvalidOffsetException", "no larger than the last offset appended"},
+			{"OffsetsOutOfOrderException", "Out of order offsets found"},
+			{"UnexpectedAppendOffsetException", "Unexpected offset in append"},
+			{"", "Found invalid offset during recovery"},
+		},
 	},
 	{
 		Code:     OffsetOverlapsNextSegment,
@@ -40,6 +46,11 @@ var offsetExplanations = []Explanation{
 		Broker:   "Since 2.0, the broker splits such a segment when it loads it, if the offsets increase. In older brokers the index fails, and the log cleaner stops.",
 		Legal:    "Never.",
 		Next:     []Step{{"see where the offsets jump", "kafsck dump FILE"}, stepRecovery, stepSalvage, stepRefetch},
+		Logged: []Message{
+			{"LogSegmentOffsetOverflowException", "Detected offset overflow"},
+			{"IndexOffsetOverflowException", "Integer overflow for offset"},
+			{"", "can not be safely converted to relative offset"},
+		},
 	},
 	{
 		Code:     OffsetGap,
@@ -109,6 +120,7 @@ var producerExplanations = []Explanation{
 		Broker:   "Current brokers log a warning and accept it. Old brokers may fail to start with a ProducerFencedException (KAFKA-7698).",
 		Legal:    "Never in one log. kafsck can't compare with records that were deleted.",
 		Next:     []Step{{"see the producer's batches", "kafsck dump --producer-id ID FILE"}, {"see its transactions", "kafsck transactions DIR"}, stepReplica},
+		Logged:   []Message{{"ProducerFencedException", "ProducerFencedException … loading"}},
 	},
 	{
 		Code:     ControlMalformed,

@@ -22,6 +22,11 @@ var startExplanations = []Explanation{
 			{Do: "if the log dir has partitions, restore meta.properties from a backup, or write it with version=1, the node.id and the cluster.id"},
 			{Do: "if the disk is new, format it with the id of the cluster: kafka-storage.sh format --ignore-formatted"},
 		},
+		Logged: []Message{
+			{"", "No readable meta.properties files found"},
+			{"", "No `meta.properties` found in"},
+			{"", "No meta.properties file under dir"},
+		},
 	},
 	{
 		Code:     LogDirMissing,
@@ -36,6 +41,10 @@ var startExplanations = []Explanation{
 			{Do: "mount the disk, and list it in log.dirs"},
 			{Do: "if the disk is lost, start all other brokers first, so that they lead its partitions"},
 		},
+		Logged: []Message{
+			{"IOException", "Failed to create data directory"},
+			{"IOException", "is not a readable log directory"},
+		},
 	},
 	{
 		Code:     NodeIDMismatch,
@@ -46,6 +55,12 @@ var startExplanations = []Explanation{
 		Broker:   "It doesn't start. If you change the id in meta.properties instead, a KRaft broker renames the partitions of the other node to -stray.",
 		Legal:    "Never.",
 		Next:     []Step{stepIDs, {Do: "attach the right volume, or put the id of the log dir into the configuration"}},
+		Logged: []Message{
+			{"InconsistentBrokerIdException", "doesn't match stored broker.id"},
+			{"InconsistentNodeIdException", "doesn't match stored node.id"},
+			{"", "doesn't match previous node id"},
+			{"", "is already registered with directory"},
+		},
 	},
 	{
 		Code:     ClusterIDMismatch,
@@ -56,6 +71,12 @@ var startExplanations = []Explanation{
 		Broker:   "It doesn't join the cluster, and stops. The records stay as they are.",
 		Legal:    "Log dirs of unrelated clusters aren't reported. kafsck can't see the id in ZooKeeper.",
 		Next:     []Step{stepIDs, {Do: "don't delete the volume: if it belongs to this cluster, write the cluster.id of the other nodes into its meta.properties"}},
+		Logged: []Message{
+			{"InconsistentClusterIdException", ""},
+			{"", "doesn't match stored clusterId"},
+			{"", "Invalid cluster.id in"},
+			{"", "INFO INCONSISTENT_CLUSTER_ID"},
+		},
 	},
 	{
 		Code:     QuorumMismatch,
@@ -81,6 +102,7 @@ var startExplanations = []Explanation{
 			{Do: "go back to the old configuration and release, then migrate with Kafka 3.9"},
 			{"or make KRaft metadata from the log dirs; topic configs and ACLs are lost", "kafsck rebuild-metadata LOGDIR --out-dir OUT"},
 		},
+		Logged: []Message{{"", "Found unexpected version in … meta.properties"}},
 	},
 	{
 		Code:     MetadataLogMissing,
@@ -102,6 +124,7 @@ var startExplanations = []Explanation{
 		Broker:   "It doesn't start.",
 		Legal:    "Never.",
 		Next:     []Step{{Do: "set metadata.log.dir to the log dir that has the metadata log"}, {"if the node has two, see which one is newer, and move the other one out of its log dir", "kafsck cluster DIR"}},
+		Logged:   []Message{{"", "unexpected metadata location"}},
 	},
 	{
 		Code:     RecordUndecodable,
@@ -112,6 +135,7 @@ var startExplanations = []Explanation{
 		Broker:   "With such a metadata record the node doesn't start. A coordinator doesn't load the partition, so its groups or transactions don't work.",
 		Legal:    "Types and versions that kafsck doesn't know aren't reported: a newer Kafka may have written them.",
 		Next:     []Step{{"see the record", "kafsck dump --decode auto FILE"}, stepReplica},
+		Logged:   []Message{{"MetadataParseException", ""}},
 	},
 	{
 		Code:     ReleaseMismatch,
@@ -122,6 +146,14 @@ var startExplanations = []Explanation{
 		Broker:   "It doesn't start.",
 		Legal:    "Without --kafka-version this isn't checked.",
 		Next:     []Step{{"see the features and configs", "kafsck cluster LOGDIR"}, {Do: "start the release that ran before; to upgrade, first change the config with kafka-configs.sh, or raise metadata.version with kafka-features.sh"}},
+		Logged: []Message{
+			{"", "No MetadataVersion with"},
+			{"", "Unsupported metadata version"},
+			{"", "Tried to apply FeatureLevelRecord"},
+			{"", "Can't read version … Record"},
+			{"", "broker does not support finalized version"},
+			{"ConfigException", "for configuration segment.bytes: Value must be at least"},
+		},
 	},
 	{
 		Code:     StrayRecords,

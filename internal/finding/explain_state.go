@@ -24,6 +24,12 @@ var stateExplanations = []Explanation{
 			{Do: "for recovery-point-, replication- and cleaner-offset-checkpoint: while the broker is stopped, move the file away; the broker writes a new one"},
 			{Do: "for log-start-offset-checkpoint: while the broker is stopped, correct the line, or restore the file from a backup of the same time"},
 		},
+		Logged: []Message{
+			{"IOException", "Malformed line in … checkpoint file"},
+			{"IOException", "entries in checkpoint file"},
+			{"IOException", "Unrecogni … version … checkpoint file"},
+			{"NumberFormatException", "NumberFormatException … CheckpointFile"},
+		},
 	},
 	{
 		Code:     CheckpointEpochOrder,
@@ -58,6 +64,12 @@ var stateExplanations = []Explanation{
 			{"see the topic id in another partition of the topic", "kafsck dump OTHER-DIR/partition.metadata"},
 			{Do: "while the broker is stopped, copy the file from another partition of the same topic"},
 		},
+		Logged: []Message{
+			{"IOException", "Malformed line in … /partition.metadata"},
+			{"IOException", "Error while reading partition metadata file"},
+			{"IOException", "partition metadata file ("},
+			{"NullPointerException", "java.lang. … PartitionMetadataReadBuffer.read"},
+		},
 	},
 	{
 		Code:     KRaftCheckpointMalformed,
@@ -68,6 +80,12 @@ var stateExplanations = []Explanation{
 		Broker:   "The node doesn't start if this is its newest checkpoint, even with an older one and the whole log in place. It doesn't start with an empty or cut bootstrap.checkpoint either. It doesn't read older checkpoints.",
 		Legal:    "A file whose name ends in .part was never completed. The broker deletes it when it starts.",
 		Next:     []Step{{"see the batches and records", "kafsck dump --deep-iteration FILE"}, {Do: "if the log begins at offset 0, or at an intact checkpoint or before it: while the node is stopped, move the file away"}, stepController, stepMetadata},
+		Logged: []Message{
+			{"", "No FeatureLevelRecord for metadata.version"},
+			{"NoSuchElementException", "NoSuchElementException … RecordsSnapshotReader"},
+			{"CorruptRecordException", "Record size … is less than the minimum … starting SharedServer"},
+			{"CorruptRecordException", "Record size … is less than the minimum … Exiting Kafka"},
+		},
 	},
 	{
 		Code:     MetaPropertiesMalformed,
@@ -78,6 +96,13 @@ var stateExplanations = []Explanation{
 		Broker:   "It doesn't start, or doesn't use this log dir.",
 		Legal:    "Version 0 has no required keys.",
 		Next:     []Step{stepDumpState, {Do: "while the broker is stopped, copy the values from the meta.properties of the broker's other log dirs, but not directory.id: each log dir has its own. If there is no other log dir, take cluster.id from another broker, and node.id from server.properties"}},
+		Logged: []Message{
+			{"", "Error while reading meta.properties"},
+			{"", "Failed to read meta.properties"},
+			{"", "node ID not found in"},
+			{"", "cluster ID not found in"},
+			{"", "meta.properties version"},
+		},
 	},
 	{
 		Code:     MetaPropertiesConflict,
@@ -88,6 +113,10 @@ var stateExplanations = []Explanation{
 		Broker:   "It refuses to start.",
 		Legal:    "If the log dirs belong to different brokers, run kafsck once for each broker.",
 		Next:     []Step{{"see the ids", "kafsck dump FILE"}, {Do: "don't start a broker on these log dirs: mount the right volumes first"}},
+		Logged: []Message{
+			{"InconsistentBrokerMetadataException", "is not consistent across log.dirs"},
+			{"", "Duplicate directory ID"},
+		},
 	},
 	{
 		Code:     QuorumStateMalformed,
@@ -98,6 +127,7 @@ var stateExplanations = []Explanation{
 		Broker:   "The node doesn't start. Don't delete the file: without it, the node starts again at epoch 0 and may vote twice in an epoch.",
 		Legal:    "If the file doesn't exist, the node has never taken part in the quorum.",
 		Next:     []Step{stepDumpState, stepController, stepMetadata},
+		Logged:   []Message{{"UncheckedIOException", "Error while reading the Quorum status"}},
 	},
 	{
 		Code:     MetadataGap,
@@ -108,6 +138,7 @@ var stateExplanations = []Explanation{
 		Broker:   "Since 3.3, a controller or broker doesn't start if its log begins after its newest checkpoint. It doesn't notice a gap inside the log: the node then has different metadata than the other nodes.",
 		Legal:    "Never: this topic isn't compacted. After a checkpoint was fetched from the leader the log may end before it, or begin at its offset.",
 		Next:     []Step{{"see what checkpoints and segments there are", "kafsck dump --format table DIR"}, stepController, stepMetadata},
+		Logged:   []Message{{"", "Inconsistent snapshot state"}},
 	},
 	{
 		Code:     MetadataReference,
@@ -118,6 +149,11 @@ var stateExplanations = []Explanation{
 		Broker:   "A controller stops when it replays the record. Brokers count an error and continue without it.",
 		Legal:    "Never after an intact checkpoint.",
 		Next:     []Step{{"see the record", "kafsck dump --cluster-metadata-decoder FILE"}, {"see the metadata before it", "kafsck cluster --at OFFSET DIR"}},
+		Logged: []Message{
+			{"", "but that broker was not registered"},
+			{"", "Unable to replay"},
+			{"", "Error loading metadata log record"},
+		},
 	},
 	{
 		Code:     TopicIDMismatch,
@@ -128,6 +164,12 @@ var stateExplanations = []Explanation{
 		Broker:   "If the id isn't in the cluster's metadata, it renames the directory to -stray. If it is the id of another topic, it can't apply the metadata: this partition and others stay offline. With ZooKeeper it starts, and refuses the partitions whose id isn't the one in ZooKeeper; without partition.metadata they take that id.",
 		Legal:    "Directories named -delete or -stray may belong to an older topic with the same name.",
 		Next:     []Step{{"see the ids", "kafsck dump DIR/partition.metadata"}, {Do: "before you delete anything, find out which id the cluster has (kafka-topics.sh --describe shows it): no broker will serve the data in the other directory"}, {Do: "while the broker is stopped, move it out of the log dir if its id is that of a topic with another name"}},
+		Logged: []Message{
+			{"InconsistentTopicIdException", ""},
+			{"", "Topic ID in memory … does not match"},
+			{"", "Topic Id in memory … does not match"},
+			{"", "INCONSISTENT_TOPIC_ID"},
+		},
 	},
 	{
 		Code:     PartitionDuplicate,
@@ -138,6 +180,7 @@ var stateExplanations = []Explanation{
 		Broker:   "It doesn't start, and reports duplicate log directories.",
 		Legal:    "A -future directory is legal: the broker is moving the partition to that disk.",
 		Next:     []Step{{"see which records only one of them has", "kafsck compare DIR OTHER-DIR"}, {Do: "while the broker is stopped, move the directory with fewer records out of the log dir; don't delete it yet"}},
+		Logged:   []Message{{"", "Duplicate log directories"}},
 	},
 }
 
@@ -151,6 +194,7 @@ var fileExplanations = []Explanation{
 		Broker:   "It deletes such indexes when it loads the partition. If the first log is missing, the partition begins at a later offset.",
 		Legal:    "If there is a .log.deleted with the same number, or a .log.swap with the same or a smaller one: then a deletion or a compaction was interrupted.",
 		Next:     []Step{{"see which offsets are in the index", "kafsck index FILE"}, stepReplica},
+		Logged:   []Message{{"", "Found an orphaned index file"}},
 	},
 	{
 		Code:     FileName,
@@ -162,6 +206,10 @@ var fileExplanations = []Explanation{
 		Legal:    "remote-log-index-cache and the names with -delete, -future and -stray are Kafka's own names. With --kafka-version, they are reported if that release doesn't know them and wouldn't start.",
 		Rule:     "error for a directory in a log dir that a broker has used, and with --kafka-version if that release doesn't start because of it",
 		Next:     []Step{{Do: "while the broker is stopped, move it out of the log dir, and look at it there"}},
+		Logged: []Message{
+			{"", "is not in the form of topic-partition"},
+			{"NumberFormatException", "NumberFormatException … offsetFromFile"},
+		},
 	},
 	{
 		Code:     FileLeftover,
@@ -202,6 +250,11 @@ var uncheckedExplanations = []Explanation{
 		Next: []Step{
 			{Do: "check the disk (dmesg, smartctl); if it is failing, copy the log dir first, and check the copy"},
 			{Do: "if permissions are missing, run kafsck as the broker's user; it only reads"},
+		},
+		Logged: []Message{
+			{"IOException", "Input/output error"},
+			{"IOException", "Structure needs cleaning"},
+			{"IOException", "Stale file handle"},
 		},
 	},
 	{

@@ -26,6 +26,7 @@ var timeIndexExplanations = []Explanation{
 		Broker:   brokerTrustsTimes + "Brokers up to 2.2 rebuild it when they start. " + brokerUnclean,
 		Legal:    "Never.",
 		Next:     []Step{stepIndexEntries, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"CorruptIndexException", ".timeindex is corrupt, found"}},
 	},
 	{
 		Code:     TimeIndexNotIncreasing,
@@ -36,6 +37,10 @@ var timeIndexExplanations = []Explanation{
 		Broker:   brokerTrustsTimes + "Lookups by time use binary search, so they start at a wrong place. The last entry decides when retention deletes the segment. " + brokerUnclean,
 		Legal:    "Equal offsets with increasing timestamps are legal. In the preallocated index of the newest segment, old entries may remain after the last valid one: see timeindex-stale-tail.",
 		Next:     []Step{stepIndexEntries, stepTimeLookup, stepRebuildDry, stepRebuild},
+		Logged: []Message{
+			{"CorruptIndexException", "Corrupt time index found"},
+			{"", "no larger than the last timestamp appended"},
+		},
 	},
 	{
 		Code:     TimeIndexOffsetOutOfRange,
@@ -77,6 +82,10 @@ var timeIndexExplanations = []Explanation{
 		Legal:    "On a newest segment, if there is no .kafka_cleanshutdown or it is the metadata log's. Kafka's own sanity check reports it as corrupt, but it isn't.",
 		Rule:     "error in an older segment or after a clean stop; then warning with --kafka-version before 2.3, which rebuilds it",
 		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --in-place DIR"}},
+		Logged: []Message{
+			{"BufferOverflowException", "BufferOverflowException … TimeIndex"},
+			{"", "Attempt to append to a full time index"},
+		},
 	},
 	{
 		Code:     TimeIndexStaleTail,

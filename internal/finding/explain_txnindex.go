@@ -21,6 +21,7 @@ var txnIndexExplanations = []Explanation{
 		Legal:    "Never. But brokers up to 4.3 check only the first of the two version bytes, and accept any version whose first byte is 0.",
 		Rule:     "warning with --kafka-version before 4.4, if the first byte is 0",
 		Next:     []Step{stepIndexEntries, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"", "Unexpected aborted transaction version"}},
 	},
 	{
 		Code:     TxnIndexNotIncreasing,
@@ -31,6 +32,7 @@ var txnIndexExplanations = []Explanation{
 		Broker:   "If an entry ends below the segment's base offset, the broker recovers the segment when it starts. Otherwise it doesn't notice, and a fetch may miss aborted transactions.",
 		Legal:    "Never.",
 		Next:     []Step{stepIndexEntries, {"see the transactions in the log", "kafsck transactions DIR"}, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"", "last offset of appended transactions must increase"}},
 	},
 	{
 		Code:     TxnIndexMismatch,
@@ -41,6 +43,7 @@ var txnIndexExplanations = []Explanation{
 		Broker:   "Consumers that read committed data skip the transactions in this index. If an entry is wrong, they miss committed records or get aborted ones.",
 		Legal:    "kafsck compares the first offset and the last stable offset only if the log still has the start of the transaction. It accepts an entry whose marker was removed by compaction.",
 		Next:     []Step{stepIndexEntries, {"see the transactions in the log", "kafsck transactions DIR"}, stepRebuildDry, stepRebuild},
+		Logged:   []Message{{"CorruptIndexException", "Last offset of aborted transaction"}},
 	},
 	{
 		Code:     TxnIndexEntryMissing,
@@ -67,6 +70,7 @@ var snapshotExplanations = []Explanation{
 		Broker:   "It logs a warning, deletes the snapshot, and replays the log from an older one. 0.11.0 may fail to start (KAFKA-5747).",
 		Legal:    "Never.",
 		Next:     []Step{{"see the entries", "kafsck dump FILE"}, stepRemoveSnapshot},
+		Logged:   []Message{{"CorruptSnapshotException", "Snapshot is corrupt (CRC"}},
 	},
 	{
 		Code:     SnapshotVersion,
@@ -77,6 +81,7 @@ var snapshotExplanations = []Explanation{
 		Broker:   "It logs a warning, deletes the snapshot, and replays the log from an older one.",
 		Legal:    "Never.",
 		Next:     []Step{{"see what is there", "kafsck dump FILE"}, stepRemoveSnapshot},
+		Logged:   []Message{{"CorruptSnapshotException", "Snapshot contained an unknown file version"}},
 	},
 	{
 		Code:     SnapshotSize,
@@ -87,6 +92,7 @@ var snapshotExplanations = []Explanation{
 		Broker:   "It logs a warning, deletes the snapshot, and replays the log from an older one. 0.11.0 may fail to start (KAFKA-5747).",
 		Legal:    "A snapshot without entries is 10 bytes long.",
 		Next:     []Step{{"see the entries", "kafsck dump FILE"}, stepRemoveSnapshot},
+		Logged:   []Message{{"CorruptSnapshotException", "Snapshot failed schema validation"}},
 	},
 	{
 		Code:     SnapshotMismatch,

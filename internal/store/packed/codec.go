@@ -47,8 +47,8 @@ func codecOf(head []byte) *codec {
 	return nil
 }
 
-// decompressed returns the content of raw, which is raw itself if it isn't compressed.
-func decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
+// Decompressed returns the content of raw, which is raw itself if it isn't compressed.
+func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
 	head, _ := raw.Peek(tarBlock) // the next read meets the error again
 	c := codecOf(head)
 	if c == nil {

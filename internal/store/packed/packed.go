@@ -157,7 +157,7 @@ func (u *unpacker) unpack(in io.Reader) error {
 	if _, err := raw.Peek(1); errors.Is(err, io.EOF) {
 		return refusal("is empty: did the command that wrote it fail?")
 	}
-	content, err := decompressed(raw)
+	content, err := Decompressed(raw)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,105 @@
+package serverlog
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"strings"
+)
+
+// mostText limits a line and an entry. What follows is skipped.
+const mostText = 256 << 10
+
+// level is how seriously the broker took an entry.
+type level uint8
+
+const (
+	levelNone level = iota // pasted without its header, or printed outside of the logger
+	levelInfo
+	levelWarning
+	levelError
+)
+
+var levels = map[string]level{
+	"TRACE": levelInfo, "DEBUG": levelInfo, "INFO": levelInfo,
+	"WARN": levelWarning, "WARNING": levelWarning, "ERROR": levelError, "FATAL": levelError,
+}
+
+// entry is one message with its stack trace.
+type entry struct {
+	line  int64 // where it begins, from 1
+	level level
+	text  []byte
+}
+
+// readEntries passes each entry to use, which must not keep it. It returns the number of lines.
+func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int64, err error) {
+	in := bufio.NewReaderSize(r, mostText)
+	var e entry
+	for skip := false; ctx.Err() == nil; {
+		raw, err := in.ReadSlice('\n')
+		if !skip && len(raw) > 0 {
+			lines++
+			for line := range bytes.Lines(unwrap(raw)) {
+				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {
+					use(&e)
+					e = entry{lines, l, e.text[:0]}
+				}
+				if len(e.text) < mostText {
+					e.text = append(e.text, line...)
+				}
+			}
+		}
+		switch skip = errors.Is(err, bufio.ErrBufferFull); {
+		case errors.Is(err, io.EOF):
+			use(&e)
+			return lines, nil
+		case err != nil && !skip:
+			return lines, err
+		}
+	}
+	return lines, ctx.Err()
+}
+
+// continuesWith reports whether a line without a level belongs to the entry.
+func (e *entry) continuesWith(line []byte) bool {
+	switch {
+	case e.line == 0:
+		return false
+	case e.level >= levelWarning, isFrame(line), has(line, "Caused by"):
+		return true
+	}
+	onlyHeader := bytes.IndexByte(e.text, '\n') == len(e.text)-1
+	return onlyHeader && has(line, "Exception") && !has(e.text, "Exception")
+}
+
+// levelOf finds the level of a line after any prefix, and returns what follows it.
+func levelOf(line []byte) (l level, rest []byte) {
+	const longestPrefix = 250
+	for i := 0; i < min(len(line), longestPrefix); i++ {
+		from := i
+		for i < len(line) && ('A' <= line[i] && line[i] <= 'Z' || line[i] == '_') {
+			i++
+		}
+		if i-from < len("WARN") || i == len(line) || strings.IndexByte(" \t]:|\x1b", line[i]) < 0 {
+			continue
+		}
+		if l := levels[string(line[from:i])]; l != levelNone {
+			return l, line[i+1:]
+		}
+	}
+	if has(line, `Exception in thread "`) {
+		return levelError, line
+	}
+	return levelNone, line
+}
+
+// isFrame reports whether a line is a part of a stack trace that names no exception.
+func isFrame(line []byte) bool {
+	return has(line, ".java:") || has(line, ".scala:") || has(line, "(Native Method)") || has(line, "(Unknown Source)") ||
+		has(line, "... ") && has(line, " more")
+}
+
+func has(text []byte, part string) bool { return bytes.Contains(text, []byte(part)) }

@@ -1,0 +1,102 @@
+package serverlog
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+var errNoText = errors.New("isn't the text of a broker's log; kafsck status checks log dirs and segments")
+
+// ReadFile reads a log from a file or a named pipe, or from stdin if the path is "-".
+func ReadFile(ctx context.Context, path string, stdin io.Reader) (*Diagnosis, error) {
+	if path != packed.Stdin {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = file.Close() }()
+		if info, err := file.Stat(); err == nil && info.IsDir() {
+			return nil, fmt.Errorf("%s: %w", path, errNoText)
+		}
+		stdin = file
+	}
+	var d *Diagnosis
+	done := make(chan error, 1)
+	go func() { // a read from a terminal or a pipe can't be interrupted
+		plain, err := openText(stdin)
+		if err == nil {
+			d, err = Read(ctx, plain)
+		}
+		done <- err
+	}()
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case err := <-done:
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		return d, nil
+	}
+}
+
+// ReadMessage reads a pasted message. It always has a cause, if only an unknown one.
+func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
+	d, err := Read(ctx, strings.NewReader(message))
+	if err == nil && len(d.Causes) == 0 {
+		d.Causes = []*Cause{{Reason: &unknown, Line: 1, Count: 1, Message: quote([]byte(message))}}
+	}
+	return d, err
+}
+
+// Is reports whether a file is what a program logged. A file with the name of a segment
+// never is: text in its place is damage.
+func Is(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || logdir.ParseName(filepath.Base(path)).HasOffset {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }()
+	plain, err := openText(file)
+	if err != nil {
+		return false
+	}
+	head, _ := io.ReadAll(io.LimitReader(plain, mostText)) // what could be read is enough
+	return !bytes.HasPrefix(head, []byte{0}) && slices.ContainsFunc(bytes.Split(head, []byte("\n")), func(line []byte) bool {
+		l, _ := levelOf(unwrap(line))
+		return l != levelNone || has(line, "Exception")
+	})
+}
+
+// openText decompresses and decodes a log. It refuses segments and archives.
+func openText(r io.Reader) (io.Reader, error) {
+	content, err := packed.Decompressed(bufio.NewReader(r))
+	if err != nil {
+		return nil, err
+	}
+	plain := bufio.NewReader(text.Decode(content))
+	// Segments and archives have zeros early; a message may quote some, but after its header.
+	// Nothing but zeros is what a rotation leaves that truncates an open log.
+	if head, _ := plain.Peek(32); bytes.IndexByte(head, 0) >= 0 && len(bytes.Trim(head, "\x00")) > 0 {
+		return nil, errNoText
+	}
+	if head, _ := plain.Peek(262); bytes.HasSuffix(head, []byte("\x00ustar")) {
+		return nil, errNoText
+	}
+	return plain, nil
+}

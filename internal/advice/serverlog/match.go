@@ -1,0 +1,85 @@
+package serverlog
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// pattern is a message of a reason, ready to be looked for.
+type pattern struct {
+	reason    *Reason
+	exception string
+	parts     [][]byte
+	length    int  // of its text; 0 if it is only the name of an exception
+	info      bool // the broker logs it as a mere information
+}
+
+// patterns returns the messages of all reasons, the more specific ones first.
+var patterns = sync.OnceValue(func() (all []pattern) {
+	var reasons []Reason
+	for _, e := range finding.Explanations() {
+		reasons = append(reasons, Reason{Kind: OnDisk, Code: e.Code, Title: e.Title, Why: e.Cause, logged: e.Logged})
+	}
+	for _, r := range append(reasons, otherReasons...) {
+		for _, m := range r.logged {
+			text, info := strings.CutPrefix(cmp.Or(m.Text, m.Exception), "INFO ")
+			all = append(all, pattern{&r, m.Exception, bytes.Split([]byte(text), []byte(" … ")), len(m.Text), info})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b pattern) int {
+		return cmp.Or(len(b.parts)-len(a.parts), b.length-a.length)
+	})
+	return all
+})
+
+// match returns the reason for an entry, or nil, and the line that shows it. Java prints
+// the root of a chain of exceptions last, so a later line wins.
+func match(e *entry) (found *Reason, shown []byte) {
+	for line := range bytes.Lines(e.text) {
+		if len(line) < len(e.text) && isFrame(line) {
+			continue
+		}
+		if r := matchLine(e, line); r != nil && (found == nil || r.Kind.weight() >= found.Kind.weight()) {
+			found, shown = r, line
+		}
+	}
+	return found, shown
+}
+
+func matchLine(e *entry, line []byte) (found *Reason) {
+	absent := func(part []byte) bool { return !bytes.Contains(e.text, part) }
+	all := patterns()
+	for i := range all {
+		p := &all[i]
+		if e.level == levelInfo && !p.info || !bytes.Contains(line, p.parts[0]) || slices.ContainsFunc(p.parts[1:], absent) {
+			continue
+		}
+		if found == nil || p.reason.Kind.weight() > found.Kind.weight() {
+			found = p.reason
+		}
+	}
+	return found
+}
+
+// Candidates returns the reasons for an exception of which only the name is known. The
+// name may be in any case, with its package, or without "Exception".
+func Candidates(name string) (causes []*Cause) {
+	name = strings.Trim(name, " \t\r\n:.")
+	if name == "" || strings.Contains(name, " ") {
+		return nil
+	}
+	name = strings.ReplaceAll(name[strings.LastIndexAny(name, ".$")+1:], "_", "")
+	for _, p := range patterns() {
+		named := p.exception != "" && (strings.EqualFold(p.exception, name) || strings.EqualFold(p.exception, name+"Exception"))
+		if named && !slices.ContainsFunc(causes, func(c *Cause) bool { return c.Reason == p.reason }) {
+			causes = append(causes, &Cause{Reason: p.reason})
+		}
+	}
+	slices.SortStableFunc(causes, func(a, b *Cause) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Code, b.Code)) })
+	return causes
+}

@@ -1,0 +1,183 @@
+// Package serverlog finds the cause of a failure in what a broker logged.
+package serverlog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// Kind says where a reason is.
+type Kind string
+
+// The kinds, as JSON has them.
+const (
+	OnDisk    Kind = "disk"      // in the log dirs
+	Elsewhere Kind = "elsewhere" // in the configuration, the machine or the network
+	Routine   Kind = "routine"   // also elsewhere, and common in a healthy cluster
+	Echo      Kind = "echo"      // the consequence of an earlier error
+	Unknown   Kind = "unknown"
+)
+
+// weight decides between the reasons that match one entry.
+func (k Kind) weight() int {
+	if k == OnDisk || k == Elsewhere {
+		return 1
+	}
+	return 0
+}
+
+// Reason is what a message means.
+type Reason struct {
+	Kind   Kind
+	Code   finding.Code // "" if no finding stands for it
+	Title  string
+	Why    string
+	next   func(logDir advice.Word) advice.Step // nil: check the log dir, unless the reason isn't there
+	logged []finding.Message
+}
+
+// Cause is a reason, where the newest run of the broker that has it first shows it.
+type Cause struct {
+	*Reason
+	Place
+	Line    int64
+	Message string // the line that shows the reason, without prefixes; not quoted
+	Count   int64  // of entries in that run
+	// Restarted means that the broker was started again afterwards, and came up.
+	Restarted bool
+	run       int
+	level     level
+}
+
+// Diagnosis is what a log says.
+type Diagnosis struct {
+	Lines  int64
+	Causes []*Cause // the first cause, then the others; no echoes unless nothing else is there
+}
+
+// Read reads a broker's log or a pasted message. Its memory doesn't grow with the input.
+func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
+	var h history
+	lines, err := readEntries(ctx, r, h.add)
+	if err != nil {
+		return nil, err
+	}
+	return &Diagnosis{lines, h.ranked()}, nil
+}
+
+// history holds one cause for each reason seen so far.
+type history struct {
+	causes  []*Cause
+	run     int // counts the starts
+	started int // the newest run that came up
+}
+
+func (h *history) add(e *entry) {
+	reason, shown := match(e)
+	switch {
+	case reason != nil:
+	case e.level == levelError, e.level == levelNone && has(e.text, "Exception"):
+		reason, shown = &unknown, rootLine(e.text)
+	case has(e.text, "kafka:type=kafka.Log4jController"), has(e.text, "Registered signal handlers"):
+		h.run++
+		return
+	case has(e.text, "Kafka Server started"), has(e.text, "[KafkaServer id=") && has(e.text, "] started"):
+		h.started = h.run
+		return
+	default:
+		return
+	}
+	i := slices.IndexFunc(h.causes, func(c *Cause) bool { return c.Reason == reason })
+	if i < 0 {
+		i, h.causes = len(h.causes), append(h.causes, &Cause{run: -1})
+	}
+	c, l := h.causes[i], cmp.Or(e.level, levelError)
+	if has(e.text, "rebuilding index") {
+		l = levelWarning // logged as an error, but the broker goes on
+	}
+	if c.run != h.run {
+		*c = Cause{Reason: reason, run: h.run}
+	}
+	if c.Count++; l > c.level {
+		c.level, c.Line, c.Message, c.Place = l, e.line, quote(shown), Place{}
+		c.complete(shown)
+		c.complete(e.text)
+	}
+}
+
+// ranked puts first what failed most recently, and within one run what failed first.
+func (h *history) ranked() []*Cause {
+	slices.SortFunc(h.causes, func(a, b *Cause) int {
+		if max(a.rank(), b.rank()) <= rankUnknown && a.run != b.run {
+			return b.run - a.run
+		}
+		return cmp.Or(a.rank()-b.rank(), cmp.Compare(a.Line, b.Line))
+	})
+	var causes []*Cause
+	for i, c := range h.causes {
+		c.Restarted = h.started > c.run
+		if first := h.causes[0]; i == 0 || c.Kind != Echo {
+			causes = append(causes, c)
+		} else if c.run == first.run {
+			first.LogDir = cmp.Or(first.LogDir, c.LogDir)
+		}
+	}
+	return causes
+}
+
+// An unknown error ranks before a known warning: the warning didn't stop the broker.
+const (
+	rankError = iota
+	rankUnknown
+	rankWarning
+	rankEcho
+	rankRoutine
+)
+
+func (c *Cause) rank() int {
+	switch {
+	case c.Kind == Routine:
+		return rankRoutine
+	case c.Kind == Echo:
+		return rankEcho
+	case c.Kind == Unknown:
+		return rankUnknown
+	case c.level < levelError:
+		return rankWarning
+	}
+	return rankError
+}
+
+// mostQuoted limits the bytes of Cause.Message.
+const mostQuoted = 500
+
+var exceptionName = regexp.MustCompile(`(?:[a-z]\w*\.)+[A-Z][\w$]*(?:Exception|Error)\b`)
+
+// rootLine returns the line of an entry's last exception, or its first line.
+func rootLine(text []byte) (found []byte) {
+	for line := range bytes.Lines(text) {
+		if found == nil || !isFrame(line) && (has(line, "Exception") || has(line, "Error:")) {
+			found = line
+		}
+	}
+	return found
+}
+
+func quote(line []byte) string {
+	l, rest := levelOf(line)
+	if at := exceptionName.FindIndex(rest); l == levelNone && at != nil {
+		rest = rest[at[0]:]
+	}
+	if rest = bytes.TrimSpace(rest); len(rest) > mostQuoted {
+		return strings.ToValidUTF8(string(rest[:mostQuoted]), "") + "…"
+	}
+	return string(rest)
+}

@@ -1,0 +1,117 @@
+package serverlog
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+// samples returns logs, each named by its first cause as summary prints it.
+func samples(t testing.TB) []txtar.File {
+	t.Helper()
+	data, err := os.ReadFile("testdata/messages.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return txtar.Parse(data).Files
+}
+
+func diagnose(t *testing.T, log string) *Cause {
+	t.Helper()
+	d, err := ReadMessage(t.Context(), log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d.Causes[0]
+}
+
+func summary(c *Cause) string {
+	return strings.TrimRight(strings.Join([]string{cmp.Or(string(c.Code), c.Title), c.LogDir, c.Partition, c.File}, "|"), "|")
+}
+
+func asJSON(s string) []byte {
+	data, _ := json.Marshal(s)
+	return data
+}
+
+func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
+	carriers := map[string]func(line string) string{
+		"plain":    func(l string) string { return l },
+		"windows":  func(l string) string { return l + "\r" },
+		"compose":  func(l string) string { return "\x1b[36mkafka-1  |\x1b[0m " + l },
+		"kubectl":  func(l string) string { return "[pod/kafka-0/kafka] 2026-01-05T03:12:45.120Z " + l },
+		"cri":      func(l string) string { return "2026-01-05T03:12:45.120Z stdout F " + l },
+		"journald": func(l string) string { return "Jan 05 03:12:45 broker-1 kafka-server-start.sh[812]: " + l },
+		"docker":   func(l string) string { return fmt.Sprintf(`{"log":%s,"stream":"stdout"}`, asJSON(l+"\n")) },
+		"journal":  func(l string) string { return fmt.Sprintf(`{"PRIORITY":"6","MESSAGE":%s}`, asJSON(l)) },
+	}
+	for _, sample := range samples(t) {
+		for name, carry := range carriers {
+			var log strings.Builder
+			for line := range strings.Lines(string(sample.Data)) {
+				log.WriteString(carry(strings.TrimSuffix(line, "\n")) + "\n")
+			}
+			if got := summary(diagnose(t, log.String())); got != sample.Name {
+				t.Errorf("%s:\n got %s\nwant %s", name, got, sample.Name)
+				break
+			}
+		}
+	}
+}
+
+func TestNoMessageHidesAnother(t *testing.T) {
+	for _, p := range patterns() {
+		message := fmt.Sprintf("%s: %s", p.exception, p.parts)
+		if got := diagnose(t, message); got.Reason != p.reason {
+			t.Errorf("%s: %q, want %q", message, got.Title, p.reason.Title)
+		}
+	}
+}
+
+func TestCandidates(t *testing.T) {
+	for _, name := range []string{"InconsistentClusterIdException", "kafka.common.InconsistentClusterIdException:", "INCONSISTENT_CLUSTER_ID"} {
+		if got := Candidates(name); len(got) != 1 || got[0].Code != "cluster-id-mismatch" {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+	for _, name := range []string{"", "_", "Exception", "Too many open files. IOException"} {
+		if got := Candidates(name); got != nil {
+			t.Errorf("%q: %v", name, got)
+		}
+	}
+}
+
+func TestMemoryDoesNotGrowWithTheLog(t *testing.T) {
+	for _, filler := range []string{"[2026-01-05 03:12:45,120] INFO Rolled new log segment\n", "\tat kafka.Kafka.main(Kafka.scala:1)\n", "no end of line "} {
+		log := io.MultiReader(strings.NewReader(strings.Repeat(filler, 16<<20/len(filler))), strings.NewReader("\nERROR No space left on device"))
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		d, err := Read(t.Context(), log)
+		runtime.ReadMemStats(&after)
+		if err != nil || len(d.Causes) != 1 {
+			t.Fatalf("%q: %v, %v", filler, d, err)
+		}
+		if used := after.TotalAlloc - before.TotalAlloc; used > 4<<20 {
+			t.Errorf("%q: allocated %d bytes", filler, used)
+		}
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	for _, sample := range samples(f) {
+		f.Add(string(sample.Data))
+	}
+	f.Fuzz(func(t *testing.T, log string) {
+		c := diagnose(t, log)
+		if len(c.Message) > mostQuoted+len("…") || strings.ContainsAny(c.Next().Line(), "\n\x1b") {
+			t.Errorf("message %q, command %q", c.Message, c.Next().Line())
+		}
+	})
+}
