@@ -12,11 +12,25 @@ const hexDigits = "0123456789abcdef"
 // AppendString appends b as a JSON string. It escapes only what JSON requires, and
 // replaces each byte that isn't UTF-8 with U+FFFD.
 func AppendString(dst, b []byte) []byte {
+	if len(b) <= 32 && verbatim(b) {
+		return append(append(append(dst, '"'), b...), '"')
+	}
 	with, ascii := AppendEscaped(append(dst, '"'), b)
 	if !ascii && !utf8.Valid(b) {
 		with, _ = AppendEscaped(with[:len(dst)+1], []byte(string([]rune(string(b)))))
 	}
 	return append(with, '"')
+}
+
+// verbatim reports whether b needs no change. For a short text it is faster than plain.
+func verbatim(b []byte) bool {
+	all := byte(0)
+	for _, c := range b {
+		if all |= c; c < ' ' || c == '"' || c == '\\' || c == 0x7f {
+			return false
+		}
+	}
+	return all < utf8.RuneSelf || utf8.Valid(b)
 }
 
 // escapedAtOnce is how many bytes are escaped at a time, each to at most six.
