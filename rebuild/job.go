@@ -67,6 +67,8 @@ func fileJob(file *logdir.Entry) (*Job, error) {
 	p := file.Partition()
 	i := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset >= file.File.BaseOffset })
 	switch {
+	case file.File.RemoteID != "":
+		return nil, fmt.Errorf("%s: an object of tiered storage: unpack it into a partition directory first, with zstd -dcf", file.Path)
 	case i == len(p.Segments) || p.Segments[i].Log == nil:
 		return nil, fmt.Errorf("%s: its directory can't be listed", file.Path)
 	case p.Segments[i].Log.Name != file.Name:

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // report collects the findings of one unit of work.
@@ -41,6 +42,10 @@ func (r *report) unreadable(file string, position int64, err error) {
 	}
 	f.Message = err.Error()
 	f.Broker = "not checked; if the broker can't read this file either, the log dir goes offline"
+	if why, ok := errors.AsType[logdir.TransformedError](err); ok {
+		f = finding.At(finding.Unsupported, file)
+		f.Message, f.Broker = why.Error(), "not checked"
+	}
 	r.add(f)
 }
 

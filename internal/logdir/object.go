@@ -2,16 +2,19 @@ package logdir
 
 import (
 	"encoding/json"
-	"errors"
 	"io"
 	"strings"
 )
 
-// Plugins for tiered storage may transform a log on its way to the bucket. Such an
-// object is not damaged, and must not be scanned as if it were.
-var (
-	errCompressed = errors.New("compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc")
-	errEncrypted  = errors.New("an object of tiered storage that is encrypted, says its .rsm-manifest: kafsck can't read it")
+// TransformedError means that a plugin for tiered storage has changed a log on its way
+// to the bucket. Such an object is not damaged, and must not be scanned as if it were.
+type TransformedError string
+
+func (e TransformedError) Error() string { return string(e) }
+
+const (
+	errCompressed TransformedError = "compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc"
+	errEncrypted  TransformedError = "an object of tiered storage that is encrypted, says its .rsm-manifest: kafsck can't read it"
 )
 
 // transformed returns an error if the file at path is such an object.
