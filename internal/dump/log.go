@@ -82,7 +82,7 @@ type work struct {
 // share is a chunk that several workers use.
 type share struct {
 	chunk *recordbatch.Chunk
-	order map[int]finding.Finding // findings by item
+	order map[int]*finding.Finding // findings by item
 	users atomic.Int32
 }
 
@@ -214,9 +214,9 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 					past = false
 					continue
 				}
-				if f, bad := d.order.next(&item.Batch); bad {
+				if f := d.order.next(&item.Batch); f != nil {
 					if w.order == nil {
-						w.order = map[int]finding.Finding{}
+						w.order = map[int]*finding.Finding{}
 					}
 					w.order[i] = f
 				}
@@ -257,21 +257,20 @@ type orderCheck struct {
 	last int64
 }
 
-func (o *orderCheck) next(b *recordbatch.Batch) (finding.Finding, bool) {
-	last := o.last
+func (o *orderCheck) next(b *recordbatch.Batch) (f *finding.Finding) {
+	first, last := b.BaseOffset(), o.last
 	o.last = b.LastOffset()
-	f := finding.At(finding.OffsetNotIncreasing, o.file)
-	first := b.BaseOffset()
 	switch {
 	case o.base >= 0 && first < o.base:
-		f = finding.At(finding.OffsetBelowBase, o.file)
+		f = new(finding.At(finding.OffsetBelowBase, o.file))
 		f.Message = fmt.Sprintf("base offset %d is below the segment's %d", first, o.base)
 	case last >= 0 && first <= last:
+		f = new(finding.At(finding.OffsetNotIncreasing, o.file))
 		f.Message = fmt.Sprintf("base offset %d follows offset %d", first, last)
 	default:
-		return f, false
+		return nil
 	}
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = first, b.LastOffset()
-	return f, true
+	return f
 }

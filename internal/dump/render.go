@@ -29,8 +29,8 @@ func (w *renderer) render(d *logDump, in work, emit func(*rendered) bool) {
 		if item.Err != nil {
 			damage = append(damage, finding.FromCorrupt(item.Err))
 		}
-		if f, bad := in.order[i]; bad {
-			damage = append(damage, f)
+		if in.order != nil && in.order[i] != nil {
+			damage = append(damage, *in.order[i])
 		}
 		if item.IsBatch() {
 			w.batch(d, &item.Batch, damage)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -37,13 +38,12 @@ func (s *source) afterStart(ctx context.Context, v *logdir.View) (b *brokerState
 		return nil, err
 	}
 	b = &brokerState{end: plan.LogEnd, lastStable: plan.LastStable, notReplayed: plan.Forgotten.NotReplayed}
-	if _, some := plan.Producers.FirstUndecidedOffset(); some {
-		for _, e := range plan.Producers.Snapshot() {
-			if e.InTransaction() {
-				b.open = append(b.open, e)
-			}
+	for e := range plan.Producers.All() {
+		if e.InTransaction() {
+			b.open = append(b.open, e)
 		}
 	}
+	slices.SortFunc(b.open, producerstate.ByID)
 	for _, e := range v.Snapshots {
 		if e.File.BaseOffset <= plan.LogEnd {
 			b.snapshot = e.Path

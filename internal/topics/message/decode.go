@@ -27,7 +27,8 @@ func (s *Schema) ReadInto(to *Buffer, b []byte, version int16) (int, error) {
 
 func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested []Nested) (int, error) {
 	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), last: int16(s.Valid.End - 1), items: items, nested: nested}
-	m.Schema, m.Version, m.Value = s, version, d.object(s.Fields)
+	m.Schema, m.Version = s, version
+	d.object(&m.Value, s.Fields)
 	if d.err != nil {
 		return d.pos, d.err
 	}
@@ -62,20 +63,21 @@ func (d *decoder) room(fields []Field) *Nested {
 	return n
 }
 
-func (d *decoder) object(fields []Field) Value {
-	v := Value{Kind: Object, Nested: d.room(fields)}
+// object reads into v, as field and value do: returning values took a third of the time.
+func (d *decoder) object(v *Value, fields []Field) {
+	*v = Value{Kind: Object}
+	v.Nested = d.room(fields)
 	for i := range fields {
 		f := &fields[i]
 		if d.err == nil && f.In.Has(d.version) && !f.Tagged.Has(d.version) {
-			v.Items[i] = d.field(f, false)
+			d.field(&v.Items[i], f, false)
 		} else {
-			v.Items[i] = defaultValue(f)
+			v.Items[i].setDefault(f)
 		}
 	}
 	if d.err == nil && d.flexible {
-		d.tagged(&v)
+		d.tagged(v)
 	}
-	return v
 }
 
 // tagged reads the section of tagged fields at the end. Like Kafka, it determines
@@ -99,7 +101,7 @@ func (d *decoder) tagged(v *Value) {
 		} else if f := &v.Fields[i]; !f.Tagged.Has(d.version) {
 			d.fail("Tag %d is not valid for version %d", tag, d.version)
 		} else {
-			v.Items[i] = d.field(f, true)
+			d.field(&v.Items[i], f, true)
 		}
 	}
 }
@@ -113,14 +115,15 @@ func taggedField(fields []Field, tag uint32) int {
 	return -1
 }
 
-func (d *decoder) field(f *Field, tagged bool) Value {
-	if f.Array {
-		return d.array(f)
+func (d *decoder) field(v *Value, f *Field, tagged bool) {
+	switch {
+	case f.Array:
+		*v = d.array(f)
+	case f.Kind == Object && f.Nullable.Has(d.version) && d.isNull(tagged):
+		*v = Value{Kind: Object, Null: true, Nested: &Nested{Fields: f.Fields}}
+	default:
+		d.value(v, f, "")
 	}
-	if f.Kind == Object && f.Nullable.Has(d.version) && d.isNull(tagged) {
-		return Value{Kind: Object, Null: true, Nested: &Nested{Fields: f.Fields}}
-	}
-	return d.value(f, "")
 }
 
 // isNull reads the byte before a nullable Object that marks null.
@@ -153,14 +156,16 @@ func (d *decoder) array(f *Field) Value {
 	// read.
 	v.Items = make([]Value, 0, min(n, 16))
 	for ; n > 0 && d.err == nil; n-- {
-		v.Items = append(v.Items, d.value(f, " element"))
+		v.Items = append(v.Items, Value{})
+		d.value(&v.Items[len(v.Items)-1], f, " element")
 	}
 	return v
 }
 
 // value reads one value: a field or an element of it.
-func (d *decoder) value(f *Field, element string) Value {
-	v := Value{Kind: f.Kind}
+func (d *decoder) value(v *Value, f *Field, element string) {
+	*v = Value{}
+	v.Kind = f.Kind
 	if d.values++; d.values > maxValues {
 		d.tooLarge()
 	}
@@ -207,9 +212,8 @@ func (d *decoder) value(f *Field, element string) Value {
 		if f.Closed != "" && d.version > d.last {
 			d.fail("Can't read version %d of %s", d.version, f.Closed)
 		}
-		return d.object(f.Fields)
+		d.object(v, f.Fields)
 	}
-	return v
 }
 
 // length reads a length: either compact, which is the length plus one as a varint,

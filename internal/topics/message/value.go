@@ -109,8 +109,14 @@ type Message struct {
 }
 
 // defaultValue returns the value of a field that a message doesn't contain.
-func defaultValue(f *Field) Value {
-	v := Value{Kind: f.Kind, Array: f.Array, Null: f.DefaultNull, Int: f.Default}
+func defaultValue(f *Field) (v Value) {
+	v.setDefault(f)
+	return v
+}
+
+func (v *Value) setDefault(f *Field) {
+	*v = Value{}
+	v.Kind, v.Array, v.Null, v.Int = f.Kind, f.Array, f.DefaultNull, f.Default
 	switch {
 	case f.Array || f.Kind == Object && f.DefaultNull:
 		v.Nested = &Nested{Fields: f.Fields}
@@ -120,10 +126,9 @@ func defaultValue(f *Field) Value {
 	case f.Kind == Object:
 		v.Nested = &Nested{Fields: f.Fields, Items: make([]Value, len(f.Fields))}
 		for i := range f.Fields {
-			v.Items[i] = defaultValue(&f.Fields[i])
+			v.Items[i].setDefault(&f.Fields[i])
 		}
 	}
-	return v
 }
 
 var zeroUUID [16]byte
