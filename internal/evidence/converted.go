@@ -98,15 +98,18 @@ func (a *account) undo(r io.ReaderAt, size int64, damage []*finding.Finding) {
 // and has no pair of CR and LF.
 func lacksPairs(r io.ReaderAt, size int64, d *finding.Finding) bool {
 	const most = 64 << 20
-	if n := d.EndPosition - d.Position; n <= recordbatch.HeaderSize || n > most {
+	var b recordbatch.Batch
+	head := make([]byte, recordbatch.HeaderSize)
+	if _, err := r.ReadAt(head, d.Position); err != nil || d.EndPosition-d.Position <= recordbatch.HeaderSize {
 		return false
 	}
-	data := make([]byte, min(size, d.EndPosition+recordbatch.HeaderSize)-d.Position)
+	if recordbatch.ParseHeader(&b, head, d.Position); b.Magic != 2 || b.Size < recordbatch.HeaderSize || b.Size > most {
+		return false
+	}
+	data := make([]byte, min(size-d.Position, b.Size+recordbatch.HeaderSize))
 	if _, err := r.ReadAt(data, d.Position); err != nil && !errors.Is(err, io.EOF) {
 		return false
 	}
-	var b recordbatch.Batch
-	recordbatch.ParseHeader(&b, data, d.Position)
 	damaged := data[:min(int64(len(data)), d.EndPosition-d.Position)]
-	return b.Magic == 2 && (b.Size > int64(len(damaged)) && lineends.LackPairs(damaged) || lineends.Shortened(data))
+	return b.Size > int64(len(damaged)) && lineends.LackPairs(damaged) || lineends.Shortened(data)
 }
