@@ -142,7 +142,7 @@ func (fsys *FS) Partition(path string) (*Partition, error) {
 func newPartition(path string, l listing) *Partition {
 	p := &Partition{Path: path, Issues: l.issues, in: l.folder()}
 	p.in.partition = p
-	p.Dir, p.HasName = ParsePartitionDir(baseName(path))
+	p.Dir, p.HasName = ParsePartitionDir(baseName(l.fs.Actual(path))) // orders-0.tgz is orders-0
 	segments := map[int64]*Segment{}
 	for i := range l.files {
 		p.sort(&l.files[i], segments)

@@ -52,8 +52,10 @@ func (s *Store) open(paths []string) error {
 	var all []string
 	for _, path := range paths {
 		found, below, err := s.find(path, s.options.Archives)
-		if err != nil {
-			return err
+		if s.ctx.Err() != nil {
+			return s.ctx.Err()
+		} else if err != nil {
+			s.failed = append(s.failed, &PathError{path, err})
 		}
 		all, s.found = append(all, found...), s.found || below
 	}
@@ -84,11 +86,20 @@ func (s *Store) find(path string, archives bool) (found []string, below bool, er
 	return found, err == nil && (len(found) > 1 || found[0] != path), err
 }
 
-// Unpack makes an archive or a compressed file readable through FS, and returns the path
-// for that. Any other path is returned as it is. Call it from one goroutine.
+// Unpack makes an archive, a path in one, or a compressed file readable through FS, and
+// returns the path for that. Any other path is returned as it is. Call it from one goroutine.
 func (s *Store) Unpack(path string) (string, error) {
-	if s.fs.Packed(path) || !packed.Is(path) {
+	switch {
+	case path == packed.Stdin && s.fs.Packed(stdinName):
+		return stdinName, nil
+	case s.fs.Packed(path):
 		return path, nil
+	case !packed.Is(path):
+		if _, err := s.fs.Stat(path); err == nil || filepath.Dir(path) == path || filepath.Dir(path) == packed.Stdin {
+			return path, nil
+		}
+		_, err := s.Unpack(filepath.Dir(path))
+		return path, err
 	}
 	unpacked, err := packed.Open(s.ctx, s.fs, path, s.options.Stdin)
 	if err != nil {

@@ -199,6 +199,12 @@ func (u *unpacker) single(name string, head []byte, content io.Reader) error {
 	return u.write(name, content, u.written)
 }
 
+// NamedArchive reports whether a name has the extension of a tar or zip archive.
+func NamedArchive(name string) bool {
+	_, archive := cutExtensions(name)
+	return archive
+}
+
 func extension(name string) string {
 	return strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))
 }
