@@ -68,6 +68,7 @@ standard input.
 Examples:
   kafsck status /var/lib/kafka/data            # what is wrong, and what to do
   kafsck recovery /var/lib/kafka/data          # what a start would change
+  kafsck repair /var/lib/kafka/data            # the plan that repairs it
   kafsck salvage /var/lib/kafka/data/orders-3 --out-dir /mnt/spare/saved
   kafsck dump --print-data-log orders-3/00000000000000000000.log
 ` + exitStatusHelp,
@@ -89,24 +90,24 @@ Examples:
 	global.declare(&flagSet{root, root.PersistentFlags()})
 
 	root.AddCommand(
+		newStatusCommand(global),
+		newRecoveryCommand(global),
+		newSanityCheckCommand(global),
+		newScrubCommand(global),
+		newExplainCommand(global),
 		newDumpCommand(global),
-		newCompareCommand(global),
-		newClusterCommand(global),
-		newGroupsCommand(global),
 		newIndexCommand(global),
 		newLookupCommand(global),
-		newRecoveryCommand(global),
-		newExplainCommand(global),
-		newSanityCheckCommand(global),
-		newStatusCommand(global),
+		newTransactionsCommand(global),
+		newGroupsCommand(global),
+		newClusterCommand(global),
+		newCompareCommand(global),
+		newUsageCommand(global),
 		newRepairCommand(global),
 		newRebuildIndexCommand(global),
+		newSalvageCommand(global),
 		newRebuildMetadataCommand(global),
 		newReportCommand(global),
-		newTransactionsCommand(global),
-		newSalvageCommand(global),
-		newScrubCommand(global),
-		newUsageCommand(global),
 		newVersionCommand(global),
 	)
 	strictHelp(root)
