@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,9 +22,8 @@ var flagName = regexp.MustCompile(`(?:^|\s)--([a-z][a-z-]*)`)
 // checkCommands returns how many commands text mentions, and which commands and
 // flags don't exist.
 func checkCommands(text string) (found int, problems []string) {
-	root := NewRootCommand(Streams{In: &bytes.Buffer{}, Out: &bytes.Buffer{}, Err: &bytes.Buffer{}})
-	root.InitDefaultCompletionCmd()
 	for _, m := range invocation.FindAllStringSubmatch(text, -1) {
+		root := NewRootCommand(Streams{})
 		i := slices.IndexFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == m[1] })
 		if i < 0 {
 			problems = append(problems, m[0]+": no such command")
@@ -71,6 +69,9 @@ func TestDocumentedCommandsExist(t *testing.T) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if filepath.Base(path) == "commands.md" {
+			continue // its blocks are the help, whose examples TestExamples runs
 		}
 		// In YAML a command's arguments may be a list.
 		text = regexp.MustCompile(`args: \[([^\]]*)\]`).ReplaceAllFunc(text, func(m []byte) []byte {

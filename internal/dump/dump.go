@@ -20,6 +20,7 @@ type Output interface {
 	Findings(...finding.Finding)
 	Note(format string, args ...any)
 	Failed(error)
+	Flush()
 }
 
 // Summary counts the contents of one file.

@@ -44,6 +44,8 @@ func (r *recorder) Note(format string, args ...any) {
 	r.messages = fmt.Appendf(r.messages, format+"\n", args...)
 }
 
+func (r *recorder) Flush() {}
+
 func (r *recorder) Findings(list ...finding.Finding) {
 	for _, f := range list {
 		if r.json {

@@ -24,6 +24,7 @@ type sink struct {
 }
 
 func (s *sink) begin(e *logdir.Entry, summary *Summary, search bool) {
+	s.out.Flush() // the next file may take long
 	s.entry, s.summary, s.search, s.titles = e, summary, search, nil
 }
 
