@@ -42,7 +42,6 @@ type Known struct {
 	Unclean bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
-	Open   Opener // unused; goes with its last caller
 }
 
 // Fate is what the broker does with a partition directory at its next start.

@@ -1,4 +1,4 @@
-package evidence
+package evidence_test
 
 import (
 	"io/fs"
@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 // many returns a copy of a captured log dir with only the partition many-0:
@@ -18,7 +20,7 @@ import (
 func many(t *testing.T) string {
 	dir := t.TempDir()
 	const closed = "kafka-4.4.0/closed/"
-	for _, name := range []string{"many-0", MetadataDir, "meta.properties"} {
+	for _, name := range []string{"many-0", evidence.MetadataDir, "meta.properties"} {
 		if err := fixture.CopyTo(filepath.Join(dir, name), closed+name); err != nil {
 			t.Fatal(err)
 		}
@@ -54,21 +56,11 @@ func remove(t *testing.T, pattern string) {
 	}
 }
 
-func accountOf(t *testing.T, logDir string) *Account {
+func accountOf(t *testing.T, logDir string) *evidence.Account {
 	t.Helper()
-	clusters, err := Load(t.Context(), []string{logDir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	d, err := OpenDir(logDir, clusters)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := logdir.Disk.Partition(filepath.Join(logDir, "many-0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	a, err := d.Partition(p, Known{})
+	s := storetest.Open(t, filepath.Join(logDir, "many-0"))
+	p := s.Targets()[0].Partition
+	a, err := s.Evidence(p).Partition(p, evidence.Known{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +76,7 @@ func TestMissing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		first, _ := headerAt(strings.NewReader(string(data)), int64(len(data)), 0)
+		first, _ := evidence.HeaderAt(strings.NewReader(string(data)), int64(len(data)), 0)
 		write(t, log, data[:first.Size])
 		for _, what := range forget {
 			switch what {
@@ -165,8 +157,8 @@ func TestOwner(t *testing.T) {
 		{"partition.metadata", 0, 0, 0o644, false}, {"leader-epoch-checkpoint.tmp", 0, 0, 0o644, true},
 		{".lock", 0, 0, 0o644, true}, {".kafka_cleanshutdown", 0, 0, 0o600, false}, {"notes.txt", 0, 0, 0o600, false},
 	} {
-		d := NewDir(new(logdir.Dir), Setup{User: &User{1000, []uint32{1000, 2000}}})
-		f := d.denied("", []logdir.Entry{{File: logdir.ParseName(c.name), Access: logdir.Access{UID: c.uid, GID: c.gid, Mode: c.mode, Known: true}}}, 0)
+		d := evidence.NewDir(new(logdir.Dir), evidence.Setup{User: &evidence.User{1000, []uint32{1000, 2000}}})
+		f := evidence.Denied(d, "", []logdir.Entry{{File: logdir.ParseName(c.name), Access: logdir.Access{UID: c.uid, GID: c.gid, Mode: c.mode, Known: true}}}, 0)
 		if (f != nil) != c.denied || f != nil && (f.Code != finding.OwnerMismatch || f.Severity != finding.Error) {
 			t.Errorf("%+v: %+v", c, f)
 		}

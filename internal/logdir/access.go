@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"io/fs"
-	"os"
 )
 
 // Access describes who may use a file: its owner, its group and its permissions.
@@ -13,19 +12,11 @@ type Access struct {
 	Known bool
 }
 
-// AccessOf returns the access to the file or directory at path.
-func AccessOf(path string) Access {
-	info, err := os.Stat(path)
-	if err != nil {
+// Access returns the access to the file or directory at path. Unpacked files have none.
+func (fsys *FS) Access(path string) Access {
+	info, err := fsys.Stat(path)
+	if err != nil || fsys.Packed(path) {
 		return Access{}
 	}
 	return accessOf(info)
-}
-
-// Access returns the access to the file or directory at path. Unpacked files have none.
-func (fsys *FS) Access(path string) Access {
-	if fsys.Packed(path) {
-		return Access{}
-	}
-	return AccessOf(path)
 }

@@ -1,7 +1,8 @@
 // Package logdir knows the files and directories of a broker: their names, the
 // purpose of each kind of file, which of them belong together, and what a path
-// given on the command line means. It can also hold a partition as it was at one
-// moment while a running broker changes it. It never writes.
+// given on the command line means. An FS opens them, a Dir and a Partition parse their
+// small files once, and a View holds a partition as it was at one moment while a
+// running broker changes it. The package never writes.
 //
 // Names are parsed as Kafka parses them (LogFileUtils, UnifiedLog, LocalLog,
 // Snapshots, RemoteIndexCache). Names that a broker accepts, but never writes, are

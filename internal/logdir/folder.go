@@ -26,11 +26,11 @@ type folder struct {
 	view    *View
 	held    map[string]*File
 
-	watch  sync.Mutex
-	beside Beside
+	watch   sync.Mutex
+	watcher watcher
 }
 
-func newFolder(fsys *FS) *folder { return &folder{fs: fsys, beside: Beside{fs: fsys}} }
+func newFolder(fsys *FS) *folder { return &folder{fs: fsys, watcher: watcher{fs: fsys}} }
 
 // or returns the folder, or a new one on the plain disk for a value that was made by hand.
 func (f *folder) or() *folder {

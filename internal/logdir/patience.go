@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Patience limits how long data is read again that a running broker may be
+// patience limits how long data is read again that a running broker may be
 // changing. It allows one second in total, so that permanent damage costs that wait
 // only once, but a minimum number of attempts even if each takes longer. The zero
 // value is ready to use; it is for one goroutine.
-type Patience struct{ spent time.Duration }
+type patience struct{ spent time.Duration }
 
 const (
 	mostPatience = time.Second
@@ -20,7 +20,7 @@ const (
 // Until calls look, at least once, until it returns true for a reliable result.
 // Until returns false if the patience or ctx ends before, or if live reports that
 // no broker is changing anything.
-func (p *Patience) Until(ctx context.Context, live, look func() bool) bool {
+func (p *patience) Until(ctx context.Context, live, look func() bool) bool {
 	if look() {
 		return true
 	}
@@ -40,4 +40,4 @@ func (p *Patience) Until(ctx context.Context, live, look func() bool) bool {
 }
 
 // Spent reports whether no patience is left.
-func (p *Patience) Spent() bool { return p.spent >= mostPatience }
+func (p *patience) Spent() bool { return p.spent >= mostPatience }

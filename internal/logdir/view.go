@@ -45,7 +45,7 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 		defer in.leave()
 		err = read(in.enter(newView(ctx, p, false)))
 	default:
-		new(Patience).Until(ctx, always, func() bool {
+		new(patience).Until(ctx, always, func() bool {
 			var v *View
 			if v, err = p.hold(ctx); err == nil {
 				defer v.in.leave()
@@ -74,7 +74,7 @@ func (p *Partition) hold(ctx context.Context) (v *View, err error) {
 	if err != nil {
 		return nil, err
 	}
-	new(Patience).Until(ctx, func() bool { return err == nil }, func() bool {
+	new(patience).Until(ctx, func() bool { return err == nil }, func() bool {
 		if v != nil {
 			v.in.leave()
 		}

@@ -4,7 +4,6 @@
 package readonly
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -22,8 +21,7 @@ type File struct {
 	file   *os.File
 	sparse bool // whether less space is allocated than the size
 	guard  *guard
-	size   int64       // when the file was opened
-	trims  func() bool // reports whether a broker truncates zeros at its end; may be nil
+	size   int64 // when the file was opened
 
 	bytes, reads *atomic.Int64 // may be nil
 }
@@ -55,22 +53,8 @@ func Open(path string) (*File, int64, error) {
 	return &File{file: f, sparse: !disk && isSparse(info), guard: newGuard(f, size), size: size}, size, nil
 }
 
-// PadWhile makes reads return zeros for the part of the file that was truncated
-// since it was opened, as long as trims reports that a broker truncates zeros at
-// its end. So the result is the same as before the truncation.
-func (f *File) PadWhile(trims func() bool) { f.trims = trims }
-
 // Count adds what is read from now on to two counters.
 func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, reads }
-
-// ReadAt implements io.ReaderAt. The zeros of a hole are not read.
-func (f *File) ReadAt(p []byte, position int64) (int, error) {
-	n, err := f.readAt(p, position)
-	if err != nil && f.trims != nil && position+int64(n) < f.size && errors.Is(err, io.EOF) && f.trims() {
-		return Pad(p, n, position, f.size)
-	}
-	return n, err
-}
 
 // Pad completes a read that reached the end of the file after n bytes. It adds
 // zeros up to size, which the file had before.
@@ -85,7 +69,8 @@ func Pad(p []byte, n int, position, size int64) (int, error) {
 	return n, nil
 }
 
-func (f *File) readAt(p []byte, position int64) (int, error) {
+// ReadAt implements io.ReaderAt. The zeros of a hole are not read.
+func (f *File) ReadAt(p []byte, position int64) (int, error) {
 	large := len(p) >= largeRead
 	if large && f.sparse {
 		if next, err := f.NextData(position); err == nil && next-position >= int64(len(p)) {

@@ -18,16 +18,12 @@ const MidWrite = "a broker is running: it may be writing to the end of the file,
 // or truncated while it is read may look like that.
 var framing = []finding.Code{finding.LogTornTail, finding.LogZeroTail, finding.LogZeroHole, finding.LogGarbage, finding.BatchBadSize, finding.BatchBadMagic, finding.BatchCRCMismatch}
 
-// Beside lowers findings about logs to info if a running broker explains them. The
-// zero value is ready to use; it is for one goroutine.
-type Beside struct {
-	// Open opens a log; nil means from disk.
-	Open func(path string) (Opened, int64, error)
-
+// watcher lowers findings about logs to info if a running broker explains them.
+type watcher struct {
 	fs       *FS
 	free     string // a partition directory without a running broker
 	looked   string // the last log that was read again
-	patience Patience
+	patience patience
 }
 
 // Excuse lowers a finding about a log of the partition to info if a running broker
@@ -36,7 +32,7 @@ func (p *Partition) Excuse(f *finding.Finding) bool {
 	in := p.in.or()
 	in.watch.Lock()
 	defer in.watch.Unlock()
-	in.beside.Judge(f)
+	in.watcher.judge(f)
 	return f.Severity == finding.Info
 }
 
@@ -46,53 +42,46 @@ func (p *Partition) Await(ctx context.Context, is func() bool) bool {
 	in := p.in.or()
 	in.watch.Lock()
 	defer in.watch.Unlock()
-	return in.beside.patience.Until(ctx, p.Running, is)
+	return in.watcher.patience.Until(ctx, p.Running, is)
 }
 
-// Judge lowers a finding if a broker holds the log directory, and the finding is an
+// judge lowers a finding if a broker holds the log directory, and the finding is an
 // incomplete end, or zeros up to the end, of the newest segment. It also lowers it
 // if the damage is gone when the log is read again.
-func (b *Beside) Judge(f *finding.Finding) {
+func (w *watcher) judge(f *finding.Finding) {
 	if f.Severity == finding.Info || f.Detail.Record != nil || !slices.Contains(framing, f.Code) {
 		return
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
-	if name.Kind != KindLog || name.Suffix != NoSuffix || !name.HasOffset || dir == b.free && !isTail(f.Code) {
+	if name.Kind != KindLog || name.Suffix != NoSuffix || !name.HasOffset || dir == w.free && !isTail(f.Code) {
 		return
 	}
 	switch {
-	case b.fs.Packed(f.File) || !b.fs.running(Parent(dir)):
-		b.free = dir
-	case isTail(f.Code) && isNewest(f.File):
+	case w.fs.Packed(f.File) || !w.fs.running(Parent(dir)):
+		w.free = dir
+	case isTail(f.Code) && w.isNewest(f.File):
 		f.Severity, f.Broker = finding.Info, MidWrite
 	default:
-		b.Passed(f)
+		w.passed(f)
 	}
-}
-
-// IsWriting reports whether damage is only what a running broker is writing.
-func (b *Beside) IsWriting(damage *recordbatch.CorruptError) bool {
-	f := finding.FromCorrupt(damage)
-	b.Judge(&f)
-	return f.Severity == finding.Info
 }
 
 func isTail(c finding.Code) bool { return c == finding.LogTornTail || c == finding.LogZeroTail }
 
 // isNewest reports whether a log belongs to the newest segment of its directory.
-func isNewest(log string) bool {
-	next, err := NextSegment(filepath.Dir(log), ParseName(filepath.Base(log)).BaseOffset)
-	return err == nil && next < 0
+func (w *watcher) isNewest(log string) bool {
+	p, err := w.fs.Partition(filepath.Dir(log))
+	return err == nil && p.Next(ParseName(filepath.Base(log)).BaseOffset) < 0
 }
 
-// Passed reports whether the damage was only temporary, and lowers the finding
+// passed reports whether the damage was only temporary, and lowers the finding
 // then. It reads each log again at least once.
-func (b *Beside) Passed(f *finding.Finding) bool {
-	if b.looked == f.File && b.patience.Spent() {
+func (w *watcher) passed(f *finding.Finding) bool {
+	if w.looked == f.File && w.patience.Spent() {
 		return false
 	}
-	b.looked = f.File
-	if !b.patience.Until(context.Background(), func() bool { return true }, func() bool { return b.isSound(f) }) {
+	w.looked = f.File
+	if !w.patience.Until(context.Background(), always, func() bool { return w.isSound(f) }) {
 		return false
 	}
 	f.Severity = finding.Info
@@ -101,11 +90,11 @@ func (b *Beside) Passed(f *finding.Finding) bool {
 }
 
 // isSound reads the damaged part again, and reports whether it is intact now.
-func (b *Beside) isSound(f *finding.Finding) bool {
-	r, size, err := b.source(f.File)
+func (w *watcher) isSound(f *finding.Finding) bool {
+	r, size, err := w.fs.OpenFile(f.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		// Deleted files remain for a while under another name.
-		r, size, err = b.source(f.File + "." + string(Deleted))
+		r, size, err = w.fs.OpenFile(f.File + "." + string(Deleted))
 	}
 	if err != nil {
 		// The log no longer exists. A torn tail in it was harmless: brokers trim a
@@ -116,7 +105,7 @@ func (b *Beside) isSound(f *finding.Finding) bool {
 	if size <= f.Position {
 		return true // truncated
 	}
-	if isSoundBetween(r, size, f.Position, f) {
+	if w.isSoundBetween(r, size, f.Position, f) {
 		return true
 	}
 	// If the log was truncated and written again, batches may begin elsewhere.
@@ -125,26 +114,19 @@ func (b *Beside) isSound(f *finding.Finding) bool {
 			return false
 		}
 		if h.EndPosition() > f.Position {
-			return h.Position < f.Position && isSoundBetween(r, size, h.Position, f)
+			return h.Position < f.Position && w.isSoundBetween(r, size, h.Position, f)
 		}
 	}
 	return false
 }
 
-func (b *Beside) source(path string) (Opened, int64, error) {
-	if b.Open != nil {
-		return b.Open(path)
-	}
-	return b.fs.OpenFile(path)
-}
-
 // isSoundBetween reports whether there are only intact batches from a position up
 // to the end of the damage, or up to where the broker is writing now.
-func isSoundBetween(r Opened, size, from int64, f *finding.Finding) bool {
+func (w *watcher) isSoundBetween(r Opened, size, from int64, f *finding.Finding) bool {
 	for batch, err := range recordbatch.NewScanner(r, size, recordbatch.Options{File: f.File, From: from}).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			found := finding.FromCorrupt(damage)
-			return isTail(found.Code) && found.Position > f.Position && isNewest(f.File)
+			return isTail(found.Code) && found.Position > f.Position && w.isNewest(f.File)
 		}
 		if err != nil {
 			return false

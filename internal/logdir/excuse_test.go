@@ -74,8 +74,8 @@ func TestDamageOfAMoment(t *testing.T) {
 			if found == nil || found.Code != x.code {
 				t.Fatalf("%s: %+v", x.name, found)
 			}
-			judge := Beside{patience: Patience{mostPatience - 3*lookPause}}
-			if judge.Judge(found); (found.Severity == finding.Info) != (live && x.excused) {
+			judge := watcher{patience: patience{mostPatience - 3*lookPause}}
+			if judge.judge(found); (found.Severity == finding.Info) != (live && x.excused) {
 				t.Errorf("%s, broker %v: %s", x.name, live, found.AppendJSON(nil))
 			}
 		}
