@@ -202,7 +202,7 @@ func (a *adviser) next() advice.Step {
 	var indexes, snapshots []string
 	for _, p := range problems {
 		switch {
-		case p == problems[0] && (p.Action == status.Chown || p.Replica == nil && !a.repaired[p]):
+		case p == problems[0] && (p.Action == status.Chown || p.Code == finding.PartitionDuplicate || p.Replica == nil && !a.repaired[p]):
 			return a.nextFor(p) // the other problems may only follow from it
 		case p.Action == status.RebuildIndex && p.Code.Area() == finding.AreaIndex:
 			indexes = append(indexes, p.Path)

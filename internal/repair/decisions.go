@@ -101,6 +101,10 @@ func (p *partition) refused(r *replica, why *refusal) *Decision {
 				d.Choices = append(d.Choices, p.preferring(o))
 			}
 		}
+		// A whole log that is less compacted has old values again, but also their tombstones.
+		if s := r.target.StaleSource; s != nil && !s.Damaged() && s.Missing == nil && s.Remote == nil && s.End() >= p.cleanedTo() {
+			d.next = p.preferring(p.replicaOf(s)).Because("if overwritten values may come back until the cleaner runs, take the other copy")
+		}
 	} else {
 		d.brief = "it can't be repaired safely"
 		d.Choices = append(d.Choices, p.salvage(r))

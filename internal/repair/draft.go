@@ -200,7 +200,8 @@ func (d *draft) derive(ctx context.Context, names []string) error {
 	}
 	return d.open(func(s *store.Store, listing *logdir.Partition) error {
 		segments := slices.DeleteFunc(slices.Clone(listing.Segments), func(s logdir.Segment) bool { return !bases[s.BaseOffset] })
-		for plan, err := range rebuild.ForStore(s, o).Partition(ctx, listing, segments, d.p.checkpointAfter(d.r, logdir.KindLogStarts)) {
+		// Without the log start, the indexes also know the transactions that began before it.
+		for plan, err := range rebuild.ForStore(s, o).Partition(ctx, listing, segments, 0) {
 			if err != nil {
 				return err
 			}

@@ -46,7 +46,6 @@ func (g *gathering) addFrom(ctx context.Context, path string) error {
 		if fetched, err := p.takeFetched(ctx, listing); err != nil {
 			return err
 		} else if !fetched {
-			r.like = p.replicas[0]
 			p.replicas = append(p.replicas, r)
 		}
 	}

@@ -12,11 +12,13 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // planLogDir plans the files of a log dir outside its partitions, and the owners of all.
 func (plan *Plan) planLogDir(d *status.LogDir) {
 	plan.planOwner(d)
+	plan.askRetention(d)
 	if !plan.isNamed(d) || plan.store.Filter().ChoosesPartitions() {
 		return
 	}
@@ -98,6 +100,22 @@ func (plan *Plan) stepFor(d *status.LogDir, f *finding.Finding) *Step {
 func (plan *Plan) isForeign(d *status.LogDir, path string) bool {
 	inner := plan.store.FS().Dir(path)
 	return slices.ContainsFunc(d.Says.Listing.UnknownDirs, func(e logdir.Entry) bool { return e.Path == path }) && inner.Unread() == nil && inner.MetaProperties == nil
+}
+
+// askRetention makes one decision for all partitions that retention empties after the start.
+func (plan *Plan) askRetention(d *status.LogDir) {
+	due := slices.DeleteFunc(slices.Clone(d.Replicas), func(r *status.Replica) bool { return r.Expires == nil })
+	if len(due) == 0 || d.Says.Live {
+		return
+	}
+	decision := plan.manual(due[0].Expires, d, d.Path)
+	if decision.Stake = due[0].Expires.Message; len(due) > 1 {
+		decision.Stake += ", and " + text.Count(len(due)-1, "more partition")
+	}
+	for _, r := range due[1:] {
+		decision.Offsets += r.Expires.Records()
+	}
+	plan.Decisions = append(plan.Decisions, decision)
 }
 
 // planOwner gives the files of a log dir to the broker's user, if that user is certain.

@@ -46,9 +46,11 @@ type replica struct {
 	dir     *status.LogDir
 	listing *logdir.Partition
 	fetched *logdir.Partition // segments of a replica in a digest
-	like    *replica          // shows whether the topic of a backup is compacted
 	config  store.TopicConfig
 	logs    map[int64]*segmentLog // those at hand, by base offset
+
+	// peerCompacted means that some copy shows the topic to be compacted.
+	peerCompacted bool
 
 	seen     *status.Replica
 	account  *evidence.Account
@@ -166,7 +168,11 @@ func (p *partition) decide(ctx context.Context) (err error) {
 	p.inDirs = p.local()
 	leaderRuns := slices.ContainsFunc(p.inDirs, func(r *replica) bool { return r.dir.Says.Live && slices.Contains(p.eligible, r.Node) })
 	p.replicas = p.where(p.takesPart)
+	compacted := slices.ContainsFunc(p.replicas, func(r *replica) bool {
+		return r.config.Policy() == evidence.PolicyCompact || r.CleanedTo > r.CleanedByGaps
+	})
 	for _, r := range p.replicas {
+		r.peerCompacted = compacted
 		r.MayLead = !leaderRuns && (p.plan.anyMayLead || len(p.eligible) == 0 || slices.Contains(p.eligible, r.Node))
 	}
 	switch {

@@ -46,7 +46,10 @@ func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
 	p := batchtest.GeneratePartition(101, profile, 3)
 	p.Topic, p.Number, p.IndexInterval = "t", 0, -1
 	layout := &p.Segments[1].Layout
-	for _, damage := range slices.Concat(batchtest.LogDamages(), batchtest.IndexDamages(), batchtest.TimeIndexDamages(), batchtest.TxnIndexDamages(), batchtest.SnapshotDamages()) {
+	for i, damage := range slices.Concat(batchtest.LogDamages(), batchtest.IndexDamages(), batchtest.TimeIndexDamages(), batchtest.TxnIndexDamages(), batchtest.SnapshotDamages()) {
+		if i%3 != 0 && !fixture.Thorough {
+			continue
+		}
 		t.Run(damage.Name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t)
@@ -62,7 +65,6 @@ func TestDamageIsRepairedOrLeftToTheOperator(t *testing.T) {
 			if log := c.log(0); log != before && log != intact || c.log(1) != intact || after.Errors > 0 && len(applied.Decisions) == 0 {
 				t.Errorf("%d errors are left after %s", after.Errors, describe(applied.Plan))
 			}
-			t.Log(describe(applied.Plan))
 		})
 	}
 }
@@ -72,7 +74,10 @@ func TestNothingToRepairInRealStates(t *testing.T) {
 	for _, name := range fixture.States(t) {
 		together := make(map[string][]string)
 		for _, dir := range fixture.LogDirs(t, fixture.State(t, name)) {
-			if state := filepath.Dir(dir); filepath.Base(state) != "torn" && filepath.Base(state) != "stray-before" {
+			switch state := filepath.Dir(dir); {
+			case name == "interrupted-cleaner": // one broker at several times
+				together[dir] = []string{dir}
+			case filepath.Base(state) != "torn" && filepath.Base(state) != "stray-before":
 				together[state] = append(together[state], dir)
 			}
 		}

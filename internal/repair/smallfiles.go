@@ -135,14 +135,17 @@ func (p *partition) canDerive(r *replica, file logdir.Name) bool {
 	if log == nil || file.Kind == logdir.KindProducerSnapshot {
 		return false
 	}
-	needs := inventory.Span{First: file.BaseOffset, Last: r.Reached()}
-	if log.next >= 0 {
-		needs.Last = log.next - 1
+	from := file.BaseOffset
+	if file.Kind == logdir.KindTxnIndex { // it depends on all earlier segments
+		if from = 0; len(r.Missing) > 0 && (log.next < 0 || r.Missing[0].First < log.next) {
+			return false
+		}
 	}
-	if file.Kind == logdir.KindTxnIndex {
-		needs.First = 0
+	path := logdir.SiblingPath(log.Path, file.Kind)
+	for _, m := range r.account.Missing {
+		if slices.ContainsFunc(m.Claims, func(c finding.Claim) bool { return c.File == path }) {
+			return false
+		}
 	}
-	return r.Missing.Within(needs) == nil && !slices.ContainsFunc(r.Segments, func(s inventory.Segment) bool {
-		return s.Damaged && needs.First <= s.Base && s.Base <= file.BaseOffset
-	})
+	return !slices.ContainsFunc(r.Segments, func(s inventory.Segment) bool { return s.Damaged && from <= s.Base && s.Base <= file.BaseOffset })
 }

@@ -77,8 +77,8 @@ func (r *replica) checkpointed(kind logdir.Kind) int64 {
 
 // mayBeCompacted reports whether something other than the batches suggests a cleaner.
 func (r *replica) mayBeCompacted() bool {
-	if r.like != nil {
-		return r.like.mayBeCompacted()
+	if r.peerCompacted || r.Backup {
+		return r.peerCompacted || r.config.Cleaned
 	}
 	if r.config.Policy() != evidence.PolicyUnknown || r.listing.Dir.IsMetadata() {
 		return r.config.Policy() == evidence.PolicyCompact
@@ -246,9 +246,10 @@ func (s *survey) finish() {
 		s.missing = append(s.missing, inventory.Span{First: s.End(), Last: reached - 1})
 	}
 	s.Missing = inventory.Union(s.missing...).Minus(s.Held())
-	if s.compacted() && !s.cleanerKnown() {
+	// Without the checkpoint, a gap between segments may be the cleaner's too.
+	if shown := s.thinned || s.gaps > 0 || s.peerCompacted || s.config.Cleanup.Value.Compact; shown && s.compacted() && !s.cleanerKnown() {
 		for i := 1; i < len(s.Segments); i++ {
-			if base := s.Segments[i].Base; inventory.Between(s.Segments[i-1].End, base).Minus(s.Missing) != nil && base > s.CleanedTo {
+			if base := s.Segments[i].Base; inventory.Between(s.Segments[i-1].End, base).Intersect(s.Missing) == nil && base > s.Segments[i-1].End && base > s.CleanedTo {
 				s.CleanedTo, s.CleanedByGaps = base, s.CleanedByGaps+base-s.CleanedTo
 			}
 		}

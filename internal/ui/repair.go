@@ -82,7 +82,7 @@ func (p *Printer) repairText(plan *repair.Plan, title string) {
 	switch {
 	case len(plan.Steps) > 0:
 		p.repairSteps(plan, title)
-	case len(plan.Decisions) > 0:
+	case plan.LeavesDamage():
 		p.Line("nothing can be repaired without a decision")
 	case len(plan.Unread) > 0:
 		p.Line("nothing to repair in what could be read")

@@ -88,6 +88,7 @@ func TestTargets(t *testing.T) {
 		{"damage after the compacted part", "0..0|x0", "0000|00", "4:ba", nil},
 		{"a less compacted source", "0.x0|00", "0000|00", "stale", nil},
 		{"a more compacted source may lack a tombstone", "00|x0|0", ".0.0|0", "0:b 2:a", nil},
+		{"a lost end may be less compacted", "0.0xx", "00000|0", "0:aabb 5:b", nil},
 		{"a preferred source", "0.x0|0", "0000|0", "0:bbbb 4:b", func(_, b *Copy, o *Options) { o.Prefer = b }},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -53,7 +53,7 @@ func (m *merger) target(c *Copy) *Target {
 	f := m.fill(c, m.Prefer, math.MaxInt64)
 	if source, upTo := f.cleaner, f.cleanerEnd; source != nil && m.Prefer == nil {
 		needed := inventory.Between(m.start, upTo)
-		if needed.Minus(source.Held()).Minus(source.Compacted()) == nil {
+		if source.covers(needed) {
 			f = m.fill(c, source, upTo)
 		} else {
 			f.Stale, f.StaleSource = needed.Minus(held).Minus(c.Compacted()), source
@@ -99,7 +99,7 @@ func (m *merger) fill(c, first *Copy, upTo int64) *filling {
 	f.need = inventory.Between(from, f.End)
 	if first != nil {
 		f.CleanedTo = first.CleanedTo
-		f.take(first, inventory.Between(0, upTo), localIntact, localHealed, remoteIntact, remoteHealed)
+		f.take(first, inventory.Between(0, upTo), anyGrade...)
 	}
 	all := inventory.Between(0, math.MaxInt64)
 	f.take(c, all, localIntact, remoteIntact)
@@ -116,6 +116,14 @@ func (m *merger) fill(c, first *Copy, upTo int64) *filling {
 			} else {
 				f.take(s, inventory.Between(f.CleanedTo, math.MaxInt64), grade)
 			}
+		}
+	}
+	// A log may go on less compacted, as when a follower fetches: all tombstones come too.
+	tail := inventory.Between(max(from, c.Held().End()), min(f.CleanedTo, f.End))
+	for _, s := range slices.Backward(sources) {
+		if tail != nil && tail.Minus(f.need) == nil && s.covers(tail) {
+			f.take(s, tail, anyGrade...)
+			f.CleanedTo = tail[0].First
 		}
 	}
 	for _, s := range sources {
@@ -152,6 +160,13 @@ const (
 	remoteHealed
 	standIn
 )
+
+var anyGrade = []grade{localIntact, localHealed, remoteIntact, remoteHealed, standIn}
+
+// covers reports whether the copy has all that its cleaner has left of these offsets.
+func (c *Copy) covers(offsets inventory.Spans) bool {
+	return offsets.End() <= c.Limit && offsets.Minus(c.Held()).Minus(c.Compacted()) == nil
+}
 
 func (c *Copy) grade(s *inventory.Segment, run inventory.Run) grade {
 	if run.StandsIn {
@@ -190,6 +205,8 @@ func (f *filling) take(source *Copy, allowed inventory.Spans, grades ...grade) {
 	taken = inventory.Union(taken...)
 	f.need = f.need.Minus(taken)
 
+	// A gap that both have needs nothing.
+	taken = taken.Minus(source.Compacted().Intersect(inventory.Between(0, f.Copy.End())).Minus(f.Copy.Missing))
 	// A cleaner that is further may have removed a tombstone or a marker here, which
 	// earlier batches of the replica still need.
 	if end := taken.Intersect(inventory.Between(0, source.CleanedTo)).End(); source != f.Copy && source.CleanedTo > f.CleanedTo &&
