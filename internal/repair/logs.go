@@ -208,6 +208,8 @@ func (p *partition) rewrite(r *replica) {
 	for _, base := range t.Removes {
 		step.Files = append(step.Files, fileName(base, logdir.KindLog))
 	}
+	slices.Sort(step.Files)
+	step.Files = slices.Compact(step.Files)
 	var does []string
 	if t.Dropped != nil {
 		does = append(does, "drop "+offsetsText(t.Dropped)+" of another leader")

@@ -27,6 +27,10 @@ func (s *Segment) End() int64 {
 // goes into new ones.
 func (t *Target) layOut(lost inventory.Spans) {
 	own := t.Copy.Segments
+	// A segment of another history may begin inside a batch of this one.
+	for n := len(own); n > 0 && own[n-1].Base > min(t.Copy.Limit, t.End); n-- {
+		own, t.Removes = own[:n-1], append(t.Removes, own[n-1].Base)
+	}
 	lost = lost.Plus(t.Copy.Missing).Plus(inventory.Between(t.Copy.End(), t.End))
 	// add writes pieces that are outside every segment, unless they are only a gap that
 	// nothing shows to be a loss.
@@ -47,7 +51,7 @@ func (t *Target) layOut(lost inventory.Spans) {
 			next = own[i+1].Base
 		}
 		switch pieces := t.Between(s.Base, next); {
-		case s.Base > t.End, len(t.Pieces) > 0 && s.Size == 0 && s.Base < t.Pieces[0].base(0) && t.Copy.Held() == nil:
+		case len(t.Pieces) > 0 && s.Size == 0 && s.Base < t.Pieces[0].base(0) && t.Copy.Held() == nil:
 			t.Removes = append(t.Removes, s.Base)
 			add(s.Base, next)
 		case t.keeps(s):

@@ -79,7 +79,7 @@ func TestTargets(t *testing.T) {
 		{"gone", "", "  00|00", "2:bb 4:bb", nil},
 		{"retention isn't undone", "  0x", "00|00", "2:ab", nil},
 		{"DeleteRecords isn't undone", "xx0x", "0000", "0:ab", func(a, _ *Copy, _ *Options) { a.LogStart = 2 }},
-		{"another history is replaced", "000|00|0", "0011", "0:aab 3:b -5", nil},
+		{"another history is replaced", "000|00|0", "0011", "0:aabb -5 -3", nil},
 		{"a follower truncates it itself", "0000", "0011", "", follows},
 		{"another history fills no hole", "001x1", "000000", "0:aaa?a", nil},
 		{"an epoch hidden by damage", "0x1", "011", "0:aba", func(a, _ *Copy, _ *Options) { a.EpochsInferred = true }},

@@ -14,7 +14,7 @@ type Target struct {
 	// Pieces are its whole log, in order. End is the offset after them.
 	Pieces []Piece
 	End    int64
-	// Writes are the segments to write, and Removes the base offsets of those that go.
+	// Writes are the segments to write, and Removes the base offsets of those that go first.
 	Writes  []Segment
 	Removes []int64
 	// Gains are the offsets that it gets back; Dropped those of another history.
