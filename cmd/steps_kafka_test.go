@@ -33,6 +33,12 @@ var trials = []struct {
 	{"index", indexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
 	{"metadata", func(*testing.T, *oracle.Client, string) {}, []string{"kafsck rebuild-metadata LOGDIR --out-dir OUT"}}, // TestClusterComesBack
+	{"repair", func(*testing.T, *oracle.Client, string) {}, []string{"kafsck repair "}},                                 // chaos.TestBrokersAgree
+	{"other cluster id", func(*testing.T, *oracle.Client, string) {}, []string{"don't delete the volume"}},              // incidents.TestIncidents
+	{"restored", restoredTrial, []string{
+		"if the log dir has partitions, restore meta.properties", "set metadata.log.dir to the log dir", "if you don't need them, move the directory out",
+		"to keep the records, set log.retention.ms=-1", "if the log begins at offset 0",
+	}},
 	{"bad snapshot", badSnapshotTrial, []string{"do nothing: the broker deletes"}},
 	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment"}},
 	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, start the broker"}},
@@ -45,7 +51,7 @@ var trials = []struct {
 	{"fetched anew", refetchTrial, []string{"if another broker leads the partition"}},
 	{"controller", controllerTrial, []string{"if a majority of the controllers runs without this node"}},
 	{"go on", goOnTrial, []string{"if there is no intact copy, let the consumers continue", "let the consumers continue after"}},
-	{"owner", ownerTrial, []string{"give the files to the owner of the log dir"}},
+	{"owner", ownerTrial, []string{"give the files to the broker's user"}},
 	{"abort", abortTrial, []string{"kafka-transactions.sh --bootstrap-server HOST:9092 abort --"}},
 }
 
@@ -53,12 +59,14 @@ var trials = []struct {
 var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "don't start a broker on these log dirs", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
+	"check that the right disk", "if the disk is new, format it", "mount the disk", "if the disk is lost", "attach the right volume",
+	"if the metadata log is that voter's own", "go back to the old configuration", "start the release that ran before",
 }
 
 // looks lists the commands that only read.
 var looks = []string{
 	"kafsck dump ", "kafsck index ", "kafsck lookup ", "kafsck compare ", "kafsck recovery ", "kafsck transactions ", "kafsck cluster ", "kafsck version",
-	"kafsck sanity-check ", "kafsck rebuild-index DIR", "kafka-transactions.sh --bootstrap-server HOST:9092 find-hanging ",
+	"kafsck status ", "kafsck sanity-check ", "kafsck rebuild-index DIR", "kafka-transactions.sh --bootstrap-server HOST:9092 find-hanging ",
 }
 
 // Every step that an explanation recommends is carried out here, and works.

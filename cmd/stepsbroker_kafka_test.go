@@ -64,6 +64,28 @@ func strangeDirTrial(t *testing.T, k *oracle.Client, logDir string) {
 	}
 }
 
+// A broker serves a badly restored log dir after the steps for each of its faults. They
+// share one start, which takes the most time.
+func restoredTrial(t *testing.T, k *oracle.Client, logDir string) {
+	first := t.TempDir()
+	required := regexp.MustCompile(`(?m)^(version|node.id|cluster.id)=.*\n`)
+	change(t, filepath.Join(logDir, "meta.properties"), func(b []byte) []byte {
+		b = bytes.Join(required.FindAll(b, -1), nil)
+		if err := os.WriteFile(filepath.Join(first, "meta.properties"), b, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return b
+	})
+	move(t, filepath.Join(logDir, "odd-0"), filepath.Join(t.TempDir(), "stray"))
+	move(t, filepath.Join(logDir, "__cluster_metadata-0", "00000000000000000232-0000000001.checkpoint"), filepath.Join(t.TempDir(), "damaged"))
+	r := k.BrokerCheck(logDir, oracle.BrokerOpts{Topics: []string{"many"}, Properties: map[string]string{
+		"log.dirs": first + "," + logDir, "metadata.log.dir": logDir, "log.retention.ms": "-1", "log.initial.task.delay.ms": "0",
+	}})
+	if !r.OK || r.Partitions["many-0"].Records != 2250 {
+		t.Errorf("%+v", r)
+	}
+}
+
 // twoDirs returns the two log dirs of a broker, and its settings for them.
 func twoDirs(t *testing.T) (one, other string, properties map[string]string) {
 	t.Helper()

@@ -68,7 +68,9 @@ func TestIncidents(t *testing.T) {
 		{"Keep a broker from starting", (*cluster).keptStopped},
 		{"A hanging transaction", (*cluster).hangingTransaction},
 		{"A consumer group reset by mistake", (*cluster).groupReset},
+		{"A group out of range", (*cluster).groupOutOfRange},
 		{"A segment deleted by hand", (*cluster).deletedSegment},
+		{"The cluster id doesn't match", (*cluster).otherClusterID},
 		{"A damaged replica", (*cluster).damagedReplica},
 		{"A volume set back to a snapshot", (*cluster).restoredVolume},
 		{"The disk is full", (*cluster).fullDisk},
@@ -91,6 +93,9 @@ func TestIncidents(t *testing.T) {
 		}
 		t.Logf("%s: %v", incident.page, time.Since(began).Round(time.Second))
 	}
+	for title := range singleBroker {
+		delete(c.pages, title)
+	}
 	if len(c.pages) > 0 {
 		t.Errorf("pages that nobody follows: %v", c.pages)
 	}
@@ -108,6 +113,8 @@ func (c *cluster) unchanged(t *testing.T) {
 		t.Errorf("-before +after:\n%s", diff)
 	}
 }
+
+func (c *cluster) dirs() string { return "LOGDIRS=" + c.a + " " + c.b }
 
 // restart starts both brokers on their log dirs.
 func (c *cluster) restart() {
@@ -182,6 +189,29 @@ func (c *cluster) groupReset(p *page) {
 	}
 }
 
+func (c *cluster) groupOutOfRange(p *page) {
+	if err := oracle.Commit(p.t.Context(), c.up.Address(), "billing", "oops", "", 5000, 0); err != nil {
+		p.t.Fatal(err)
+	}
+	p.follow(p.next("GROUP=billing", c.dirs()), "HOST:PORT", c.up.Address())
+	if now := p.shell("kafsck groups --group billing --format csv a b"); now != "oops,0,100\noops,1,0\npair,0,70\npair,1,0\n" {
+		p.t.Errorf("the group is at %s", now)
+	}
+}
+
+func (c *cluster) otherClusterID(p *page) {
+	c.up.StopNode(1)
+	const other = "AAAAAAAAAAAAAAAAAAAAAg"
+	file := filepath.Join(c.b, "meta.properties")
+	id := strings.TrimSpace(p.shell("sed -n s/^cluster.id=//p " + file))
+	write(p.t, file, []byte(strings.Replace(string(read(p.t, file)), id, other, 1)))
+	if shown := p.next(c.dirs()); !strings.Contains(shown, id) || !strings.Contains(shown, other) {
+		p.t.Errorf("not both ids: %s", shown)
+	}
+	p.next("LOGDIR="+c.b, "ID="+id)
+	// The next page starts it.
+}
+
 func (c *cluster) deletedSegment(p *page) {
 	if _, err := os.Stat("/proc/self/fd"); err != nil {
 		p.t.Log("no /proc here")
@@ -197,7 +227,7 @@ func (c *cluster) deletedSegment(p *page) {
 	if found := p.shell("kafsck sanity-check " + filepath.Join(c.b, "pair-0")); !strings.Contains(found, "healthy: 0 errors, 0 warnings") {
 		p.t.Error(found)
 	}
-	// The next page starts it.
+	// A later page starts it.
 }
 
 // same compares the two replicas of a partition.
@@ -209,11 +239,13 @@ func (c *cluster) same(p *page, partition string) {
 }
 
 func (c *cluster) damagedReplica(p *page) {
-	all := p.blocks
 	// The other broker keeps running.
 	c.up.StopNode(1)
 	flip(p.t, filepath.Join(c.b, "pair-0"), 0)
-	p.follow(p.next("LOGDIR="+c.b), "OUT", filepath.Join(p.t.TempDir(), "out"))
+	if state := p.next("BROKER="+c.up.Address(), "TOPIC=pair"); !strings.Contains(state, "Partition: 0\tLeader: 1") {
+		p.t.Fatalf("the other broker doesn't lead: %s", state)
+	}
+	p.next("LOGDIR="+c.b, "PARTITION=pair-0", p.out())
 	c.up.StartNode(1)
 	c.unchanged(p.t)
 	// Both were killed. The controller's replica is damaged, so the broker with the
@@ -221,10 +253,8 @@ func (c *cluster) damagedReplica(p *page) {
 	c.up.Kill()
 	c.same(p, "pair-0")
 	flip(p.t, filepath.Join(c.a, "pair-0"), 1)
-	p.follow(p.next("LOGDIRS="+c.a+" "+c.b), "OUT", filepath.Join(p.t.TempDir(), "out"))
-	if again := p.shell(all[1], "LOGDIRS="+c.a+" "+c.b); recommended.MatchString(again) {
-		p.t.Errorf("there is more to do: %s", again)
-	}
+	p.next(c.dirs(), p.out())
+	p.mayStart(c.a, c.b)
 	c.restart()
 	c.unchanged(p.t)
 }
@@ -246,7 +276,8 @@ func (c *cluster) restoredVolume(p *page) {
 
 	c.up.Kill()
 	replace(p.t, c.b, snapshot)
-	p.follow(p.next("LOGDIRS="+c.a+" "+c.b, "OUT="+filepath.Join(p.t.TempDir(), "out")))
+	p.next(c.dirs(), p.out())
+	p.mayStart(c.a, c.b)
 	c.restart()
 	c.unchanged(p.t)
 }
@@ -260,7 +291,7 @@ func (c *cluster) fullDisk(p *page) {
 		write(p.t, log, append(read(p.t, log), batch[:min(len(batch), 100)]...))
 		write(p.t, log+".deleted", batch)
 	}
-	p.next("LOGDIR=" + c.b)
+	p.next("LOGDIR="+c.b, p.config("process.roles=broker", "node.id=2", "log.retention.ms=-1", "log.dirs="+c.b))
 	if freed := p.shell("cat free.sh"); !strings.Contains(freed, "\nrm ") {
 		p.t.Errorf("nothing can go: %s", freed)
 	}
@@ -313,7 +344,7 @@ func (c *cluster) wrongOwner(p *page) {
 		p.next("LOGDIR=" + c.b) // nothing to find: only root can change the owner
 	} else {
 		p.shell("chown -R 4321:4321 b && chown -R 0:0 b/pair-0")
-		p.follow(p.next("LOGDIR=" + c.b))
+		p.follow(p.next("LOGDIR="+c.b), "OUT", filepath.Join(p.t.TempDir(), "out"))
 		if wrong := p.shell("find b ! -user 4321"); wrong != "" {
 			p.t.Errorf("not the broker's: %s", wrong)
 		}
@@ -331,14 +362,14 @@ func (c *cluster) deletedTopic(p *page) {
 	})
 	c.up.Kill()
 	saved := "SAVED=" + filepath.Join(p.t.TempDir(), "saved")
-	p.next("LOGDIRS="+c.a+" "+c.b, "TOPIC=oops", saved)
+	p.next(c.dirs(), "TOPIC=oops", saved)
 	c.restart()
 	p.next("BROKER="+c.up.Address(), "TOPIC=oops")
 	c.up.Stop()
 	again := p.blocks
 	for _, dir := range []string{c.a, c.b} {
 		p.blocks = again
-		p.follow(p.next("LOGDIR="+dir, saved, "OUT="+filepath.Join(p.t.TempDir(), "out")))
+		p.follow(p.next("LOGDIR="+dir, saved, p.out()))
 	}
 	c.restart()
 	c.unchanged(p.t)
@@ -356,7 +387,7 @@ func (c *cluster) onlyCopy(p *page) {
 	data := read(p.t, logs[2])
 	clear(data[61:min(len(data), 1000)])
 	write(p.t, logs[2], data)
-	p.follow(p.next("LOGDIR="+dir, "PARTITION=alone-0", "OUT="+filepath.Join(p.t.TempDir(), "out")))
+	p.next("LOGDIR="+dir, p.out())
 	c.restart()
 	now := c.read()["alone-0"]
 	if before := c.want["alone-0"]; now.records != before.records-50 {
@@ -371,9 +402,9 @@ func (c *cluster) lostControllers(p *page) {
 	if err := os.RemoveAll(filepath.Join(c.a, "__cluster_metadata-0")); err != nil {
 		p.t.Fatal(err)
 	}
-	dirs := "LOGDIRS=" + c.a + " " + c.b
-	p.next(dirs)
-	p.follow(p.next(dirs, "OUT="+filepath.Join(p.t.TempDir(), "out")))
+	p.next(c.dirs())
+	p.follow(p.next(c.dirs(), p.out()))
+	p.mayStart(c.a, c.b)
 	c.restart()
 	c.unchanged(p.t)
 }

@@ -100,3 +100,21 @@ func (p *page) shell(script string, variables ...string) string {
 	}
 	return string(out)
 }
+
+// out returns the variable OUT with a new directory.
+func (p *page) out() string { return "OUT=" + filepath.Join(p.t.TempDir(), "out") }
+
+// config returns the variable CONFIG with a file of these lines.
+func (p *page) config(lines ...string) string {
+	file := filepath.Join(p.t.TempDir(), "server.properties")
+	write(p.t, file, []byte(strings.Join(lines, "\n")))
+	return "CONFIG=" + file
+}
+
+// mayStart asks again after a page was followed.
+func (p *page) mayStart(args ...string) {
+	p.t.Helper()
+	if answer := p.shell("kafsck status --format json " + strings.Join(args, " ")); !strings.Contains(answer, `"start":"yes"`) {
+		p.t.Errorf("there is more to do: %s", answer)
+	}
+}

@@ -49,7 +49,10 @@ func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 		_, p["controller.quorum.bootstrap.servers"], _ = strings.Cut(p["controller.quorum.voters"], "@")
 		delete(p, "controller.quorum.voters")
 	}
-	if p["process.roles"] == "broker" {
+	if p["zookeeper.connect"] != "" {
+		maps.DeleteFunc(p, func(key, _ string) bool { return key == "process.roles" || strings.HasPrefix(key, "controller.") })
+	}
+	if !strings.Contains(p["process.roles"], "controller") {
 		p["listeners"] = "PLAINTEXT://" + client
 	}
 	var b bytes.Buffer
@@ -59,12 +62,13 @@ func brokerProperties(root string, ports []int, opts BrokerOpts) []byte {
 	return b.Bytes()
 }
 
-// nodeID returns the node id of the log dir.
+// nodeID returns the node id of the log dir, or of several with commas between them.
 func nodeID(root string) string {
+	root, _, _ = strings.Cut(root, ",")
 	b, err := os.ReadFile(filepath.Join(root, "meta.properties"))
 	if err == nil {
 		for line := range strings.Lines(string(b)) {
-			if id, ok := strings.CutPrefix(strings.TrimSpace(line), "node.id="); ok {
+			if key, id, _ := strings.Cut(strings.TrimSpace(line), "="); key == "node.id" || key == "broker.id" {
 				return id
 			}
 		}

@@ -1,0 +1,79 @@
+//go:build kafka
+
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// ZooKeeperUp is ClusterUp for release 3.9.1, with a new ZooKeeper that has these nodes.
+// Their values must have no spaces.
+func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ...string) *Cluster {
+	c.tb.Helper()
+	h, err := buildEarlier("3.9.1")
+	if err != nil {
+		c.tb.Fatal(err)
+	}
+	address := c.zooKeeper(h)
+	all := map[string]string{}
+	for name := range znodes {
+		for ; name != "/"; name = path.Dir(name) {
+			all[name] = znodes[name]
+		}
+	}
+	if len(all) > 0 {
+		var script strings.Builder
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			fmt.Fprintln(&script, "create", name, all[name])
+		}
+		shell := exec.Command(h.java, h.jvmArgs("org.apache.zookeeper.ZooKeeperMain", "-server", address)...)
+		shell.Stdin = strings.NewReader(script.String() + "quit\n")
+		if out, err := shell.CombinedOutput(); err != nil {
+			c.tb.Fatalf("ZooKeeper's shell: %v\n%s", err, tail(out, 4000))
+		}
+	}
+	properties := map[string]string{"zookeeper.connect": address, "zookeeper.connection.timeout.ms": "60000"}
+	maps.Copy(properties, opts.Properties)
+	opts.Properties, opts.InSync = properties, true
+	starter := &Cluster{tb: c.tb, client: &Client{tb: c.tb, server: &server{harness: h}}}
+	cluster := &Cluster{tb: c.tb, client: c}
+	for _, root := range roots {
+		cluster.nodes = append(cluster.nodes, starter.start(root, opts))
+	}
+	cluster.consume(opts)
+	return cluster
+}
+
+// zooKeeper starts a server on the loopback address until the end of the test.
+func (c *Client) zooKeeper(h harness) (address string) {
+	c.tb.Helper()
+	ports, err := FreePorts(1)
+	if err != nil {
+		c.tb.Fatal(err)
+	}
+	dir := c.tb.TempDir()
+	config := filepath.Join(dir, "zoo.cfg")
+	settings := fmt.Appendf(nil, "dataDir=%s\nclientPortAddress=127.0.0.1\nclientPort=%d\nadmin.enableServer=false\nforceSync=no\npreAllocSize=16\n", dir, ports[0])
+	server := exec.CommandContext(c.tb.Context(), h.java, h.jvmArgs("org.apache.zookeeper.server.ZooKeeperServerMain", config)...)
+	if err = os.WriteFile(config, settings, 0o600); err == nil {
+		err = server.Start()
+	}
+	if err != nil {
+		c.tb.Fatal(err)
+	}
+	c.tb.Cleanup(func() { _ = server.Wait() })
+	address = fmt.Sprint("127.0.0.1:", ports[0])
+	Wait(c.tb, "ZooKeeper listens", func() bool {
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+	return address
+}
