@@ -22,8 +22,7 @@ const (
 	metadataDir    = "__cluster_metadata-0"
 )
 
-// ClusterID is the id of every cluster.
-const ClusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 
 // Shape is what a cluster of three brokers has, beyond plain and transactional topics.
 type Shape struct {
@@ -122,9 +121,9 @@ func (d *Day) writeLogDir(disk *disk, clean bool) {
 		cleanerOffsets: checkpoint(func(r *Replica) int64 { return r.cleanedTo }),
 	}
 	if d.ZooKeeper {
-		files["meta.properties"] = fmt.Appendf(nil, "version=0\nbroker.id=%d\ncluster.id=%s\n", disk.node.ID, ClusterID)
+		files["meta.properties"] = fmt.Appendf(nil, "version=0\nbroker.id=%d\ncluster.id=%s\n", disk.node.ID, clusterID)
 	}
-	dir := batchtest.LogDir{NodeID: int(disk.node.ID), ClusterID: ClusterID, DirectoryID: disk.id, Clean: clean, Files: files}
+	dir := batchtest.LogDir{NodeID: int(disk.node.ID), ClusterID: clusterID, DirectoryID: disk.id, Clean: clean, Files: files}
 	d.check(dir.Write(disk.path))
 }
 

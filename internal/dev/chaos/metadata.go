@@ -61,18 +61,19 @@ func (n *Node) registration(epoch int64) cluster.Record {
 	return r
 }
 
-// LeaderEpoch returns the epoch of the last leader.
-func (p *Partition) LeaderEpoch() int32 { return p.batches[len(p.batches)-1].LeaderEpoch }
-
-func (p *Partition) metadata() []cluster.Record {
-	state := cluster.Partition{Leader: -1, LeaderEpoch: p.LeaderEpoch() + 1}
+func (p *Partition) state() *cluster.Partition {
+	state := cluster.Partition{Leader: -1, LeaderEpoch: p.batches[len(p.batches)-1].LeaderEpoch + 1}
 	for _, r := range p.Replicas {
 		if state.Replicas, state.Directories = append(state.Replicas, r.Node()), append(state.Directories, r.disk.id); r.InSync {
 			state.ISR = append(state.ISR, r.Node())
 		}
 	}
+	return &state
+}
+
+func (p *Partition) metadata() []cluster.Record {
 	records := []cluster.Record{
-		cluster.TopicRecord(p.Topic, p.id), cluster.PartitionRecord(p.id, 0, &state),
+		cluster.TopicRecord(p.Topic, p.id), cluster.PartitionRecord(p.id, 0, p.state()),
 		cluster.TopicConfigRecord(p.Topic, "index.interval.bytes", strconv.Itoa(indexInterval)),
 		cluster.TopicConfigRecord(p.Topic, "retention.ms", "-1"),
 	}
@@ -80,4 +81,19 @@ func (p *Partition) metadata() []cluster.Record {
 		records = append(records, cluster.TopicConfigRecord(p.Topic, "cleanup.policy", "compact"))
 	}
 	return records
+}
+
+// Znodes returns what ZooKeeper knows of the cluster.
+func (d *Day) Znodes() map[string]string {
+	list := func(ids []int32) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
+	znodes := map[string]string{"/cluster/id": fmt.Sprintf(`{"version":"1","id":%q}`, clusterID), "/controller_epoch": "1"}
+	for _, p := range d.Partitions {
+		state, id, topic := p.state(), "", "/brokers/topics/"+p.Topic
+		if d.topicIDs {
+			id = fmt.Sprintf(`"topic_id":%q,`, cluster.UUID(p.id))
+		}
+		znodes[topic] = fmt.Sprintf(`{"version":3,%s"partitions":{"0":%s}}`, id, list(state.Replicas))
+		znodes[topic+"/partitions/0/state"] = fmt.Sprintf(`{"version":1,"controller_epoch":1,"leader":-1,"leader_epoch":%d,"isr":%s}`, state.LeaderEpoch, list(state.ISR))
+	}
+	return znodes
 }
