@@ -148,7 +148,7 @@ func (g *gathering) addRemote(b *inventory.Broker) {
 		r := &replica{logs: make(map[int64]*segmentLog)}
 		r.Replica, r.Node, r.Remote = summary, b.Node, make(map[int64]bool)
 		p := g.find(r, b.ClusterID)
-		if p == nil || p.name.IsMetadata() {
+		if p == nil {
 			continue
 		}
 		for _, s := range summary.Segments {

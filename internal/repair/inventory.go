@@ -34,8 +34,11 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 	}
 	for _, p := range plan.partitions {
 		r := p.replicas[0]
-		if p.name.IsMetadata() || p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
+		if p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
 			continue // the others count it as not seen
+		}
+		if p.name.IsMetadata() {
+			p.describeMetadata(r, b)
 		}
 		d := doubtfulLogs
 		if r.mayBeCompacted() {
@@ -50,4 +53,32 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		b.Replicas = append(b.Replicas, r.Replica)
 	}
 	return b, nil
+}
+
+// describeMetadata adds a node's own copy of the metadata log to its inventory.
+func (p *partition) describeMetadata(r *replica, b *inventory.Broker) {
+	b.MetadataSpoiled = p.spoiled(r.Node)
+	if c, _ := p.plan.store.Copy(r.dir.Says.Listing); c != nil && c.Whole {
+		b.Metadata = c.Summary()
+	}
+	if p.intactImage(r) != nil {
+		b.MetadataFiles = filesOf(r.listing)
+	}
+}
+
+func filesOf(p *logdir.Partition) (files []inventory.File) {
+	for _, e := range p.Files() {
+		files = append(files, inventory.File{Name: e.Name, Size: e.Size})
+	}
+	return files
+}
+
+// remote returns the inventory of a node on another machine, or nil.
+func (plan *Plan) remote(node int32) *inventory.Broker {
+	for _, b := range plan.options.Remote {
+		if b.Node == node {
+			return b
+		}
+	}
+	return nil
 }

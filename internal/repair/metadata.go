@@ -10,7 +10,6 @@ import (
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/status"
 )
@@ -20,15 +19,17 @@ import (
 // the newest intact one. No controller changes unless all voters were seen.
 func (p *partition) planMetadata(ctx context.Context) error {
 	voters := p.local()[0].dir.Says.Broker.Voters
-	quorumSeen := len(voters) > 0 && !slices.ContainsFunc(voters, func(node int32) bool { return p.on(node) == nil })
+	quorumSeen := len(voters) > 0 && !slices.ContainsFunc(voters, func(node int32) bool { return p.on(node) == nil && p.plan.remote(node) == nil })
 	mayVote := func(r *replica) bool { return r.dir.Says.Broker.Role != evidence.RoleBroker }
-	for _, r := range p.local() {
-		r.MayLead = mayVote(r) && (len(voters) == 1 || r.found(spoilsMetadata))
+	for _, r := range p.replicas {
+		votes := r.dir != nil && mayVote(r) || slices.Contains(voters, r.Node)
+		r.MayLead = votes && (len(voters) == 1 || r.found(spoilsMetadata))
 	}
 	p.accepted = false
 	if err := p.merge(ctx); err != nil {
 		return err
 	}
+	p.awaitVoters(voters)
 	// A broker's copy must never be newer than the controllers' log, so these come first.
 	restored := false
 	for _, r := range slices.Concat(slices.DeleteFunc(p.local(), func(r *replica) bool { return !mayVote(r) }), slices.DeleteFunc(p.local(), mayVote)) {
@@ -36,24 +37,52 @@ func (p *partition) planMetadata(ctx context.Context) error {
 			continue
 		}
 		mendable, err := p.mendable(ctx, r)
+		fetch := p.fetch([]*replica{r})
 		switch {
 		case err != nil:
 			return err
 		case mayVote(r) && !quorumSeen && mendable && r.seen.Problem() != nil && r.seen.Problem().Harmless: // the start cuts a torn tail
 		case mayVote(r) && !quorumSeen:
 			p.askMetadata(r, "its metadata log is damaged or missing, it may be a controller, and not all voters were seen", len(voters) != 1)
-		case mendable && (mayVote(r) || !restored):
+		case mendable && fetch != nil && mayVote(r):
+			p.block(fetch)
+		case mendable && fetch == nil && (mayVote(r) || !restored):
 			p.mendMetadata(r)
 		case mayVote(r):
-			restored = p.restoreMetadata(r, voters) || restored
+			restored = p.restoreMetadata(ctx, r, voters) || restored
 		case p.blocked == nil: // else it may be the best copy that is left
 			r.replaced = true
 			p.addStep(r, &Step{Kind: MoveAway, Text: "move it away: this node is no controller, and fetches it again", changes: []journal.Change{journal.MoveAway(r.Path)}})
 		}
 		r.handle(func(f *finding.Finding) bool { return r.replaced || spoilsMetadata(f) })
-		p.plan.anyMayLead = p.plan.anyMayLead || mayVote(r) && (r.replaced || r.target.Gains != nil)
+		p.plan.anyMayLead = p.plan.anyMayLead || mayVote(r) && (r.replaced || p.blocked != nil && p.blocked.Kind == Fetch || r.target.Gains != nil)
 	}
 	return nil
+}
+
+// spoiled reports whether the copy of a node that was seen is damaged or missing.
+func (p *partition) spoiled(node int32) bool {
+	r := p.on(node)
+	if r != nil && r.dir != nil {
+		return r.absent() || r.found(spoilsMetadata)
+	}
+	return r == nil || p.plan.remote(node).MetadataSpoiled
+}
+
+// awaitVoters holds everything back while no controller on another machine can start:
+// the copies here may be the ones that restore them.
+func (p *partition) awaitVoters(voters []int32) {
+	usable := func(node int32) bool {
+		return p.plan.remote(node) == nil || !p.spoiled(node) && p.on(node).target.Gains == nil
+	}
+	if len(voters) == 0 || slices.ContainsFunc(voters, usable) {
+		return
+	}
+	who := brokersText(voters)
+	p.plan.anyMayLead = true
+	p.block(&Decision{Kind: Elsewhere, Path: fmt.Sprintf("%d:%s", voters[0], p.name), Offsets: -1, brief: "repair " + who + " first",
+		Stake:   "the controllers' metadata log on " + who + " is damaged, missing or incomplete",
+		Choices: []advice.Step{advice.Do("run kafsck repair there with the digests of all other nodes, then make its digest again")}})
 }
 
 // spoilsMetadata reports whether a finding is about more than a derived file.
@@ -81,6 +110,9 @@ func (p *partition) mendable(ctx context.Context, r *replica) (bool, error) {
 	}) {
 		return false, nil
 	}
+	if p.fetch([]*replica{r}) != nil {
+		return true, nil // it is checked once the segments are here
+	}
 	err := p.checkPlanned(ctx, r)
 	if _, refused := errors.AsType[*refusal](err); refused {
 		return false, nil
@@ -107,81 +139,21 @@ func (p *partition) mendMetadata(r *replica) {
 	}
 }
 
-// restoreMetadata replaces a controller's log by the newest intact copy, if that is safe.
-func (p *partition) restoreMetadata(r *replica, voters []int32) bool {
-	var source *replica
-	var image *evidence.Cluster
-	for _, o := range p.local() {
-		c, _ := p.plan.store.Copy(o.dir.Says.Listing)
-		if c != nil && c.Whole && o != r && !o.found(needsAction) && (image == nil || c.NewerThan(image)) {
-			source, image = o, c
-		}
-	}
-	why := "no node has an intact copy"
-	if source != nil {
-		why = p.outdates(image, slices.ContainsFunc(voters, func(node int32) bool {
-			return !p.on(node).absent() && !p.on(node).found(spoilsMetadata) && node != r.Node
-		}))
-	}
-	if why != "" {
-		p.askMetadata(r, "the controller's metadata log is damaged or missing, and "+why, false)
-		return false
-	}
-	step := &Step{Kind: RestoreMetadata, Sources: []string{source.Path}, Text: fmt.Sprintf("replace it by the copy of node %d, the newest intact one", source.Node)}
-	if !r.absent() {
-		step.changes = append(step.changes, journal.MoveAway(r.Path))
-	}
-	step.changes = append(step.changes, journal.Put(r.Path, source.Path))
-	for _, e := range source.listing.Files() {
-		step.Bytes += e.Stored
-	}
-	for _, span := range inventory.Between(image.LastOffset+1, min(r.Reached(), r.Limit)) {
-		p.plan.Losses = append(p.plan.Losses, &Loss{p.name.String(), span, p})
-	}
-	r.replaced = true
-	p.addStep(r, step)
-	return true
-}
-
-// outdates returns why a copy may be too old for a controller, or "".
-func (p *partition) outdates(image *evidence.Cluster, voterIntact bool) string {
-	for _, b := range image.SortedBrokers() {
-		if !voterIntact && !slices.ContainsFunc(p.plan.report.Dirs, func(d *status.LogDir) bool { return d.Says.Node() == b.ID && !d.Says.Live }) {
-			return fmt.Sprintf("broker %d may have a newer copy", b.ID)
-		}
-	}
-	for _, d := range p.plan.report.Dirs {
-		for _, ref := range d.Says.Listing.Partitions {
-			if ref.Dir.Marker != logdir.NoMarker || ref.Dir.IsMetadata() || clusterID(d.Says.Listing) != p.cluster {
-				continue
-			}
-			listing, _ := ref.Open()
-			if !slices.Contains(assignedIn(image, listing), d.Says.Node()) {
-				return fmt.Sprintf("the newest intact copy doesn't know %s", ref.Path)
-			}
-		}
-	}
-	return ""
-}
-
-func assignedIn(image *evidence.Cluster, p *logdir.Partition) []int32 {
-	if topic := image.Topic(p.Dir.Topic, p.TopicID().Value); topic != nil && topic.Partitions[p.Dir.Partition] != nil {
-		return topic.Partitions[p.Dir.Partition].Replicas
-	}
-	return nil
-}
-
 // askMetadata leaves a controller to the operator. others means that other voters may be intact.
 func (p *partition) askMetadata(r *replica, stake string, others bool) {
 	d := &Decision{Kind: Metadata, Path: r.Path, Offsets: -1, Stake: stake, brief: "give the log dirs of all controllers"}
 	if others {
-		d.Choices = []advice.Step{advice.Do("stop all controllers, and give their log dirs too")}
+		d.Choices = []advice.Step{advice.Do("stop all controllers, and give their log dirs or digests too")}
 		if !r.absent() {
 			d.Choices = append(d.Choices, advice.MoveAway(r.Path).Because("only if a majority of the other controllers is running, let this node fetch the log again"))
 		}
 	} else {
 		d.recommend(status.RebuildMetadata, p.plan.rebuildMetadata())
 	}
+	p.block(d)
+}
+
+func (p *partition) block(d *Decision) {
 	p.blocked = d
 	p.ask(d)
 }

@@ -63,7 +63,15 @@ func (s *Store) replayAll() (evidence.Clusters, error) {
 			all = append(all, c)
 		}
 	}
-	return all, errors.Join(errs...)
+	return append(all, s.learned...), errors.Join(errs...)
+}
+
+// Learn adds the metadata of a node on another machine. Call it before any answer uses
+// the store.
+func (s *Store) Learn(c *evidence.Cluster) {
+	k := s.newKnowledge()
+	s.learned, k.copies = append(s.learned, c), s.known.Load().copies
+	s.known.Store(k)
 }
 
 // Copy returns the log dir's own copy of the metadata log, nil if it has none.

@@ -67,6 +67,7 @@ type Store struct {
 
 	properties *statefile.ServerProperties
 	known      atomic.Pointer[knowledge]
+	learned    evidence.Clusters
 }
 
 // Open opens files, partitions, log dirs, and the log dirs below any other directory. A

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -21,6 +22,19 @@ type Broker struct {
 	MetadataEpoch  int32      `json:"metadataEpoch"`
 	MetadataOffset int64      `json:"metadataOffset"`
 	Replicas       []*Replica `json:"replicas"`
+
+	// Metadata is the content of its own metadata log, nil unless that can be replayed.
+	Metadata *evidence.Summary `json:"metadata,omitempty"`
+	// MetadataSpoiled means that more than a derived file of that log is damaged.
+	MetadataSpoiled bool `json:"metadataSpoiled,omitempty"`
+	// MetadataFiles are all files of that log, if they can replace a controller's.
+	MetadataFiles []File `json:"metadataFiles,omitempty"`
+}
+
+// File is a file of a partition.
+type File struct {
+	Name string `json:"name"`
+	Size int64  `json:"size"`
 }
 
 // Replica is one partition directory. It has no segments if the directory is gone.

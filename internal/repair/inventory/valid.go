@@ -8,11 +8,18 @@ import (
 // Valid reports whether an inventory from a file has the order and the limits that a
 // plan relies on.
 func (b *Broker) Valid() bool {
-	return !slices.ContainsFunc(b.Replicas, func(r *Replica) bool { return r == nil || !r.valid() })
+	if b.Metadata != nil {
+		for _, t := range b.Metadata.Topics {
+			if !isName(t.Name) {
+				return false
+			}
+		}
+	}
+	return b.Node >= 0 && (b.MetadataFiles == nil || b.Metadata != nil) && !slices.ContainsFunc(b.Replicas, func(r *Replica) bool { return r == nil || !r.valid() })
 }
 
 func (r *Replica) valid() bool {
-	if r.Topic == "" || strings.ContainsAny(r.Topic, "/\\\x00") || r.Partition < 0 || !rising(r.Missing) {
+	if !isName(r.Topic) || r.Partition < 0 || !rising(r.Missing) {
 		return false
 	}
 	for i, s := range r.Segments {
@@ -38,3 +45,5 @@ func rising(spans []Span) bool {
 	}
 	return true
 }
+
+func isName(topic string) bool { return topic != "" && !strings.ContainsAny(topic, "/\\\x00") }

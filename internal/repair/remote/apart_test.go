@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/repair/remote"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -92,7 +93,7 @@ func (m machines) hurt(r *rand.Rand, partition string) {
 // batches returns the offset and checksum of each batch with records, by replica.
 func (m machines) batches() map[string][]string {
 	all := make(map[string][]string)
-	for _, log := range m.glob("*/[a-z]*/*.log") {
+	for _, log := range m.glob("*/*/*.log") {
 		data, replica := m.read(log), filepath.Dir(log[len(m.root):])
 		for b, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
 			if err != nil {
@@ -110,11 +111,10 @@ func (m machines) writeDigest(node int) {
 	m.must(err)
 }
 
-func (m machines) apply(o repair.Options, dirs ...string) *repair.Applied {
+func (m machines) apply(s *store.Store, o repair.Options) {
 	noSyncs := journal.Options{Fault: func(_, _ string) error { return nil }}
-	applied, err := repair.Apply(m.Context(), storetest.Open(m, dirs...), o, m.TempDir(), noSyncs)
+	_, err := repair.Apply(m.Context(), s, o, m.TempDir(), noSyncs)
 	m.must(err)
-	return applied
 }
 
 // repairApart repairs each machine with nothing but the digests and the segments that
@@ -139,7 +139,7 @@ func (m machines) repairApart() (fetched int) {
 			}
 		}
 		if len(plan.Steps)+len(o.From) > 0 {
-			m.apply(o, m.dir(node))
+			m.apply(s, o)
 			m.writeDigest(node)
 		}
 	}
@@ -156,7 +156,7 @@ func TestApartEqualsTogether(t *testing.T) {
 	state := fixture.State(t, "kraft", "a/clean")
 	for seed := range days {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := rand.New(rand.NewPCG(seed, 28))
+			r := rand.New(rand.NewPCG(seed+10, 28))
 			apart := machines{t, filepath.Join(state, "a", "clean")}.clone()
 			if seed%2 == 1 {
 				apart.useZooKeeper()
@@ -166,8 +166,9 @@ func TestApartEqualsTogether(t *testing.T) {
 					apart.hurt(r, partition)
 				}
 			}
+			apart.hurt(r, "__cluster_metadata-0")
 			together := apart.clone()
-			together.apply(repair.Options{}, together.glob("n?")...)
+			together.apply(storetest.Open(t, together.glob("n?")...), repair.Options{})
 			fetched += apart.repairApart()
 			if diff := cmp.Diff(together.batches(), apart.batches()); diff != "" {
 				t.Errorf("-together +apart:\n%s", diff)

@@ -26,7 +26,8 @@ const again = `stop that broker, and run "kafsck scrub --digest FILE LOGDIR" the
 
 // Load returns the brokers of these digests, except those whose log dirs are in the
 // store: every machine can be given the same files. note gets the reason for each other
-// digest that doesn't count; its broker is then one that wasn't seen.
+// digest that doesn't count; its broker is then one that wasn't seen. The store learns
+// their metadata.
 func Load(s *store.Store, paths []string, note func(format string, args ...any)) (brokers []*inventory.Broker, err error) {
 	from := make(map[int32]string)
 	for _, path := range paths {
@@ -44,6 +45,11 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 				note("note: %s is older than the last start of broker %d; unless it was just written, %s", path, h.BrokerID, again)
 			}
 			brokers, from[h.BrokerID] = append(brokers, h.Inventory), path
+		}
+	}
+	for _, b := range brokers {
+		if b.Metadata != nil {
+			s.Learn(b.Metadata.Cluster(from[b.Node], b.ClusterID, b.Node))
 		}
 	}
 	return brokers, nil

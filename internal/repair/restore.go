@@ -1,0 +1,126 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// restoreMetadata replaces a controller's log by the newest intact copy, if that is safe.
+func (p *partition) restoreMetadata(ctx context.Context, r *replica, voters []int32) bool {
+	var source *replica
+	var image *evidence.Cluster
+	for _, o := range p.replicas {
+		if c := p.intactImage(o); c != nil && o != r && (image == nil || c.NewerThan(image)) {
+			source, image = o, c
+		}
+	}
+	why := "no node has an intact copy"
+	if source != nil {
+		why = p.outdates(image, slices.ContainsFunc(voters, func(node int32) bool { return node != r.Node && !p.spoiled(node) }))
+	}
+	if why != "" {
+		p.askMetadata(r, "the controller's metadata log is damaged or missing, and "+why, false)
+		return false
+	}
+	files := cmp.Or(source.listing, source.fetched)
+	if source.listing == nil && !p.arrived(ctx, source) {
+		p.block(p.fetchMetadata(r, source))
+		return false
+	}
+	step := &Step{Kind: RestoreMetadata, Sources: []string{files.Path}, Text: fmt.Sprintf("replace it by the copy of node %d, the newest intact one", source.Node)}
+	step.changes = []journal.Change{journal.Put(r.Path, files.FS().Actual(files.Path))}
+	for _, e := range files.Files() {
+		step.Bytes += e.Stored
+	}
+	for _, span := range inventory.Between(image.LastOffset+1, min(r.Reached(), r.Limit)) {
+		p.plan.Losses = append(p.plan.Losses, &Loss{p.name.String(), span, p})
+	}
+	r.replaced = true
+	p.addStep(r, step)
+	return true
+}
+
+// intactImage returns the content of a node's copy, or nil if anything is wrong with it.
+func (p *partition) intactImage(r *replica) *evidence.Cluster {
+	if b := p.plan.remote(r.Node); r.listing == nil && b.MetadataFiles != nil {
+		return b.Metadata.Cluster(r.Path, b.ClusterID, b.Node)
+	}
+	if r.dir == nil || r.found(needsAction) {
+		return nil
+	}
+	if c, _ := p.plan.store.Copy(r.dir.Says.Listing); c != nil && c.Whole {
+		return c
+	}
+	return nil
+}
+
+// arrived reports whether all files of a copy on another machine were fetched intact.
+func (p *partition) arrived(ctx context.Context, source *replica) bool {
+	b := p.plan.remote(source.Node)
+	if source.fetched == nil || len(source.Remote) > 0 || !slices.Equal(filesOf(source.fetched), b.MetadataFiles) {
+		return false
+	}
+	c, err := evidence.Replay(ctx, source.fetched)
+	return err == nil && c.Whole && c.LastOffset == b.Metadata.Offset && !source.fetched.Quorum().Damaged()
+}
+
+func (p *partition) fetchMetadata(r, source *replica) *Decision {
+	d := &Decision{Kind: Fetch, Path: r.Path, Offsets: -1, brief: "fetch the metadata log from " + source.title(),
+		Stake: "the controller's metadata log is damaged or missing, and " + source.title() + " has the newest intact copy"}
+	from, to := filepath.ToSlash(source.Path), path.Join("FETCHED", text.Int(source.Node))
+	for _, f := range p.plan.remote(source.Node).MetadataFiles {
+		d.Fetch = append(d.Fetch, RemoteSegment{source.Node, path.Join(from, f.Name), f.Size})
+	}
+	commands := []advice.Command{advice.Run("mkdir", "-p", to), advice.Run("scp", "-r", fmt.Sprintf("BROKER%d:%s", source.Node, from), to)}
+	apply := p.plan.Command("", advice.Literal("--from"), advice.Placeholder("FETCHED"))
+	d.Choices = []advice.Step{advice.Change(d.brief+", then repair", append(commands, apply.Commands...)...)}
+	return d
+}
+
+// outdates returns why a copy may be too old for a controller, or "".
+func (p *partition) outdates(image *evidence.Cluster, voterIntact bool) string {
+	for _, b := range image.SortedBrokers() {
+		if !voterIntact && p.plan.remote(b.ID) == nil && !slices.ContainsFunc(p.plan.report.Dirs, func(d *status.LogDir) bool { return d.Says.Node() == b.ID && !d.Says.Live }) {
+			return fmt.Sprintf("broker %d may have a newer copy", b.ID)
+		}
+	}
+	for _, d := range p.plan.report.Dirs {
+		for _, ref := range d.Says.Listing.Partitions {
+			if ref.Dir.Marker != logdir.NoMarker || ref.Dir.IsMetadata() || clusterID(d.Says.Listing) != p.cluster {
+				continue
+			}
+			listing, _ := ref.Open()
+			if !slices.Contains(assignedIn(image, ref.Dir.Topic, listing.TopicID().Value, ref.Dir.Partition), d.Says.Node()) {
+				return fmt.Sprintf("the newest intact copy doesn't know %s", ref.Path)
+			}
+		}
+	}
+	for _, b := range p.plan.options.Remote {
+		for _, r := range b.Replicas {
+			if r.Topic != logdir.MetadataTopic && len(r.Segments) > 0 && !slices.Contains(assignedIn(image, r.Topic, r.TopicID, r.Partition), b.Node) {
+				return fmt.Sprintf("the newest intact copy doesn't know %s on broker %d", r.Path, b.Node)
+			}
+		}
+	}
+	return ""
+}
+
+func assignedIn(image *evidence.Cluster, name string, id statefile.UUID, number int32) []int32 {
+	if topic := image.Topic(name, id); topic != nil && topic.Partitions[number] != nil {
+		return topic.Partitions[number].Replicas
+	}
+	return nil
+}
