@@ -1,94 +1,141 @@
-// Command bench writes a large partition for benchmarks, in Kafka's format: a few
-// batches, repeated with rising offsets and timestamps, and the indexes that a
-// recovery would write for them.
+// Command bench builds log dirs of the shapes that brokers have, runs kafsck on them, and
+// prints the tables of docs/performance.md:
 //
-//	go run ./internal/dev/bench -size 1000000000 -batch 16384 -codec none DIR
+//	go run ./internal/dev/bench [-against EARLIER-KAFSCK] [-kafka kafka-dump-log.sh]
 //
-// With -partitions N it writes a log dir of N such partitions, which share their
-// content by hard links: N times the bytes to read, with the disk space of one.
-//
-// See docs/performance.md.
+// It needs 3 GB in the temporary directory. With -dir the log dirs are kept.
 package main
 
 import (
+	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
+	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
 
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
+	"github.com/kafsck/kafsck/internal/text"
 )
-
-var codecs = map[string]batchtest.Codec{
-	"none": batchtest.None, "gzip": batchtest.Gzip, "snappy": batchtest.Snappy,
-	"lz4": batchtest.Lz4, "zstd": batchtest.Zstd,
-}
 
 func main() {
 	log.SetFlags(0)
-	size := flag.Int64("size", 1_000_000_000, "bytes of the log")
-	batch := flag.Int("batch", 16<<10, "bytes of a batch before compression")
-	name := flag.String("codec", "none", "none, gzip, snappy, lz4 or zstd")
-	partitions := flag.Int("partitions", 1, "partitions with the same content")
+	var b bench
+	flag.StringVar(&b.dir, "dir", "", "keep the log dirs in this directory, and use those that are there")
+	flag.StringVar(&b.kafsck, "kafsck", "", "the program to measure (default: build it)")
+	flag.StringVar(&b.against, "against", "", "an earlier kafsck to measure beside it")
+	flag.StringVar(&b.kafka, "kafka", "", "the path of kafka-dump-log.sh")
+	flag.StringVar(&b.only, "only", "", "only the inputs whose title contains this")
+	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
+	shape := flag.String("build", "", "only build this shape into -dir")
+	n := flag.Int("n", 1000, "with -build: its size")
+	decode := flag.String(franz, "", "only decode this log with franz-go")
 	flag.Parse()
-	codec, ok := codecs[*name]
-	if !ok || flag.NArg() != 1 {
-		log.Fatal("usage: bench [-size N] [-batch N] [-codec NAME] [-partitions N] DIR")
+	var err error
+	switch {
+	case *decode != "":
+		err = decodeWithFranz(*decode)
+	case *shape == "":
+		err = b.run()
+	case shapes[*shape] == nil || b.dir == "":
+		err = fmt.Errorf("-build needs -dir, and one of %v", slices.Sorted(maps.Keys(shapes)))
+	default:
+		err = shapes[*shape](b.dir, *n)
 	}
-	if err := write(flag.Arg(0), batchtest.Uniform(*size, *batch, codec)); err != nil {
+	if err != nil {
 		log.Fatal(err)
-	}
-	for n := 1; n < *partitions; n++ {
-		if err := link(partition(flag.Arg(0), 0), partition(flag.Arg(0), n)); err != nil {
-			log.Fatal(err)
-		}
 	}
 }
 
-func partition(dir string, n int) string { return filepath.Join(dir, fmt.Sprintf("bench-%d", n)) }
+type bench struct {
+	dir, only                    string
+	self, kafsck, against, kafka string // programs
+	verbose                      bool
+}
 
-// link makes a directory with the same files.
-func link(from, to string) error {
-	if err := os.MkdirAll(to, 0o755); err != nil {
+func (b *bench) run() (err error) {
+	if b.self, err = os.Executable(); err != nil {
 		return err
 	}
-	files, err := os.ReadDir(from)
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		if err := os.Link(filepath.Join(from, f.Name()), filepath.Join(to, f.Name())); err != nil {
+	if b.dir == "" {
+		if b.dir, err = os.MkdirTemp("", "kafsck-bench"); err != nil {
 			return err
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
+	}
+	if b.kafsck == "" {
+		b.kafsck = filepath.Join(b.dir, "kafsck")
+		if out, err := exec.Command("go", "build", "-o", b.kafsck, "github.com/kafsck/kafsck").CombinedOutput(); err != nil {
+			return fmt.Errorf("go build: %w\n%s", err, out)
+		}
+	}
+	return errors.Join(b.printWorkloads(), b.printGrowths())
+}
+
+// label leaves the paths out of a command line.
+func label(line string) string {
+	return "`" + regexp.MustCompile(` (--files )?[A-Z].*| --offset.*| --timestamp.*`).ReplaceAllString(line, "") + "`"
+}
+
+func (b *bench) printWorkloads() error {
+	fmt.Println("|input|command|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|")
+	for _, w := range workloads {
+		title := w.title
+		for _, line := range w.lines {
+			if !strings.Contains(w.title, b.only) || strings.HasPrefix(line, kafka) && b.kafka == "" {
+				continue
+			}
+			programs := [][]string{{b.kafsck}}
+			name, args, _ := strings.Cut(line, " ")
+			if other, ok := map[string][]string{cat: {cat}, franz: {b.self, "-" + franz}, kafka: {b.kafka}}[name]; ok {
+				programs[0] = other
+			} else if args = line; b.against != "" {
+				programs = append(programs, []string{b.against})
+			}
+			costs, err := b.best(w.input, args, 2*time.Second, programs...)
+			if err != nil {
+				return err
+			}
+			ratio := ""
+			if len(costs) > 1 {
+				ratio = fmt.Sprintf("%.2f", costs[0].cpu.Seconds()/costs[1].cpu.Seconds())
+			}
+			fmt.Printf("|%s|%s|%.2f|%d|%s|\n", title, label(line), costs[0].cpu.Seconds(), costs[0].memory>>20, ratio)
+			title = ""
 		}
 	}
 	return nil
 }
 
-// write puts a partition bench-0 into dir.
-func write(dir string, repeat *batchtest.Repeat) (err error) {
-	dir = partition(dir, 0)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	offsets, times := repeat.RebuiltIndexes(4096)
-	for suffix, data := range map[string][]byte{
-		".index":     batchtest.AppendIndex(nil, 0, offsets...),
-		".timeindex": batchtest.AppendTimeIndex(nil, 0, times...),
-	} {
-		if err := os.WriteFile(filepath.Join(dir, batchtest.FileName(0, suffix)), data, 0o600); err != nil {
-			return err
+func (b *bench) printGrowths() error {
+	const enough = 300 * time.Millisecond
+	fmt.Println("\n|input|worst CPU to a tenth of it|most MiB|\n|---|---|---|")
+	for _, g := range growths {
+		if !strings.Contains(g.title, b.only) {
+			continue
 		}
-	}
-	f, err := os.Create(filepath.Join(dir, batchtest.FileName(0, ".log")))
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if closed := f.Close(); err == nil {
-			err = closed
+		var steepest, largest string
+		ratio, memory := 0.0, int64(0)
+		for _, line := range g.lines {
+			tenth, err1 := b.best(input{g.shape, g.n / 10}, line, enough/2, []string{b.kafsck})
+			whole, err2 := b.best(g.input, line, enough, []string{b.kafsck})
+			if err := cmp.Or(err1, err2); err != nil {
+				return err
+			}
+			if r := whole[0].cpu.Seconds() / tenth[0].cpu.Seconds(); r > ratio {
+				ratio, steepest = r, line
+			}
+			if whole[0].memory > memory {
+				memory, largest = whole[0].memory, line
+			}
 		}
-	}()
-	_, err = repeat.WriteTo(f)
-	return err
+		fmt.Printf("|%s %s|%.1f, %s|%d, %s|\n", text.Number(g.n), g.title, ratio, label(steepest), memory>>20, label(largest))
+	}
+	return nil
 }

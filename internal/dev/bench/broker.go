@@ -1,0 +1,107 @@
+package main
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// broker is the log dir of node 1, whose partitions all have the same content.
+type broker struct {
+	topic      string // "t" if empty
+	partitions int    // 1 if 0
+	segments   []*batchtest.Segment
+	killed     bool
+	noOps      int // records of an idle controller, which writes two a second
+}
+
+var topicID, directoryID, clusterID = [16]byte{16, 1}, [16]byte{16, 2}, [16]byte{16, 3}
+
+func (b broker) write(root string) error {
+	b.topic, b.partitions = cmp.Or(b.topic, "t"), max(1, b.partitions)
+	d := batchtest.LogDir{NodeID: 1, ClusterID: batchtest.UUID(clusterID), DirectoryID: directoryID, Clean: !b.killed}
+	for n := range b.partitions {
+		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: b.topic, Number: n, TopicID: topicID, Segments: b.segments})
+	}
+	err := d.Write(root)
+	active := b.segments[len(b.segments)-1].Layout.BaseOffset
+	for _, p := range d.Partitions {
+		if stem := filepath.Join(root, p.Dir(), batchtest.FileName(active, "")); b.killed {
+			err = errors.Join(err, os.Truncate(stem+".index", 10<<20), os.Truncate(stem+".timeindex", 10<<20/12*12))
+		}
+	}
+	if err == nil {
+		_, err = b.metadata().Write(root)
+	}
+	return err
+}
+
+// metadata returns the metadata log, with a snapshot for each hour.
+func (b broker) metadata() *batchtest.Partition {
+	const noOpsAnHour = 7200
+	state := b.records()
+	p := &batchtest.Partition{Topic: "__cluster_metadata", TopicID: [16]byte{15: 1}, Files: map[string][]byte{
+		"quorum-state": []byte(`{"clusterId":"","leaderId":100,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":100}],"data_version":0}`),
+	}}
+	end := len(state) + b.noOps
+	p.Segments = rolled(end, end, func(offset int64) batchtest.Batch {
+		value := metadataRecord(noOpRecord, 0)
+		if offset < int64(len(state)) {
+			value = state[offset]
+		}
+		return batchtest.NewBatch(offset, firstTime+offset, batchtest.Record{Value: value}).WithEpoch(1)
+	})
+	snapshot := batchtest.NewSegment(0, batchtest.KRaftCheckpoint(1, firstTime, state)...).Data
+	for offset := end - noOpsAnHour/2; offset > len(state); offset -= noOpsAnHour {
+		p.Files[fmt.Sprintf("%020d-%010d.checkpoint", offset, 1)] = snapshot
+	}
+	return p
+}
+
+// The types of metadata records.
+const (
+	topicRecord        = 2
+	partitionRecord    = 3
+	configRecord       = 4
+	featureLevelRecord = 12
+	noOpRecord         = 20
+)
+
+// records describe a cluster with the broker's topic, which is kept for ever.
+func (b broker) records() [][]byte {
+	const topicResource, none = byte(2), byte(1)
+	compact := func(s string) []byte { return append([]byte{byte(len(s) + 1)}, s...) }
+	records := [][]byte{
+		metadataRecord(featureLevelRecord, 0, compact("metadata.version"), int16(21)),
+		metadataRecord(topicRecord, 0, compact(b.topic), topicID),
+		metadataRecord(configRecord, 0, topicResource, compact(b.topic), compact("retention.ms"), compact("-1")),
+	}
+	onlyNode1 := fields(byte(2), int32(1))
+	for n := range int32(b.partitions) {
+		// Replicas, in sync, removing, adding, leader, leader epoch, partition epoch.
+		records = append(records, metadataRecord(partitionRecord, 0, n, topicID, onlyNode1, onlyNode1, none, none, int32(1), int32(0), int32(0)))
+	}
+	return records
+}
+
+func metadataRecord(kind, version byte, values ...any) []byte {
+	const frameVersion, noTags = 1, 0
+	return slices.Concat([]byte{frameVersion, kind, version}, fields(values...), []byte{noTags})
+}
+
+// fields encodes numbers of a fixed size, and bytes.
+func fields(values ...any) (data []byte) {
+	for _, value := range values {
+		var err error
+		if data, err = binary.Append(data, binary.BigEndian, value); err != nil {
+			panic(err)
+		}
+	}
+	return data
+}

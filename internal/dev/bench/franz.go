@@ -1,0 +1,47 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// decodeWithFranz verifies and decodes a log as a consumer does, in fetches of 1 MiB.
+func decodeWithFranz(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	buffer, decompressor := make([]byte, 1<<20), kgo.DefaultDecompressor()
+	for position := int64(0); ; {
+		n, err := f.ReadAt(buffer, position)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if n == 0 {
+			return nil
+		}
+		response := kmsg.NewFetchResponseTopicPartition()
+		response.RecordBatches = buffer[:wholeBatches(buffer[:n])]
+		fetched, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{}, &response, decompressor, nil)
+		if fetched.Err != nil || len(fetched.Records) == 0 {
+			return errors.Join(fetched.Err, fmt.Errorf("%s: no records at position %d", path, position))
+		}
+		position += int64(len(response.RecordBatches))
+	}
+}
+
+func wholeBatches(data []byte) (end int64) {
+	var b recordbatch.Batch
+	for recordbatch.LikelyHeader(&b, data[end:], end) && b.EndPosition() <= int64(len(data)) {
+		end = b.EndPosition()
+	}
+	return end
+}

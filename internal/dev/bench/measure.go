@@ -1,0 +1,72 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// cost is what one process took.
+type cost struct {
+	cpu    time.Duration // user and system
+	memory int64         // peak, in bytes
+}
+
+const mostRuns = 5
+
+// best lets programs take turns on an input until enough CPU time is spent. It returns
+// the least time and the most memory of each.
+func (b *bench) best(in input, line string, enough time.Duration, programs ...[]string) ([]cost, error) {
+	root, err := b.built(in)
+	if err != nil {
+		return nil, err
+	}
+	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(programs))
+	for run := 0; run < mostRuns && enough > 0; run++ {
+		for i, program := range programs {
+			c, code, err := b.once(program, line, root)
+			if err != nil || !answered(in, line, code) {
+				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", program[0], line, root, code))
+			}
+			costs[i], enough = cost{min(costs[i].cpu, c.cpu), max(costs[i].memory, c.memory)}, enough-c.cpu
+		}
+	}
+	if b.verbose {
+		log.Printf("%s: %s: %.2f s, %d MiB", in, line, costs[0].cpu.Seconds(), costs[0].memory>>20)
+	}
+	return costs, nil
+}
+
+func (b *bench) once(program []string, line, root string) (c cost, code int, err error) {
+	scratch, err := os.MkdirTemp(b.dir, "out")
+	if err != nil {
+		return c, 0, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+	process := exec.Command(program[0], slices.Concat(program[1:], arguments(line, root, filepath.Join(scratch, "out")))...)
+	if err := process.Run(); process.ProcessState == nil {
+		return c, 0, err
+	}
+	state := process.ProcessState
+	return cost{state.UserTime() + state.SystemTime(), peakMemory(state)}, state.ExitCode(), nil
+}
+
+// built returns the log dir of an input. Another process builds it, because a child
+// inherits the peak memory of its parent.
+func (b *bench) built(in input) (string, error) {
+	root := filepath.Join(b.dir, in.String())
+	if _, err := os.Stat(root); err == nil {
+		return root, nil
+	}
+	if out, err := exec.Command(b.self, "-build", in.shape, "-n", strconv.Itoa(in.n), "-dir", root+".new").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build %s: %w\n%s", in, err, out)
+	}
+	return root, os.Rename(root+".new", root)
+}

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// shapes build log dirs with the topic t. n is the number that the shape is about.
+var shapes = map[string]func(root string, n int) error{
+	"plain": large(batchtest.None), "lz4": large(batchtest.Lz4), "zstd": large(batchtest.Zstd),
+	"singles":      func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
+	"producers":    func(root string, n int) error { return broker{segments: rolled(n, n, single(n))}.write(root) },
+	"transactions": func(root string, n int) error { return broker{segments: rolled(2*n, n, transaction)}.write(root) },
+	"segments":     func(root string, n int) error { return broker{segments: rolled(30*n, 30, single(8))}.write(root) },
+	"partitions":   func(root string, n int) error { return broker{segments: small(), partitions: n}.write(root) },
+	"killed": func(root string, n int) error {
+		return broker{segments: small(), partitions: n, killed: true}.write(root)
+	},
+	"metadata": func(root string, n int) error { return broker{segments: small(), noOps: n}.write(root) },
+	"commits": func(root string, n int) error {
+		return broker{topic: "__consumer_offsets", segments: rolled(n/10, n, commits)}.write(root)
+	},
+	"flipped": func(root string, n int) error {
+		segments := rolled(n, n, single(8))
+		segments[0].Data[segments[0].Layout.Batches[n/2].Position+100] ^= 1
+		return broker{segments: segments}.write(root)
+	},
+	"damages": func(root string, n int) error {
+		s, next := batchtest.NewSegment(0), single(8)
+		for offset := range int64(n) {
+			s.Add(next(offset), batchtest.Raw{0xff})
+		}
+		return broker{segments: []*batchtest.Segment{s}}.write(root)
+	},
+}
+
+// firstTime is the timestamp of offset 0; each offset is a millisecond later.
+const firstTime = 1_790_000_000_000
+
+// large builds a partition without a log dir: n bytes in batches of 16 KiB.
+func large(codec batchtest.Codec) func(root string, n int) error {
+	return func(root string, n int) error {
+		content := batchtest.Uniform(int64(n), 16<<10, codec)
+		offsets, times := content.RebuiltIndexes(4096)
+		path := func(suffix string) string { return filepath.Join(root, "t-0", batchtest.FileName(0, suffix)) }
+		if err := os.MkdirAll(filepath.Join(root, "t-0"), 0o755); err != nil {
+			return err
+		}
+		f, err := os.Create(path(".log"))
+		if err != nil {
+			return err
+		}
+		_, err = content.WriteTo(f)
+		return errors.Join(err, f.Close(),
+			os.WriteFile(path(".index"), batchtest.AppendIndex(nil, 0, offsets...), 0o600),
+			os.WriteFile(path(".timeindex"), batchtest.AppendTimeIndex(nil, 0, times...), 0o600))
+	}
+}
+
+// rolled returns n batches in segments of each.
+func rolled(n, each int, batch func(offset int64) batchtest.Batch) (segments []*batchtest.Segment) {
+	offset := int64(0)
+	for i := range n {
+		if i%each == 0 {
+			segments = append(segments, batchtest.NewSegment(offset))
+		}
+		b := batch(offset)
+		segments[len(segments)-1].Add(b)
+		offset = b.LastOffset() + 1
+	}
+	return segments
+}
+
+// small is a partition of 30 kB.
+func small() []*batchtest.Segment { return rolled(180, 60, single(8)) }
+
+func event(offset int64) batchtest.Batch {
+	return batchtest.NewBatch(offset, firstTime+offset, batchtest.KV(fmt.Sprintf("user-%06d", offset%1000),
+		fmt.Sprintf(`{"id":"%016x","type":"page_view","page":"/items/%05d","status":"ok"}`, offset*0x9e3779b97f, offset*7919%100_000)))
+}
+
+// single gives batches of one record, from idempotent producers that take turns.
+func single(producers int) func(offset int64) batchtest.Batch {
+	return func(offset int64) batchtest.Batch {
+		return event(offset).WithProducer(1000+offset%int64(producers), 0, int32(offset/int64(producers)))
+	}
+}
+
+// transaction gives transactions of one record, of which one in ten aborts.
+func transaction(offset int64) batchtest.Batch {
+	if offset%2 == 1 {
+		return batchtest.Marker(offset, firstTime+offset, 1000, 0, offset%20 != 1, 0)
+	}
+	return event(offset).WithProducer(1000, 0, int32(offset/2)).WithAttributes(batchtest.AttrTransactional)
+}
+
+// commits gives offset commits of ten partitions each, from a thousand groups.
+func commits(offset int64) batchtest.Batch {
+	group := fmt.Appendf(nil, "group-%d", offset/10%1000)
+	records := make([]batchtest.Record, 10)
+	for i := range int32(len(records)) {
+		records[i] = batchtest.Record{OffsetDelta: i,
+			Key:   fields(int16(1), int16(len(group)), group, int16(1), byte('t'), i),
+			Value: fields(int16(3), offset, int32(0), int16(0), int64(firstTime))}
+	}
+	return batchtest.NewBatch(offset, firstTime+offset, records...)
+}
