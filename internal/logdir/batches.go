@@ -53,6 +53,8 @@ type ScanOptions struct {
 	Logs []Entry
 	// From allows to skip what lies before this offset. Some earlier batches may come.
 	From int64
+	// OnlyFrom allows to skip what follows the batch with that offset, too.
+	OnlyFrom bool
 	// Headers leaves out the records, and checksums where the framing is beyond doubt.
 	Headers bool
 	// Begin, if not nil, is called before the batches of each file.
@@ -92,6 +94,9 @@ func (v *View) scan(log *Entry, o *ScanOptions, yield func(*recordbatch.Batch, e
 	if log.File.Kind == KindLog {
 		options.Base, options.From = max(0, log.File.BaseOffset), v.SegmentOf(log).Position(f, size, o.From)
 	}
+	if o.OnlyFrom {
+		options.To = endOfBatch(f, size, options.From, o.From)
+	}
 	scanner := recordbatch.NewScanner(ratelimit.Until(v.ctx, f), size, options)
 	batches := scanner.Batches
 	if o.Headers {
@@ -112,6 +117,17 @@ func (v *View) scan(log *Entry, o *ScanOptions, yield func(*recordbatch.Batch, e
 		}
 	}
 	return true
+}
+
+// endOfBatch returns where the batch with an offset ends, or size if the headers from a
+// position on don't lead to it.
+func endOfBatch(log io.ReaderAt, size, position, offset int64) int64 {
+	for b, err := range recordbatch.Headers(log, size, position) {
+		if err == nil && b.LastOffset() >= offset {
+			return b.EndPosition()
+		}
+	}
+	return size
 }
 
 // Position returns from where to scan the segment's log for an offset. That is 0, unless

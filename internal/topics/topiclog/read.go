@@ -62,7 +62,7 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 			r.File(*log)
 		}
 	}
-	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, From: r.From, Begin: begin}) {
+	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
