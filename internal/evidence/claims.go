@@ -13,9 +13,6 @@ import (
 // indexed returns the evidence from a segment's indexes for offsets after the
 // end of its log. Only an index that is otherwise sound is evidence.
 func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
-	if s.Log != nil && a.closedAt(end.Next) {
-		return nil
-	}
 	var claims []finding.Claim
 	claim := func(e *logdir.Entry, offset int64) {
 		claims = append(claims, finding.Claim{File: e.Path, Says: fmt.Sprintf("an entry for offset %d", offset), LastOffset: offset})
@@ -40,20 +37,25 @@ func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
 // past the end of the log.
 func (a *account) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
 	a.open(s.Index, func(r io.ReaderAt, size int64) {
+		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		ask := func(log io.ReaderAt, _ int64) {
-			offset, ok = indexcheck.OffsetPast(indexfile.NewOffsetReader(r, size, s.BaseOffset), log, end.Position, end.Next)
+			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.Next)
 		}
 		if end.Position == 0 {
 			ask(nil, 0)
-		} else {
-			a.open(s.Log, ask)
+			return
+		}
+		if a.open(s.Log, ask); ok && a.closedAt(end.Next) {
+			first, err := entries.Entry(0)
+			ok = err == nil && int64(first.Position) < end.Position
 		}
 	})
 	return offset, ok
 }
 
 // closedAt reports whether the broker stopped cleanly with the log ending at
-// this offset. That outweighs an index, which may be of another segment.
+// this offset. That outweighs an index without an entry in the log, which may
+// be that of another segment.
 func (a *account) closedAt(next int64) bool {
 	flushed, ok := a.p.Checkpointed(logdir.KindRecoveryPoints)
 	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()
