@@ -211,7 +211,13 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	case v.Code() != ExitOK:
 		return advice.Step{}
 	case o.InPlace && v.written > 0:
-		return advice.Do("start the broker")
+		paths := v.Paths
+		if v.partitions == 1 {
+			paths = []string{v.partition}
+		} else if len(paths) == 0 { // those of --config
+			paths = []string{logdir.Parent(v.partition)}
+		}
+		return advice.Do("check again before the broker starts", advice.Kafsck("status").Paths(paths...))
 	case v.needed == 0:
 		return advice.Do("nothing: no index is damaged")
 	case v.Packed:

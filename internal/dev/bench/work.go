@@ -62,7 +62,7 @@ var workloads = []struct {
 var onLogDirs = []string{
 	"status --quick DIR", "status --full DIR", "sanity-check DIR", "recovery DIR", "repair DIR", "report DIR --out OUT.tar.gz",
 	"dump DIR", "index DIR", "index --simulate 4096 DIR", "lookup --timestamp 1890000000000 PART",
-	"transactions DIR", "cluster DIR", "compare PART PART", "scrub DIR --rate-limit 100GB/s --state OUT", "usage DIR",
+	"transactions DIR", "cluster DIR", "compare PART PART", "scrub DIR --bytes 1TB --rate-limit 100GB/s --state OUT", "usage DIR",
 	"rebuild-index --all DIR", "rebuild-metadata DIR", "salvage DIR --out-dir OUT",
 }
 
