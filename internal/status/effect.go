@@ -155,8 +155,10 @@ func (r *Replica) remains(f *finding.Finding) bool {
 func (r *Replica) stopsAt(f *finding.Finding) bool {
 	says := r.Dir.Says
 	switch f.Code {
-	case finding.PartitionDuplicate, finding.QuorumStateMalformed, finding.OwnerMismatch:
-		return f.Severity == finding.Error
+	case finding.PartitionDuplicate, finding.QuorumStateMalformed:
+		return true
+	case finding.OwnerMismatch:
+		return f.Severity == finding.Error && (f.Count() > 1 || !r.usedLater(f))
 	case finding.TopicIDMismatch:
 		return r.Account.Topic != nil && r.Account.Topic.Name != r.Name.Topic
 	case finding.KRaftCheckpointMalformed:
@@ -168,6 +170,16 @@ func (r *Replica) stopsAt(f *finding.Finding) bool {
 		return says.Broker.Role != evidence.RoleBroker
 	}
 	return f.Code == finding.RecordUndecodable && r.Name.IsMetadata()
+}
+
+// usedLater reports whether a clean start comes up without writing to the file of a finding.
+// The log dir fails at the first lookup by time, or when a segment is rolled.
+func (r *Replica) usedLater(f *finding.Finding) bool {
+	if !r.Dir.Clean || r.Name.IsMetadata() {
+		return false
+	}
+	name := logdir.ParseName(filepath.Base(f.File))
+	return name.Kind == logdir.KindTimeIndex && r.Partition.Next(name.BaseOffset) >= 0 || f.File == r.Path && r.Dir.Says.Broker.Mode == evidence.ZooKeeper
 }
 
 // mends reports whether the start removes damage, or never reads it. What it loses on the
