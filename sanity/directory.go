@@ -50,8 +50,9 @@ func (c *checker) around(ctx context.Context, dir *logdir.Dir) *unitResult {
 	for _, issue := range dir.Issues {
 		d.report.issue(issue, dir.Running())
 	}
-	d.names(c.reads)
-	fit := c.store.DirEvidence(dir).Fit()
+	says := c.store.DirEvidence(dir)
+	d.names(c.reads, says.OnlyMetadata())
+	fit := says.Fit()
 	for _, f := range fit.Faults {
 		if f.Code != finding.MetaPropertiesConflict || !c.options.Apart || c.surveying {
 			d.report.add(f)
@@ -86,7 +87,7 @@ func (d *dirCheck) identity(c *checker) {
 	reads.metaProperties(d)
 }
 
-func (d *dirCheck) names(reads *release) {
+func (d *dirCheck) names(reads *release, onlyMetadata bool) {
 	for i := range d.dir.Leftovers {
 		e := &d.dir.Leftovers[i]
 		f := finding.At(finding.FileLeftover, e.Path)
@@ -97,7 +98,9 @@ func (d *dirCheck) names(reads *release) {
 		f := finding.At(finding.FileName, d.dir.UnknownDirs[i].Path)
 		f.Message = "the name of the directory is not TOPIC-PARTITION"
 		f.Broker = "the broker does not start: the name isn't valid for a partition"
-		if d.dir.MetaProperties != nil { // otherwise these may be files that somebody collected
+		if onlyMetadata {
+			f.Severity, f.Broker = finding.Info, "ignored: only the metadata log is loaded from here"
+		} else if d.dir.MetaProperties != nil { // otherwise these may be files that somebody collected
 			f.Severity = finding.Error
 		}
 		d.report.add(f)

@@ -107,6 +107,10 @@ func (p *partitionCheck) addOnce(f finding.Finding) {
 	}
 }
 
+// mostDecoded is the size of a coordinator's partition, in bytes, up to which a quick check
+// decodes keys and values too. That takes ten times as long as the checksums.
+const mostDecoded = 4 << 20
+
 // coordinator reads a partition as its coordinator does after a start
 // (CoordinatorLoaderImpl, TransactionStateManager.loadTransactionMetadata).
 func (p *partitionCheck) coordinator(v *logdir.View) {
@@ -132,6 +136,13 @@ func (p *partitionCheck) coordinator(v *logdir.View) {
 			}
 		},
 	}}
+	var size int64
+	for _, log := range v.Logs() {
+		size += log.Size
+	}
+	if p.c.survey.Quick && size > mostDecoded {
+		reader.Record = nil
+	}
 	if err := reader.Read(p.ctx, v, v.Logs()); err != nil && p.c.survey.Quick {
 		p.report.unreadable(p.p.Path, -1, err)
 	}

@@ -64,7 +64,7 @@ func (b *Opened) Status() (*status.Screen, error) {
 	if b.Manifest.Target == "log-dir" && !slices.ContainsFunc(b.Manifest.Members, func(m Member) bool { return m.Name == statusName }) {
 		return b.derivedStatus()
 	}
-	screen := &status.Screen{Object: status.Object{BrokerID: -1, LastWrite: -1, Full: true}}
+	screen := &status.Screen{Object: status.Object{BrokerID: -1, LastWrite: -1, Full: true, LogDirs: []status.DirObject{}, Unseen: []int32{}, Doubts: []status.Objection{}}}
 	for line, err := range b.lines(statusName) {
 		if err != nil {
 			return nil, err

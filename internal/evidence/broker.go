@@ -178,3 +178,13 @@ func (c *Cluster) voterIDs() (ids []int32) {
 	}
 	return ids
 }
+
+// OnlyMetadata reports whether the directory is a controller's, or a metadata.log.dir of its
+// own. Nobody loads partitions from it, so other directories in it do no harm.
+func (d *Dir) OnlyMetadata() bool {
+	b := &d.Broker
+	if b.Configured && b.Mode == KRaft {
+		return slices.Equal(b.Config.Roles(), []string{"controller"}) || !slices.ContainsFunc(b.Config.LogDirs, func(path string) bool { return isAt(d.Listing, path) })
+	}
+	return len(d.Listing.Partitions) == 1 && d.Listing.Has(logdir.MetadataTopic, 0) && !used(d.Listing) && d.Cluster != nil && len(d.Cluster.Brokers) > 0
+}

@@ -12,10 +12,13 @@
 //	account, err := store.Evidence(partition).Partition(partition, evidence.Known{})
 //	account.Missing, account.Fate, account.Findings …
 //
-// Only the ends of logs are read, and not even these if the caller knows them.
+// Only the ends of logs are read.
 //
 // Data that Kafka deletes on purpose is not a loss: the offsets below the log
 // start (retention, DeleteRecords), gaps left by compaction, and records that a
 // follower truncated. Old entries in an index of full size may still have the
 // offsets of the latter.
+//
+// Dir.Fit holds a log dir against the broker that starts on it: its user, ids,
+// mode, disks and release.
 package evidence

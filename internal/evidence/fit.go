@@ -37,6 +37,7 @@ func (d *Dir) Fit() Fit {
 		f.voterID()
 		f.missingDisk()
 		f.metadataPlace()
+		f.unknownRecords()
 	}
 	if f.mode() && !d.Live {
 		f.metadataLog()

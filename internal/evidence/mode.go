@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -97,7 +98,19 @@ func bootstrapsTopics(d *logdir.Dir) bool {
 	return false
 }
 
-// Since 4.0, LogConfig refuses smaller segments (KIP-1030). No other limit of a topic's
+// unknownRecords doubts a metadata log with types of records that its metadata.version
+// doesn't have (MetadataRecordSerde). Confluent Server has types and features of its own.
+func (f *fit) unknownRecords() {
+	path := filepath.Join(f.Path, MetadataDir)
+	for _, c := range f.setup.Clusters {
+		level, vendor := c.Features["metadata.version"], c.Features["confluent.metadata.version"]
+		if c.Path == path && f.Broker.Mode == KRaft && c.Whole && c.Skipped > 0 && vendor == 0 && level > 0 && level <= kafkaversion.Latest.MetadataLevel() {
+			f.report(false, finding.RecordUndecodable, path, noStart, "%s has %s that Apache Kafka can't read", path, text.Count(c.Skipped, "record"))
+		}
+	}
+}
+
+// Since 4.1, LogConfig refuses smaller segments (KAFKA-19080). No other limit of a topic's
 // config differs between 3.9 and 4.4.
 const leastSegmentBytes = 1 << 20
 
@@ -110,7 +123,7 @@ func (f *fit) release() {
 	if level, ok := f.Cluster.Features["metadata.version"]; ok && !kafkaversion.ReadersOf(level).Has(v) {
 		f.report(f.Meta != nil, finding.ReleaseMismatch, f.Path, noStart, "Kafka %s can't use metadata.version %d, which is for releases %s", v.Name(), level, kafkaversion.ReadersOf(level))
 	}
-	if v.Before(4) {
+	if v.Before(4, 1) {
 		return
 	}
 	for _, c := range f.Cluster.SortedConfigs() {

@@ -37,27 +37,11 @@ func minInSync(replicas int) string {
 	return "2"
 }
 
-// levels are the metadata.version of releases that start from bootstrap.checkpoint,
-// by the release that introduced it (MetadataVersion). Later releases use that of
-// 3.9, although they support higher ones.
-var levels = []struct {
-	since kafkaversion.Version
-	level int16
-}{
-	{kafkaversion.Version{3, 9}, 21}, {kafkaversion.Version{3, 8}, 20}, {kafkaversion.Version{3, 7}, 19}, {kafkaversion.Version{3, 6}, 14},
-	{kafkaversion.Version{3, 5}, 11}, {kafkaversion.Version{3, 4}, 8}, {kafkaversion.Version{3, 3}, 7},
-}
-
 // withDirectories is the first metadata.version in which replicas have a log dir.
 const withDirectories = 17
 
 // levelOf returns the metadata.version for a release, 0 if it can't run without
-// ZooKeeper.
+// ZooKeeper. Later releases get that of 3.9, although they support higher ones.
 func levelOf(v kafkaversion.Version) int16 {
-	for _, l := range levels {
-		if !v.Before(l.since[:]...) {
-			return l.level
-		}
-	}
-	return 0
+	return min(v.MetadataLevel(), kafkaversion.Version{3, 9}.MetadataLevel())
 }

@@ -77,9 +77,10 @@ func (s *Report) dirOf(listing *logdir.Dir, path string) *LogDir {
 		s.BrokerID = -1
 	}
 	s.Dirs, s.Live = append(s.Dirs, d), s.Live || says.Live
-	// A controller writes no marker, and neither has a new disk one.
-	if listing == nil || slices.ContainsFunc(listing.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
-		s.Clean = s.Clean && d.Clean
+	// A controller writes no marker, and a new disk has none. A crash leaves .lock.
+	s.Clean = s.Clean && (d.Clean || listing != nil && listing.Lock == nil && (says.OnlyMetadata() || len(listing.Partitions) == 0))
+	if listing == nil && !s.options.Forecast {
+		s.Hold(Later, "no broker has used "+path+" as its log dir")
 	}
 	return d
 }
@@ -87,6 +88,9 @@ func (s *Report) dirOf(listing *logdir.Dir, path string) *LogDir {
 func (s *Report) addDir(u *sanity.Surveyed) {
 	d := s.dirOf(u.Dir, u.Path)
 	d.Judged, d.Refusal, d.doubts, d.absent = true, startup.Refusal(u.Dir), u.Doubts, u.Absent
+	if says := d.Says; says.OnlyMetadata() && says.Meta != nil {
+		d.Refusal = nil
+	}
 	s.Doubts = append(s.Doubts, u.Doubts...)
 	for _, f := range u.Findings {
 		if f.Code == finding.RecordsMissing {

@@ -189,6 +189,14 @@ var starts = []struct {
 	{"metadata record cut short", status.No, finding.RecordUndecodable, func(s *scene) {
 		s.write("data/"+evidence.MetadataDir+firstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.Record{Value: []byte{1, 2, 0, 9}})).Data))
 	}},
+	{"metadata record of no type", status.Later, finding.RecordUndecodable, func(s *scene) {
+		s.write("data/"+evidence.MetadataDir+firstLog, string(batchtest.NewSegment(0, batchtest.NewBatch(0, 1, batchtest.Record{Value: []byte{1, 99, 0, 0}})).Data))
+	}},
+	{"lost+found", status.No, finding.FileName, func(s *scene) { s.write("data/lost+found/1", "") }},
+	{"lost+found of a controller", status.Yes, "", func(s *scene) {
+		s.write("data/lost+found/1", "")
+		s.config(combined+"process.roles=controller", "data")
+	}},
 	{"partition of no topic", status.No, finding.MetadataReference, func(s *scene) { s.metadata(21, ordersOn(1)[1]) }},
 	{"commit cut short", status.Later, finding.RecordUndecodable, func(s *scene) {
 		s.ofZooKeeper()

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -82,12 +84,7 @@ func (s *Report) Decide() {
 
 // stopped reports whether no process holds any log dir of this one's broker.
 func (d *LogDir) stopped() bool {
-	for _, dir := range d.Says.Broker.Dirs {
-		if dir.Running() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(d.Says.Broker.Dirs, (*logdir.Dir).Running)
 }
 
 // Failing reports whether there is an error, or the broker may be unable to start.
@@ -124,7 +121,7 @@ func (p *Problem) hold() hold {
 	case p.Code == finding.PartitionDelete:
 		return hold{Later, fmt.Sprintf("the start deletes %s: save it if you need it", name)}
 	case p.Code == finding.StrayRecords:
-		return hold{Later, fmt.Sprintf("%s of %s are in a -stray directory", records, p.Partition[:len(p.Partition)-len(filepath.Ext(p.Partition))])}
+		return hold{Later, fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name)))}
 	}
 	return hold{Later, name + ": " + about.Title}
 }

@@ -1,6 +1,10 @@
 package ui
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/status"
+)
 
 // Exit codes. Scripts and CI jobs branch on them.
 const (
@@ -24,15 +28,7 @@ func WorseExit(a, b int) int {
 
 // ExitFor returns the exit code of work that could not be done or checked completely,
 // or that found damage.
-func ExitFor(unchecked, damage bool) int {
-	switch {
-	case unchecked:
-		return ExitFailed
-	case damage:
-		return ExitDamage
-	}
-	return ExitOK
-}
+func ExitFor(unchecked, damage bool) int { return status.ExitFor(unchecked, damage) }
 
 // Exit adds the outcome of a part of the run; the worst one counts.
 func (p *Printer) Exit(code int) { p.code = WorseExit(p.code, code) }
