@@ -13,7 +13,7 @@ import (
 
 func newRebuildMetadataCommand(global *globalOptions) *cobra.Command {
 	var outDir string
-	version := kafkaversion.Latest
+	var version kafkaversion.Version
 	return command{
 		use:   "rebuild-metadata [flags] PATH...",
 		short: "Restore the cluster's metadata when the controllers are lost",
@@ -40,12 +40,11 @@ If only some nodes have a damaged copy, use kafsck repair instead.`,
 		shared: withConfig,
 		flags: func(f *flagSet) {
 			f.path(&outDir, "out-dir", "write the metadata into this new or empty `DIR`")
-			f.release(&version, "kafka-version", "the `VERSION` of the controllers: without a copy, 3.9 and older get a bootstrap.checkpoint")
+			f.release(&version, "kafka-version", "the `VERSION` of the controllers: without a copy, 3.9 and older get a bootstrap.checkpoint").
+				shows(kafkaversion.Latest.String())
 		},
 		check: func(r *request) error {
-			if r.changed("kafka-version") {
-				r.Version = version
-			}
+			r.Version = version
 			return nil
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {

@@ -25,6 +25,9 @@ func BenchmarkOneRecordBatches(b *testing.B) {
 	}
 	b.SetBytes(log.Size())
 	for b.Loop() {
-		salvage(b, call{Paths: []string{dir}})
+		c := call{Paths: []string{dir}, Request: Request{OutDir: b.TempDir()}}
+		if err := c.run(b.Context(), nil, new(result).tell); err != nil {
+			b.Fatal(err)
+		}
 	}
 }

@@ -29,23 +29,17 @@ func keyOf(r *recordbatch.Record) key { return key(maphash.Bytes(keySeed, r.Key)
 func (p *pass) compact(c *candidate) (*candidate, error) {
 	kept, fills := c, false
 	for _, s := range p.streams {
-		switch t := &s.stance; {
-		case !p.cleaned(s, c.last) || t.kind == holds && t.records == c.records:
+		t := &s.stance
+		if !p.cleaned(s, c.last) || t.kind == holds && t.thinned == nil {
 			continue
-		case t.kind == skips:
-			kept = nil
-		case t.kind == passes:
-			lost, err := p.lostBetweenFiles(s, c)
-			if err != nil {
-				return nil, err
-			}
-			if !lost {
-				kept = nil
-			}
-		case t.thinned != nil && kept != nil && t.records < kept.records:
+		}
+		removed, err := p.removedByCleaner(s, c)
+		if err != nil {
+			return nil, err
+		}
+		if fills = true; removed && kept != nil && (t.thinned == nil || t.records < kept.records) {
 			kept = t.thinned
 		}
-		fills = true
 	}
 	if kept != c && p.compaction.needs(c, kept) {
 		kept = c

@@ -16,8 +16,11 @@
 // of place. Several streams are merged by offset. If they differ, the leader
 // epochs decide, as when a follower truncates its log to that of a leader. If
 // these don't decide, an undamaged batch wins, then the one that most replicas
-// have, then the replica that was named first. Memory depends on the size of
-// batches and the number of producers, not on the size of the logs.
+// have, then the replica that was named first. A pass then leaves out what
+// compaction or DeleteRecords removed, and adds markers in place of lost ones.
+// Where that depends on later batches, it reads ahead once. Memory depends on the
+// size of batches and the number of producers, and in a merge of compacted
+// replicas on the number of keys.
 //
 // # What it writes
 //

@@ -51,7 +51,7 @@ func LostMarkers(ctx context.Context, log iter.Seq2[Kept, error], holes []Hole, 
 	for _, p := range replicas {
 		all = append(all, Replica{partition: p, divergence: math.MaxInt64})
 	}
-	e := decide(n.end(end), all)
+	e := decide(n.end(end), newWitnesses(all))
 	return e.markers, e.undecided, ctx.Err()
 }
 
@@ -65,11 +65,8 @@ type endings struct {
 	taken     map[int64]bool // offsets given to markers whose own is unknown
 }
 
-func decide(found []*interrupted, replicas []Replica) *endings {
-	e := &endings{taken: map[int64]bool{}, withheld: map[int64][]span{}}
-	if len(found) > 0 {
-		e.witnesses = newWitnesses(replicas)
-	}
+func decide(found []*interrupted, w *witnesses) *endings {
+	e := &endings{witnesses: w, taken: map[int64]bool{}, withheld: map[int64][]span{}}
 	for _, t := range found {
 		e.decide(t)
 	}
@@ -168,7 +165,7 @@ func (e *endings) end(s *stretch, t *interrupted, then Outcome) Outcome {
 func (e *endings) free(s *stretch, taken map[int64]bool) (offset int64, ok bool) {
 	for _, h := range s.holes {
 		for offset = h.first; offset <= h.last; offset++ {
-			if !e.witnesses.markers[offset] && !taken[offset] {
+			if !e.witnesses.abortIn(span{offset, offset}) && !taken[offset] {
 				return offset, true
 			}
 		}

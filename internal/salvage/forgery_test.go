@@ -4,14 +4,16 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"github.com/kafsck/kafsck/recordbatch"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // original is a log as written by brokers.
@@ -188,7 +190,7 @@ func FuzzForgery(f *testing.F) {
 	f.Add(byte(3), true, []byte("%0000Z07x000000000000%0020X00000000")) // a stored batch is where the next one should begin
 	f.Fuzz(func(t *testing.T, which byte, heal bool, how []byte) {
 		o := &all[int(which)%len(all)]
-		if unmarked := forged(t, t.TempDir(), change(o.data, how[:min(len(how), 42)]), o, heal).unmarked; len(unmarked) > 0 {
+		if unmarked := forged(t, chaos.TempDir(t), change(o.data, how[:min(len(how), 42)]), o, heal).unmarked; len(unmarked) > 0 {
 			t.Errorf("%d records that no producer wrote, such as %.200v", len(unmarked), unmarked[0])
 		}
 	})
@@ -200,7 +202,7 @@ func FuzzForgery(f *testing.F) {
 //	KAFSCK_TRIALS=40000 go test -run TestForgery -v ./internal/salvage
 func TestForgery(t *testing.T) {
 	type outcome struct{ damaged, kept, of, marked, unmarked int }
-	all, dir := originals(), t.TempDir()
+	all, dir := originals(), chaos.TempDir(t)
 	outcomes := make([]outcome, 2*len(all))
 	for seed := range uint64(trials(t, 80)) {
 		r := rand.New(rand.NewPCG(seed, 5))

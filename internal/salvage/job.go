@@ -24,9 +24,10 @@ type Job struct {
 	config store.TopicConfig
 
 	// What readings of the held files have found.
-	lineage lineage
-	seams   map[seamID]*seam
-	endings *endings
+	lineage   lineage
+	seams     map[seamID]*seam
+	witnesses *witnesses
+	endings   *endings
 }
 
 // configure asks the store about the partition. The error is about log start offsets

@@ -1,6 +1,7 @@
 package salvage
 
 import (
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // Whatever has happened to the replicas, and whichever is named first, their merge has
@@ -41,5 +43,32 @@ func TestMergeLaws(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// In the merge of intact replicas, no batch has more records than a cleaner has left of it.
+func TestMergeKeepsCompaction(t *testing.T) {
+	counts := func(dir string) map[uint64]uint32 {
+		byOffset := map[uint64]uint32{}
+		for _, b := range batches(t, dir) {
+			if b[batchtest.PosAttributes+1]&batchtest.AttrControl == 0 {
+				byOffset[binary.BigEndian.Uint64(b)] = binary.BigEndian.Uint32(b[batchtest.PosCount:])
+			}
+		}
+		return byOffset
+	}
+	for seed := range chaos.Days(t, 15) {
+		for _, p := range chaos.New(t, t.TempDir(), seed, chaos.Shape{Compacted: true}).Partitions {
+			var c call
+			for _, r := range slices.Backward(p.Replicas) {
+				c.Paths = append(c.Paths, r.Path)
+			}
+			r, cleaned := salvage(t, c), counts(p.Replicas[0].Path)
+			for offset, n := range counts(r.dir) {
+				if n > cleaned[offset] || r.summaries[0].Exit != 0 {
+					t.Fatalf("seed %d: %d records at offset %d, not %d: %+v", seed, n, offset, cleaned[offset], r.summaries[0])
+				}
+			}
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
@@ -203,9 +204,16 @@ func (p *pass) tail() hole {
 // errWithheld asks for another walk: batches that were visited must be left out.
 var errWithheld = errors.New("a transaction without a marker must be left out")
 
-// findEndings reads the replicas once more when a transaction first meets a hole.
+// findEndings reads the replicas once more when a transaction first meets a hole
+// that may have had a marker.
 func (p *pass) findEndings(holes []hole) error {
 	if len(holes) == 0 || p.job.endings != nil || !p.inTransaction() {
+		return nil
+	}
+	if p.job.witnesses == nil {
+		p.job.witnesses = newWitnesses(p.job.Replicas)
+	}
+	if !slices.ContainsFunc(holes, p.job.witnesses.suspect) {
 		return nil
 	}
 	ahead, n := p.again(), newInterruptions()
@@ -221,7 +229,7 @@ func (p *pass) findEndings(holes []hole) error {
 		n.add(c.kept())
 		c.release()
 	}
-	p.job.endings = decide(n.end(ahead.end), p.job.Replicas)
+	p.job.endings = decide(n.end(ahead.end), p.job.witnesses)
 	if p.options.Undecided != "" {
 		p.job.endings.assume(p.options.Undecided)
 	}

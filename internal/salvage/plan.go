@@ -106,7 +106,7 @@ func (p *plan) addPartition(partition *logdir.Partition) error {
 		id.cluster = *cluster
 	}
 	for _, job := range p.byID[id] {
-		if replicates(job.Replicas[0].partition, partition) {
+		if first := job.Replicas[0].partition; replicates(first, partition) && (id.cluster == "" || first.LogDir().Node() != partition.LogDir().Node()) {
 			job.Replicas = append(job.Replicas, replica)
 			return nil
 		}

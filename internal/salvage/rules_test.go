@@ -129,6 +129,7 @@ func TestMergeBringsNothingBack(t *testing.T) {
 		{"aborted records fill in", compact, "x=1! . b=1 . c=1 | 1:d=1 1+", "x=1 1:a=1 b=1 1- c=1 | 1:d=1 1+", "0:x=1 2:b=1 4:c=1 5:d=1"},
 		{"cleaned between files", compact, "x=1 . | a=2 | d=1", "x=1 a=1 a=2 | d=1", "0:x=1 2:a=2 3:d=1"},
 		{"lost between files", compact, "x=1 . | a=2 | d=1", "x=1 b=1 a=2 | d=1", "0:x=1 1:b=1 2:a=2 3:d=1"},
+		{"the hole of an earlier salvage", compact, "x=1 . a=2 | d=1", "x=1 b=1 a=2 | d=1", "0:x=1 1:b=1 2:a=2 3:d=1"},
 		{"a hole of a plain topic", plain, "a=1 . a=3", "a=1 a=2 a=3", "0:a=1 1:a=2 2:a=3"},
 		{"the last offset is damaged", plain, "a=1 b=1 c=1^", "a=1 b=1 c=1", "0:a=1 1:b=1 2:c=1"},
 		{"an offset after damage is", plain, "a=1 b=1! c=1^", "a=1 b=1 c=1 d=1", "0:a=1 1:b=1 2:c=1 3:d=1"},

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -94,7 +95,7 @@ func (r *result) tell(e Event) error {
 // salvage saves into a new directory.
 func salvage(t testing.TB, c call) (r result) {
 	t.Helper()
-	c.Request.OutDir = filepath.Join(t.TempDir(), "out")
+	c.Request.OutDir = filepath.Join(chaos.TempDir(t), "out")
 	if err := c.run(t.Context(), nil, r.tell); err != nil {
 		t.Fatal(err)
 	}

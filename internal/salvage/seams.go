@@ -1,55 +1,62 @@
 package salvage
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// seam is a place between two files of a compacted replica at which another replica has
-// batches. The keys tell whether these were lost: the cleaner never removes the latest
-// value of a key.
+// seam is a place in a compacted replica that shows no damage, but at which another replica
+// has more records. The cleaner leaves that. But so do a segment that is gone, and an
+// earlier salvage. The keys decide: the cleaner never removes the latest value of one.
 type seam struct {
+	id seamID
 	// live counts the records there that no later one replaces.
 	live int64
 	// unseen counts later offsets whose records are in no replica. Each may have been a
 	// tombstone that has expired.
 	unseen int64
-	// stale means that the replica with the batches ends before the cleaner's offset.
+	// stale means that the replica with the records ends before the cleaner's offset.
 	stale bool
 
-	cleanedTo int64
+	cleanedTo int64 // as checkpointed
 	holder    *stream
 }
 
-// seamID names a seam by its stream and the offset at which that goes on.
+// seamID names a seam by its stream, and by the batch that is thinned or comes after it.
 type seamID struct {
 	stream int
-	next   int64
+	kind   stanceKind
+	offset int64
 }
 
-func (s *stream) seam() seamID {
-	if s.head == nil {
-		return seamID{s.number, -1}
+// seamAt returns the seam of a stream at a merged batch; ok is false if there is none.
+func (p *pass) seamAt(s *stream, c *candidate) (id seamID, ok bool) {
+	id = seamID{s.number, s.stance.kind, -1}
+	if id.kind == holds {
+		id.offset = c.first
+	} else if s.head != nil {
+		id.offset = s.head.first
 	}
-	return seamID{s.number, s.head.first}
+	return id, id.kind != lacks && (id.kind != holds || s.stance.records < c.records) && p.cleaned(s, c.last)
 }
 
-// lostBetweenFiles reports whether s, which passes c, has lost it. The first call reads
-// the replicas once more.
-func (p *pass) lostBetweenFiles(s *stream, c *candidate) (lost bool, err error) {
-	if p.job.seams == nil {
-		if p.job.seams, err = p.weighSeams(); err != nil {
-			return false, err
-		}
+// removedByCleaner reports whether that is why s has less of c. The first time that this
+// is in question, it reads the replicas once more.
+func (p *pass) removedByCleaner(s *stream, c *candidate) (removed bool, err error) {
+	id, ok := p.seamAt(s, c)
+	if ok && p.job.seams == nil {
+		p.job.seams, err = p.weighSeams()
 	}
-	at := p.job.seams[s.seam()]
-	if at == nil || at.live > at.unseen {
-		return true, nil
+	at := p.job.seams[id]
+	if !ok || at != nil && at.live > at.unseen {
+		return false, err
 	}
-	if at.live > 0 && !at.stale {
+	if at != nil && !at.stale {
 		p.decide(c, s.replica.Path, c.batch.PartitionLeaderEpoch, byCompaction)
 	}
-	return false, nil
+	return true, err
 }
 
 // write is a record as the cleaner sees it.
@@ -57,23 +64,24 @@ type write struct {
 	key       key
 	offset    int64
 	tombstone bool
+	expires   bool    // a cleaner has already removed the values before it
 	seams     []*seam // in which it lies
 }
 
-// latestWrites holds the last committed record of each key that occurs in a seam.
+// latestWrites holds the last committed record of each key that may lie in a seam.
 type latestWrites struct {
 	decoder     recordbatch.Decoder
 	byKey       map[key]write
 	uncommitted map[int64][]write // by producer
 }
 
+// weighSeams returns the seams with live records.
 func (p *pass) weighSeams() (map[seamID]*seam, error) {
 	ahead := p.again()
 	defer ahead.close()
-	seams := map[seamID]*seam{}
 	latest := latestWrites{byKey: map[key]write{}, uncommitted: map[int64][]write{}}
 	latest.decoder.Within(p.ctx)
-	unseen := make([]int64, len(ahead.streams)) // so far
+	unseen, current := make([]int64, len(ahead.streams)), make([]*seam, len(ahead.streams))
 	for due := int64(0); ; {
 		c, err := ahead.merger.next()
 		if err != nil {
@@ -82,80 +90,99 @@ func (p *pass) weighSeams() (map[seamID]*seam, error) {
 		if c == nil {
 			break
 		}
-		var within []*seam
 		for i, s := range ahead.streams {
 			if s.stance.kind == lacks {
-				unseen[i] += c.last - c.first + 1 - c.records
-			}
-			if s.stance.kind == lacks || s.stance.kind == holds && s.stance.afterLoss {
+				unseen[i] += c.last + 1 - due - c.records
+			} else if s.stance.afterLoss {
 				unseen[i] += c.first - due
 			}
 		}
-		for _, s := range ahead.streams {
-			if s.stance.kind != passes || !ahead.cleaned(s, c.last) {
-				continue
-			}
-			if seams[s.seam()] == nil {
+		for i, s := range ahead.streams {
+			if id, ok := ahead.seamAt(s, c); !ok {
+				current[i] = nil
+			} else if current[i] == nil || current[i].id != id {
 				cleanedTo, _ := s.replica.checkpointed(logdir.KindCleanerOffsets)
-				seams[s.seam()] = &seam{cleanedTo: cleanedTo, holder: c.stream, unseen: -unseen[c.stream.number]}
+				current[i] = &seam{id: id, cleanedTo: cleanedTo, holder: c.stream, unseen: -unseen[c.stream.number]}
 			}
-			within = append(within, seams[s.seam()])
 		}
-		latest.add(c, within)
+		latest.add(c, ahead.streams, current)
 		due = c.last + 1
 		c.release()
 	}
-	for id, at := range seams {
-		cleanedTo := ahead.streams[id.stream].cleanedTo
-		at.unseen += unseen[at.holder.number] + max(0, cleanedTo-ahead.due)
-		at.stale, at.holder = at.holder.due < cleanedTo, nil
+	seams := map[seamID]*seam{}
+	for _, w := range latest.byKey {
+		for _, at := range w.seams {
+			if at.live++; seams[at.id] == nil {
+				cleanedTo := ahead.streams[at.id.stream].cleanedTo
+				at.unseen += unseen[at.holder.number] + max(0, cleanedTo-ahead.due)
+				seams[at.id], at.stale = at, at.holder.due < cleanedTo
+			}
+		}
 	}
 	return seams, nil
 }
 
-func (l *latestWrites) add(c *candidate, within []*seam) {
+// add adds a merged batch. seams has that of each stream there, or nil.
+func (l *latestWrites) add(c *candidate, streams []*stream, seams []*seam) {
 	b := &c.batch
 	if b.IsControl() {
 		if outcome, _, ok := endMarker(b, &l.decoder); ok && outcome == Commit {
-			for _, w := range l.uncommitted[b.ProducerID] {
-				l.apply(w)
-			}
+			l.apply(l.uncommitted[b.ProducerID])
 		}
 		delete(l.uncommitted, b.ProducerID)
 		return
 	}
-	for l.decoder.Reset(b); l.decoder.Next(); {
-		r := l.decoder.Record()
-		w := write{keyOf(r), r.Offset, !r.HasValue, within}
-		switch {
-		case !r.HasKey:
-		case b.IsTransactional():
-			l.uncommitted[b.ProducerID] = append(l.uncommitted[b.ProducerID], w)
-		default:
-			l.apply(w)
+	writes := l.writes(c)
+	for i, at := range seams {
+		if at == nil {
+			continue
 		}
+		kept := l.writes(streams[i].stance.thinned)
+		for k := range writes {
+			if len(kept) > 0 && kept[0].offset == writes[k].offset {
+				kept = kept[1:]
+			} else {
+				writes[k].seams = append(writes[k].seams, at)
+			}
+		}
+	}
+	if b.IsTransactional() {
+		l.uncommitted[b.ProducerID] = append(l.uncommitted[b.ProducerID], writes...)
+	} else {
+		l.apply(writes)
 	}
 }
 
-func (l *latestWrites) apply(w write) {
-	old, known := l.byKey[w.key]
-	if known && old.offset > w.offset || !known && w.seams == nil {
-		return
+// writes returns the records with a key of a batch, which may be nil.
+func (l *latestWrites) writes(c *candidate) (all []write) {
+	if c == nil {
+		return nil
 	}
-	for _, at := range old.seams {
-		// The cleaner knew nothing of records beyond its offset.
-		if w.offset < at.cleanedTo || old.offset >= at.cleanedTo {
-			at.live--
+	_, expires := c.batch.DeleteHorizonMs()
+	for l.decoder.Reset(&c.batch); l.decoder.Next(); {
+		if r := l.decoder.Record(); r.HasKey {
+			all = append(all, write{key: keyOf(r), offset: r.Offset, tombstone: !r.HasValue, expires: expires})
 		}
 	}
-	within := w.seams
-	w.seams = nil
-	for _, at := range within {
+	return all
+}
+
+func (l *latestWrites) apply(writes []write) {
+	for _, w := range writes {
+		old, known := l.byKey[w.key]
+		if known && old.offset > w.offset || !known && w.seams == nil && len(l.uncommitted) == 0 {
+			continue
+		}
 		// A tombstone may expire once the values before it are gone.
-		if !w.tombstone || w.offset >= at.cleanedTo && !known {
-			at.live++
-			w.seams = append(w.seams, at)
+		w.seams = slices.DeleteFunc(w.seams, func(at *seam) bool {
+			return w.tombstone && (w.expires || w.offset < at.cleanedTo || len(old.seams) > 0)
+		})
+		// The cleaner knew nothing of records beyond its offset.
+		for _, at := range old.seams {
+			if at.id.kind == passes && at.id.offset <= at.cleanedTo && w.offset >= at.cleanedTo && at.cleanedTo > 0 {
+				w.seams = append(w.seams, at)
+			}
 		}
+		l.byKey[w.key] = w
 	}
-	l.byKey[w.key] = w
 }

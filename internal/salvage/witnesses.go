@@ -19,7 +19,7 @@ type witnesses struct {
 	replicas []witness
 	// aborts are the aborted transactions of each producer, by the offset of the marker.
 	aborts  map[int64][]indexfile.TxnEntry
-	markers map[int64]bool // the offsets of those markers
+	markers []int64 // the offsets of all those markers, rising
 
 	snapshot *logdir.Entry   // the last that was read
 	open     map[int64]int64 // its open transactions: the first offset by producer
@@ -46,7 +46,7 @@ type testimony struct {
 }
 
 func newWitnesses(replicas []Replica) *witnesses {
-	w := &witnesses{aborts: map[int64][]indexfile.TxnEntry{}, markers: map[int64]bool{}}
+	w := &witnesses{aborts: map[int64][]indexfile.TxnEntry{}}
 	for i := range replicas {
 		r := witness{Partition: replicas[i].listing(), divergence: replicas[i].divergence}
 		if r.Partition == nil {
@@ -65,7 +65,20 @@ func newWitnesses(replicas []Replica) *witnesses {
 	for _, list := range w.aborts {
 		slices.SortFunc(list, func(a, b indexfile.TxnEntry) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
 	}
+	slices.Sort(w.markers)
 	return w
+}
+
+// abortIn reports whether an index has an abort marker within a range.
+func (w *witnesses) abortIn(s span) bool {
+	i, _ := slices.BinarySearch(w.markers, s.first)
+	return i < len(w.markers) && w.markers[i] <= s.last
+}
+
+// suspect reports whether a marker may have been in a hole.
+func (w *witnesses) suspect(h hole) bool {
+	goesOn := func(r witness) bool { return snapshotFrom(r.Partition, h.first+1) != nil }
+	return w.abortIn(h.span) || h.lost && (!h.isTail() || slices.ContainsFunc(w.replicas, goesOn))
 }
 
 // read adds the entries of an index up to the first that is impossible, and reports
@@ -83,7 +96,7 @@ func (w *witnesses) read(file *logdir.Entry, t *testimony) bool {
 			return false
 		}
 		t.lastAbort = e.LastOffset
-		w.aborts[e.ProducerID], w.markers[e.LastOffset] = append(w.aborts[e.ProducerID], e), true
+		w.aborts[e.ProducerID], w.markers = append(w.aborts[e.ProducerID], e), append(w.markers, e.LastOffset)
 	}
 	return size > 0 && index.Remainder() == 0
 }

@@ -167,7 +167,7 @@ func metadataRows(p *metadata.Plan) [][]string {
 			}
 			rows = append(rows, []string{
 				t.Name + "-" + strconv.Itoa(int(s.Number)), metadataNode(s.Leads()), strconv.Itoa(int(s.LeaderEpoch)),
-				metadataNodes(s.Replicas), metadataNodes(s.InSync()), strings.Join(ends, " "),
+				commaList(s.Replicas), commaList(s.InSync()), strings.Join(ends, " "),
 			})
 		}
 	}
@@ -181,7 +181,7 @@ func (p *Printer) metadataNext(plan *metadata.Plan) {
 	p.Line("\nKeep all nodes stopped until")
 	controllers := "every controller has"
 	if nodes := plan.Controllers(); len(nodes) > 0 {
-		controllers = "every controller (" + metadataNodes(nodes) + ") has"
+		controllers = "every controller (" + commaList(nodes) + ") has"
 	}
 	p.Line("  - %s this %s\n    %s", controllers, name, place)
 	if name == metadata.Directory {
@@ -220,8 +220,4 @@ func voterDirs(p *metadata.Plan) string {
 		return ""
 	}
 	return "\n    and the directory.id by which the quorum knows it: " + strings.Join(ids, ", ")
-}
-
-func metadataNodes(ids []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
