@@ -24,9 +24,17 @@ func (p *partition) checkpointAfter(r *replica, kind logdir.Kind) int64 {
 		// The cleaner would drop tombstones there, but not the records that they delete.
 		return min(offset, r.Limit, r.target.CleanedTo)
 	default:
-		return min(offset, r.Limit, r.target.End)
+		return min(offset, p.validTo(r))
 	}
 	return offset
+}
+
+// validTo returns the highest offset that a checkpoint or snapshot of a new log may name.
+func (p *partition) validTo(r *replica) int64 {
+	if p.openEnd { // they are the evidence of the loss
+		return r.Limit
+	}
+	return min(r.Limit, r.target.End)
 }
 
 // editCheckpoint returns a checkpoint of a log dir with the entries after the repair.

@@ -161,7 +161,7 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		}
 	}
 	for _, e := range r.listing.Snapshots {
-		if e.File.BaseOffset > min(r.Limit, t.End) {
+		if e.File.BaseOffset > d.p.validTo(r) {
 			stale = append(stale, e.Name)
 		}
 	}
@@ -256,7 +256,7 @@ func (d *draft) expects(f *finding.Finding) bool {
 	case !d.r.rewrites:
 		return !d.changed[filepath.Base(f.File)]
 	case f.Code == finding.RecordsMissing:
-		return len(d.p.merged.Epochs) == 0
+		return d.p.openEnd || len(d.p.merged.Epochs) == 0
 	}
 	return remedyOf(f.Code) == byChoice && d.p.where(func(o *replica) bool { return o.found(func(old *finding.Finding) bool { return old.Code == f.Code }) }) != nil
 }

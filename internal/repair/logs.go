@@ -27,6 +27,33 @@ func (p *partition) planLogs(ctx context.Context) error {
 			p.ask(p.elsewhere(r))
 		}
 	}
+	if err := p.planTargets(ctx); err != nil || !p.onlyEndIsUndecided() {
+		return err
+	}
+	// The transaction stays open, and the lost end stays missing. All else can be repaired.
+	undecided := p.blocked
+	p.openEnd = true
+	if err := p.merge(ctx); err != nil {
+		return err
+	}
+	err := p.planTargets(ctx)
+	p.blocked = cmp.Or(p.blocked, undecided)
+	return err
+}
+
+// onlyEndIsUndecided reports whether the partition waits for a marker after its last intact
+// batch, and no file has evidence of another marker there.
+func (p *partition) onlyEndIsUndecided() bool {
+	if p.blocked == nil || p.blocked.Kind != Transaction {
+		return false
+	}
+	return inventory.Between(p.undecidedFrom, p.merged.End).Minus(p.merged.Lost) == nil && !slices.ContainsFunc(p.replicas, func(r *replica) bool {
+		return slices.ContainsFunc(r.markers, func(m salvage.Marker) bool { return m.Offset >= p.undecidedFrom })
+	})
+}
+
+// planTargets adds the steps that write the targets, or the decision that they wait for.
+func (p *partition) planTargets(ctx context.Context) error {
 	changed := p.where(func(r *replica) bool { return r.dir != nil && r.changes() })
 	conflict, err := p.compareContents(ctx)
 	if err != nil {
@@ -73,7 +100,7 @@ func (p *partition) merge(ctx context.Context) error {
 }
 
 func (p *partition) mergeAt(ctx context.Context, d depth) error {
-	o := merge.Options{AcceptLoss: p.accepted}
+	o := merge.Options{AcceptLoss: p.accepted, OpenEnd: p.openEnd}
 	var copies []*merge.Copy
 	for _, r := range p.replicas {
 		if r.listing != nil {
@@ -178,8 +205,9 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 			r.markers = append(r.markers, u.Abort)
 		case slices.Contains(p.plan.options.Commit, id):
 			r.markers = append(r.markers, u.Commit)
+		case p.openEnd && u.Hole.First >= r.target.End:
 		case p.blocked == nil:
-			p.blocked = p.undecided(r, id, u)
+			p.blocked, p.undecidedFrom = p.undecided(r, id, u), u.Hole.First
 		}
 	}
 	r.markers = slices.DeleteFunc(r.markers, func(m salvage.Marker) bool { return m.Batch == nil })

@@ -55,7 +55,7 @@ func ParseTransactionID(s string) (TransactionID, error) {
 	return TransactionID{name, int64(offset)}, nil
 }
 
-// applyOptions gives each partition its decisions. One that matches nothing is an error.
+// applyOptions gives each partition its decisions. A name or path that matches nothing is an error.
 func (plan *Plan) applyOptions() error {
 	for _, pattern := range plan.options.AcceptLoss {
 		used := false

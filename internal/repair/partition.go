@@ -35,6 +35,10 @@ type partition struct {
 	prefer   *replica
 
 	merged *merge.Result
+	// undecidedFrom is the first hole that may have had a marker, and openEnd means that the
+	// lost end of the log waits for that decision.
+	undecidedFrom int64
+	openEnd       bool
 	// blocked is why the logs stay as they are, or nil.
 	blocked *Decision
 }
@@ -81,8 +85,8 @@ func (plan *Plan) newReplica(listing *logdir.Partition, dir *status.LogDir) *rep
 	r.Node = dir.Says.Node()
 	if topic := r.config.Topic; topic != nil && topic.Name == r.Topic && topic.Partitions[r.Partition] != nil {
 		state := topic.Partitions[r.Partition]
-		if r.TopicID = topic.ID; dir.Says.Cluster.IntactOffset < dir.Says.Cluster.LastOffset {
-			return r // the assignment may have changed in the damaged part
+		if r.TopicID = topic.ID; r.Node < 0 || dir.Says.Cluster.IntactOffset < dir.Says.Cluster.LastOffset {
+			return r // it may be any of the replicas, or they may have changed in the damaged part
 		}
 		r.Assigned = state.Replicas
 		r.Eligible = slices.Concat(dir.Says.Copies(r.Topic, topic.ID, r.Partition).InSync, state.ELR)

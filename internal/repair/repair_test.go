@@ -174,6 +174,18 @@ func TestLostMarker(t *testing.T) {
 	}
 }
 
+func TestUndecidedEndHoldsBackNothingElse(t *testing.T) {
+	c := newCluster(t, "abCD+e", "abCD+e")
+	c.zero(0, 4)
+	c.zero(0, 5)
+	c.ok(os.RemoveAll(c.replica(1)))
+	if applied := c.apply(accepting); c.picture(0) != "abCD" || c.picture(1) != "abCD" || len(applied.Decisions) != 1 {
+		t.Fatalf("%s and %s after %s", c.picture(0), c.picture(1), describe(applied.Plan))
+	}
+	c.asks(accepting, Transaction)
+	c.gives(Options{AcceptLoss: accepting.AcceptLoss, Commit: []TransactionID{{"t-0", 2}}}, "abCD+_", "abCD+_")
+}
+
 func TestFlippedBitInAnOffset(t *testing.T) {
 	for offset := range int64(5) {
 		c := newCluster(t, "abc|de")

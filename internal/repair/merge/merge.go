@@ -35,6 +35,8 @@ type Options struct {
 	Prefer *Copy
 	// AcceptLoss gives up records that can't be restored safely.
 	AcceptLoss bool
+	// OpenEnd lets the targets end with the last intact batch, even if later ones are lost.
+	OpenEnd bool
 }
 
 // Result is the merged partition.
@@ -81,10 +83,13 @@ func Partition(copies []*Copy, o Options) *Result {
 			m.start = max(m.start, min(c.Start(), c.Limit))
 		}
 	}
+	if o.OpenEnd {
+		m.End = known.End()
+	}
 	m.start = max(m.start, m.LogStart)
 	m.Lost = missing.Minus(known).Minus(inventory.Between(0, m.start))
 	m.TailLost = slices.ContainsFunc(copies, func(c *Copy) bool {
-		return c.TailDamaged && !c.Backup && c.Limit == math.MaxInt64 && c.End() == m.End
+		return c.TailDamaged && !c.Backup && !o.OpenEnd && c.Limit == math.MaxInt64 && c.End() == m.End
 	})
 	for _, c := range copies {
 		if !c.Backup {

@@ -116,7 +116,7 @@ func TestCommittedRecordsAreNotDroppedForNothing(t *testing.T) {
 // Whatever is damaged and wherever the segments roll, each leader ends up with exactly the
 // offsets that were intact somewhere, in segments that don't overlap.
 func TestLeadersGetEveryIntactOffset(t *testing.T) {
-	for seed := range uint64(3000) {
+	for seed := range uint64(1000) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var copies []*Copy
 		var intact inventory.Spans

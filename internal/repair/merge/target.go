@@ -81,7 +81,7 @@ func (m *merger) target(c *Copy) *Target {
 // fill chooses the pieces of a replica. Below upTo, the copy first (if any) comes
 // before the replica's own batches.
 func (m *merger) fill(c, first *Copy, upTo int64) *filling {
-	f := &filling{Target: Target{Copy: c, End: min(c.Reached(), c.Limit), CleanedTo: c.CleanedTo}}
+	f := &filling{Target: Target{Copy: c, End: min(c.Reached(), c.Limit, m.End), CleanedTo: c.CleanedTo}}
 	if c.MayLead {
 		f.End = m.End
 	}
