@@ -1,6 +1,7 @@
 package salvage
 
 import (
+	"cmp"
 	"hash/maphash"
 
 	"github.com/kafsck/kafsck/internal/evidence"
@@ -14,8 +15,10 @@ import (
 // that end these must then stay too, or deleted keys and aborted records come back.
 type compaction struct {
 	decoder recordbatch.Decoder
-	filled  map[key]bool   // keys whose last kept value some replica may have removed
-	open    map[int64]bool // producers with kept records that await a marker
+	filled  map[key]bool // keys whose last kept value some replica may have removed
+	// open are the producers with kept records that await a marker, each with the stream
+	// from which some of them filled in, or nil.
+	open map[int64]*stream
 }
 
 // key stands for the key of a record. Like the cleaner's offset map, it is a hash.
@@ -27,17 +30,14 @@ func keyOf(r *recordbatch.Record) key { return key(maphash.Bytes(keySeed, r.Key)
 
 // compact returns the version of c to keep, or nil if compaction has removed all of it.
 func (p *pass) compact(c *candidate) (*candidate, error) {
-	kept, fills := c, false
+	kept := c
 	for _, s := range p.streams {
 		t := &s.stance
-		if !p.cleaned(s, c.last) || t.kind == holds && t.thinned == nil {
-			continue
-		}
 		removed, err := p.removedByCleaner(s, c)
 		if err != nil {
 			return nil, err
 		}
-		if fills = true; removed && kept != nil && (t.thinned == nil || t.records < kept.records) {
+		if removed && kept != nil && (t.thinned == nil || t.records < kept.records) {
 			kept = t.thinned
 		}
 	}
@@ -45,7 +45,7 @@ func (p *pass) compact(c *candidate) (*candidate, error) {
 		kept = c
 	}
 	if kept != nil {
-		p.compaction.keep(kept, fills)
+		p.compaction.keep(kept, p.fills(c, kept))
 	}
 	return kept, nil
 }
@@ -60,9 +60,21 @@ func (p *pass) cleaned(s *stream, offset int64) bool {
 // may be nil, does not.
 func (k *compaction) needs(c, thinner *candidate) bool {
 	if c.batch.IsControl() {
-		return k.open[c.batch.ProducerID]
+		_, open := k.open[c.batch.ProducerID]
+		return open
 	}
 	return k.deletes(c) > k.deletes(thinner)
+}
+
+// missesMarker reports whether the offsets before the merged batch may have ended a
+// transaction that filled in: the cleaned replicas no longer need its marker.
+func (k *compaction) missesMarker() bool {
+	for _, from := range k.open {
+		if from != nil && from.blind() {
+			return true
+		}
+	}
+	return false
 }
 
 // deletes counts the tombstones of c for keys that filled in.
@@ -78,13 +90,18 @@ func (k *compaction) deletes(c *candidate) (n int) {
 	return n
 }
 
+// keep notes a batch of the result. fills means that a cleaned replica may have removed records of it.
 func (k *compaction) keep(c *candidate, fills bool) {
 	if c.batch.IsControl() {
 		delete(k.open, c.batch.ProducerID)
 		return
 	}
 	if c.batch.IsTransactional() && c.records > 0 {
-		k.open[c.batch.ProducerID] = true
+		from := k.open[c.batch.ProducerID]
+		if fills {
+			from = c.stream
+		}
+		k.open[c.batch.ProducerID] = from
 	}
 	if !fills {
 		return
@@ -94,4 +111,28 @@ func (k *compaction) keep(c *candidate, fills bool) {
 			k.filled[keyOf(r)] = true
 		}
 	}
+}
+
+// fills reports whether a cleaned replica is without a record of kept, a version of c.
+func (p *pass) fills(c, kept *candidate) bool {
+	for _, s := range p.streams {
+		if own := cmp.Or(s.stance.thinned, c); p.cleaned(s, c.last) && (s.stance.kind != holds || own != kept && !p.compaction.contains(own, kept)) {
+			return true
+		}
+	}
+	return false
+}
+
+// contains reports whether one version of a batch has all records of another.
+func (k *compaction) contains(whole, part *candidate) bool {
+	var offsets []int64
+	for k.decoder.Reset(&part.batch); k.decoder.Next(); {
+		offsets = append(offsets, k.decoder.Record().Offset)
+	}
+	for k.decoder.Reset(&whole.batch); len(offsets) > 0 && k.decoder.Next(); {
+		if k.decoder.Record().Offset == offsets[0] {
+			offsets = offsets[1:]
+		}
+	}
+	return len(offsets) == 0
 }

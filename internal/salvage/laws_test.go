@@ -58,7 +58,7 @@ func TestMergeKeepsCompaction(t *testing.T) {
 		return byOffset
 	}
 	for seed := range chaos.Days(t, 15) {
-		for _, p := range chaos.New(t, t.TempDir(), seed, chaos.Shape{Compacted: true}).Partitions {
+		for _, p := range chaos.New(t, chaos.TempDir(t), seed, chaos.Shape{Compacted: true}).Partitions {
 			var c call
 			for _, r := range slices.Backward(p.Replicas) {
 				c.Paths = append(c.Paths, r.Path)

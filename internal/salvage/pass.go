@@ -49,7 +49,7 @@ func newPass(ctx context.Context, job *Job, o *Options, report *reporter) *pass 
 	}
 	p := &pass{ctx: ctx, job: job, options: o, end: -1, producers: producerstate.New(kafkaversion.Latest, 0)}
 	p.merger = merger{lineage: &job.lineage, report: report}
-	p.compaction.filled, p.compaction.open = map[key]bool{}, map[int64]bool{}
+	p.compaction.filled, p.compaction.open = map[key]bool{}, map[int64]*stream{}
 	p.compaction.decoder.Within(ctx)
 	for i := range job.Replicas {
 		r := &job.Replicas[i]
@@ -100,7 +100,7 @@ func (p *pass) holeBefore(c *candidate) hole {
 	h := hole{span: span{p.end, c.first - 1}, damaged: c.afterLoss}
 	betweenFiles := h.first < c.log.base
 	compacted := p.cleaned(c.stream, h.first) || p.job.Policy == evidence.PolicyUnknown && c.stream.gapsBelow > 0
-	h.lost = h.damaged || betweenFiles && (!compacted || c.stream.replica.lostLogAt(h.last))
+	h.lost = h.damaged || p.compaction.missesMarker() || betweenFiles && (!compacted || c.stream.replica.lostLogAt(h.last))
 	return h
 }
 

@@ -127,6 +127,8 @@ func TestMergeBringsNothingBack(t *testing.T) {
 		{"an old value fills in", compact, "x=1! . b=1 . c=1 | d=1", "x=1 a=1 b=1 a= c=1 | d=1", "0:x=1 1:a=1 2:b=1 3:a= 4:c=1 5:d=1"},
 		{"one damaged batch", compact, "x=1~ . b=1 . c=1 | d=1", "x=1 a=1 b=1 a= c=1 | d=1", "0:x=1 2:b=1 4:c=1 5:d=1"},
 		{"aborted records fill in", compact, "x=1! . b=1 . c=1 | 1:d=1 1+", "x=1 1:a=1 b=1 1- c=1 | 1:d=1 1+", "0:x=1 2:b=1 4:c=1 5:d=1"},
+		{"an abort that a stale replica never saw", compact, ". . . b=1 | 1:d=1 1+", "1:a=1 1:c=1", "3:b=1 4:d=1"},
+		{"and where it fills in", compact, "x=1! . b=1 . c=1 | 1:d=1 1+", "x=1 1:a=1 b=1", "0:x=1 2:b=1 4:c=1 5:d=1"},
 		{"cleaned between files", compact, "x=1 . | a=2 | d=1", "x=1 a=1 a=2 | d=1", "0:x=1 2:a=2 3:d=1"},
 		{"lost between files", compact, "x=1 . | a=2 | d=1", "x=1 b=1 a=2 | d=1", "0:x=1 1:b=1 2:a=2 3:d=1"},
 		{"the hole of an earlier salvage", compact, "x=1 . a=2 | d=1", "x=1 b=1 a=2 | d=1", "0:x=1 1:b=1 2:a=2 3:d=1"},

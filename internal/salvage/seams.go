@@ -96,6 +96,9 @@ func (p *pass) weighSeams() (map[seamID]*seam, error) {
 			} else if s.stance.afterLoss {
 				unseen[i] += c.first - due
 			}
+			if c.first > due && s.blind() {
+				latest.forgetUncommitted(s)
+			}
 		}
 		for i, s := range ahead.streams {
 			if id, ok := ahead.seamAt(s, c); !ok {
@@ -150,6 +153,16 @@ func (l *latestWrites) add(c *candidate, streams []*stream, seams []*seam) {
 		l.uncommitted[b.ProducerID] = append(l.uncommitted[b.ProducerID], writes...)
 	} else {
 		l.apply(writes)
+	}
+}
+
+// forgetUncommitted is for offsets that only a holder could have shown. An abort marker among
+// them may have expired elsewhere, so its open transactions prove nothing.
+func (l *latestWrites) forgetUncommitted(holder *stream) {
+	for producer, writes := range l.uncommitted {
+		l.uncommitted[producer] = slices.DeleteFunc(writes, func(w write) bool {
+			return slices.ContainsFunc(w.seams, func(at *seam) bool { return at.holder == holder })
+		})
 	}
 }
 

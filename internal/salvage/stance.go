@@ -27,6 +27,9 @@ const (
 	passes
 )
 
+// blind reports whether the stream can't show what lies just before the merged batch.
+func (s *stream) blind() bool { return s.stance.kind == lacks || s.stance.afterLoss }
+
 // without says in which way a stream is without c. Its head comes after c.
 func (s *stream) without(c *candidate) stanceKind {
 	if len(s.logs) == 0 || !s.logs[0].named || c.first < s.logs[0].base || s.overruled {
