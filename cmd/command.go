@@ -169,5 +169,10 @@ func (c *command) runBundle(ctx context.Context, r *request, b *bundle.Opened, p
 		return fmt.Errorf("%s is a bundle without logs, which %s needs: status, sanity-check and recovery read it", r.paths[0], r.command.Name())
 	}
 	p.Note("%s has no logs: this is what kafsck %s found when the bundle was made", r.paths[0], b.Manifest.Kafsck.Version)
+	for _, name := range []string{"topic", "partition", "newest", "modified-since", "config", "metadata", "kafka-version"} {
+		if r.changed(name) {
+			p.Note("note: --%s has no effect on a bundle", name)
+		}
+	}
 	return c.bundle(ctx, b, p)
 }

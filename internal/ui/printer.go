@@ -61,28 +61,28 @@ type Options struct {
 // Only one goroutine may use it at a time.
 type Printer struct {
 	Options
-	stdout, stderr io.Writer
-	out            *bufio.Writer
-	width          int
-	terminal       bool
-	bar            *progress
-	code           int
-	err            error
-	lastFailure    string
+	stderr      io.Writer
+	out         *bufio.Writer
+	width       int
+	terminal    bool
+	bar         *progress
+	code        int
+	err         error
+	lastFailure string
 }
 
 // New returns a printer for two streams.
 func New(stdout, stderr io.Writer, o Options) *Printer {
 	o.Format = cmp.Or(o.Format, Text)
-	p := &Printer{Options: o, stdout: stdout, stderr: stderr, width: TerminalWidth(stdout), terminal: isTerminal(stdout)}
+	p := &Printer{Options: o, stderr: stderr, width: TerminalWidth(stdout), terminal: isTerminal(stdout)}
 	if !o.Quiet && o.Progress.holds(isTerminal(stderr)) {
 		p.bar = &progress{w: stderr}
 		p.stderr = p.bar.guard(stderr)
 		if p.terminal {
-			p.stdout = p.bar.guard(stdout)
+			stdout = p.bar.guard(stdout)
 		}
 	}
-	p.out = bufio.NewWriterSize(p.stdout, 64<<10)
+	p.out = bufio.NewWriterSize(stdout, 64<<10)
 	return p
 }
 
@@ -94,12 +94,6 @@ func (p *Printer) Terminal() bool { return p.terminal }
 
 // Width returns the columns of the terminal, or 0 if stdout is none.
 func (p *Printer) Width() int { return p.width }
-
-// Streams returns stdout and stderr without a buffer, for a writer that has its own.
-func (p *Printer) Streams() (stdout, stderr io.Writer) {
-	p.Flush()
-	return p.stdout, p.stderr
-}
 
 // Write writes data as it is.
 func (p *Printer) Write(b []byte) (int, error) {

@@ -151,7 +151,7 @@ func TestNoProgress(t *testing.T) {
 	p.StartProgress(nil, nil)
 	p.Found()
 	p.StopProgress()
-	if stdout, stderr := p.Streams(); stdout != io.Discard || stderr != io.Discard {
+	if p.stderr != io.Discard {
 		t.Error("something is in between")
 	}
 }

@@ -33,13 +33,7 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 	switch {
 	case worst.Code.Unchecked(), s.FS().Packed(worst.File):
 	case first < 0 && p != nil:
-		interval := s.Config(p).IndexInterval
-		step, paths := advice.RebuildIndex(), partitionsOf(findings, worst)
-		if len(paths) == 1 {
-			step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
-		}
-		step.Commands[0] = step.Commands[0].With(s.SettingFlags()...).Paths(paths...)
-		return step
+		return rebuildIndexes(s, p, partitionsOf(findings, worst))
 	case worst.Severity < finding.Error:
 	case d != nil && !d.Meta().Absent():
 		return advice.Do("before a broker starts, see the plan that repairs it", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
@@ -47,6 +41,24 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 		return advice.Salvage(partitionsOf(findings, worst)).Because("save the intact records before a broker starts")
 	}
 	return advice.Explain(string(worst.Code))
+}
+
+// rebuildIndexes returns the step for the partitions at paths, of which p is one. Many of
+// one log dir are named by it.
+func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.Step {
+	const few = 3
+	step, d := advice.RebuildIndex(), p.LogDir()
+	command := step.Commands[0].With(s.SettingFlags()...)
+	elsewhere := func(path string) bool { return logdir.Parent(path) != logdir.Parent(p.Path) }
+	switch {
+	case len(paths) == 1:
+		interval := s.Config(p).IndexInterval
+		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
+	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, elsewhere):
+		command, paths = command.Args("--all"), []string{d.Path}
+	}
+	step.Commands[0] = command.Paths(paths...)
+	return step
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.

@@ -8,6 +8,7 @@ package packed
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -179,14 +180,16 @@ func (u *unpacker) unpack(in io.Reader) error {
 	case namedArchive, u.file != nil && head[0] != 0: // a log begins with an offset
 		return errors.New("it doesn't begin as its name promises")
 	}
-	return u.single(stem, head, content)
+	return u.single(stem, content)
 }
 
 // single unpacks one file. A log from a pipe is named after the offset of its first
 // batch, as a broker would name it.
-func (u *unpacker) single(name string, head []byte, content io.Reader) error {
+func (u *unpacker) single(name string, content *bufio.Reader) error {
 	if name == "" {
-		if place.IsZero(head) { // tar writes only zeros if it found no file
+		const emptyTar = 20 * tarBlock
+		head, _ := content.Peek(emptyTar + 1) // the next read meets the error again
+		if len(head) <= emptyTar && len(bytes.Trim(head, "\x00")) == 0 { // tar writes only zeros if it found no file
 			return refusal("has no files and no batch: did the command that wrote it fail?")
 		}
 		offset := uint64(0)

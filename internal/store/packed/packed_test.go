@@ -135,6 +135,14 @@ func TestTimesAreKept(t *testing.T) {
 	}
 }
 
+// A log whose first page was lost is damage, not missing input.
+func TestLogThatBeginsWithZeros(t *testing.T) {
+	log := string(make([]byte, 4096)) + "batches"
+	if got, _, err := open(t, t.Context(), []byte(log)); got["."] != log || err != nil {
+		t.Error(len(got), err)
+	}
+}
+
 // Hostile archives are refused, and leave no files.
 func TestHostile(t *testing.T) {
 	was := limits

@@ -1,0 +1,26 @@
+//go:build unix
+
+package ui
+
+import (
+	"io"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+)
+
+// However narrow the terminal, a shell gets the words of a pasted command.
+func TestWrappedCommandsCanBePasted(t *testing.T) {
+	step := advice.Do("", advice.Run("printf", "<%s>", "a name with spaces", "it's $HOME"), advice.Run("printf", "<%s>", "*"))
+	for _, width := range []int{0, 3, 12, 30} {
+		p := New(io.Discard, io.Discard, Options{})
+		p.width = width
+		lines := p.CommandLines("  ", step)
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", strings.Join(lines, "\n")).Output()
+		if string(out) != "<a name with spaces><it's $HOME><*>" || err != nil || (len(lines) == 1) != (width == 0) {
+			t.Errorf("%q prints %s, %v", lines, out, err)
+		}
+	}
+}
