@@ -188,7 +188,7 @@ func (u *unpacker) unpack(in io.Reader) error {
 func (u *unpacker) single(name string, content *bufio.Reader) error {
 	if name == "" {
 		const emptyTar = 20 * tarBlock
-		head, _ := content.Peek(emptyTar + 1) // the next read meets the error again
+		head, _ := content.Peek(emptyTar + 1)                            // the next read meets the error again
 		if len(head) <= emptyTar && len(bytes.Trim(head, "\x00")) == 0 { // tar writes only zeros if it found no file
 			return refusal("has no files and no batch: did the command that wrote it fail?")
 		}
