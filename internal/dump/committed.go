@@ -33,19 +33,20 @@ func (r *run) consume(v *logdir.View) error {
 		r.failed(fmt.Errorf("the log start is unknown, so deleted records may be shown: %w", starts.Err))
 	}
 	gapIsLoss := sync.OnceValue(func() bool { return r.store.Config(v.Partition).Policy() == evidence.PolicyDelete })
-	end := v.FirstBase()
+	end, damaged := v.FirstBase(), false
 	c.resume(v, end)
 	for b, err := range v.Batches(logdir.ScanOptions{}) {
 		if _, damage := errors.AsType[*recordbatch.CorruptError](err); damage {
-			c.Lose(end)
+			damaged = true // at the end, a start cuts it off, and the transactions stay open
 			continue
 		} else if err != nil {
 			return err
 		}
-		if b.BaseOffset() > end && !c.Settled(end) && gapIsLoss() {
+		if b.BaseOffset() > end && !c.Settled(end) && (damaged || gapIsLoss()) {
 			c.Lose(end)
 		}
 		c.Add(b)
+		damaged = false
 		if end = max(end, b.LastOffset()+1); end > r.ToOffset && c.Settled(r.ToOffset) {
 			break
 		}
