@@ -35,7 +35,11 @@ func (p *Printer) Groups(r *groups.Result, o *groups.Options) {
 	case p.Format == Table:
 		p.Table([]string{"group", "type", "state", "protocol", "epoch", "members", "offsets", "lag", "outOfRange"}, groupRows(r.Groups))
 	case p.Format == CSV:
-		p.groupsCSV(r.Groups, len(o.Groups) == 1 && len(r.Groups) == 1)
+		one := len(o.Groups) == 1 && len(r.Groups) == 1
+		if one && o.Groups[0] != r.Groups[0].Name { // the rows don't say whose they are
+			p.Note("note: no group here is named %q: these are the offsets of %q, which matches that pattern", o.Groups[0], r.Groups[0].Name)
+		}
+		p.groupsCSV(r.Groups, one)
 	default:
 		p.groupsText(r, o)
 		return
