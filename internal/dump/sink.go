@@ -87,28 +87,3 @@ func (s *sink) finding(f *finding.Finding) error {
 	}
 	return s.err
 }
-
-// AppendFindingLine appends a finding as a line for people.
-func AppendFindingLine(dst []byte, f *finding.Finding) []byte {
-	dst = append(dst, "kafsck: "...)
-	dst = text.AppendQuoted(dst, f.File)
-	if f.Position >= 0 || f.Slot >= 0 || f.Offset >= 0 {
-		dst = append(dst, ':')
-	}
-	if f.Position >= 0 {
-		dst = appendInt(dst, " position ", f.Position)
-	}
-	if f.Slot >= 0 {
-		dst = appendInt(dst, " slot ", f.Slot)
-	}
-	if f.Offset >= 0 {
-		dst = appendInt(dst, " offset ", f.Offset)
-	}
-	dst = append(dst, ": "...)
-	dst = append(dst, f.Code...)
-	if f.Message != "" {
-		dst = append(dst, ": "...)
-		dst = text.AppendQuoted(dst, f.Message)
-	}
-	return append(dst, '\n')
-}

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kafsck/kafsck/internal/dump"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
@@ -145,7 +144,7 @@ func (p *Printer) Show(list ...finding.Finding) {
 		case p.JSON():
 			_, _ = p.Write(append(f.AppendJSON(p.out.AvailableBuffer()), '\n'))
 		case f.Severity != finding.Info || !p.Quiet:
-			p.aside(dump.AppendFindingLine(nil, f))
+			p.aside(appendFindingLine(nil, f))
 		}
 	}
 }
