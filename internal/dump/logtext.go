@@ -14,40 +14,71 @@ func appendBool(dst []byte, label string, v bool) []byte {
 	return strconv.AppendBool(dst, v)
 }
 
-// appendBatchText appends the line of a batch as DumpLogSegments of 4.4.0 prints
-// it.
-func appendBatchText(dst []byte, b *recordbatch.Batch) []byte {
+// batchLine writes the lines of batches as DumpLogSegments of 4.4.0 prints them. It keeps
+// the parts that seldom change.
+type batchLine struct {
+	of                 batchTraits
+	flags, time, codec []byte // each up to the next number
+}
+
+type batchTraits struct {
+	horizon       int64
+	leaderEpoch   int32
+	producerEpoch int16
+	attributes    recordbatch.Attributes
+	magic         int8
+}
+
+func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
+	traits := batchTraits{0, b.PartitionLeaderEpoch, b.ProducerEpoch, b.Attributes, b.Magic}
+	if ms, ok := b.DeleteHorizonMs(); ok {
+		traits.horizon = ms
+	}
+	if l.flags == nil || l.of != traits {
+		l.of = traits
+		l.prepare(b)
+	}
 	if b.IsLegacy() {
 		dst = appendInt(dst, "offset: ", b.LastOffset())
 	} else {
-		dst = appendInt(dst, "baseOffset: ", b.BaseOffset())
-		dst = appendInt(dst, " lastOffset: ", b.LastOffset())
+		dst = appendRange(append(dst, "baseOffset: "...), b.BaseOffset(), " lastOffset: ", b.LastOffset())
 		dst = appendInt(dst, " count: ", int64(b.Count))
-		dst = appendInt(dst, " baseSequence: ", int64(b.BaseSequence))
-		dst = appendInt(dst, " lastSequence: ", int64(b.LastSequence()))
+		dst = appendRange(append(dst, " baseSequence: "...), int64(b.BaseSequence), " lastSequence: ", int64(b.LastSequence()))
 		dst = appendInt(dst, " producerId: ", b.ProducerID)
+	}
+	dst = appendNumber(append(dst, l.flags...), b.Position)
+	dst = appendNumber(append(dst, l.time...), b.MaxTimestamp)
+	dst = appendInt(dst, " size: ", b.Size)
+	dst = appendNumber(append(dst, l.codec...), int64(b.CRC))
+	return append(appendBool(dst, " isvalid: ", b.Valid()), '\n')
+}
+
+func (l *batchLine) prepare(b *recordbatch.Batch) {
+	dst := l.flags[:0]
+	if !b.IsLegacy() {
 		dst = appendInt(dst, " producerEpoch: ", int64(b.ProducerEpoch))
 		dst = appendInt(dst, " partitionLeaderEpoch: ", int64(b.PartitionLeaderEpoch))
 		dst = appendBool(dst, " isTransactional: ", b.IsTransactional())
 		dst = appendBool(dst, " isControl: ", b.IsControl())
 		if ms, ok := b.DeleteHorizonMs(); ok {
-			dst = appendInt(dst, " deleteHorizonMs: OptionalLong[", ms)
-			dst = append(dst, ']')
+			dst = append(appendInt(dst, " deleteHorizonMs: OptionalLong[", ms), ']')
 		} else {
 			dst = append(dst, " deleteHorizonMs: OptionalLong.empty"...)
 		}
 	}
-	dst = appendInt(dst, " position: ", b.Position)
-	dst = append(dst, ' ')
-	dst = append(dst, b.TimestampType().String()...)
-	dst = appendInt(dst, ": ", b.MaxTimestamp)
-	dst = appendInt(dst, " size: ", b.Size)
-	dst = appendInt(dst, " magic: ", int64(b.Magic))
-	dst = append(dst, " compresscodec: "...)
-	dst = append(dst, b.Codec().String()...)
-	dst = appendInt(dst, " crc: ", int64(b.CRC))
-	dst = appendBool(dst, " isvalid: ", b.Valid())
-	return append(dst, '\n')
+	l.flags = append(dst, " position: "...)
+	l.time = append(append(append(l.time[:0], ' '), b.TimestampType().String()...), ": "...)
+	dst = append(appendInt(l.codec[:0], " magic: ", int64(b.Magic)), " compresscodec: "...)
+	l.codec = append(append(dst, b.Codec().String()...), " crc: "...)
+}
+
+// appendRange appends two numbers, which are equal in a batch of one record.
+func appendRange(dst []byte, first int64, label string, last int64) []byte {
+	with := appendNumber(dst, first)
+	if first != last {
+		return appendInt(with, label, last)
+	}
+	return append(append(with, label...), with[len(dst):]...)
 }
 
 // text appends the line of a record.

@@ -10,6 +10,7 @@ import (
 // renderer is the state of one worker.
 type renderer struct {
 	recordWriter
+	batchLine batchLine
 	decoder   recordbatch.Decoder
 	inspector recordbatch.Decoder // counts the messages of a wrapper while decoder is in it
 	internal  topics.Decoder
@@ -102,7 +103,7 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 func (w *renderer) header(b *recordbatch.Batch) {
 	switch out := w.out; w.Format {
 	case Text:
-		out.text = appendBatchText(out.text, b)
+		out.text = w.batchLine.append(out.text, b)
 	case JSON:
 		in := recordbatch.Inspection{FirstOffset: b.BaseOffset(), Count: int(b.Count), Valid: b.Valid()}
 		if b.IsLegacy() {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -43,7 +42,6 @@ func (s *source) afterStart(ctx context.Context, v *logdir.View) (b *brokerState
 			b.open = append(b.open, e)
 		}
 	}
-	slices.SortFunc(b.open, producerstate.ByID)
 	for _, e := range v.Snapshots {
 		if e.File.BaseOffset <= plan.LogEnd {
 			b.snapshot = e.Path

@@ -133,9 +133,9 @@ func (s *scan) completed(t txn) {
 }
 
 // keep holds an ended transaction back: its age counts from the end of the log. Beyond
-// about a million, Report.Ended reads the log again instead.
+// half a million, Report.Ended reads the log again instead.
 func (s *scan) keep(t txn) {
-	const block, blocks = 1 << 10, 1 << 10
+	const block, blocks = 1 << 10, 1 << 9
 	if n := len(s.kept); n == 0 || len(s.kept[n-1]) == block {
 		s.kept = append(s.kept, make([]txn, 0, block))
 	}
@@ -184,7 +184,7 @@ func (r *Report) transaction(t txn, state State) *Transaction {
 
 // EachProducer visits the state of each producer at the end of the log.
 func (r *Report) EachProducer(visit func(*Producer)) {
-	for _, e := range r.scan.state.Snapshot() {
+	for e := range r.scan.state.All() {
 		visit(&Producer{
 			Type: "producer", Partition: r.Partition, ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch,
 			CoordinatorEpoch: e.CoordinatorEpoch, FirstSequence: e.FirstSequence, LastSequence: e.LastSequence,

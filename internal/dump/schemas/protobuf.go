@@ -14,13 +14,13 @@ import (
 )
 
 // dynamicpb and protojson define the JSON of a message, but they have no limit on
-// memory, don't say where data is wrong, and take twenty times as long as a dump
+// memory, don't say where data is wrong, and take many times as long as a dump
 // without them. So every message is first walked with protowire, which finds the
 // faults and already gives that JSON for a plain message. The two write the others:
 // well-known types, and messages in which a later value replaces an earlier one.
 
 const (
-	maxDynamic = 256 << 10 // bytes for dynamicpb, which needs up to 300 times as many
+	maxDynamic = 256 << 10 // bytes for dynamicpb, which needs hundreds of times as many
 	maxSpans   = 1 << 20   // values that wait to be written
 )
 

@@ -86,7 +86,7 @@ func (im *image) commit(r *topiclog.Record) {
 	if r.Value == nil {
 		o.Offset, o.CommitTimestamp = -1, r.Timestamp
 		im.remember(name, o)
-		im.drop(name, "", func(s *state) { im.set(s, key, nil) })
+		im.drop(name, "", func(s *state) { im.unset(s, key) })
 		return
 	}
 	o.Offset, o.Metadata = jsonvalue.Offset(r.Value.Get("offset").Int), r.Value.Get("metadata").Text()
@@ -107,7 +107,7 @@ func (im *image) commit(r *topiclog.Record) {
 		return
 	}
 	im.remember(name, o)
-	im.set(im.group(name, ""), key, &o)
+	im.set(name, &o)
 }
 
 // classic applies the metadata of a classic group, which includes its members.

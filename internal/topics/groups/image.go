@@ -18,7 +18,8 @@ type image struct {
 	groups map[string]*state
 	// offsets are the committed offsets of all groups. A map for each group would
 	// take several times the memory.
-	offsets map[offsetKey]*Offset
+	offsets map[offsetKey]*slot
+	last    *slot // that was set last
 	// pending are offset commits of open transactions in the current log, by
 	// producer id; open are those left over from earlier logs.
 	pending map[int64][]pendingOffset
@@ -62,18 +63,34 @@ type offsetKey struct {
 	partition
 }
 
-// set sets the committed offset of a partition, or deletes it.
-func (im *image) set(s *state, p partition, o *Offset) {
-	key := offsetKey{s, p}
-	switch old := im.offsets[key]; {
-	case old != nil && o != nil:
-		*old = *o
-	case old != nil:
-		delete(im.offsets, key)
+// slot holds the committed offset of a partition.
+type slot struct {
+	group *state // nil once it is deleted
+	next  *slot  // that was set after this one
+	Offset
+}
+
+// set sets a committed offset. Consumers commit their partitions in the same order again
+// and again, which spares most lookups.
+func (im *image) set(group string, o *Offset) {
+	to := im.last.next
+	if to == nil || to.group == nil || to.Partition != o.Partition || to.Topic != o.Topic || to.group.Name != group {
+		key := offsetKey{im.group(group, ""), partition{o.Topic, o.Partition}}
+		if to = im.offsets[key]; to == nil {
+			to = &slot{group: key.group}
+			im.offsets[key] = to
+			key.group.offsets++
+		}
+		im.last.next = to
+	}
+	to.Offset, im.last = *o, to
+}
+
+func (im *image) unset(s *state, p partition) {
+	if old := im.offsets[offsetKey{s, p}]; old != nil {
+		*old = slot{}
+		delete(im.offsets, offsetKey{s, p})
 		s.offsets--
-	case o != nil:
-		im.offsets[key] = new(*o)
-		s.offsets++
 	}
 }
 
@@ -85,8 +102,8 @@ type sharePartition struct {
 // newImage returns an empty image.
 func newImage() *image {
 	return &image{
-		groups: map[string]*state{}, offsets: map[offsetKey]*Offset{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
-		later: map[string]map[partition]bool{},
+		groups: map[string]*state{}, offsets: map[offsetKey]*slot{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
+		later: map[string]map[partition]bool{}, last: new(slot),
 	}
 }
 
@@ -194,7 +211,7 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 		key := partition{p.Topic, p.Partition}
 		s := im.group(p.group, "")
 		if old := im.offsets[offsetKey{s, key}]; old == nil || p.RecordOffset > old.RecordOffset {
-			im.set(s, key, &p.Offset)
+			im.set(p.group, &p.Offset)
 		}
 	}
 }
@@ -220,7 +237,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		if committed[key.group] == nil {
 			committed[key.group] = make([]Offset, 0, key.group.offsets)
 		}
-		committed[key.group] = append(committed[key.group], *o)
+		committed[key.group] = append(committed[key.group], o.Offset)
 	}
 	groups := make([]Group, 0, len(im.groups))
 	for _, name := range slices.Sorted(maps.Keys(im.groups)) {

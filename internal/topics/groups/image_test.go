@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -209,6 +211,38 @@ func TestReplicaThatIsAhead(t *testing.T) {
 			if err != nil || r.Seen != 1 || int64(r.Groups[0].Offsets[0].Offset) != want {
 				t.Errorf("epoch %d: %+v, %v", epoch, r, err)
 			}
+		}
+	}
+}
+
+// Whatever the order of commits and tombstones, the last one of each key counts.
+func TestLastCommitOfEachKeyCounts(t *testing.T) {
+	for seed := range uint64(30) {
+		random, want, segment := rand.New(rand.NewPCG(seed, 0)), map[string]int64{}, batchtest.NewSegment(0)
+		for i := range int64(60) {
+			r := commit(i)
+			group, topic, partition := "gh"[random.IntN(2)], "tu"[random.IntN(2)], byte(random.IntN(2))
+			r.Key[4], r.Key[7], r.Key[11] = group, topic, partition
+			key := fmt.Sprintf("%c%c%d", group, topic, partition)
+			if want[key] = i; random.IntN(3) == 0 {
+				r.Value = nil
+				delete(want, key)
+			}
+			segment.Add(batchtest.NewBatch(i, second(i), r))
+		}
+		dir, err := (&batchtest.Partition{Topic: "__consumer_offsets", Segments: []*batchtest.Segment{segment}}).Write(t.TempDir())
+		result, loadErr := groups.Load(t.Context(), storetest.Open(t, dir), groups.All, nil)
+		if err != nil || loadErr != nil {
+			t.Fatal(err, loadErr)
+		}
+		got := map[string]int64{}
+		for _, g := range result.Groups {
+			for _, o := range g.Offsets {
+				got[fmt.Sprint(g.Name, o.Topic, o.Partition)] = int64(o.Offset)
+			}
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("seed %d: got %v, want %v", seed, got, want)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (d *decoder) room(fields []Field) *Nested {
 	return n
 }
 
-// object reads into v, as field and value do: returning values took a third of the time.
+// object reads into v, as field and value do: a Value is too large to return.
 func (d *decoder) object(v *Value, fields []Field) {
 	*v = Value{Kind: Object}
 	v.Nested = d.room(fields)
