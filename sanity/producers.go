@@ -44,7 +44,7 @@ type producers struct {
 	// began.
 	open      list.List
 	forgotten bool // some producer of the log was forgotten
-	mixed     bool // a transaction has a batch that isn't transactional
+	odd       bool // a replay may fail: a plain batch in a transaction, or an unknown marker
 }
 
 func (p *producers) get(id int64) *producer { return p.byID[id] }
@@ -148,6 +148,7 @@ func (p *producers) batch(s *segmentCheck, cur, _ *fact) {
 	if cur.magic < 2 || cur.producerID < 0 {
 		return
 	}
+	p.odd = p.odd || cur.control && !cur.hasMarker
 	v := p.get(cur.producerID)
 	isNew := v == nil
 	if isNew {
@@ -180,7 +181,7 @@ func (p *producers) batch(s *segmentCheck, cur, _ *fact) {
 		v.sequence(s, cur)
 	}
 	v.lastSeq, v.lastOffset, v.delta = cur.lastSequence, cur.last, cur.offsetDelta
-	p.mixed = p.mixed || !cur.transactional && v.firstOffset >= 0
+	p.odd = p.odd || !cur.transactional && v.firstOffset >= 0
 	if cur.transactional && v.firstOffset < 0 {
 		p.begin(v, cur, s.file)
 	}

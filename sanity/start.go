@@ -38,7 +38,7 @@ func (p *partitionCheck) unclean() bool { return p.crashed || p.c.survey.Unclean
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	whole := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
-	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.mixed && !p.trust.partition.any(crowded)
+	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.odd && !p.trust.partition.any(crowded)
 	if !whole || !plain || p.report.alarms() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
 		return false
 	}

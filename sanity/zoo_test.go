@@ -100,8 +100,8 @@ func TestZoo(t *testing.T) {
 		}
 	}
 	for _, code := range finding.Codes {
-		if code == finding.MetadataReference || code == finding.OwnerMismatch || code.Area() == finding.AreaStart {
-			continue // these need a whole broker: see TestStart in internal/status
+		if code.Area() == finding.AreaStart || slices.Contains([]finding.Code{finding.MetadataReference, finding.OwnerMismatch, finding.ReplicaIncomplete, finding.ReplicaDiverged}, code) {
+			continue // these need whole brokers: see the tests of internal/status and internal/repair
 		}
 		if inputs[code] == 0 && !inTables(code) {
 			t.Errorf("%s: no input", code)

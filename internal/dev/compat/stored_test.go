@@ -87,7 +87,7 @@ func storeBundle(t *testing.T, dir string) {
 func openBundle(t *testing.T, dir string) {
 	file := dir + "/report.tar.gz"
 	expect(t, today, "sanity-check "+file, 3, `"batch-crc-mismatch"`)
-	expect(t, today, "recovery "+file, 0, `"intactAfterDamage"`)
+	expect(t, today, "recovery "+file, 3, `"intactAfterDamage"`)
 	expect(t, today, "status "+file, 3, `"type":"status"`)
 }
 
