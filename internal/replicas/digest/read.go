@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"time"
 
@@ -105,8 +106,8 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]b
 	}
 	if partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
-			_, err := s.FS().Stat(partition(n).Path)
-			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable
+			_, err := os.Lstat(s.FS().Actual(partition(n).Path))
+			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable, or a link to a failed disk
 		})
 		return len(list) == 0
 	}) || !d.Running() {
