@@ -76,6 +76,9 @@ func Same(a, b string) bool {
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
+// RepairJournal is the name of the journal in the directory of a repair.
+const RepairJournal = "journal.jsonl"
+
 type search struct {
 	root  string
 	found []string
@@ -88,6 +91,8 @@ type search struct {
 func (s *search) in(path string, l *listing, depth int, linked bool) {
 	kind := kindOfDir(path, l)
 	switch {
+	case depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
+		return // the files that a repair has replaced
 	case kind == dirIsPartition && (depth == 0 || hasBrokerFile(l)):
 		s.found = append(s.found, path)
 		return

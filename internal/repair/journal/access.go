@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -35,6 +36,9 @@ func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 			}
 			n = place.Node{Name: path.Join(path.Base(at.Name), n.Name), Mode: n.Mode, UID: n.UID, GID: n.GID}
 			if after := c.access(n); after != n {
+				if user := os.Geteuid(); user > 0 && (n.UID != user || after.UID != user) {
+					return nil, fmt.Errorf("%s: %w: it belongs to user %d, and only root can change that; run kafsck as root", full, place.ErrRefused, n.UID)
+				}
 				planned[full] = after
 				s.Before, s.After = append(s.Before, n), append(s.After, after)
 			}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 )
 
@@ -17,7 +18,7 @@ const Version = 1
 
 // The names in the journal's directory.
 const (
-	fileName   = "journal.jsonl"
+	fileName   = logdir.RepairJournal
 	oldName    = "old"
 	stagedName = "staged"
 )
