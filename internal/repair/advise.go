@@ -46,6 +46,11 @@ func (o Options) Diagnose(ctx context.Context, s *store.Store, reading status.Op
 			report.Hold(status.Later, d.Stake)
 		}
 	}
+	for _, b := range o.Remote {
+		if !slices.Contains(plan.Unseen, b.Node) {
+			report.Digested = append(report.Digested, b.Node)
+		}
+	}
 	report.Unread = plan.Unread
 	report.Decide()
 	report.Next = a.next()

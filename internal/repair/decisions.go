@@ -167,7 +167,6 @@ func (p *partition) fetch(changed []*replica) *Decision {
 	d := &Decision{Kind: Fetch}
 	var nodes []int32
 	var spans []inventory.Span
-	var commands []advice.Command
 	for _, r := range changed {
 		for _, piece := range r.target.Pieces {
 			from := piece.From
@@ -175,14 +174,12 @@ func (p *partition) fetch(changed []*replica) *Decision {
 				continue
 			}
 			d.Path, spans = r.Path, append(spans, piece.Span)
-			to := path.Join("FETCHED", text.Int(from.Node), p.name.String())
 			if !slices.Contains(nodes, from.Node) {
-				nodes, commands = append(nodes, from.Node), append(commands, advice.Run("mkdir", "-p", to))
+				nodes = append(nodes, from.Node)
 			}
 			segment := RemoteSegment{from.Node, path.Join(filepath.ToSlash(from.Path), fileName(piece.Segment.Base, logdir.KindLog)), piece.Segment.Size}
 			if !slices.Contains(d.Fetch, segment) {
 				d.Fetch = append(d.Fetch, segment)
-				commands = append(commands, advice.Run("scp", fmt.Sprintf("BROKER%d:%s", from.Node, segment.Path), to))
 			}
 		}
 	}
@@ -191,8 +188,7 @@ func (p *partition) fetch(changed []*replica) *Decision {
 	}
 	d.Offsets, d.brief = countOf(spans), "fetch "+text.Count(len(d.Fetch), "segment")+" from "+brokersText(nodes)
 	d.Stake = fmt.Sprintf("it needs %s from %s", offsetsText(inventory.Union(spans...)), brokersText(nodes))
-	apply := p.plan.Command("", advice.Literal("--from"), advice.Placeholder("FETCHED"))
-	d.Choices = []advice.Step{advice.Change(d.brief+", then repair", append(commands, apply.Commands...)...)}
+	d.Choices = []advice.Step{p.plan.fetching(d.brief, d.Fetch)}
 	return d
 }
 

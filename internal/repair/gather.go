@@ -35,6 +35,7 @@ func (plan *Plan) gather(ctx context.Context) error {
 	for _, b := range plan.options.Remote {
 		g.addRemote(b)
 	}
+	plan.addRemoteAbsent()
 	for _, path := range plan.options.From {
 		if err := g.addFrom(ctx, path); err != nil {
 			return fmt.Errorf("--from: %w", err)

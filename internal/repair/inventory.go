@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
+	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -24,7 +26,7 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		return nil, errors.New("the log dirs must have the meta.properties of one broker")
 	}
 	dir := report.Dirs[0].Says
-	b := &inventory.Broker{ClusterID: clusterID(dir.Listing), Node: report.BrokerID, MetadataEpoch: -1, MetadataOffset: -1}
+	b := &inventory.Broker{ClusterID: clusterID(dir.Listing), Node: report.BrokerID, LogDirs: len(report.Dirs), MetadataEpoch: -1, MetadataOffset: -1}
 	if dir.Cluster != nil {
 		b.MetadataEpoch, b.MetadataOffset = dir.Cluster.LastEpoch, dir.Cluster.LastOffset
 	}
@@ -35,6 +37,7 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 	for _, p := range plan.partitions {
 		r := p.replicas[0]
 		if p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
+			b.Unusable = append(b.Unusable, p.name.String())
 			continue // the others count it as not seen
 		}
 		if p.name.IsMetadata() {
@@ -81,4 +84,21 @@ func (plan *Plan) remote(node int32) *inventory.Broker {
 		}
 	}
 	return nil
+}
+
+// addRemoteAbsent adds the replicas that a digest should have. A broker with a new disk
+// doesn't know itself what it lacks.
+func (plan *Plan) addRemoteAbsent() {
+	for _, p := range plan.partitions {
+		metadata := p.replicas[0].dir.Says.Cluster
+		for _, node := range p.unseen() {
+			b := plan.remote(node)
+			if b == nil || p.name.Marker != logdir.NoMarker || slices.Contains(b.Unusable, p.name.String()) ||
+				metadata == nil || metadata.Brokers[node] == nil || b.LogDirs < len(metadata.Brokers[node].LogDirs) {
+				continue
+			}
+			absent := &inventory.Replica{Topic: p.name.Topic, Partition: p.name.Partition, TopicID: p.id}
+			p.replicas = append(p.replicas, &replica{Copy: merge.Copy{Replica: absent, Node: node}})
+		}
+	}
 }

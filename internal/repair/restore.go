@@ -15,7 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // restoreMetadata replaces a controller's log by the newest intact copy, if that is safe.
@@ -80,13 +79,10 @@ func (p *partition) arrived(ctx context.Context, source *replica) bool {
 func (p *partition) fetchMetadata(r, source *replica) *Decision {
 	d := &Decision{Kind: Fetch, Path: r.Path, Offsets: -1, brief: "fetch the metadata log from " + source.title(),
 		Stake: "the controller's metadata log is damaged or missing, and " + source.title() + " has the newest intact copy"}
-	from, to := filepath.ToSlash(source.Path), path.Join("FETCHED", text.Int(source.Node))
 	for _, f := range p.plan.remote(source.Node).MetadataFiles {
-		d.Fetch = append(d.Fetch, RemoteSegment{source.Node, path.Join(from, f.Name), f.Size})
+		d.Fetch = append(d.Fetch, RemoteSegment{source.Node, path.Join(filepath.ToSlash(source.Path), f.Name), f.Size})
 	}
-	commands := []advice.Command{advice.Run("mkdir", "-p", to), advice.Run("scp", "-r", fmt.Sprintf("BROKER%d:%s", source.Node, from), to)}
-	apply := p.plan.Command("", advice.Literal("--from"), advice.Placeholder("FETCHED"))
-	d.Choices = []advice.Step{advice.Change(d.brief+", then repair", append(commands, apply.Commands...)...)}
+	d.Choices = []advice.Step{p.plan.fetching(d.brief, d.Fetch)}
 	return d
 }
 

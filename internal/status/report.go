@@ -47,6 +47,9 @@ type Options struct {
 
 // Report is the status of all log dirs together.
 type Report struct {
+	// Digested are the brokers whose replicas were compared by their digests.
+	Digested []int32
+
 	Dirs []*LogDir
 	// BrokerID is the owner of all log dirs, −1 if they belong to several brokers.
 	BrokerID int32
@@ -203,6 +206,9 @@ func (s *Report) Unseen() []int32 {
 	}
 	for _, d := range s.Dirs {
 		delete(nodes, d.Says.Node())
+	}
+	for _, node := range s.Digested {
+		delete(nodes, node)
 	}
 	return slices.Sorted(maps.Keys(nodes))
 }

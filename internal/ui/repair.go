@@ -96,17 +96,38 @@ func (p *Printer) repairText(plan *repair.Plan, title string) {
 		p.Line("  %s", text.Quote(loss.String()))
 	}
 	for _, d := range plan.Decisions {
+		if d.Kind == repair.Fetch {
+			continue
+		}
 		p.Line("\n%s (%s): %s", p.paint(yellow, "decide"), cmp.Or(string(d.Code), string(d.Kind)), text.Quote(d.Path))
 		p.Wrap("  ", "  ", d.Stake)
 		for _, choice := range p.repairChoices(d) {
 			p.Step("  - ", advice.Do(choice.Reason, choice.Commands...))
 		}
 	}
+	p.repairFetch(plan)
 	if len(plan.Steps)+len(plan.Decisions) > 0 {
 		p.Line("")
 	}
 	if scope := plan.Scope(); scope != "" {
 		p.Wrap("", "", scope)
+	}
+}
+
+// repairFetch lists all that has to come from other machines, with one command to apply it.
+func (p *Printer) repairFetch(plan *repair.Plan) {
+	all := plan.FetchAll()
+	if all.IsZero() {
+		return
+	}
+	p.Line("\n%s (%s): other machines have what is needed here", p.paint(yellow, "decide"), repair.Fetch)
+	for _, d := range plan.Decisions {
+		if d.Kind == repair.Fetch {
+			p.Wrap("  ", "    ", d.Path+": "+d.Stake)
+		}
+	}
+	if !p.Packed {
+		p.Step("  - ", advice.Do(all.Reason, all.Commands...))
 	}
 }
 

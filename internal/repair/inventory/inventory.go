@@ -22,6 +22,10 @@ type Broker struct {
 	MetadataEpoch  int32      `json:"metadataEpoch"`
 	MetadataOffset int64      `json:"metadataOffset"`
 	Replicas       []*Replica `json:"replicas"`
+	// LogDirs is the number of log dirs that were read. Unusable names their partitions
+	// that aren't among the replicas, such as unreadable ones.
+	LogDirs  int      `json:"logDirs"`
+	Unusable []string `json:"unusable,omitempty"`
 
 	// Metadata is the content of its own metadata log, nil unless that can be replayed.
 	Metadata *evidence.Summary `json:"metadata,omitempty"`
