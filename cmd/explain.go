@@ -57,7 +57,10 @@ about it, when it is legal, and what to do next. Without arguments, list all cod
 			return nil
 		},
 	}.build(global)
-	c.ValidArgsFunction = cobra.FixedCompletions(codeNames(), cobra.ShellCompDirectiveDefault)
+	c.ValidArgsFunction = func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		codes, _ := words(codeNames())(c, args, typed)
+		return codes, cobra.ShellCompDirectiveDefault // files, if no code fits
+	}
 	return c
 }
 

@@ -80,6 +80,7 @@ var logExplanations = []Explanation{
 		Next: []Step{
 			stepLook, stepSalvage, stepRecovery, stepRefetch,
 		},
+		Logged: []Message{{"", "is larger than the maximum allowed segment size"}},
 	}, {
 		Code:     LoadFails,
 		Severity: Error,

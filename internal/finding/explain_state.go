@@ -82,6 +82,7 @@ var stateExplanations = []Explanation{
 		Next:     []Step{{"see the batches and records", "kafsck dump --deep-iteration FILE"}, {Do: "if the log begins at offset 0, or at an intact checkpoint or before it: while the node is stopped, move the file away"}, stepController, stepMetadata},
 		Logged: []Message{
 			{"", "No FeatureLevelRecord for metadata.version"},
+			{"CorruptRecordException", "Found record size … smaller than minimum … bootstrap.checkpoint"},
 			{"NoSuchElementException", "NoSuchElementException … RecordsSnapshotReader"},
 			{"CorruptRecordException", "Record size … is less than the minimum … starting SharedServer"},
 			{"CorruptRecordException", "Record size … is less than the minimum … Exiting Kafka"},

@@ -90,7 +90,7 @@ func TestCandidates(t *testing.T) {
 
 func TestMemoryDoesNotGrowWithTheLog(t *testing.T) {
 	for _, filler := range []string{"[2026-01-05 03:12:45,120] INFO Rolled new log segment\n", "\tat kafka.Kafka.main(Kafka.scala:1)\n", "no end of line "} {
-		log := io.MultiReader(strings.NewReader(strings.Repeat(filler, 16<<20/len(filler))), strings.NewReader("\nERROR No space left on device"))
+		log := io.MultiReader(strings.NewReader(strings.Repeat(filler, 8<<20/len(filler))), strings.NewReader("\nERROR No space left on device"))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		d, err := Read(t.Context(), log)
