@@ -3,6 +3,7 @@ package rebuild
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
@@ -53,6 +54,10 @@ type Options struct {
 
 	// System is place.Options.System, for tests.
 	System func(place.System) place.System
+	// FS, if not nil, creates and publishes the files, for tests.
+	FS FS
+	// Now, if not nil, returns the time for the names of backups.
+	Now func() time.Time
 }
 
 func (o *Options) writes() bool { return o.InPlace || o.OutDir != "" }

@@ -115,7 +115,7 @@ func (run *partitionRun) prepare() (err error) {
 	path := run.partition.Path
 	switch {
 	case run.o.InPlace:
-		run.out, err = place.OpenPartition(path, place.Options{System: run.o.System, Own: isIndex})
+		run.out, err = place.OpenPartition(path, place.Options{System: run.o.system(), Now: run.o.Now, Own: isIndex})
 	case run.o.OutDir != "":
 		err = run.openOutDir()
 	default:
@@ -147,6 +147,6 @@ func (run *partitionRun) openOutDir() (err error) {
 	}
 	// Don't put indexes next to another log.
 	other := func(name string) bool { return logdir.ParseName(name).Kind != logdir.KindLog }
-	run.out, err = place.Open(out, place.Options{Sources: []string{path}, System: run.o.System, Own: other, Resume: true})
+	run.out, err = place.Open(out, place.Options{Sources: []string{path}, System: run.o.system(), Own: other, Resume: true})
 	return err
 }

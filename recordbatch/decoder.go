@@ -21,6 +21,9 @@ const MaxRecordSize = 100 << 20
 // decompressors, so decoding doesn't allocate. It must not be used by several
 // goroutines. The zero value is ready to use, with its own budget.
 type Decoder struct {
+	// DecompressLimit is the Limit of its Decompressor.
+	DecompressLimit int64
+
 	share *budget.Share
 
 	decompressor Decompressor
@@ -102,6 +105,7 @@ func (d *Decoder) open(codec Codec, payload []byte) {
 		d.window = payload
 		return
 	}
+	d.decompressor.Limit = d.DecompressLimit
 	if err := d.decompressor.Reset(codec, d.batch.Magic, payload); err != nil {
 		d.failWith(err)
 		return

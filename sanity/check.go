@@ -40,6 +40,7 @@ func (c *checker) takeProber(file string) *prober {
 	if !ok {
 		p = new(prober)
 	}
+	p.decoder.DecompressLimit = c.options.DecompressLimit
 	p.file, p.depth = file, c.options.Depth
 	return p
 }

@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 
@@ -67,6 +68,12 @@ type Options struct {
 	// Reading, if not nil, wraps each file that the check reads, for example to
 	// slow it down. Several goroutines use the result.
 	Reading ratelimit.Reading
+	// Progress, if not nil, gets the size of each read, from several goroutines.
+	Progress func(bytes int64)
+	// ReadRate limits the bytes read in a second; 0 means no limit.
+	ReadRate int64
+	// DecompressLimit is that of recordbatch.Decoder.
+	DecompressLimit int64
 	// Done is called for each file, partition or log directory after all of its
 	// findings were emitted, but not if the end of the context left part of it
 	// unchecked. The calls are in the order of the output, from the goroutine
@@ -80,7 +87,7 @@ type Options struct {
 // forStore returns the options that say how the files are read.
 func (o *Options) forStore() store.Options {
 	return store.Options{
-		FSOptions: logdir.FSOptions{Reading: o.Reading, Open: o.Open}, Filter: o.Filter, Workers: o.Workers, Archives: true, Stdin: os.Stdin,
+		FSOptions: logdir.FSOptions{Rate: o.ReadRate, Reading: o.reading(), Open: o.Open}, Filter: o.Filter, Workers: o.Workers, Archives: true, Stdin: os.Stdin,
 		Config: o.Config, Clusters: o.Clusters, Version: o.KafkaVersion, Typed: store.Typed{Policy: o.CleanupPolicy},
 	}
 }
@@ -111,6 +118,20 @@ type Summary struct {
 	Warnings  int64 `json:"warnings"`
 	Infos     int64 `json:"infos"`
 	Unchecked int64 `json:"unchecked"`
+}
+
+// FormatVersion is the version of a check's JSON, which people store as a baseline.
+const FormatVersion = 1
+
+// AppendJSON appends the last object of a check's JSON, with the exit code of the run.
+func (s *Summary) AppendJSON(dst []byte, exit int) []byte {
+	object, _ := json.Marshal(struct { // numbers can't fail
+		Type string `json:"type"`
+		*Summary
+		Version int `json:"version"`
+		Exit    int `json:"exit"`
+	}{"summary", s, FormatVersion, exit})
+	return append(dst, object...)
 }
 
 // Add adds the counts of another part.

@@ -3,19 +3,13 @@ package bundle
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/sanity"
 )
-
-// CheckSummary is the last JSON object of sanity-check.
-type CheckSummary struct {
-	Type string `json:"type"`
-	sanity.Summary
-	Exit int `json:"exit"`
-}
 
 // answers adds what sanity-check, recovery and status say about the target.
 func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
@@ -53,7 +47,7 @@ func (b *builder) findings(ctx context.Context, t *logdir.Target) (report *statu
 	} else if report, err = b.options.Diagnose(ctx, b.store, status.Options{Depth: status.Full, Forecast: true, Each: each}); err == nil {
 		*found = report.Checked
 	}
-	l.put(CheckSummary{"summary", *found, status.ExitFor(found.Unchecked > 0, found.Errors > 0)})
+	l.put(json.RawMessage(found.AppendJSON(nil, status.ExitFor(found.Unchecked > 0, found.Errors > 0))))
 	return report, cmp.Or(err, l.w.end())
 }
 

@@ -16,6 +16,9 @@ import (
 // ErrRefused means that writing to a place would do harm. Nothing was changed.
 var ErrRefused = errors.New("refused")
 
+// ErrLink means that a file to replace is a link to another place.
+var ErrLink = fmt.Errorf("%w: is a symbolic link", ErrRefused)
+
 func refuse(path, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", path, ErrRefused, fmt.Sprintf(format, args...))
 }

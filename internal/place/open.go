@@ -32,6 +32,8 @@ type Options struct {
 	// System, if not nil, wraps each directory that this package opens. It is for
 	// tests.
 	System func(System) System
+	// Now, if not nil, returns the time for the names of backups.
+	Now func() time.Time
 
 	private bool // a new directory belongs to this user alone
 }
@@ -93,6 +95,9 @@ func Open(path string, o Options) (*Dir, error) {
 // newDir locks an open directory for this run.
 func newDir(path string, root rooted, o Options) (_ *Dir, err error) {
 	d := &Dir{path: path, fs: root, own: o.Own, resumed: o.Resume, now: time.Now}
+	if o.Now != nil {
+		d.now = o.Now
+	}
 	if o.System != nil {
 		d.fs = o.System(d.fs)
 	}

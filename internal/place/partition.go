@@ -2,6 +2,7 @@ package place
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -91,7 +92,7 @@ func (s *Set) Replace(name string) (*File, error) {
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {
 		to, readErr := own.Readlink(name)
 		if readErr != nil || checkName(to) != nil || filepath.Ext(to) != filepath.Ext(name) || logdir.ParseName(to).HasOffset {
-			return nil, errors.Join(readErr, refuse(s.Path(name), "is a symbolic link to %s", to))
+			return nil, errors.Join(readErr, fmt.Errorf("%s: %w to %s", s.Path(name), ErrLink, to))
 		}
 		name = to
 		old, err = own.Lstat(name)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/bundle"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/store"
@@ -127,7 +126,7 @@ type sanityJSON struct{ p *Printer }
 func (j sanityJSON) finding(f *finding.Finding) { j.p.Show(*f) }
 func (j sanityJSON) unit(*sanity.Unit)          {}
 func (j sanityJSON) end(r *triage.Result) {
-	j.p.Object(bundle.CheckSummary{Type: "summary", Summary: r.Summary, Exit: j.p.Code()})
+	j.p.Line("%s", r.Summary.AppendJSON(nil, j.p.Code()))
 }
 
 // sanityForCI writes a document for a CI system.

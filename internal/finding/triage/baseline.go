@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path"
 	"strconv"
 	"strings"
@@ -25,6 +26,10 @@ import (
 // It keeps about 80 bytes per finding, whatever their texts.
 type Baseline struct {
 	known map[key]extent
+	// former has the findings of outputs without a version that have other codes today, by
+	// directory. pending are those of the output being read, whose summary has the version.
+	former  map[string][]line
+	pending []line
 }
 
 // key is a digest of the fields that identify a finding.
@@ -46,7 +51,10 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 		return false
 	}
 	was, ok := b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, f.Offset)]
-	return ok && !worse(extentOf(f), was)
+	if !ok {
+		return b.hadUnderAnotherCode(f)
+	}
+	return !worse(extentOf(f), was)
 }
 
 // ReadBaseline reads the output of sanity-check --format json: one object per line,
@@ -58,7 +66,7 @@ func ReadBaseline(r io.Reader) (*Baseline, error) {
 	return b, b.read(r)
 }
 
-func newBaseline() *Baseline { return &Baseline{known: map[key]extent{}} }
+func newBaseline() *Baseline { return &Baseline{known: map[key]extent{}, former: map[string][]line{}} }
 
 func (b *Baseline) read(r io.Reader) error {
 	lines := bufio.NewScanner(r)
@@ -84,21 +92,22 @@ func (b *Baseline) read(r io.Reader) error {
 	if objects == 0 {
 		return errors.New("holds neither a finding nor a summary: not the output of sanity-check --format json")
 	}
-	return nil
+	return b.endOutput(0)
 }
 
 // line has the fields of an output object that are used.
 type line struct {
-	Type        string
-	Code        string
-	Severity    string
-	File        string
-	Position    *int64
-	EndPosition *int64
-	Offset      *int64
-	LastOffset  *int64
-	Slot        *int64
-	Detail      finding.Detail
+	Type        string         `json:"type"`
+	Version     int            `json:"version"`
+	Code        string         `json:"code"`
+	Severity    string         `json:"severity"`
+	File        string         `json:"file"`
+	Position    *int64         `json:"position"`
+	EndPosition *int64         `json:"endPosition"`
+	Offset      *int64         `json:"offset"`
+	LastOffset  *int64         `json:"lastOffset"`
+	Slot        *int64         `json:"slot"`
+	Detail      finding.Detail `json:"detail"`
 }
 
 func (b *Baseline) add(text []byte) (kind string, err error) {
@@ -111,6 +120,9 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	if decoder.More() {
 		return "", errors.New("more than one JSON object")
 	}
+	if l.Type == "summary" {
+		return l.Type, b.endOutput(l.Version)
+	}
 	if l.Type != "finding" {
 		return l.Type, nil
 	}
@@ -121,10 +133,14 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	if err != nil {
 		return "", err
 	}
+	b.noteFormer(&l)
 	k := keyOf(l.Code, l.File, value(l.Position), value(l.Slot), value(l.Offset))
 	e := extent{
 		severity: severity, end: value(l.EndPosition), lastOffset: value(l.LastOffset),
 		lastSlot: l.Detail.LastSlot, count: l.Detail.Count,
+	}
+	if isZeroHole(finding.Code(l.Code)) {
+		e.lastOffset = math.MaxInt64
 	}
 	if was, ok := b.known[k]; ok {
 		e = extent{
@@ -151,8 +167,11 @@ func worse(is, was extent) bool {
 // keyOf returns a digest of the parts. Each string ends with a zero byte, so that
 // adjacent parts can't be confused. A baseline from Windows fits other systems too.
 func keyOf(code, file string, position, slot, offset int64) key {
+	if isZeroHole(finding.Code(code)) {
+		offset = -1
+	}
 	h := sha256.New()
-	for _, s := range []string{code, path.Clean(strings.ReplaceAll(file, `\`, "/"))} {
+	for _, s := range []string{code, portable(file)} {
 		_, _ = io.WriteString(h, s) // writing to a hash never fails
 		_, _ = h.Write([]byte{0})
 	}
@@ -162,6 +181,8 @@ func keyOf(code, file string, position, slot, offset int64) key {
 	}
 	return key(h.Sum(nil)[:16])
 }
+
+func portable(file string) string { return path.Clean(strings.ReplaceAll(file, `\`, "/")) }
 
 // value returns −1 for null in JSON, as in a finding.
 func value(n *int64) int64 {

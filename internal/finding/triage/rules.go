@@ -1,8 +1,6 @@
 package triage
 
 import (
-	"slices"
-
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -27,8 +25,8 @@ type Verdict struct {
 // "baseline". It doesn't change the original detail.
 func (r *Rules) Judge(f *finding.Finding) Verdict {
 	v := Verdict{Unchecked: f.Code.Unchecked()}
-	v.Shown = !slices.Contains(r.Ignore, f.Code) &&
-		(len(r.Only) == 0 || slices.Contains(r.Only, f.Code) || v.Unchecked)
+	v.Shown = !selects(r.Ignore, f.Code) &&
+		(len(r.Only) == 0 || selects(r.Only, f.Code) || v.Unchecked)
 	if !v.Shown || v.Unchecked {
 		return v
 	}

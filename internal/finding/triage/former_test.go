@@ -1,0 +1,48 @@
+package triage
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+func TestFormerCodesAcceptOnlyTheSameLoss(t *testing.T) {
+	const (
+		log  = "a-0/00000000000000000010.log"
+		torn = `{"type":"finding","code":"log-torn-tail","severity":"warning","file":"` + log + `","offset":15}` + "\n"
+		gap  = `{"type":"finding","code":"offset-gap","severity":"info","file":"a-0/00000000000000000020.log","offset":10,"lastOffset":19}` + "\n"
+	)
+	for name, c := range map[string]struct {
+		baseline, file string
+		from           int64
+		known          bool
+	}{
+		"torn":              {torn, log, 15, true},
+		"torn further":      {torn, log, 12, false},
+		"with a version":    {torn + `{"type":"summary","version":1}`, log, 15, false},
+		"gap":               {gap, log, 10, true},
+		"wider gap":         {gap, log, 0, false},
+		"another partition": {gap, "b" + log, 10, false},
+	} {
+		b, err := ReadBaseline(strings.NewReader(c.baseline))
+		f := finding.At(finding.RecordsMissing, c.file)
+		f.Offset, f.LastOffset = c.from, 19
+		if err != nil || b.Has(&f) != c.known {
+			t.Errorf("%s: known: %t, %v", name, b.Has(&f), err)
+		}
+	}
+}
+
+func TestNewerBaselineIsRefused(t *testing.T) {
+	if _, err := ReadBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
+		t.Error(err)
+	}
+}
+
+func TestLeftoversIncludeDeletedPartitions(t *testing.T) {
+	rules, f := Rules{Ignore: []finding.Code{finding.FileLeftover}}, finding.At(finding.PartitionDelete, "a-0.x-delete")
+	if rules.Judge(&f).Shown {
+		t.Error("it is shown")
+	}
+}

@@ -1,0 +1,128 @@
+package place
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// PathFS is rebuild.FS: operations on paths, with which a program of another module
+// watches a write or makes it fail. kafsck itself uses System, which follows no link.
+type PathFS interface {
+	Open(path string) (PathFile, error)
+	CreateTemp(dir, pattern string) (PathTempFile, error)
+	Lstat(path string) (fs.FileInfo, error)
+	Names(dir string) ([]string, error)
+	Link(from, to string) error
+	Rename(from, to string) error
+	Remove(path string) error
+	MkdirAll(dir string) error
+	SameFile(a, b fs.FileInfo) bool
+	SyncDir(dir string) error
+}
+
+// PathFile is a file that is open for reading.
+type PathFile interface {
+	io.ReaderAt
+	io.Closer
+	Stat() (fs.FileInfo, error)
+}
+
+// PathTempFile is a new file.
+type PathTempFile interface {
+	PathFile
+	io.Writer
+	Name() string
+	// SetLike gives the file the mode and the owner of another.
+	SetLike(like fs.FileInfo) error
+	Sync() error
+}
+
+// Disk is the real PathFS.
+var Disk PathFS = pathDisk{}
+
+type pathDisk struct{}
+
+func (pathDisk) Open(path string) (PathFile, error)     { return os.Open(path) }
+func (pathDisk) Lstat(path string) (fs.FileInfo, error) { return os.Lstat(path) }
+func (pathDisk) Link(from, to string) error             { return os.Link(from, to) }
+func (pathDisk) Rename(from, to string) error           { return os.Rename(from, to) }
+func (pathDisk) Remove(path string) error               { return os.Remove(path) }
+func (pathDisk) MkdirAll(dir string) error              { return os.MkdirAll(dir, 0o750) }
+func (pathDisk) SameFile(a, b fs.FileInfo) bool         { return os.SameFile(a, b) }
+
+func (pathDisk) CreateTemp(dir, pattern string) (PathTempFile, error) {
+	f, err := os.CreateTemp(dir, pattern)
+	return handle{f}, err
+}
+
+func (h handle) SetLike(other fs.FileInfo) error { return h.SetAccess(like(other)) }
+
+func (pathDisk) Names(dir string) (names []string, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, err
+}
+
+func (pathDisk) SyncDir(dir string) error {
+	f, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(syncDir(f), f.Close())
+}
+
+// Through lets a PathFS create, list and publish the files of a directory that
+// Options.System was given.
+func Through(paths PathFS, dir System) System {
+	if root, ok := dir.(rooted); ok {
+		return through{root, paths}
+	}
+	return dir
+}
+
+type through struct {
+	rooted
+	paths PathFS
+}
+
+func (t through) path(name string) string                { return filepath.Join(t.Name(), name) }
+func (t through) Lstat(name string) (fs.FileInfo, error) { return t.paths.Lstat(t.path(name)) }
+func (t through) Link(from, to string) error             { return t.paths.Link(t.path(from), t.path(to)) }
+func (t through) Rename(from, to string) error           { return t.paths.Rename(t.path(from), t.path(to)) }
+func (t through) Remove(name string) error               { return t.paths.Remove(t.path(name)) }
+func (t through) SameFile(a, b fs.FileInfo) bool         { return t.paths.SameFile(a, b) }
+func (t through) Names() ([]string, error)               { return t.paths.Names(t.Name()) }
+func (t through) Sync() error                            { return t.paths.SyncDir(t.Name()) }
+
+func (t through) Create(name string) (Handle, error) {
+	f, err := t.paths.CreateTemp(t.Name(), name+"*")
+	if err != nil {
+		return nil, err
+	}
+	random := filepath.Base(f.Name())
+	if err := errors.Join(t.rooted.Link(random, name), t.rooted.Remove(random)); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return throughHandle{f, t.rooted, name}, nil
+}
+
+type throughHandle struct {
+	PathTempFile
+	dir  rooted
+	name string
+}
+
+func (throughHandle) Flush(_, _ int64) {}
+
+func (h throughHandle) SetAccess(a Access) error {
+	f, err := h.dir.Open(h.name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.SetAccess(a), f.Close())
+}

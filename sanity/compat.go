@@ -1,0 +1,200 @@
+package sanity
+
+import (
+	"io"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/ratelimit"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file keeps the names that the first release exported.
+
+type (
+	// AreaOf is the subject of a code.
+	AreaOf = finding.Area
+	// Chapter is a group of explanations.
+	Chapter = finding.Chapter
+	// Explanation says what a code means.
+	Explanation = finding.Explanation
+	// Step is one thing to do about a finding.
+	Step = finding.Step
+)
+
+// The areas that Area returns.
+const (
+	AreaOther = finding.AreaOther
+	AreaLog   = finding.AreaLog
+	AreaIndex = finding.AreaIndex
+)
+
+// PolicyAuto is PolicyUnknown.
+const PolicyAuto = PolicyUnknown
+
+// MostOfCode is how many findings of one code a file may have. The last one counts the rest.
+const MostOfCode = finding.MostOfCode
+
+// Codes lists all codes.
+var Codes = finding.Codes
+
+// Area returns the subject of a code.
+func Area(c Code) AreaOf {
+	if area := c.Area(); area == AreaLog || area == AreaIndex {
+		return area
+	}
+	return AreaOther
+}
+
+// At returns a finding of which only the code and the file are known.
+func At(code Code, file string) Finding { return finding.At(code, file) }
+
+// FromCorrupt returns the finding for damage that a scan met.
+func FromCorrupt(e *recordbatch.CorruptError) Finding { return finding.FromCorrupt(e) }
+
+// FromRecords returns the finding for an error in the records of a batch.
+func FromRecords(file string, b *recordbatch.Batch, err error) Finding {
+	return finding.FromRecords(file, b, err)
+}
+
+// Chapters returns the explanations of all codes, by subject. Callers must not change them.
+func Chapters() []Chapter { return finding.Chapters() }
+
+// Explanations returns the explanations of all codes.
+func Explanations() []Explanation { return finding.Explanations() }
+
+// Explain returns the explanation of a code; false if there is no such code.
+func Explain(code Code) (Explanation, bool) { return finding.Explain(code) }
+
+// ParseCode returns the code with this name; false if there is none.
+func ParseCode(name string) (Code, bool) { return finding.ParseCode(name) }
+
+// SimilarCodes returns up to three codes for a misspelled name.
+func SimilarCodes(name string) []Code { return finding.SimilarCodes(name) }
+
+// ParseCleanupPolicy parses "auto", "delete" or "compact".
+func ParseCleanupPolicy(name string) (CleanupPolicy, error) { return evidence.ParsePolicy(name) }
+
+// Beside is for programs that scan logs themselves while a broker runs. The zero value is
+// ready, for one goroutine.
+type Beside struct{ partition *logdir.Partition }
+
+// Judge lowers a finding to Info if a running broker explains it.
+func (b *Beside) Judge(f *Finding) {
+	if b.partition == nil || b.partition.Path != filepath.Dir(f.File) {
+		var disk *logdir.FS
+		log, err := disk.Open(f.File)
+		if err != nil || log.File == nil {
+			return
+		}
+		b.partition = log.File.Partition()
+	}
+	b.partition.Excuse(f)
+}
+
+// reading returns Reading together with Progress.
+func (o *Options) reading() ratelimit.Reading {
+	if o.Progress == nil {
+		return o.Reading
+	}
+	return func(r io.ReaderAt) io.ReaderAt { return o.Reading.Of(progressReader{r, o.Progress}) }
+}
+
+type progressReader struct {
+	from     io.ReaderAt
+	progress func(bytes int64)
+}
+
+func (r progressReader) ReadAt(p []byte, position int64) (int, error) {
+	n, err := r.from.ReadAt(p, position)
+	r.progress(int64(n))
+	return n, err
+}
+
+func (r progressReader) NextData(position int64) (int64, error) {
+	return readonly.NextData(r.from, position)
+}
+
+// Codes of findings. ParseCode returns the newer ones too.
+const (
+	LogTornTail                = finding.LogTornTail
+	LogZeroTail                = finding.LogZeroTail
+	LogZeroHole                = finding.LogZeroHole
+	LogGarbage                 = finding.LogGarbage
+	LogTooLarge                = finding.LogTooLarge
+	BatchBadSize               = finding.BatchBadSize
+	BatchBadMagic              = finding.BatchBadMagic
+	BatchBadCodec              = finding.BatchBadCodec
+	BatchUnknownAttributes     = finding.BatchUnknownAttributes
+	BatchCRCMismatch           = finding.BatchCRCMismatch
+	BatchDecompressFailed      = finding.BatchDecompressFailed
+	BatchDecompressLimit       = finding.BatchDecompressLimit
+	BatchCountMismatch         = finding.BatchCountMismatch
+	BatchTrailingBytes         = finding.BatchTrailingBytes
+	BatchLastOffsetMismatch    = finding.BatchLastOffsetMismatch
+	BatchMaxTimestampMismatch  = finding.BatchMaxTimestampMismatch
+	RecordMalformed            = finding.RecordMalformed
+	RecordOffsetNotIncreasing  = finding.RecordOffsetNotIncreasing
+	OffsetBelowBase            = finding.OffsetBelowBase
+	OffsetNotIncreasing        = finding.OffsetNotIncreasing
+	OffsetOverlapsNextSegment  = finding.OffsetOverlapsNextSegment
+	OffsetOverflow             = finding.OffsetOverflow
+	OffsetGap                  = finding.OffsetGap
+	EpochDecreased             = finding.EpochDecreased
+	EpochUnknown               = finding.EpochUnknown
+	SequenceGap                = finding.SequenceGap
+	SequenceRepeated           = finding.SequenceRepeated
+	ProducerEpochDecreased     = finding.ProducerEpochDecreased
+	ControlMalformed           = finding.ControlMalformed
+	TransactionOpen            = finding.TransactionOpen
+	IndexMissing               = finding.IndexMissing
+	IndexSize                  = finding.IndexSize
+	IndexNotIncreasing         = finding.IndexNotIncreasing
+	IndexOffsetOutOfRange      = finding.IndexOffsetOutOfRange
+	IndexPositionOutOfRange    = finding.IndexPositionOutOfRange
+	IndexPositionNotABatch     = finding.IndexPositionNotABatch
+	IndexOffsetMismatch        = finding.IndexOffsetMismatch
+	IndexZeroHole              = finding.IndexZeroHole
+	IndexBeyondLog             = finding.IndexBeyondLog
+	IndexPreallocated          = finding.IndexPreallocated
+	IndexStaleTail             = finding.IndexStaleTail
+	IndexSparse                = finding.IndexSparse
+	TimeIndexMissing           = finding.TimeIndexMissing
+	TimeIndexSize              = finding.TimeIndexSize
+	TimeIndexNotIncreasing     = finding.TimeIndexNotIncreasing
+	TimeIndexOffsetOutOfRange  = finding.TimeIndexOffsetOutOfRange
+	TimeIndexMismatch          = finding.TimeIndexMismatch
+	TimeIndexZeroHole          = finding.TimeIndexZeroHole
+	TimeIndexPreallocated      = finding.TimeIndexPreallocated
+	TimeIndexStaleTail         = finding.TimeIndexStaleTail
+	TimeIndexLastEntryMissing  = finding.TimeIndexLastEntryMissing
+	TxnIndexSize               = finding.TxnIndexSize
+	TxnIndexVersion            = finding.TxnIndexVersion
+	TxnIndexNotIncreasing      = finding.TxnIndexNotIncreasing
+	TxnIndexMismatch           = finding.TxnIndexMismatch
+	TxnIndexEntryMissing       = finding.TxnIndexEntryMissing
+	SnapshotCRCMismatch        = finding.SnapshotCRCMismatch
+	SnapshotVersion            = finding.SnapshotVersion
+	SnapshotSize               = finding.SnapshotSize
+	SnapshotMismatch           = finding.SnapshotMismatch
+	CheckpointMalformed        = finding.CheckpointMalformed
+	CheckpointEpochOrder       = finding.CheckpointEpochOrder
+	CheckpointOffsetOutOfRange = finding.CheckpointOffsetOutOfRange
+	PartitionMetadataMalformed = finding.PartitionMetadataMalformed
+	KRaftCheckpointMalformed   = finding.KRaftCheckpointMalformed
+	MetaPropertiesMalformed    = finding.MetaPropertiesMalformed
+	MetaPropertiesConflict     = finding.MetaPropertiesConflict
+	QuorumStateMalformed       = finding.QuorumStateMalformed
+	MetadataGap                = finding.MetadataGap
+	MetadataReference          = finding.MetadataReference
+	TopicIDMismatch            = finding.TopicIDMismatch
+	PartitionDuplicate         = finding.PartitionDuplicate
+	FileOrphan                 = finding.FileOrphan
+	FileName                   = finding.FileName
+	FileLeftover               = finding.FileLeftover
+	IOError                    = finding.IOError
+	Unsupported                = finding.Unsupported
+)
