@@ -131,3 +131,13 @@ func jarsIn(list string) (string, error) {
 	}
 	return jars, nil
 }
+
+// Release returns the java program, and the jars of a broker of any release.
+func Release(tb testing.TB, version string) (java string, jars []string) {
+	tb.Helper()
+	h, err := buildEarlier(version)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return h.java, filepath.SplitList(h.classpath)[1:]
+}
