@@ -39,9 +39,7 @@ func flip(position int) func([]byte) []byte {
 // enterInputs changes to a new directory with everything that the calls name.
 func enterInputs(t *testing.T) {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		t.Skip("the releases were recorded on Linux")
-	}
+	onlyLinux(t)
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"many-0", "txn-0", "eight-0"} {
 		check(t, fixture.CopyTo("good/"+name, closed+name))
@@ -68,6 +66,13 @@ func enterInputs(t *testing.T) {
 		check(t, os.Rename(dir, short))
 	}
 	write(t, "image", slices.Concat(read(t, "good"+second+".log"), make([]byte, 4096), read(t, "good"+newest+".log")))
+}
+
+func onlyLinux(t *testing.T) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skip("the releases were recorded on Linux")
+	}
 }
 
 func check(t *testing.T, err error) {
