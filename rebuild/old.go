@@ -33,12 +33,9 @@ func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 		old = bytes.NewReader(x.content)
 	}
 	if hashes {
-		hash := sha256.New()
-		// Large reads skip the holes of a preallocated file.
-		if _, err := io.CopyBuffer(hash, io.NewSectionReader(old, 0, size), make([]byte, min(size+1, 128<<10))); err != nil {
+		if x.Before.SHA256, err = hashOf(old, size); err != nil {
 			return err
 		}
-		x.Before.SHA256 = hex.EncodeToString(hash.Sum(nil))
 	}
 	layout, err := layoutOf(x.Kind, old, size)
 	if err != nil {
@@ -64,4 +61,11 @@ func layoutOf(kind indexfile.Kind, f io.ReaderAt, size int64) (indexfile.Layout,
 		return indexfile.NewTimeReader(f, size, 0).Layout()
 	}
 	return indexfile.NewTxnReader(f, size, 0).Layout()
+}
+
+func hashOf(f io.ReaderAt, size int64) (string, error) {
+	hash := sha256.New()
+	// Large reads skip the holes of a preallocated file.
+	_, err := io.CopyBuffer(hash, io.NewSectionReader(f, 0, size), make([]byte, min(size+1, 128<<10)))
+	return hex.EncodeToString(hash.Sum(nil)), err
 }

@@ -43,12 +43,12 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 	case start.Lost.Any():
 		return fmt.Errorf("%s: %w: a broker's recovery would cut off %d batches", run.partition.Path, ErrDamaged, start.Lost.Batches)
 	}
-	state := producerstate.New(run.o.Version, 0)
+	state := start.Producers
 	w.plan.Files = make([]Index, len(start.Snapshots))
 	for i, s := range start.Snapshots {
 		state.Restore(s.Producers, s.Offset)
 		x := &w.plan.Files[i]
-		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, fmt.Sprintf("%020d.snapshot", s.Offset)), state.Snapshot()); err != nil {
+		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, fmt.Sprintf("%020d.snapshot", s.Offset)), state); err != nil {
 			return err
 		}
 		if run.o.OnlyDamaged && !x.Identical {
@@ -71,10 +71,10 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 
 // snapshot adds a snapshot to the plan and compares it with the existing file
 // by entries, because a broker writes them in any order.
-func (x *Index) snapshot(p *logdir.Partition, path string, entries []statefile.ProducerEntry) error {
-	content := statefile.AppendProducerSnapshot(nil, entries)
+func (x *Index) snapshot(p *logdir.Partition, path string, state *producerstate.State) error {
+	content := state.File()
 	sum := sha256.Sum256(content)
-	*x = Index{File: path, Snapshot: true, Entries: len(entries), Bytes: int64(len(content)), SHA256: hex.EncodeToString(sum[:]), content: content}
+	*x = Index{File: path, Snapshot: true, Entries: state.Len(), Bytes: int64(len(content)), SHA256: hex.EncodeToString(sum[:]), content: content}
 	f, size, err := p.OpenFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -82,14 +82,20 @@ func (x *Index) snapshot(p *logdir.Partition, path string, entries []statefile.P
 		return err
 	}
 	defer f.Close()
-	old, err := statefile.ReadProducerSnapshot(f, size)
+	x.Before = &Before{Bytes: size}
+	var same []int64 // producers
+	_, err = statefile.ScanProducerSnapshot(f, size, func(old statefile.ProducerEntry) error {
+		if e, ok := state.Producer(old.ProducerID); ok && e == old {
+			same = append(same, e.ProducerID)
+		}
+		x.Before.Entries++
+		return nil
+	})
 	if err != nil && statefile.Damage(err) == nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	there := statefile.AppendProducerSnapshot(nil, old.Entries)
-	sum = sha256.Sum256(there)
-	x.Before = &Before{Entries: len(old.Entries), Bytes: int64(len(there)), SHA256: hex.EncodeToString(sum[:])}
-	slices.SortFunc(old.Entries, producerstate.ByID)
-	x.Identical = err == nil && slices.Equal(old.Entries, entries)
-	return nil
+	slices.Sort(same)
+	x.Identical = err == nil && x.Before.Entries == x.Entries && len(slices.Compact(same)) == x.Entries
+	x.Before.SHA256, err = hashOf(f, size)
+	return err
 }

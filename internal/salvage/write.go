@@ -11,7 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/place"
-	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -199,7 +198,7 @@ func (w *writer) finishSegment() error {
 // rolls or stops. Without a snapshot, a broker that starts after a clean stop
 // would know no producers.
 func (w *writer) snapshot(offset int64) error {
-	return w.file(fmt.Sprintf("%020d.snapshot", offset), statefile.AppendProducerSnapshot(nil, w.replayed.Snapshot()))
+	return w.file(fmt.Sprintf("%020d.snapshot", offset), w.replayed.File())
 }
 
 // path returns where a file of the result will be, as reached by the user.

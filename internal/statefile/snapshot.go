@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"iter"
 	"math"
 	"slices"
 )
@@ -271,13 +272,17 @@ func FirstSequence(last, delta int32) int32 {
 // AppendProducerSnapshot appends the snapshot that a broker would write for the
 // entries. FirstSequence is not stored.
 func AppendProducerSnapshot(dst []byte, entries []ProducerEntry) []byte {
+	return AppendProducers(dst, len(entries), slices.Values(entries))
+}
+
+// AppendProducers is AppendProducerSnapshot for a sequence of n entries.
+func AppendProducers(dst []byte, n int, entries iter.Seq[ProducerEntry]) []byte {
 	start := len(dst)
-	dst = slices.Grow(dst, snapshotHeaderSize+len(entries)*snapshotEntrySize)
+	dst = slices.Grow(dst, snapshotHeaderSize+n*snapshotEntrySize)
 	dst = binary.BigEndian.AppendUint16(dst, snapshotVersion)
 	dst = binary.BigEndian.AppendUint32(dst, 0)
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(entries)))
-	for i := range entries {
-		e := &entries[i]
+	dst = binary.BigEndian.AppendUint32(dst, uint32(n))
+	for e := range entries {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(e.ProducerID))
 		dst = binary.BigEndian.AppendUint16(dst, uint16(e.ProducerEpoch))
 		dst = binary.BigEndian.AppendUint32(dst, uint32(e.LastSequence))

@@ -111,6 +111,9 @@ func (s *State) Snapshot() []statefile.ProducerEntry {
 	return slices.AppendSeq(make([]statefile.ProducerEntry, 0, s.Len()), s.All())
 }
 
+// File returns the state as the content of a producer snapshot.
+func (s *State) File() []byte { return statefile.AppendProducers(nil, s.Len(), s.All()) }
+
 // All yields the entries of Snapshot without a copy of all of them.
 func (s *State) All() iter.Seq[statefile.ProducerEntry] {
 	return func(yield func(statefile.ProducerEntry) bool) {

@@ -40,7 +40,7 @@ func (l *load) findForgotten() error {
 			return err
 		}
 	}
-	for _, e := range p.state.Snapshot() {
+	for e := range p.state.All() {
 		f.Producers++
 		if e.InTransaction() {
 			f.Transactions = append(f.Transactions, e)
