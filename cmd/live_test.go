@@ -23,8 +23,8 @@ func (m *meanwhile) Write(p []byte) (int, error) {
 	return m.Buffer.Write(p)
 }
 
-// A file that a broker deletes after it was listed is only worth a note, which
-// --quiet suppresses. Without a running broker it is a failure.
+// A file that a broker deletes after it was listed is still read: the view holds
+// it. Without a running broker it is a failure.
 func TestFilesThatGoMeanwhile(t *testing.T) {
 	first := batchtest.NewBatch(0, 1000, batchtest.KV("k", "v")).Encode()
 	files := map[string][]byte{
@@ -50,12 +50,12 @@ func TestFilesThatGoMeanwhile(t *testing.T) {
 				var out bytes.Buffer
 				messages := &meanwhile{do: func() { locktest.Remove(t, filepath.Join(path, c.goes)) }}
 				code := Run(t.Context(), append(c.args, quiet, path), Streams{Out: &out, Err: messages})
-				noted := strings.Contains(messages.String(), "kafsck: note: "+filepath.Join(path, c.goes)+": the broker")
+				read := strings.Contains(out.String(), c.goes) && !strings.Contains(messages.String(), c.goes)
 				want := exitFailed
 				if live {
 					want = exitDamage
 				}
-				if code != want || noted != (live && quiet != "--quiet") {
+				if code != want || read != live {
 					t.Errorf("%q, broker %v, %s: exit %d\n%s", c.args, live, quiet, code, messages.String())
 				}
 			}

@@ -87,7 +87,7 @@ consumers; without any snapshot, the broker forgets open transactions.`,
 				return errors.New("--in-place can't change an archive: unpack it, or use --out-dir")
 			}
 			for _, t := range s.Targets() {
-				if t.Dir != nil && !all {
+				if t.Dir != nil && !all && (!p.Packed || len(t.Dir.Partitions) > 1) {
 					return usageErrorf("%s is a log dir: --all rebuilds all of it", t.Path)
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
@@ -81,4 +82,34 @@ func faulty(t *testing.T, dir string) (files []string) {
 		t.Fatal(err)
 	}
 	return slices.Compact(files)
+}
+
+// Without its metadata, no real partition with Kafka's interval is said to have
+// another, and most others are.
+func TestSuggestionsForRealPartitions(t *testing.T) {
+	right := 0
+	for p := range fixture.Partitions(t, "kafka-4.4.0") {
+		if p.Kind != fixture.Closed {
+			continue
+		}
+		settings := func(dir string) (last rebuild.Settings) {
+			for plan, err := range rebuild.Paths(t.Context(), []string{dir}, rebuild.Options{SkipOldHashes: true}) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				last = plan.Settings
+			}
+			return last
+		}
+		switch topic, alone := settings(p.Dir(t)), settings(p.Copy(t)); {
+		case alone.Suggested == nil:
+		case topic.Interval == alone.Interval:
+			t.Errorf("%s: an interval of %d is suggested", p, *alone.Suggested)
+		default:
+			right++
+		}
+	}
+	if right < 5 {
+		t.Errorf("only %d suggestions", right)
+	}
 }

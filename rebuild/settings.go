@@ -38,7 +38,7 @@ func (run *partitionRun) suggest(plan *Plan) {
 	differs := func(x Index) bool {
 		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset
 	}
-	if run.sampled || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
+	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
 	run.sampled = true

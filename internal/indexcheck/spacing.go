@@ -50,6 +50,10 @@ const (
 	sampledLogBytes = 16 << 20
 )
 
+// fewestEntries is how many it takes to show a long interval: a few long
+// distances may all come from restarts.
+const fewestEntries = 4
+
 // SampleSpacing returns the spacing of the first entries of an .index, if each
 // of them is that of one batch of the log. Appends of several batches, as by a
 // follower or the cleaner, hide the interval.
@@ -72,5 +76,8 @@ func SampleSpacing(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize,
 		return NoSpacing
 	}
 	low, high := x.Interval()
+	if x.Count().Right < fewestEntries {
+		low = 0
+	}
 	return Spacing{low, high}
 }
