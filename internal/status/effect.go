@@ -203,7 +203,9 @@ func (r *Replica) mends(f *finding.Finding) bool {
 	}
 	d := &r.Plan.Decisions[i]
 	if area == finding.AreaIndex {
-		return d.Action != startup.Keep
+		// Nothing says how the broker of a copied partition was stopped.
+		copied := r.Dir.Says.Meta == nil && r.Dir.Says.Listing.RecoveryPoints == nil && !r.Dir.Says.Clean
+		return d.Action != startup.Keep && !copied
 	}
 	return d.Action == startup.Split && f.Code == finding.OffsetOverflow || d.Action != startup.Split && d.SizeAfter < d.SizeBefore && d.SizeAfter <= f.Position
 }

@@ -332,3 +332,18 @@ func TestReadsOnce(t *testing.T) {
 		t.Errorf("full %v: read %d bytes for logs of %d", r.Full(), opened.FS().Counts().Bytes, r.LogBytes)
 	}
 }
+
+// A recovery rebuilds an index, but nobody knows whether a copied partition gets one.
+func TestIndexThatARecoveryRebuilds(t *testing.T) {
+	s := newScene(t)
+	s.write("data/orders-0/00000000000000000002.index", "\x00\x00\x00\x01\xff\xff\x00\x00")
+	s.remove("data/.kafka_cleanshutdown")
+	if r := s.status(status.Options{}); len(r.Problems) != 1 || !r.Problems[0].Harmless || r.Start != status.Yes {
+		t.Errorf("after a crash: %s, %+v", r.Start, r.Problems)
+	}
+	s.rename("data/orders-0", "orders-0")
+	s.paths = []string{"orders-0"}
+	if r := s.status(status.Options{}); len(r.Problems) != 1 || r.Problems[0].Harmless {
+		t.Errorf("alone: %+v", r.Problems)
+	}
+}
