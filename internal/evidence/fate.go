@@ -108,8 +108,14 @@ func (a *account) snapshots() {
 // broker's own copy may have been emptied: then it lacks even the broker's registration.
 func (d *Dir) knowsTopics() bool {
 	c := d.Cluster
-	if c == nil || !c.Whole {
+	if c == nil {
 		return false
+	}
+	if !c.Whole {
+		// The only controller truncates a damaged end, and goes on with what is before it.
+		only := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
+		return only && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset && filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() &&
+			slices.Contains([]finding.Code{finding.LogTornTail, finding.LogZeroTail}, c.Damage[0].Code)
 	}
 	own := c.NodeID != nil && *c.NodeID == d.Node()
 	return !own || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil

@@ -179,7 +179,10 @@ func (r *Replica) usedLater(f *finding.Finding) bool {
 		return false
 	}
 	name := logdir.ParseName(filepath.Base(f.File))
-	return name.Kind == logdir.KindTimeIndex && r.Partition.Next(name.BaseOffset) >= 0 || f.File == r.Path && r.Dir.Says.Broker.Mode == evidence.ZooKeeper
+	if b := &r.Dir.Says.Broker; f.File == r.Path {
+		return b.Mode == evidence.ZooKeeper && !b.Release.Before(3, 9)
+	}
+	return name.Kind == logdir.KindTimeIndex && r.Partition.Next(name.BaseOffset) >= 0
 }
 
 // mends reports whether the start removes damage, or never reads it. What it loses on the

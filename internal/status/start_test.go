@@ -197,6 +197,12 @@ var starts = []struct {
 		s.write("data/lost+found/1", "")
 		s.config(combined+"process.roles=controller", "data")
 	}},
+	{"topic in a torn end of the metadata", status.No, finding.PartitionStray, func(s *scene) {
+		log, _ := cluster.AppendRecords(nil, 0, 0, 1, ordersOn(1))
+		s.metadata(21)
+		s.write("data/"+evidence.MetadataDir+firstLog, string(log[:70]))
+		s.config(combined, "data")
+	}},
 	{"partition of no topic", status.No, finding.MetadataReference, func(s *scene) { s.metadata(21, ordersOn(1)[1]) }},
 	{"commit cut short", status.Later, finding.RecordUndecodable, func(s *scene) {
 		s.ofZooKeeper()
