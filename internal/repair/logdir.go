@@ -18,7 +18,6 @@ import (
 // planLogDir plans the files of a log dir outside its partitions, and the owners of all.
 func (plan *Plan) planLogDir(d *status.LogDir) {
 	plan.planOwner(d)
-	plan.askRetention(d)
 	if !plan.isNamed(d) || plan.store.Filter().ChoosesPartitions() {
 		return
 	}
@@ -103,14 +102,21 @@ func (plan *Plan) isForeign(d *status.LogDir, path string) bool {
 }
 
 // askRetention makes one decision for all partitions that retention empties after the start.
-func (plan *Plan) askRetention(d *status.LogDir) {
-	due := slices.DeleteFunc(slices.Clone(d.Replicas), func(r *status.Replica) bool { return r.Expires == nil })
-	if len(due) == 0 || d.Says.Live {
+func (plan *Plan) askRetention() {
+	var due []*status.Replica
+	for _, d := range plan.report.Dirs {
+		for _, r := range d.Replicas {
+			if r.Expires != nil && !d.Says.Live {
+				due = append(due, r)
+			}
+		}
+	}
+	if len(due) == 0 {
 		return
 	}
-	decision := plan.manual(due[0].Expires, d, d.Path)
+	decision := plan.manual(due[0].Expires, due[0].Dir, due[0].Dir.Path)
 	if decision.Stake = due[0].Expires.Message; len(due) > 1 {
-		decision.Stake += ", and " + text.Count(len(due)-1, "more partition")
+		decision.Stake += ", and " + text.Count(len(due)-1, "more replica")
 	}
 	for _, r := range due[1:] {
 		decision.Offsets += r.Expires.Records()

@@ -86,6 +86,8 @@ func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 	switch {
 	case f.Code == finding.TopicIDMismatch && r.config.Topic != nil && r.config.Topic.Name != r.Topic:
 		d.recommend(status.Restore, advice.MoveAway(r.Path).Because("move it away: it has the id of another topic"))
+	case f.Code == finding.RecordsMissing:
+		d.recommend(status.Restore, advice.Do("restore a backup: no other copy is known"))
 	case f.Code == finding.PartitionDuplicate:
 		d.recommend(status.Restore, advice.MoveAway(p.plan.smallerOfTwo(r).Path).Because("move away the copy with less"))
 	case f.Code.Area() == finding.AreaIndex && r.listing.LogDir() == nil:

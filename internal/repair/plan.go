@@ -159,6 +159,7 @@ func (plan *Plan) read(ctx context.Context, reading status.Options) (err error) 
 	for _, d := range plan.report.Dirs {
 		plan.planLogDir(d)
 	}
+	plan.askRetention()
 	plan.Unread = slices.Concat(plan.report.Unread, plan.Unread)
 	slices.SortStableFunc(plan.Steps, func(a, b *Step) int {
 		return cmp.Compare(slices.Index(stepOrder, a.Kind), slices.Index(stepOrder, b.Kind))
