@@ -199,7 +199,7 @@ func FuzzForgery(f *testing.F) {
 // TestForgery damages logs at random, one to four times each. The table in
 // docs/salvage.md was made with:
 //
-//	KAFSCK_TRIALS=40000 go test -run TestForgery -v ./internal/salvage
+//	KAFSCK_TRIALS=800 go test -run TestForgery -v ./internal/salvage
 func TestForgery(t *testing.T) {
 	type outcome struct{ damaged, kept, of, marked, unmarked int }
 	all, dir := originals(), chaos.TempDir(t)

@@ -3,13 +3,12 @@ package salvage
 import (
 	"bytes"
 	"fmt"
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // Wherever zeros fall after the header of an uncompressed batch, --heal --records gives
@@ -19,7 +18,7 @@ func TestZerosAtEveryPosition(t *testing.T) {
 		records, zeros, step int
 		last                 bool // of the log
 	}{{24, 96, 1, false}, {24, 96, 1, true}, {500, 4096, 211, false}} {
-		if fixture.Thorough {
+		if chaos.Long() {
 			c.step = 1
 		}
 		records := make([]batchtest.Record, c.records)

@@ -27,7 +27,7 @@ func TempDir(tb testing.TB) string {
 		return tb.TempDir()
 	}
 	tb.Cleanup(func() {
-		if tb.Failed() && os.Getenv("KAFSCK_DAYS") != "" {
+		if tb.Failed() && Long() {
 			tb.Log("kept:", dir)
 		} else if err := os.RemoveAll(dir); err != nil {
 			tb.Error(err)
@@ -35,3 +35,6 @@ func TempDir(tb testing.TB) string {
 	})
 	return dir
 }
+
+// Long reports whether KAFSCK_DAYS asks for more than the usual sample.
+func Long() bool { return os.Getenv("KAFSCK_DAYS") != "" }

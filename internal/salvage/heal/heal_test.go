@@ -117,7 +117,7 @@ func overwrite(n int) func(*rand.Rand, []byte) []byte {
 // TestDamaged damages batches at random. The table in docs/salvage.md was made
 // with:
 //
-//	KAFSCK_TRIALS=3000 go test -run TestDamaged -v ./internal/salvage/heal
+//	KAFSCK_TRIALS=1000 go test -run TestDamaged -v ./internal/salvage/heal
 func TestDamaged(t *testing.T) {
 	n := trialCount(t)
 	for _, trial := range trials {
