@@ -31,15 +31,15 @@ func requireMainJob(t *testing.T, bin string) {
 	t.Helper()
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	dir := filepath.Join(fixture.State(t, "kraft", "a/clean/n1"), "a", "clean")
-	index := filepath.Join(dir, "n1", "three-0", "00000000000000000000.index")
+	index := filepath.Join(dir, "n1", "single-0", "00000000000000000000.index")
 	sound := read(t, index)
 	if err := os.WriteFile(index, []byte(strings.Repeat("garbage!", 5)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out := output(t, dir, "sh", "-c", "kafsck n1; [ $? = 3 ]"); !strings.Contains(out, "three-0") {
+	if out := output(t, dir, "sh", "-c", "kafsck n1; [ $? = 3 ]"); !strings.Contains(out, "single-0") {
 		t.Fatalf("the partition isn't named:\n%s", out)
 	}
-	output(t, dir, "kafsck", "rebuild-index", "--in-place", "--only-damaged", "n1/three-0")
+	output(t, dir, "kafsck", "rebuild-index", "--in-place", "--only-damaged", "n1/single-0")
 	if read(t, index) != sound {
 		t.Error("the index isn't the one that the broker wrote")
 	}
@@ -78,7 +78,8 @@ func TestInstalledFromSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	tool := output(t, filepath.Join(fixture.Root(), ".."), "go", "tool", "-n", "-modfile=.ci/tools/goreleaser.mod", "goreleaser")
-	output(t, source, strings.TrimSpace(tool), "release", "--snapshot", "--skip=sbom,archive")
+	// With these settings the generator of the man pages shares the build of the program.
+	output(t, source, "env", "CGO_ENABLED=0", "GOFLAGS=-trimpath", strings.TrimSpace(tool), "release", "--snapshot", "--skip=sbom,archive")
 	output(t, source, "sh", "-ec", `dpkg-deb --extract dist/kafsck_*.deb "$0"`, root)
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
