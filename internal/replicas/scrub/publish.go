@@ -128,7 +128,7 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 				segments[i], read = l.current(), max(read, l.known.Read)
 			}
 		}
-		d, err := digest.Join(s.store, p.Partition, entries, segments)
+		d, err := s.join(p.Partition, entries, segments)
 		if s.failed(err); err == nil {
 			d.ReadAt, there[d.Name] = read, true
 			list = append(list, d)
@@ -142,4 +142,15 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 	var out bytes.Buffer
 	err := digest.Write(&out, &h, list)
 	return out.Bytes(), err
+}
+
+// join reads the small files of a running broker again: leader epochs that are older than
+// the batches would look like another history.
+func (s *scrub) join(p *logdir.Partition, logs []logdir.Entry, segments []*digest.Segment) (_ *digest.Partition, err error) {
+	if p.Running() {
+		if p, err = p.Relist(); err != nil {
+			return nil, err
+		}
+	}
+	return digest.Join(s.store, p, logs, segments)
 }
