@@ -92,7 +92,7 @@ func (o *repairFlags) run(ctx context.Context, s *store.Store, p *ui.Printer) er
 	case o.undo != "":
 		restored, err := journal.Undo(ctx, o.undo, writing)
 		if err == nil {
-			p.RepairUndone(o.undo, restored)
+			p.RepairUndone(o.undo, journal.LogDirs(o.undo), restored)
 		}
 		return err
 	case o.apply && p.Packed:

@@ -48,7 +48,7 @@ func (p *Printer) RepairApplied(a *repair.Applied) {
 }
 
 // RepairUndone prints the result of an undo.
-func (p *Printer) RepairUndone(dir string, restored int) {
+func (p *Printer) RepairUndone(dir string, logDirs []string, restored int) {
 	p.StopProgress()
 	switch {
 	case p.JSON():
@@ -57,6 +57,7 @@ func (p *Printer) RepairUndone(dir string, restored int) {
 		p.Line("nothing to undo")
 	default:
 		p.Line("undone: restored %s", text.Count(restored, "path"))
+		p.Wrap("  in ", "  ", text.List(logDirs, "and"))
 	}
 }
 

@@ -77,8 +77,12 @@ func (j *Journal) load(logDirs []string) (err error) {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	case j.size == 0:
-		return j.write(record{Type: typeHeader, Version: Version, LogDirs: logDirs})
-	case !slices.Equal(j.logDirs, logDirs):
+		dir, err := realPath(j.dir)
+		if err != nil {
+			return err
+		}
+		return j.write(record{Type: typeHeader, Version: Version, Dir: dir, LogDirs: logDirs})
+	case !slices.Equal(slices.Sorted(slices.Values(j.logDirs)), logDirs):
 		return fmt.Errorf("%s: %w: it belongs to a repair of %s; name these log dirs, or a new directory",
 			j.dir, place.ErrRefused, strings.Join(j.logDirs, ", "))
 	}

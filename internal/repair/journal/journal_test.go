@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -256,6 +257,30 @@ func TestRefusesOnceABrokerHasWritten(t *testing.T) {
 		}
 		d.requireState(name, before)
 	}
+}
+
+// A journal that was copied with its log dirs undoes the copies.
+func TestUndoInACopy(t *testing.T) {
+	d, elsewhere := newDay(t), filepath.Join(t.TempDir(), "copy")
+	before := d.state(d.root)
+	d.must(d.repair(quick))
+	d.must(exec.Command("cp", "-a", filepath.Dir(d.root), elsewhere).Run())
+	copied := day{t, filepath.Join(elsewhere, "data"), filepath.Join(elsewhere, "keep")}
+
+	d.must(os.Rename(copied.at("b"), copied.at("c")))
+	if err := copied.undo(quick); !errors.Is(err, place.ErrRefused) {
+		t.Error("with one of two log dirs:", err)
+	}
+	d.must(os.Rename(copied.at("c"), copied.at("b")))
+	d.must(copied.undo(quick))
+	copied.requireState("the copy", before)
+	d.requireState("the original", d.repaired())
+
+	alone := filepath.Join(t.TempDir(), "moved")
+	d.must(os.Rename(d.keep, alone))
+	d.keep = alone
+	d.must(d.undo(quick))
+	d.requireState("after the journal moved alone", before)
 }
 
 func TestLocks(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
@@ -35,6 +36,7 @@ const (
 type record struct {
 	Type    string   `json:"type"`
 	Version int      `json:"version,omitempty"`
+	Dir     string   `json:"dir,omitempty"` // where the journal was begun
 	LogDirs []string `json:"log_dirs,omitempty"`
 	Round   *round   `json:"round,omitempty"`
 	Taken   int      `json:"taken,omitempty"`
@@ -95,6 +97,11 @@ func readHistory(dir string) (h history, err error) {
 		if r.Version > Version {
 			return h, fmt.Errorf("%s: the journal has version %d, and this kafsck reads version %d; use the kafsck that wrote it", path, r.Version, Version)
 		}
+		if err == nil && r.Dir != "" {
+			if r.LogDirs, err = relocate(r.LogDirs, r.Dir, dir); err != nil {
+				return h, err
+			}
+		}
 		if err == nil {
 			err = h.add(r)
 		}
@@ -104,6 +111,31 @@ func readHistory(dir string) (h history, err error) {
 		h.size += int64(len(line))
 	}
 	return h, nil
+}
+
+// relocate returns the log directories of a journal that was begun in one directory and
+// is now in another. If they were copied or moved with it, the user means these, and the
+// originals must stay as they are.
+func relocate(logDirs []string, begun, now string) (moved []string, err error) {
+	if now, err = realPath(now); err != nil {
+		return nil, err
+	}
+	for _, dir := range logDirs {
+		relative, err := filepath.Rel(begun, dir)
+		if err != nil {
+			continue // on another drive
+		}
+		if beside, err := realPath(filepath.Join(now, relative)); err == nil && beside != dir {
+			moved = append(moved, beside)
+		}
+	}
+	switch len(moved) {
+	case 0:
+		return logDirs, nil
+	case len(logDirs):
+		return moved, nil
+	}
+	return nil, fmt.Errorf("%s: %w: it was copied or moved from %s with only some of its log dirs: %s", now, place.ErrRefused, begun, strings.Join(logDirs, ", "))
 }
 
 // add takes a record into account.

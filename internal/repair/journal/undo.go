@@ -30,6 +30,12 @@ func Undo(ctx context.Context, dir string, o Options) (restored int, err error) 
 	return j.undo(ctx)
 }
 
+// LogDirs returns the log directories that [Undo] changes, or none if dir has no journal.
+func LogDirs(dir string) []string {
+	h, _ := readHistory(dir)
+	return h.logDirs
+}
+
 func (j *Journal) undo(ctx context.Context) (int, error) {
 	if j.open != nil {
 		taken, err := j.settle()
