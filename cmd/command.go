@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/advice/serverlog"
 	"github.com/kafsck/kafsck/internal/bundle"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -134,6 +135,9 @@ func (c *command) execute(ctx context.Context, global *globalOptions, r *request
 func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (err error) {
 	if c.paths.none {
 		return c.run(ctx, nil, p)
+	}
+	if c.group == groupCheck && len(r.paths) == 1 && serverlog.Is(r.paths[0]) {
+		return fmt.Errorf("%s is the text of a broker's log, not a segment: kafsck explain reads it", r.paths[0])
 	}
 	s, err := store.Open(ctx, r.paths, r.Options)
 	if err != nil {
