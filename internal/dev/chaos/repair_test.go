@@ -1,0 +1,199 @@
+package chaos_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// kind is a kind of bad day.
+type kind struct {
+	name string
+	chaos.Shape
+	apart bool // the brokers are on separate machines
+}
+
+var kinds = []kind{
+	{name: "plain"},
+	{name: "compacted", Shape: chaos.Shape{Compacted: true}},
+	{name: "diverged", Shape: chaos.Shape{Diverged: true}},
+	{name: "zookeeper", Shape: chaos.Shape{ZooKeeper: true}},
+	{name: "disks", Shape: chaos.Shape{TwoDisks: true}},
+	{name: "quorum", Shape: chaos.Shape{Quorum: true}},
+	{name: "apart", apart: true},
+	{name: "all-kraft", Shape: chaos.Shape{Compacted: true, Diverged: true, TwoDisks: true, Quorum: true}, apart: true},
+	{name: "all-zookeeper", Shape: chaos.Shape{Compacted: true, Diverged: true, TwoDisks: true, ZooKeeper: true}, apart: true},
+}
+
+func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {
+	for i, k := range kinds {
+		for seed := range chaos.Days(t, days) {
+			t.Run(fmt.Sprint(k.name, "/", seed), func(t *testing.T) { test(newOperator(t, uint64(i)<<32|seed, k.Shape), k) })
+		}
+	}
+}
+
+func (o *operator) repair(k kind) []decision {
+	if k.apart {
+		return o.repairApart()
+	}
+	return o.repairTogether()
+}
+
+// judge returns how the cluster breaks the laws, apart from partitions that wait for a decision.
+func (o *operator) judge(left []decision) error {
+	var err error
+	if !slices.ContainsFunc(left, func(d decision) bool { return strings.Contains(d.Path, "__cluster_metadata") }) {
+		err = o.JudgeNodes()
+	}
+	for _, p := range o.Partitions {
+		if !slices.ContainsFunc(left, func(d decision) bool { return d.about(p) }) {
+			err = errors.Join(err, o.JudgeReplicas(p))
+		}
+	}
+	return err
+}
+
+// The judge passes every healthy cluster, and fails most after their faults.
+func TestJudge(t *testing.T) {
+	days, failed := 0, 0
+	eachDay(t, 4, func(o *operator, _ kind) {
+		o.check(o.judge(nil))
+		o.Hurt()
+		if days++; o.judge(nil) != nil {
+			failed++
+		}
+	})
+	if 3*failed < 2*days {
+		t.Errorf("only %d of %d days need a repair", failed, days)
+	}
+}
+
+// Lag, a diverged follower and different cleanings are no damage. Only with ZooKeeper may
+// such a replica lead.
+func TestHealthyClusterStays(t *testing.T) {
+	eachDay(t, 1, func(o *operator, k kind) {
+		before := o.state()
+		left := o.repair(k)
+		if o.check(o.judge(left)); !k.ZooKeeper {
+			o.requireState(before, "a repair without faults")
+			if o.asked != nil {
+				o.Error(o.asked)
+			}
+		}
+	})
+}
+
+// A repair ends after one run unless records are lost, loses nothing that is intact, brings
+// back nothing that was removed, and can be undone exactly.
+func TestRepairLaws(t *testing.T) {
+	eachDay(t, 4, func(o *operator, k kind) {
+		o.Hurt()
+		before := o.state()
+		left := o.repair(k)
+		o.check(o.judge(left))
+		for _, d := range o.asked {
+			if !o.mayAsk(d, k.apart, slices.ContainsFunc(left, func(l decision) bool { return l.String() == d.String() })) {
+				o.Fatal("needless decision: ", d)
+			}
+		}
+		repaired := o.state()
+		o.decided = nil
+		if again := o.apply(o.Dirs()...); left == nil {
+			o.requireState(repaired, "a second run")
+			if out, _ := o.run(append([]string{"status", "--full"}, o.Dirs()...)...); again != nil || !bytes.Contains(out, []byte(`"start":"yes"`)) {
+				o.Fatalf("no start after the repair: %v\n%s", again, out)
+			}
+		}
+		o.undo()
+		o.requireState(before, "after the undo")
+	})
+}
+
+// mayAsk reports whether the faults justify a decision. stays means that the operator's
+// answers did not settle it.
+func (o *operator) mayAsk(d decision, apart, stays bool) bool {
+	if d.Kind == "other-broker" || d.Kind == "fetch" && !stays {
+		return true // that broker's own run is judged
+	}
+	i := slices.IndexFunc(o.Partitions, d.about)
+	if i < 0 {
+		// On its own machine, a node without a metadata log can't know whether it votes.
+		return apart && strings.Contains(d.Path, "__cluster_metadata")
+	}
+	p := o.Partitions[i]
+	if p.Compacted && !slices.ContainsFunc(p.Replicas, func(r *chaos.Replica) bool { return r.InSync && !r.Hurt }) {
+		return !stays || d.Kind == "compaction" // nothing tells a loss from the cleaner's work
+	}
+	return !stays && (!p.Whole() || p.Compacted && d.Kind == "compaction")
+}
+
+// After a kill or a full disk at any write, a broker would lose nothing more than before,
+// and the next run goes on to the same result, or back.
+func TestRepairSurvivesFaults(t *testing.T) {
+	eachDay(t, 1, func(o *operator, _ kind) {
+		o.Hurt()
+		before, served := o.state(), o.served()
+		writes, err := o.applyUntil(0, false)
+		o.check(err)
+		repaired := o.state()
+		o.undo()
+		step := max(1, writes/4)
+		if chaos.Long() {
+			step = 1
+		}
+		for n, at := 0, 1+len(o.Faults)%step; at <= writes; n, at = n+1, at+step {
+			when := fmt.Sprintf("a fault at write %d of %d", at, writes)
+			_, _ = o.applyUntil(at, n%2 == 0) // some writes have a way around
+			for path, offsets := range o.served() {
+				if i := slices.IndexFunc(served[path], func(offset int64) bool { return !slices.Contains(offsets, offset) }); i >= 0 {
+					o.Fatalf("%s: %s has lost offset %d", when, path, served[path][i])
+				}
+			}
+			if n%4 < 2 {
+				o.run(append([]string{"repair", "--apply", "--keep-in", o.kept[0]}, o.Dirs()...)...)
+				o.requireState(repaired, "going on after "+when)
+			}
+			o.undo()
+			o.requireState(before, "the undo after "+when)
+		}
+	})
+}
+
+// applyUntil repairs while one write fails, and after a kill all later ones too.
+func (o *operator) applyUntil(failing int, killed bool) (writes int, err error) {
+	s, err := store.Open(o.Context(), o.Dirs(), store.Options{})
+	o.check(err)
+	defer s.Close()
+	o.kept = []string{filepath.Join(o.work, fmt.Sprint("interrupted", failing))}
+	_, err = repair.Apply(o.Context(), s, repair.Options{}, o.kept[0], journal.Options{Fault: func(_, _ string) error {
+		if writes++; writes == failing || killed && writes > failing {
+			return syscall.ENOSPC
+		}
+		return nil
+	}})
+	return writes, err
+}
+
+// served returns the intact offsets that each replica has after a start.
+func (o *operator) served() map[string][]int64 {
+	all := map[string][]int64{}
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			if o.Nodes[r.Node()-1].Stops() == nil {
+				all[r.Path] = p.Intact(p.Load(r.Path))
+			}
+		}
+	}
+	return all
+}
