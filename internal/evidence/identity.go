@@ -25,6 +25,8 @@ func (f *fit) formatted() {
 	case !f.Listing.Meta().Absent():
 	case b.Mode == KRaft:
 		f.report(b.Config != nil || used(f.Listing), finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties", f.Path)
+	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft):
+		f.report(true, finding.LogDirUnformatted, f.Path, noStart, "%s is empty, and a KRaft node needs a meta.properties: is its disk mounted?", f.Path)
 	case empty:
 		f.report(false, finding.LogDirMissing, f.Path, "creates the partitions of this disk again, empty", "%s is empty: is its disk mounted?", f.Path)
 	case b.Mode != ZooKeeper:
@@ -190,5 +192,25 @@ func (f *fit) missingDisk() {
 			f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
 				"the disk with the directory.id %s and %s is in none of log.dirs", id, text.Count(lost, "partition"))
 		}
+	}
+}
+
+// wiped reports a log dir without partitions and checkpoints, although the cluster has put
+// only replicas there. No file is left to prove how many records they had.
+func (f *fit) wiped() {
+	if used(f.Listing) || slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
+		return
+	}
+	here := f.Broker.names()
+	var lost []string
+	for topic, n := range f.Assigned() {
+		p, name := topic.Partitions[n], logdir.PartitionDir{Topic: topic.Name, Partition: n}.String()
+		if len(p.Replicas) == 1 && !here[name] && (f.placed(p) || !f.OnlyMetadata()) {
+			lost = append(lost, name)
+		}
+	}
+	if len(lost) > 0 {
+		f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
+			"%s has no partitions, but had the only replica of %s, such as %s", f.Path, text.Count(len(lost), "partition"), lost[0])
 	}
 }

@@ -69,7 +69,11 @@ func (r *Replica) planned() (all []*Problem) {
 	if f := plan.Failure; f != nil && !slices.ContainsFunc(r.Findings, r.failsAt) {
 		add(startup.Code(f.Reason), f.File, f.Error()).Stops = true
 	}
-	if d := r.firstLoss(); d != nil && !r.setAside() {
+	// The model may have met a batch that a running broker was writing. Findings were confirmed.
+	if r.setAside() || r.Dir.Says.Live && !slices.ContainsFunc(r.Findings, r.remains) {
+		return all
+	}
+	if d := r.firstLoss(); d != nil {
 		p := add(startup.Code(d.Reason), d.File, "the start truncates the log")
 		p.amount(&plan.Lost)
 		p.Cut, p.Lost = true, plan.Lost.IntactRecords > 0
@@ -77,7 +81,7 @@ func (r *Replica) planned() (all []*Problem) {
 			p.Lost, p.Harmless = false, true
 		}
 	}
-	if plan.PastEnd.Any() && !r.setAside() {
+	if plan.PastEnd.Any() {
 		// After a clean stop the end comes from the index, otherwise from the offsets.
 		code := finding.OffsetNotIncreasing
 		if plan.Options.Clean {

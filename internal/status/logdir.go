@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -67,6 +68,7 @@ type place struct {
 // dirOf returns the entry for a log dir. listing is nil around a partition that is alone.
 func (s *Report) dirOf(listing *logdir.Dir, path string) *LogDir {
 	says := s.store.DirEvidence(listing)
+	path = cmp.Or(says.Path, path) // a link may lead there
 	if i := slices.IndexFunc(s.Dirs, func(d *LogDir) bool { return d.Says == says && (listing != nil || d.Path == path) }); i >= 0 {
 		return s.Dirs[i]
 	}

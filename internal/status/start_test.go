@@ -175,6 +175,16 @@ var starts = []struct {
 
 	{"no meta.properties", status.No, finding.LogDirUnformatted, func(s *scene) { s.remove("data/meta.properties") }},
 	{"unformatted disk", status.No, finding.LogDirUnformatted, func(s *scene) { s.config(combined, "data", "new") }},
+	{"empty directory beside KRaft", status.No, finding.LogDirUnformatted, func(s *scene) {
+		s.must(os.Mkdir(s.at("new"), 0o755))
+		s.paths = []string{"data", "new"}
+	}},
+	{"only meta.properties left", status.No, finding.LogDirMissing, func(s *scene) {
+		s.newDisk()
+		s.editMeta("new", "node.id=1", "node.id=2")
+		s.metadata(21, ordersOn(2)...)
+		s.paths = []string{"data", "new"}
+	}},
 	{"new disk last", status.Yes, "", func(s *scene) { s.newDisk(); s.config(combined, "data", "new") }},
 	{"new disk first", status.No, finding.MetadataLogMisplaced, func(s *scene) { s.newDisk(); s.config(combined, "new", "data") }},
 	{"disk left out", status.No, finding.LogDirMissing, func(s *scene) { s.captured("jbod", "a/moving-deleted-stopped"); s.config(combined, "d1") }},

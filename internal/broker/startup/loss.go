@@ -128,6 +128,10 @@ func (l *load) lose(p *logPlan) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.reading(r), size, recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}), size); err != nil {
 		return err
 	}
+	if l.view.Live && p.Action == Truncate && p.Reason == "" && c.first == "" && !l.options.Version.Before(0, 11) {
+		// The broker has since written over the preallocated zeros at which the recovery ended.
+		c.lost, c.first = NoLoss(), finding.LogZeroTail
+	}
 	if p.Action == Truncate && c.lost.Any() {
 		c.lost.offsets(p.next, c.lost.LastOffset)
 	}
