@@ -1,6 +1,9 @@
 package advice
 
-import "fmt"
+import (
+	"fmt"
+	"path/filepath"
+)
 
 // Do returns a step that is safe beside a running broker.
 func Do(reason string, commands ...Command) Step { return Step{Reason: reason, Commands: commands} }
@@ -47,7 +50,15 @@ func Chown(uid, gid int, paths ...string) Step {
 // MoveAway moves files or directories out of a log dir. Out is made first: otherwise
 // the next file moved there would replace this one.
 func MoveAway(paths ...string) Step {
-	return Change("move it away", Run("mkdir", "-p").With(Out), Run("mv").Paths(paths...).With(Out))
+	move := Run("mv")
+	for _, path := range paths {
+		word := Path(path)
+		if name := filepath.Base(path); name == "." || name == ".." { // mv refuses these names
+			word = Literal(word.text)
+		}
+		move = move.With(word)
+	}
+	return Change("move it away", Run("mkdir", "-p").With(Out), move.With(Out))
 }
 
 // ReplaceDir replaces the partition directory dir by a copy of source. The old

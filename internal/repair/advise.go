@@ -66,6 +66,11 @@ type adviser struct {
 
 // problemOf returns the worst problem of a replica, now that it was compared, or nil.
 func (a *adviser) problemOf(p *partition, r *replica) *status.Problem {
+	if p.blocked != nil && p.blocked.Kind == Vanished {
+		f := finding.At(finding.RecordsMissing, r.Path)
+		f.Message = p.blocked.Stake
+		a.report.Add(r.seen.NewProblem(&f))
+	}
 	own := r.seen.Problem()
 	if r.target == nil || r.absent() && p.name.IsMetadata() || own != nil && !own.Harmless && remedyOf(own.Code) == byMerge {
 		return own

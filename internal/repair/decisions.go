@@ -59,7 +59,7 @@ func (p *partition) unseenReplica(r *replica, lost []inventory.Span) *Decision {
 	}
 	accept := p.acceptLoss("if no other replica or backup has the records, give them up")
 	d.Choices = append(d.Choices, advice.Do("give the other log dirs too; for a broker on another machine, give the file that this writes there", digestCommand))
-	if !r.absent() {
+	if !r.absent() && len(p.replicas) == 1 {
 		d.Choices = append(d.Choices, advice.MoveAway(r.Path).Because("only if a running broker leads the partition now, let this one fetch all of it again"))
 	}
 	d.Choices = append(d.Choices, accept)

@@ -60,6 +60,9 @@ func (g *gathering) addFrom(ctx context.Context, path string) error {
 func (p *partition) takeFetched(ctx context.Context, listing *logdir.Partition) (all bool, err error) {
 	all = true
 	for _, e := range listing.Logs() {
+		if err := p.checkFetched(ctx, e); err != nil {
+			return false, err
+		}
 		taken := false
 		for _, r := range p.replicas {
 			i := slices.IndexFunc(r.Segments, func(s inventory.Segment) bool { return s.Base == e.File.BaseOffset && s.Size == e.Size })
@@ -80,6 +83,44 @@ func (p *partition) takeFetched(ctx context.Context, listing *logdir.Partition) 
 		all = all && taken
 	}
 	return all, nil
+}
+
+// checkFetched refuses a log that the digests know under its name only with other records.
+func (p *partition) checkFetched(ctx context.Context, e logdir.Entry) (foreign error) {
+	for _, r := range p.replicas {
+		for _, s := range r.Segments {
+			if s.Base != e.File.BaseOffset || s.Head == 0 {
+				continue
+			}
+			head, err := (&segmentLog{Entry: e, next: -1}).head(ctx, s)
+			if err != nil || head == s.Head {
+				return err
+			}
+			if head != 0 {
+				foreign = fmt.Errorf("%s: has other records than the digest of %s shows: fetch it again, or make that digest again", e.Path, r.title())
+			}
+		}
+	}
+	return foreign
+}
+
+// head returns the checksum of the log's batch at the beginning of a summary, or 0.
+func (l *segmentLog) head(ctx context.Context, s inventory.Segment) (uint32, error) {
+	if len(s.Runs) == 0 {
+		return 0, nil
+	}
+	for k, err := range l.batches(ctx) {
+		switch first := s.Runs[0].First; {
+		case err != nil:
+			return 0, err
+		case k.StandsIn || k.Last < first:
+		case k.First <= first || k.Batch.Position == 0:
+			return k.Batch.CRC, nil
+		default: // that batch is damaged here
+			return 0, nil
+		}
+	}
+	return 0, nil
 }
 
 // holds reports whether the log has the runs of a summary. It may have been damaged on

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
@@ -26,6 +27,10 @@ func (p *partition) planLogs(ctx context.Context) error {
 		if r.listing == nil && r.changes() && (r.target.Gains != nil || r.target.Dropped != nil) {
 			p.ask(p.elsewhere(r))
 		}
+	}
+	if p.vanished() {
+		p.planVanished()
+		return nil
 	}
 	if err := p.planTargets(ctx); err != nil || !p.onlyEndIsUndecided() {
 		return err
@@ -113,6 +118,9 @@ func (p *partition) mergeAt(ctx context.Context, d depth) error {
 		}
 	}
 	p.merged = merge.Partition(copies, o)
+	if len(p.merged.Epochs) == 0 && p.assigned != nil && p.where(func(r *replica) bool { return r.Held() != nil }) == nil {
+		p.merged.Epochs = leaderepoch.History{{}} // for the filler: no leader's epoch is below 0
+	}
 	for _, t := range p.merged.Targets {
 		p.replicaOf(t.Copy).target = t
 	}
@@ -158,7 +166,7 @@ func (p *partition) obstacle(changed []*replica) *Decision {
 				p.replicaOf(r.target.StaleSource).title(), offsetsText(r.target.Stale))})
 		case len(r.listing.Swapped()) > 0:
 			return p.refused(r, &refusal{CheckFailed, "the log cleaner was interrupted, and its .swap files would replace the repaired segments"})
-		case isEmpty(r.dir.Says.Listing) && !slices.ContainsFunc(p.plan.options.Fill, func(dir string) bool { return logdir.Same(dir, r.dir.Path) }):
+		case isEmpty(r.dir.Says.Listing) && !p.plan.fills(r.dir):
 			return p.plan.emptyLogDir(r)
 		}
 		mends = mends || r.target.Gains != nil || r.target.Dropped != nil || r.Damaged()
@@ -263,7 +271,7 @@ func offsetsText(spans []inventory.Span) string {
 	first, last := spans[0].First, spans[len(spans)-1].Last
 	switch {
 	case last < 0:
-		return fmt.Sprintf("damaged records from offset %d on", first)
+		return fmt.Sprintf("the records from offset %d on", first)
 	case first == last:
 		return fmt.Sprintf("offset %d", first)
 	case len(spans) == 1:

@@ -95,6 +95,10 @@ func (p *partition) mendable(ctx context.Context, r *replica) (bool, error) {
 	if r.absent() || holes(r.target.Pieces) != nil || p.losses([]*replica{r}) != nil || r.changes() && r.Held() == nil {
 		return false, nil
 	}
+	// A torn end may be all that is left of many records.
+	if own, _ := p.plan.store.Copy(r.dir.Says.Listing); r.MayLead && r.changes() && r.target.Gains == nil && own != nil && p.outdates(own, true) != "" {
+		return false, nil
+	}
 	// The log must continue an intact snapshot, or begin at 0, and reach the newest one.
 	continues := r.Start() == 0
 	for _, e := range r.listing.Checkpoints {

@@ -74,11 +74,16 @@ func (plan *Plan) applyOptions() error {
 		}
 	}
 	for _, dir := range plan.options.Fill {
-		if !slices.ContainsFunc(plan.report.Dirs, func(d *status.LogDir) bool { return logdir.Same(d.Path, dir) }) {
-			return fmt.Errorf("--fill %s: not one of the log dirs", dir)
+		if !slices.ContainsFunc(plan.report.Dirs, func(d *status.LogDir) bool { return logdir.Same(d.Path, dir) && d.Says.Meta != nil }) {
+			return fmt.Errorf("--fill %s: must be one of the log dirs, and formatted (kafka-storage.sh format)", dir)
 		}
 	}
 	return nil
+}
+
+// fills reports whether the operator has said that a log dir is a new disk.
+func (plan *Plan) fills(d *status.LogDir) bool {
+	return slices.ContainsFunc(plan.options.Fill, func(dir string) bool { return logdir.Same(dir, d.Path) })
 }
 
 func (plan *Plan) prefer(name string) error {

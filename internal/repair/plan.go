@@ -89,6 +89,7 @@ type DecisionKind string
 const (
 	Unseen      DecisionKind = "unseen-replica" // one that wasn't seen may have the records
 	Lost        DecisionKind = "lost-records"   // only a backup can have them
+	Vanished    DecisionKind = "lost-partition" // no replica has left a trace
 	Fetch       DecisionKind = "fetch"          // segments have to come from another machine
 	Elsewhere   DecisionKind = "other-broker"   // a replica on another machine needs a repair
 	Conflict    DecisionKind = "conflict"       // intact copies differ

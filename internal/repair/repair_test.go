@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
@@ -184,6 +185,21 @@ func TestUndecidedEndHoldsBackNothingElse(t *testing.T) {
 	}
 	c.asks(accepting, Transaction)
 	c.gives(Options{AcceptLoss: accepting.AcceptLoss, Commit: []TransactionID{{"t-0", 2}}}, "abCD+_", "abCD+_")
+}
+
+func TestSegmentOfAnotherPartitionIsRefused(t *testing.T) {
+	c := newCluster(t, "abc", "abc")
+	remote := &testCluster{T: t, dirs: c.dirs[1:]}
+	summary, err := Inventory(t.Context(), remote.open())
+	c.ok(err)
+	c.dirs = c.dirs[:1]
+	c.remove(0, "*.log")
+	o := Options{Remote: []*inventory.Broker{summary}, From: newCluster(t, "xyz").dirs}
+	if _, err := Read(t.Context(), c.open(), o); err == nil || !strings.Contains(err.Error(), "has other records") {
+		t.Errorf("got %v", err)
+	}
+	o.From = remote.dirs
+	c.gives(o, "abc")
 }
 
 func TestFlippedBitInAnOffset(t *testing.T) {

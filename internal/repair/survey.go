@@ -235,6 +235,9 @@ func (s *survey) finish() {
 		s.Missing = inventory.Union(s.missing...)
 		return
 	}
+	// DeleteRecords would have moved the first epoch too.
+	keepsAll := s.config.RetentionMs.Value < 0 && s.config.RetentionBytes.Value < 0 && !s.config.Remote.Value && s.config.Policy() == evidence.PolicyDelete
+	s.HeadGone = keepsAll && len(s.Epochs) > 0 && len(s.Segments) > 0 && s.Epochs[0].StartOffset < s.Segments[0].Base
 	for _, m := range s.account.Missing {
 		s.missing = append(s.missing, inventory.Span{First: m.First, Last: m.Last})
 	}

@@ -65,6 +65,8 @@ type Replica struct {
 	CleanedTo int64 `json:"cleanedTo,omitempty"`
 	// CleanedByGaps is how much of CleanedTo only a few gaps suggest.
 	CleanedByGaps int64 `json:"cleanedByGaps,omitempty"`
+	// HeadGone means that the log begins later than its Epochs, and nothing deletes from it.
+	HeadGone bool `json:"headGone,omitempty"`
 	// Missing are offsets that the replica had, and that are damaged or gone.
 	Missing Spans `json:"missing,omitempty"`
 	// TailDamaged means that records with unknown offsets may follow the last intact
@@ -80,6 +82,9 @@ type Segment struct {
 	// End is the offset after its last intact batch, or Base.
 	End  int64 `json:"end"`
 	Size int64 `json:"size"`
+	// Head is the checksum of the batch with which the first run begins, or 0. It tells a
+	// fetched file from one of another partition.
+	Head uint32 `json:"head,omitempty"`
 	// Damaged means that the file has bytes other than intact batches in order.
 	Damaged bool  `json:"damaged,omitempty"`
 	Runs    []Run `json:"runs,omitempty"`

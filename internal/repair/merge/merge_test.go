@@ -78,6 +78,7 @@ func TestTargets(t *testing.T) {
 		{"damaged in both", "0xx0", "00xx", "0:ab?a", nil},
 		{"gone", "", "  00|00", "2:bb 4:bb", nil},
 		{"retention isn't undone", "  0x", "00|00", "2:ab", nil},
+		{"a beginning that nothing has deleted", "  00", "00|00", "0:bb", func(a, _ *Copy, _ *Options) { a.HeadGone, a.Epochs[0].StartOffset = true, 0 }},
 		{"DeleteRecords isn't undone", "xx0x", "0000", "0:ab", func(a, _ *Copy, _ *Options) { a.LogStart = 2 }},
 		{"another history is replaced", "000|00|0", "0011", "0:aabb -5 -3", nil},
 		{"a follower truncates it itself", "0000", "0011", "", follows},

@@ -86,6 +86,11 @@ func (m *merger) fill(c, first *Copy, upTo int64) *filling {
 		f.End = m.End
 	}
 	from, deleted := c.Start(), m.LogStart
+	for _, o := range m.copies {
+		if held := o.Held(); c.HeadGone && len(c.Epochs) > 0 && held != nil {
+			from = min(from, max(c.Epochs[0].StartOffset, held[0].First))
+		}
+	}
 	if c.Held() == nil {
 		from = m.firstSegment()
 		deleted = from
