@@ -40,6 +40,8 @@ type Known struct {
 	// Unclean plans a start as after a crash, even if there is a clean-shutdown
 	// marker.
 	Unclean bool
+	// Doubts also reports files that the broker may be unable to write, if its user is only a guess.
+	Doubts bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
 }

@@ -69,10 +69,12 @@ func (f *fit) access() {
 // owner reports what the broker can't use of a partition.
 func (a *account) owner() {
 	var except fs.FileMode
-	if a.dir.runner.readOnly || !a.dir.runner.sure && !used(a.dir.Listing) {
+	runner := &a.dir.runner
+	suspect := a.known.Doubts || !runner.may(mayWrite, a.p.FS().Access(a.p.Path))
+	if runner.readOnly || !runner.sure && (!suspect || !used(a.dir.Listing)) {
 		except = mayWrite
 	}
-	if f := a.dir.denied(a.p.Path, a.p.Files(), except); f != nil && (a.dir.runner.sure || !a.dir.Live) {
+	if f := a.dir.denied(a.p.Path, a.p.Files(), except); f != nil && (runner.sure || !a.dir.Live) {
 		a.Findings = append(a.Findings, *f)
 	}
 }
