@@ -43,6 +43,9 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 		if !skip && len(raw) > 0 {
 			lines++
 			for line := range bytes.Lines(unwrap(raw)) {
+				if has(line, "’") { // chats and tickets curl apostrophes
+					line = bytes.ReplaceAll(line, []byte("’"), []byte("'"))
+				}
 				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {
 					use(&e)
 					e = entry{lines, l, e.text[:0]}

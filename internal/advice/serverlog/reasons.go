@@ -64,6 +64,16 @@ var otherReasons = []Reason{
 		},
 	},
 	{
+		Kind:  OnDisk,
+		Title: "a consumer can't decode a record",
+		Why:   "The batch is intact, but a producer wrote the record in another format than the consumer expects.",
+		next:  onLogDir("find the records that don't fit their schema", "dump", "--only-undecodable"),
+		logged: []finding.Message{
+			{Exception: "RecordDeserializationException", Text: "Error deserializing"},
+			{Exception: "SerializationException", Text: "Unknown magic byte"},
+		},
+	},
+	{
 		Kind:   Elsewhere,
 		Title:  "another process holds the log dir",
 		Why:    "A broker still runs on it, or two brokers share the volume. Stop that process. Don't delete .lock: two brokers would then write the same files.",
@@ -237,6 +247,6 @@ var otherReasons = []Reason{
 	},
 }
 
-func onLogDir(reason, command string) func(advice.Word) advice.Step {
-	return func(dir advice.Word) advice.Step { return advice.Do(reason, advice.Kafsck(command).With(dir)) }
+func onLogDir(reason string, command ...string) func(advice.Word) advice.Step {
+	return func(dir advice.Word) advice.Step { return advice.Do(reason, advice.Kafsck(command...).With(dir)) }
 }
