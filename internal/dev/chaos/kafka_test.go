@@ -1,0 +1,74 @@
+//go:build kafka
+
+package chaos_test
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/oracle"
+)
+
+// Real brokers start on a repaired cluster, all replicas get in sync, and a consumer gets what
+// the judge has predicted. The two kinds of the usual run have every trait between them.
+func TestBrokersAgree(t *testing.T) {
+	eachDay(t, 1, func(o *operator, k kind) {
+		if !chaos.Long() && !strings.HasPrefix(k.name, "all-") {
+			o.Skip("only with KAFSCK_DAYS")
+		}
+		o.Hurt()
+		if left := o.repair(k); left != nil {
+			o.Fatal("the brokers may not start: ", left)
+		}
+		o.check(o.judge(nil))
+		want := map[string][]string{} // any replica in sync may lead
+		for _, p := range o.Partitions {
+			for _, r := range p.Replicas {
+				if r.InSync {
+					want[p.Name()] = append(want[p.Name()], digest(p.Load(r.Path).Committed))
+				}
+			}
+		}
+		up := o.start()
+		served := up.Read()
+		up.Kill()
+		for _, p := range o.Partitions {
+			if got := served[p.Name()]; !slices.Contains(want[p.Name()], got.Digest) {
+				o.Errorf("%s: a consumer gets other records: %+v", p.Name(), got)
+			}
+		}
+	})
+}
+
+func (o *operator) start() *oracle.Cluster {
+	var roots []string
+	for _, n := range o.Nodes {
+		roots = append(roots, strings.Join(n.Dirs(), ","))
+	}
+	opts := oracle.BrokerOpts{Quorum: o.Quorum, Properties: map[string]string{"log.cleaner.enable": "false"}}
+	if o.ZooKeeper {
+		return oracle.Open(o.T).ZooKeeperUp(opts, o.Znodes(), roots...)
+	}
+	return oracle.Open(o.T).ClusterUp(opts, roots...)
+}
+
+// digest is that of oracle.Served.
+func digest(records []chaos.Record) string {
+	var data []byte
+	for _, r := range records {
+		data = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(data, uint64(r.Offset)), uint64(r.Timestamp))
+		for _, field := range [][]byte{r.Key, r.Value} {
+			size := len(field)
+			if field == nil {
+				size = -1
+			}
+			data = append(binary.BigEndian.AppendUint32(data, uint32(size)), field...)
+		}
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(data))
+}
