@@ -35,8 +35,8 @@ var evidenceExplanations = []Explanation{
 	{
 		Code:     ReplicaDiverged,
 		Severity: Error,
-		Title:    "it has records that a later leader lacks",
-		Meaning:  "The leader epochs show that the end of this replica isn't part of the partition's history. Only a comparison shows that, so status reports it, and sanity-check doesn't.",
+		Title:    "it has other records than another replica",
+		Meaning:  "The leader epochs show that the end of this replica isn't part of the partition's history, or two intact batches differ at one offset. Only a comparison shows that, so status reports it, and sanity-check doesn't.",
 		Cause:    "The broker stopped before it could truncate its log, or a replica became the leader after it had lost records.",
 		Broker:   "If this replica follows, it truncates these records. If it leads, the others truncate the later leader's records.",
 		Legal:    "Records that were never committed, on a replica that can't lead, aren't reported.",

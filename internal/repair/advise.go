@@ -66,9 +66,11 @@ type adviser struct {
 
 // problemOf returns the worst problem of a replica, now that it was compared, or nil.
 func (a *adviser) problemOf(p *partition, r *replica) *status.Problem {
-	if p.blocked != nil && p.blocked.Kind == Vanished {
-		f := finding.At(finding.RecordsMissing, r.Path)
-		f.Message = p.blocked.Stake
+	if d := p.blocked; d != nil && (d.Kind == Vanished || d.Kind == Conflict && d.Path == r.Path && p.merged.Disputed == nil) {
+		f := finding.At(finding.ReplicaDiverged, r.Path)
+		if f.Message = d.Stake; d.Kind == Vanished {
+			f.Code = finding.RecordsMissing
+		}
 		a.report.Add(r.seen.NewProblem(&f))
 	}
 	own := r.seen.Problem()

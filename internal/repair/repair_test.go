@@ -119,6 +119,9 @@ func TestIntactBatchesThatDifferNeedAChoice(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, picture, "abcd")
 			c.asks(unasked, Conflict)
+			if report, err := unasked.Diagnose(t.Context(), c.open(), status.Options{}); err != nil || report.State != status.Damaged {
+				t.Errorf("status overlooks it: %v", err)
+			}
 			c.gives(Options{Prefer: []string{c.replica(1)}}, "abcd", "abcd")
 		})
 	}
