@@ -25,6 +25,9 @@ func (plan *Plan) planLogDir(d *status.LogDir) {
 		if f.Code == finding.OwnerMismatch || plan.stepAt(subject(d, f)) != nil || plan.decisionAt(subject(d, f), f.Code) != nil {
 			continue
 		}
+		if f.Code == finding.LogDirMissing && f.File == d.Path && plan.fills(d) {
+			continue // the operator has decided
+		}
 		if step := plan.stepFor(d, f); step != nil {
 			plan.Steps = append(plan.Steps, step)
 			continue
