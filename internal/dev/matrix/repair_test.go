@@ -1,0 +1,27 @@
+//go:build kafka && linux
+
+package matrix
+
+import (
+	"testing"
+)
+
+func TestRepairHasNoDeadEnd(t *testing.T) {
+	for _, b := range brokers {
+		t.Run(b.name, func(t *testing.T) {
+			b.eachCell(t, func(t *testing.T, c cell, _ outcome) {
+				switch gone := c.fault == "missing" || c.fault == "empty"; {
+				case gone && c.file == ".":
+					t.Skip("--apply refuses to run without any log dir")
+				case gone && c.file == "orders-0" && b.zooKeeper:
+					t.Skip("known dead end: no file shows the log's format, so repair can't close the hole")
+				}
+				home := b.prepare(t, c)
+				decisions := b.repair(t, home)
+				if f := b.forecast(t, home, "--full"); f.start != "yes" && len(decisions) == 0 {
+					t.Errorf("repair leaves no decision, but status says %v", f)
+				}
+			})
+		})
+	}
+}
