@@ -1,6 +1,7 @@
 package heal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 
@@ -49,8 +50,10 @@ func records(data []byte, credit *int64) (Batch, bool) {
 			before, at, delta, kept = at, end, delta+1, kept+1
 			continue
 		}
-		// Scattered bits may be in other records, too.
-		if mended, scattered := b.bits(before, at, delta, credit); scattered {
+		// Scattered bits may be in other records, too. Zeros at the end only look like
+		// them: one bit in a length makes them a value.
+		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
+		if mended, scattered := b.bits(before, at, delta, credit); mended.Data != nil || scattered && !zeroed {
 			return mended, mended.Data != nil
 		}
 		// If there are several damages, one may be a piece of another batch, with
