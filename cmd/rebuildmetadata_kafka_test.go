@@ -74,7 +74,9 @@ func TestClusterComesBack(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if diff := cmp.Diff(want, k.ClusterUp(oracle.BrokerOpts{}, a, b).Read("pair", "late")); diff != "" {
+			back := k.ClusterUp(oracle.BrokerOpts{}, a, b)
+			defer back.Kill() // before its directory is removed
+			if diff := cmp.Diff(want, back.Read("pair", "late")); diff != "" {
 				t.Errorf("-before +after:\n%s", diff)
 			}
 		})

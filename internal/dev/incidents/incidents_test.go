@@ -402,6 +402,7 @@ func (c *cluster) lostControllers(p *page) {
 	if err := os.RemoveAll(filepath.Join(c.a, "__cluster_metadata-0")); err != nil {
 		p.t.Fatal(err)
 	}
+	p.shell("rm -rf a/*-delete b/*-delete") // of an earlier page; these brokers delete late
 	p.next(c.dirs())
 	p.follow(p.next(c.dirs(), p.out()))
 	p.mayStart(c.a, c.b)
