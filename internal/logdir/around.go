@@ -3,6 +3,7 @@ package logdir
 import (
 	"cmp"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 )
@@ -37,6 +38,22 @@ func (p *Partition) LogDir() *Dir {
 		return d
 	}
 	return nil
+}
+
+// followLink gives a partition that was named by a link from elsewhere the name and the
+// log directory that it has for the broker.
+func (p *Partition) followLink() {
+	if _, err := os.Readlink(filepath.Clean(p.Path)); err != nil || p.FS().Packed(p.Path) || p.LogDir() != nil {
+		return
+	}
+	target, err := filepath.EvalSymlinks(p.Path)
+	if err != nil {
+		return
+	}
+	if d := p.FS().Dir(Parent(target)); d.ofBroker {
+		p.in.logDir = d
+		p.Dir, p.HasName = ParsePartitionDir(baseName(target))
+	}
 }
 
 // Dir lists any directory as a log directory, once. If that fails, Unread says why, and

@@ -12,7 +12,12 @@ import (
 func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running(d.Path) }
 
 // Running is Dir.Running for the directory that contains the partition.
-func (p *Partition) Running() bool { return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path)) }
+func (p *Partition) Running() bool {
+	if d := p.in.or().logDir; d != nil {
+		return d.Running()
+	}
+	return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path))
+}
 
 // RunningNear is Dir.Running for any path: a log directory, a partition directory, a
 // file in one, or a file next to them.
@@ -66,6 +71,6 @@ func Named(err error) error {
 // has deleted it.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.Link, now.in.logDir = p.Link, p.in.or().logDir
+	now.Dir, now.HasName, now.Link, now.in.logDir = p.Dir, p.HasName, p.Link, p.in.or().logDir
 	return now, p.FS().Listed(p.Path, err)
 }

@@ -99,6 +99,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
 			p.Link = link
 		}
+		p.followLink()
 		return &Target{Path: path, Partition: p}, nil
 	}
 	if baseName(path) == RemoteIndexCacheDir {

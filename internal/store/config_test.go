@@ -114,3 +114,15 @@ func TestUnknownStaysUnknown(t *testing.T) {
 		t.Errorf("without the topic's config: %+v", c)
 	}
 }
+
+func TestLinkLeadsToThePartitionsSettings(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "full-index-0"), link); err != nil {
+		t.Skip(err)
+	}
+	for _, path := range []string{link, link + "/"} {
+		if c, s := configOf(t, path, Options{}); c.IndexInterval.Value != 64 || !s.Start(s.Targets()[0].Partition).Clean {
+			t.Errorf("%s: %+v", path, c)
+		}
+	}
+}

@@ -121,5 +121,5 @@ func (s *Store) compare(d *logdir.Dir) fit {
 
 // configured reports whether the properties name the log dir.
 func (s *Store) configured(d *logdir.Dir) bool {
-	return slices.ContainsFunc(s.properties.Dirs(), func(path string) bool { return logdir.Same(path, d.Path) })
+	return slices.ContainsFunc(s.properties.Dirs(), func(path string) bool { return path == d.Path || logdir.Same(path, d.Path) })
 }
