@@ -60,6 +60,7 @@ linters:
           files:
             - "!**/recordbatch/**"
             - "!**/internal/store/packed/**" # has bounds of its own
+            - "!**/internal/bundle/**" # only compresses
             - "!**/internal/dev/fixture/**" # packed fixtures, for tests only
             - "!$test"
           deny:
@@ -171,7 +172,7 @@ linters:
       # Test helpers and generators talk to a developer's terminal, and clean
       # up as well as they can.
       - linters: [errcheck, forbidigo]
-        path: ^internal/dev/(fixture|gendocs|licenses|oracle)/
+        path: ^internal/dev/(bench|fixture|gendocs|licenses|oracle)/
       - linters: [forbidigo]
         path: _test\.go$
 

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/spf13/cobra"
+
+	"github.com/kafsck/kafsck/internal/ui"
 )
 
 // globalOptions are the flags that all commands have.

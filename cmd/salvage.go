@@ -112,14 +112,3 @@ read_committed consumer gets.`,
 		},
 	}.build(global)
 }
-
-// offsetsText is ", offsets A to B", or "" if they are unknown.
-func offsetsText[N ~int64](first, last N) string {
-	switch {
-	case first < 0:
-		return ""
-	case last <= first:
-		return fmt.Sprintf(", offset %d", first)
-	}
-	return fmt.Sprintf(", offsets %d to %d", first, last)
-}

@@ -3,6 +3,12 @@ package repair_test
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"testing"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair"
@@ -11,11 +17,6 @@ import (
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/kafsck/kafsck/sanity"
-	"os"
-	"path/filepath"
-	"runtime"
-	"slices"
-	"testing"
 )
 
 // generatedBrokers writes the log dirs of brokers that all have the same partitions.

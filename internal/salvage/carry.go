@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage/rescue"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/sanity"
-	"io"
-	"path/filepath"
-	"slices"
 )
 
 // carry writes the small files of the partition: the leader epochs of the kept

@@ -6,13 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/salvage/carve"
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 	"github.com/kafsck/kafsck/recordbatch"
-	"io/fs"
-	"os"
-	"path/filepath"
 )
 
 // searched is the name of the file in the output directory that stores the

@@ -3,10 +3,11 @@ package salvage
 import (
 	"cmp"
 	"fmt"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
-	"slices"
 )
 
 // Fit makes the result match a partition of an existing log dir.

@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // wreck changes a log at random places: flipped bits, runs of zeros and noise,

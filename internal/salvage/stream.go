@@ -3,10 +3,11 @@ package salvage
 import (
 	"context"
 	"fmt"
-	"github.com/kafsck/kafsck/recordbatch"
 	"iter"
 	"math"
 	"math/bits"
+
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // windowBytes limits the size of the batches that are held while their order is

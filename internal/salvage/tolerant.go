@@ -3,9 +3,10 @@ package salvage
 import (
 	"context"
 	"errors"
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 	"io"
 	"sort"
+
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // sector is the unit, in bytes, in which disk reads fail.

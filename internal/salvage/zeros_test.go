@@ -3,12 +3,13 @@ package salvage
 import (
 	"bytes"
 	"fmt"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // Wherever zeros fall after the header of an uncompressed batch, --heal --records gives

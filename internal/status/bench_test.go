@@ -2,12 +2,13 @@ package status
 
 import (
 	"fmt"
-	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // A log dir of 20,000 segments and 2 TB, most of it holes. Nearly all of it is

@@ -141,7 +141,7 @@ func OnlyFiles(s *store.Store) bool {
 // depthFor lists partitions only until it knows that they are too large.
 func depthFor(s *store.Store) Depth {
 	var size int64
-	for p := range s.Partitions() {
+	for p := range s.Partitions() { //nolint:errcheck // reported when the partition is read
 		for _, log := range p.Logs() {
 			size += log.Stored
 		}

@@ -194,7 +194,7 @@ func (s *Store) Size() (size Size) {
 			add(*t.File)
 		}
 	}
-	for p := range s.Partitions() {
+	for p := range s.Partitions() { //nolint:errcheck // reported when the partition is read
 		chosen := s.Filter().Chosen(p)
 		for _, e := range p.Files() {
 			if chosen(e) {

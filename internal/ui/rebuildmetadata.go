@@ -2,11 +2,12 @@ package ui
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
+
 	"github.com/kafsck/kafsck/internal/metadata"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
-	"strconv"
-	"strings"
 )
 
 // RebuildMetadata shows the new metadata, and where to put it.

@@ -3,6 +3,11 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -11,10 +16,6 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/ui/page"
-	"math"
-	"path/filepath"
-	"slices"
-	"strings"
 )
 
 const recoveryMetadataNote = "the controllers' own log: they load it, always as after an unclean stop, and then its newest snapshot"

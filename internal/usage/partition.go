@@ -2,10 +2,11 @@ package usage
 
 import (
 	"errors"
+	"time"
+
 	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
-	"time"
 )
 
 // partition measures a partition directory.

@@ -2,10 +2,11 @@ package usage
 
 import (
 	"errors"
+	"math"
+
 	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
-	"math"
 )
 
 // segment is one segment, with the values that decide about it.

@@ -4,13 +4,14 @@ package startup_test
 
 import (
 	"errors"
+	"io"
+	"io/fs"
+	"testing"
+
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
-	"io"
-	"io/fs"
-	"testing"
 )
 
 // With a running broker, the plan includes a segment that is deleted while the

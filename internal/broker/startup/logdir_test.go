@@ -1,15 +1,16 @@
 package startup_test
 
 import (
-	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // logDir writes a log directory of plain partitions: a-0, b-0, b-1, each with
