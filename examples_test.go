@@ -177,6 +177,9 @@ func runExample(t *testing.T, shell, dir, line string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	script := strings.NewReplacer(" /var/lib/", " "+dir+"/var/lib/", " /tmp/", " "+dir+"/tmp/", " /mnt/", " "+dir+"/mnt/").Replace(line)
+	if strings.Contains(strings.ReplaceAll(script, " "+dir, ""), " /") {
+		t.Fatalf("%s: a path leads out of the test's directory", line)
+	}
 	if _, err := exec.LookPath("jq"); err != nil {
 		script = strings.Replace(script, "| jq", "| cat #", 1)
 	}

@@ -39,8 +39,8 @@ Whatever could cost records is a decision, which the plan lists with the command
 that makes it. The exit code is 0 if nothing is left to do, and 3 if damage, a
 decision or a loss remains.` + digestsHelp,
 		examples: `  kafsck repair /var/lib/kafka/data
-  kafsck repair --apply --keep-in /backup/kept /var/lib/kafka/data
-  kafsck repair --undo /backup/kept`,
+  kafsck repair --apply --keep-in /mnt/spare/old /var/lib/kafka/data
+  kafsck repair --undo /mnt/spare/old`,
 		suggestFor: []string{"fix", "fsck", "undo"},
 		group:      groupRepair,
 		paths:      pathRules{optional: true, needAll: true, archives: true, extensions: []string{"kfd"}},
