@@ -135,11 +135,33 @@ func (a *adviser) adviseReplica(problem *status.Problem, p *partition, r *replic
 		if len(p.blocked.Fetch) > 0 {
 			problem.Holder = p.blocked.Fetch[0].Node
 		}
+		if problem.Code == finding.RecordsMissing && p.blocked.Kind == Unseen && r.target.Gains != nil {
+			p.discountHeld(problem, r)
+		}
 	case len(r.steps) == 0: // another copy could not be read
 		a.wait(problem, a.manual(problem.Finding, r.dir, r.Path))
 	default:
 		a.adviseSteps(problem, p, r)
 	}
+}
+
+// discountHeld keeps the records that another copy has from being reported as lost.
+func (p *partition) discountHeld(problem *status.Problem, r *replica) {
+	if lost := r.Missing.Intersect(p.merged.Lost); lost != nil {
+		problem.Records = lost.Count()
+	} else if source := r.source(); source != nil {
+		problem.Holder = source.Node
+	}
+}
+
+// source returns the first other copy that supplies the replica's target, or nil.
+func (r *replica) source() *merge.Copy {
+	for _, piece := range r.target.Pieces {
+		if piece.From != nil && piece.From != &r.Copy {
+			return piece.From
+		}
+	}
+	return nil
 }
 
 // adviseSteps names the smallest command that takes the steps of a replica.
@@ -148,7 +170,7 @@ func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica)
 	if !a.store.Filter().ChoosesPartitions() && !p.name.IsMetadata() {
 		command = a.Command(command.Reason, advice.Run().Flag("--topic", r.Topic).Flag("--partition", text.Int(r.Partition))...)
 	}
-	source := slices.IndexFunc(r.target.Pieces, func(piece merge.Piece) bool { return piece.From != nil && piece.From != &r.Copy })
+	source := r.source()
 	switch {
 	case r.needsOnlyIndexes():
 		a.set(problem, status.RebuildIndex, a.rebuildIndex(r.Path))
@@ -158,10 +180,10 @@ func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica)
 		a.set(problem, status.RebuildMetadata, command.Because("repair the controller's log"))
 	case !r.rewrites:
 		a.set(problem, status.Repair, command)
-	case p.losses([]*replica{r}) != nil || source < 0 && r.target.Gains != nil:
+	case p.losses([]*replica{r}) != nil || source == nil && r.target.Gains != nil:
 		a.set(problem, status.Save, p.salvage(r).Because("no replica has it intact"))
-	case source >= 0:
-		problem.Holder = r.target.Pieces[source].From.Node
+	case source != nil:
+		problem.Holder = source.Node
 		a.set(problem, status.Restore, command.Because(fmt.Sprintf("repair it from broker %d", problem.Holder)))
 	default:
 		a.set(problem, status.Repair, command)

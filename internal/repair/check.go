@@ -37,9 +37,6 @@ func (p *partition) check(ctx context.Context, r *replica, result func(inventory
 			span.First--
 		}
 		changed = append(changed, span)
-		if err := p.checkDisplaced(ctx, r, r.logs[s.Base]); err != nil {
-			return err
-		}
 	}
 	for _, span := range inventory.Union(changed...) {
 		if err := p.checkSpan(ctx, r, span, result(span)); err != nil {
@@ -51,6 +48,14 @@ func (p *partition) check(ctx context.Context, r *replica, result func(inventory
 
 // checkPlanned checks the batches that would be written.
 func (p *partition) checkPlanned(ctx context.Context, r *replica) error {
+	for _, s := range r.target.Writes {
+		if err := p.checkDisplaced(ctx, r, r.logs[s.Base]); err != nil {
+			return err
+		}
+	}
+	if len(p.replicas) == 1 { // it can't differ from itself, and the written files are checked anyway
+		return nil
+	}
 	return p.check(ctx, r, func(s inventory.Span) batches { return p.splice(ctx, r.target.Between(s.First, s.Last+1)) })
 }
 

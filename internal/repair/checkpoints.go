@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
@@ -33,6 +34,9 @@ func (p *partition) checkpointAfter(r *replica, kind logdir.Kind) int64 {
 func (p *partition) validTo(r *replica) int64 {
 	if p.openEnd { // they are the evidence of the loss
 		return r.Limit
+	}
+	if lost := inventory.Union(holes(r.target.Pieces)...); p.accepted && len(p.merged.Epochs) == 0 && lost != nil && lost.End() == r.target.End {
+		return min(r.Limit, lost[len(lost)-1].First) // no filler keeps the end
 	}
 	return min(r.Limit, r.target.End)
 }

@@ -43,13 +43,17 @@ func newCluster(t *testing.T, pictures ...string) *testCluster {
 // newPartition makes t-0 from a picture. A character is a batch of one offset: a
 // small letter is a record with that value, a capital one is in a transaction, + commits
 // and - aborts, and a dot is a record that compaction removed. A bar begins a segment, and
-// a slash a leader epoch.
+// a slash a leader epoch. All letters have one key; a digit is its own key.
 func newPartition(picture string) *batchtest.Partition {
 	p := &batchtest.Partition{Topic: "t", TopicID: [16]byte{7}, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
 	var offset int64
 	var epoch, sequence int32
 	for _, char := range picture {
-		b := batchtest.NewBatch(offset, 1<<42+1000*offset, batchtest.KV("key", strings.Repeat(string(char), 500)))
+		key := "key"
+		if unicode.IsDigit(char) {
+			key = string(char)
+		}
+		b := batchtest.NewBatch(offset, 1<<42+1000*offset, batchtest.KV(key, strings.Repeat(string(char), 500)))
 		switch {
 		case char == '|':
 			p.Segments = append(p.Segments, batchtest.NewSegment(offset))

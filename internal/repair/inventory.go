@@ -50,6 +50,11 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		if err := r.survey(ctx, d); err != nil {
 			return nil, err
 		}
+		if r.mayBeCompacted() || r.CleanedTo > 0 {
+			if err := r.sampleSurvivors(ctx, r.Held()); err != nil {
+				return nil, err
+			}
+		}
 		for i := range r.Segments {
 			if r.Segments[i].Head, err = r.logs[r.Segments[i].Base].head(ctx, r.Segments[i]); err != nil {
 				return nil, err

@@ -108,7 +108,7 @@ func (p *partition) mergeAt(ctx context.Context, d depth) error {
 	o := merge.Options{AcceptLoss: p.accepted, OpenEnd: p.openEnd}
 	var copies []*merge.Copy
 	for _, r := range p.replicas {
-		if r.listing != nil {
+		if r.listing != nil && !r.surveyed {
 			if err := r.survey(ctx, d); err != nil {
 				return err
 			}
@@ -118,13 +118,26 @@ func (p *partition) mergeAt(ctx context.Context, d depth) error {
 		}
 	}
 	p.merged = merge.Partition(copies, o)
-	if len(p.merged.Epochs) == 0 && p.assigned != nil && p.where(func(r *replica) bool { return r.Held() != nil }) == nil {
+	if p.plan.full && !p.name.IsMetadata() {
+		if found, err := p.findLostSegments(ctx, copies); err != nil {
+			return err
+		} else if found {
+			p.merged = merge.Partition(copies, o)
+		}
+	}
+	if len(p.merged.Epochs) == 0 && p.readsFillers() && p.where(func(r *replica) bool { return r.Held() != nil }) == nil {
 		p.merged.Epochs = leaderepoch.History{{}} // for the filler: no leader's epoch is below 0
 	}
 	for _, t := range p.merged.Targets {
 		p.replicaOf(t.Copy).target = t
 	}
 	return nil
+}
+
+// readsFillers reports whether the brokers know record batches. Those came with Kafka 0.11,
+// as did the checkpoint of the log starts.
+func (p *partition) readsFillers() bool {
+	return p.assigned != nil || !slices.ContainsFunc(p.local(), func(r *replica) bool { return r.dir.Says.Listing.Checkpoint(logdir.KindLogStarts).Absent() })
 }
 
 // losses returns what rewriting these replicas gives up.

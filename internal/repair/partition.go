@@ -55,6 +55,10 @@ type replica struct {
 
 	// peerCompacted means that some copy shows the topic to be compacted.
 	peerCompacted bool
+	// surveyed means that the survey has read every log.
+	surveyed bool
+	// sampled are the offsets among which the Survivors were sought.
+	sampled inventory.Spans
 
 	seen     *status.Replica
 	account  *evidence.Account

@@ -244,3 +244,80 @@ func TestCheckRefusesAResultThatLacksABatch(t *testing.T) {
 		t.Errorf("%d changes, %s", len(changes), describe(plan))
 	}
 }
+
+func TestSegmentGoneFromACompactedPart(t *testing.T) {
+	const cleaned = "1.2|34|.5|a"
+	hurt := func(other string) *testCluster {
+		c := newCluster(t, cleaned, other)
+		c.remove(0, "*03.*")
+		return c
+	}
+	hurt(cleaned).gives(unasked, "1.234.5a")
+	hurt("1.23|4.5|a").gives(unasked, "1.234.5a")
+
+	c := hurt("1x234y5|a")
+	c.asks(unasked, Compaction)
+	c.gives(accepting, "1.2._.5a")
+
+	c = hurt(cleaned)
+	remote := &testCluster{T: t, dirs: c.dirs[1:]}
+	summary, err := Inventory(t.Context(), remote.open())
+	c.ok(err)
+	c.dirs = c.dirs[:1]
+	o := Options{Remote: []*inventory.Broker{summary}}
+	c.asks(o, Fetch)
+	o.From = remote.dirs
+	c.gives(o, "1.234.5a")
+}
+
+func TestGapsOfTheCleanerAreNoLoss(t *testing.T) {
+	for name, pictures := range map[string][]string{
+		"overwritten": {"1..|.2c|3", "12ab2c|3"},
+		"aborted":     {"1..|.2|3", "1AB-2|3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			newCluster(t, pictures...).gives(unasked, strings.ReplaceAll(pictures[0], "|", ""))
+		})
+	}
+}
+
+func TestGapBeforeALostEndIsNoFlippedBit(t *testing.T) {
+	c := newCluster(t, "12.3|4a", "12.3|4a")
+	c.remove(0, "*04.*")
+	c.gives(unasked, "12.34a", "12.34a")
+}
+
+func TestAcceptedLossOfTheOnlyDirectoryEnds(t *testing.T) {
+	for want, before011 := range map[string]bool{".._": false, "": true} {
+		c := newCluster(t, "abc")
+		c.ok(os.RemoveAll(c.replica(0)))
+		if before011 {
+			c.ok(os.Remove(filepath.Join(c.dirs[0], "log-start-offset-checkpoint")))
+		}
+		c.asks(unasked, Unseen)
+		c.gives(accepting, want)
+	}
+}
+
+func TestRecordsOfAnotherReplicaAreNotCalledLost(t *testing.T) {
+	c := newCluster(t, "abcde", "abc")
+	c.ok(os.RemoveAll(c.replica(0)))
+	report, err := unasked.Diagnose(t.Context(), c.open(), status.Options{})
+	if c.ok(err); !strings.Contains(report.Reason, "has lost 2 records") {
+		t.Error(report.Reason)
+	}
+}
+
+func TestDiagnosisReadsADamagedLogOnceMore(t *testing.T) {
+	c := newCluster(t, strings.Repeat("a", 2000))
+	c.ok(os.Remove(filepath.Join(c.dirs[0], "cleaner-offset-checkpoint")))
+	c.edit(0, 1000, func(b []byte) { b[100] ^= 1 })
+	checked, diagnosed := c.open(), c.open()
+	_, err := status.Read(t.Context(), checked, status.Options{})
+	c.ok(err)
+	_, err = unasked.Diagnose(t.Context(), diagnosed, status.Options{})
+	c.ok(err)
+	if more, size := diagnosed.FS().Counts().Bytes-checked.FS().Counts().Bytes, int64(len(c.log(0))); more > size*19/10 {
+		t.Errorf("the plan reads %d bytes of a log of %d", more, size)
+	}
+}

@@ -52,6 +52,7 @@ func (r *replica) survey(ctx context.Context, d depth) error {
 	}
 	err := r.listing.View(ctx, func(v *logdir.View) error {
 		logs := v.Logs()
+		r.surveyed = true
 		for i, e := range logs {
 			log := &segmentLog{Entry: e, next: -1}
 			if i+1 < len(logs) {
@@ -60,6 +61,7 @@ func (r *replica) survey(ctx context.Context, d depth) error {
 			r.logs[e.File.BaseOffset] = log
 			if !s.mustRead(log, d) {
 				s.assume(log)
+				r.surveyed = false
 			} else if err := s.read(ctx, log); err != nil {
 				return err
 			}
@@ -184,7 +186,7 @@ func (s *survey) read(ctx context.Context, log *segmentLog) error {
 // trueOffset recognises a flipped bit in the base offset of a segment's last batch,
 // which neither a checksum nor a later batch shows. due follows the batch before it.
 func (s *survey) trueOffset(log *segmentLog, b sighting, due int64, otherGaps bool) (first int64, ok bool) {
-	if b.Epoch < 0 || b.StandsIn || b.Last+1 == log.next || s.vouchesFor(b.Last+1) || s.compacted() && log.next >= 0 {
+	if b.Epoch < 0 || b.StandsIn || b.Last+1 == log.next || s.vouchesFor(b.Last+1) || s.mayBeCleaned(log, due, b.Last+1) {
 		return 0, false
 	}
 	offsets := b.Last - b.First + 1
@@ -193,6 +195,12 @@ func (s *survey) trueOffset(log *segmentLog, b sighting, due int64, otherGaps bo
 		first, ok = s.checkpointed(logdir.KindRecoveryPoints)-offsets, log.next < 0 && s.listing.LogDir().Clean()
 	}
 	return first, ok && first >= due && bits.OnesCount64(uint64(first^b.First)) == 1
+}
+
+// mayBeCleaned reports whether a cleaner may have left a gap at an offset of a log. It spares
+// the active segment, but the last one wasn't active if the replica went on after its end.
+func (s *survey) mayBeCleaned(log *segmentLog, offset, end int64) bool {
+	return s.compacted() && (log.next >= 0 || offset < s.CleanedTo || !s.cleanerKnown() && end < s.HighWatermark)
 }
 
 func (s *survey) compacted() bool { return s.thinned || s.gaps >= manyGaps || s.mayBeCompacted() }

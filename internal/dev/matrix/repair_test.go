@@ -10,11 +10,8 @@ func TestRepairHasNoDeadEnd(t *testing.T) {
 	for _, b := range brokers {
 		t.Run(b.name, func(t *testing.T) {
 			b.eachCell(t, func(t *testing.T, c cell, _ outcome) {
-				switch gone := c.fault == "missing" || c.fault == "empty"; {
-				case gone && c.file == ".":
+				if c.file == "." && (c.fault == "missing" || c.fault == "empty") {
 					t.Skip("--apply refuses to run without any log dir")
-				case gone && c.file == "orders-0" && b.zooKeeper:
-					t.Skip("known dead end: no file shows the log's format, so repair can't close the hole")
 				}
 				home := b.prepare(t, c)
 				decisions := b.repair(t, home)

@@ -65,6 +65,9 @@ type Replica struct {
 	CleanedTo int64 `json:"cleanedTo,omitempty"`
 	// CleanedByGaps is how much of CleanedTo only a few gaps suggest.
 	CleanedByGaps int64 `json:"cleanedByGaps,omitempty"`
+	// Survivors are the rising offsets of some records that no cleaner removes: committed
+	// values whose key doesn't occur again in this log.
+	Survivors []int64 `json:"survivors,omitempty"`
 	// HeadGone means that the log begins later than its Epochs, and nothing deletes from it.
 	HeadGone bool `json:"headGone,omitempty"`
 	// Missing are offsets that the replica had, and that are damaged or gone.

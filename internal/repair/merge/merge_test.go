@@ -161,3 +161,31 @@ func TestLeadersGetEveryIntactOffset(t *testing.T) {
 		}
 	}
 }
+
+func TestLostEndStaysAsCompactedAsItsSource(t *testing.T) {
+	a, b := draw(0, "0.0xxxx"), draw(1, "0.00.|000")
+	if got := Partition([]*Copy{a, b}, Options{}).Targets[0].CleanedTo; got != b.CleanedTo {
+		t.Errorf("cleaned to %d, want %d", got, b.CleanedTo)
+	}
+}
+
+func TestOnlyAWholeCopyProvesALostSegment(t *testing.T) {
+	for _, c := range []struct {
+		name, a, b      string
+		keepsHead, want bool
+	}{
+		{"whole", "0..|0.0|0", "0000000", false, true},
+		{"lags behind the cleaner", "0..|0.0|0", "0000", false, false},
+		{"damage may hide a tombstone", "0..|0.0|0", "0000x00", false, false},
+		{"the first segment", "   0.0|0", "0000000", true, true},
+		{"retention", "   0.0|0", "0000000", false, false},
+	} {
+		a, b := draw(0, c.a), draw(1, c.b)
+		a.Epochs[0].StartOffset, b.Survivors = 0, []int64{1}
+		copies := []*Copy{a, b}
+		Partition(copies, Options{})
+		if got := MarkLost(copies, map[*Copy]inventory.Spans{a: a.Gaps(c.keepsHead)}); got != c.want {
+			t.Errorf("%s: missing %v", c.name, a.Missing)
+		}
+	}
+}

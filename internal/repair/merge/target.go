@@ -128,7 +128,7 @@ func (m *merger) fill(c, first *Copy, upTo int64) *filling {
 	for _, s := range slices.Backward(sources) {
 		if tail != nil && tail.Minus(f.need) == nil && s.covers(tail) {
 			f.take(s, tail, anyGrade...)
-			f.CleanedTo = tail[0].First
+			f.CleanedTo = max(tail[0].First, min(s.CleanedTo, f.CleanedTo)) // or its gaps would be holes
 		}
 	}
 	for _, s := range sources {

@@ -1,0 +1,62 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/repair/inventory"
+)
+
+// Gaps returns the offsets between segments that pass for the cleaner's work. keepsHead
+// means that no retention applies, and adds those before the first segment.
+func (c *Copy) Gaps(keepsHead bool) (gaps inventory.Spans) {
+	for i := 1; i < len(c.Segments); i++ {
+		gaps = append(gaps, inventory.Between(c.Segments[i-1].End, min(c.Segments[i].Base, c.CleanedTo))...)
+	}
+	if keepsHead && !c.Backup && len(c.Epochs) > 0 && len(c.Segments) > 0 {
+		gaps = append(gaps, inventory.Between(c.Epochs[0].StartOffset, c.Segments[0].Base)...)
+	}
+	return inventory.Union(gaps...).Minus(c.Missing)
+}
+
+// MarkLost adds a gap to its copy's Missing if another copy has a survivor in it, and
+// reports whether it added any. Partition must have set the limits.
+func MarkLost(copies []*Copy, gaps map[*Copy]inventory.Spans) (some bool) {
+	// A value may only seem to survive because its own copy has lost the next one.
+	suspected := lostGaps(copies, gaps, nil)
+	for c, lost := range lostGaps(copies, suspected, suspected) {
+		c.Missing, some = c.Missing.Plus(lost), true
+	}
+	return some
+}
+
+func lostGaps(copies []*Copy, gaps, suspected map[*Copy]inventory.Spans) map[*Copy]inventory.Spans {
+	lost := make(map[*Copy]inventory.Spans)
+	for _, c := range copies {
+		for _, gap := range gaps[c] {
+			if slices.ContainsFunc(copies, func(o *Copy) bool {
+				i, _ := slices.BinarySearch(o.Survivors, gap.Last+1)
+				if i == 0 || o.Survivors[i-1] < gap.First {
+					return false
+				}
+				// The witness must know every record that can have replaced its survivor.
+				later := inventory.Between(o.Survivors[i-1], max(gap.Last+1, c.cleanerReach(copies)))
+				return o.covers(later) && later.Intersect(suspected[o]) == nil
+			}) {
+				lost[c] = append(lost[c], gap)
+			}
+		}
+	}
+	return lost
+}
+
+// cleanerReach returns the offset below which records may have replaced those of c. Every
+// cleaner counts, because c may have fetched from a compacted log.
+func (c *Copy) cleanerReach(copies []*Copy) (offset int64) {
+	if c.CleanedByGaps > 0 { // no checkpoint says it, but a cleaner spares the active segment
+		offset = c.Segments[len(c.Segments)-1].Base
+	}
+	for _, o := range copies {
+		offset = max(offset, o.CleanedTo)
+	}
+	return min(offset, c.Limit)
+}
