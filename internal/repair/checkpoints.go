@@ -22,6 +22,9 @@ func (p *partition) checkpointAfter(r *replica, kind logdir.Kind) int64 {
 		return p.merged.LogStart
 	case !r.rewrites:
 	case kind == logdir.KindCleanerOffsets:
+		if r.cleanerKnown() { // or the gaps of the source would be holes
+			offset = max(offset, r.target.Recleaned)
+		}
 		// The cleaner would drop tombstones there, but not the records that they delete.
 		return min(offset, r.Limit, r.target.CleanedTo)
 	default:

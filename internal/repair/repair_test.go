@@ -321,3 +321,18 @@ func TestDiagnosisReadsADamagedLogOnceMore(t *testing.T) {
 		t.Errorf("the plan reads %d bytes of a log of %d", more, size)
 	}
 }
+
+// Without its marker, the aborted transaction would end with the next commit.
+func TestCutEndThatTheOtherCleanerHasRemoved(t *testing.T) {
+	c := newCluster(t, ".1|2A-|B+|3", ".12|..B+|3")
+	log, marker := c.files(0, "*02.log")[0], batchtest.Marker(0, 0, 0, 0, false, 0)
+	c.ok(os.Truncate(log, int64(len(c.read(log))-len(marker.Encode()))))
+	c.remove(0, "*.txnindex")
+	c.gives(unasked, ".12..B+3")
+}
+
+func TestGapsOfTheSourceAreNoNewHoles(t *testing.T) {
+	c := newCluster(t, ".1|2a|3b|4", ".12.3b|4")
+	c.zero(0, 3)
+	c.gives(unasked, ".12.3b4")
+}

@@ -228,6 +228,18 @@ func (s *survey) add(segment *inventory.Segment, b sighting) {
 	segment.End, segment.Damaged = b.Last+1, segment.Damaged || b.afterDamage || b.Healed
 }
 
+// cutEnds returns the gaps after the compacted part into which a segment's time index points.
+func (s *survey) cutEnds() (gaps inventory.Spans) {
+	for i := 1; i < len(s.Segments) && s.compacted(); i++ {
+		from, to := s.Segments[i-1].End, s.Segments[i].Base
+		index := logdir.SiblingPath(s.logs[s.Segments[i-1].Base].Path, logdir.KindTimeIndex)
+		if from >= s.CleanedTo && s.found(func(f *finding.Finding) bool { return f.File == index && from <= f.Offset && f.Offset < to }) {
+			gaps = append(gaps, inventory.Between(from, to)...)
+		}
+	}
+	return gaps
+}
+
 // finish adds what only the whole replica shows.
 func (s *survey) finish() {
 	if s.EpochsInferred {
@@ -256,7 +268,7 @@ func (s *survey) finish() {
 		}
 		s.missing = append(s.missing, inventory.Span{First: s.End(), Last: reached - 1})
 	}
-	s.Missing = inventory.Union(s.missing...).Minus(s.Held())
+	s.Missing = inventory.Union(s.missing...).Plus(s.cutEnds()).Minus(s.Held())
 	// Without the checkpoint, a gap between segments may be the cleaner's too.
 	if shown := s.thinned || s.gaps > 0 || s.peerCompacted || s.config.Cleanup.Value.Compact; shown && s.compacted() && !s.cleanerKnown() {
 		for i := 1; i < len(s.Segments); i++ {

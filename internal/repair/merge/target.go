@@ -21,6 +21,8 @@ type Target struct {
 	Gains, Dropped inventory.Spans
 	// CleanedTo is the offset up to which the result may count as compacted.
 	CleanedTo int64
+	// Recleaned is the offset below which all of it comes from a log that is surely compacted.
+	Recleaned int64
 	// Stale are offsets that only StaleSource has, which is compacted differently. They
 	// would bring back deleted keys, so the target isn't complete.
 	Stale       inventory.Spans
@@ -55,6 +57,7 @@ func (m *merger) target(c *Copy) *Target {
 		needed := inventory.Between(m.start, upTo)
 		if source.covers(needed) {
 			f = m.fill(c, source, upTo)
+			f.Recleaned = min(upTo, source.CleanedTo-source.CleanedByGaps)
 		} else {
 			f.Stale, f.StaleSource = needed.Minus(held).Minus(c.Compacted()), source
 		}
