@@ -1,12 +1,28 @@
 package layers
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
 
 // What is opened beside the store has no rate limit, and isn't found in an archive.
 func TestOnlyTheStoreMakesAnFS(t *testing.T) {
 	found, _ := callsInLinked(t, map[string][]string{self + "/internal/logdir": {"NewFS", "Disk"}}, func(pkg, _ string) bool { return pkg == "internal/store" })
 	for _, f := range found {
 		t.Errorf("%s: take the FS of the store", f)
+	}
+}
+
+// The exceptions read kafsck's own files, and copy the old file before it is replaced.
+func TestLogsAreReadThroughTheFS(t *testing.T) {
+	direct := map[string][]string{self + "/internal/stream/readonly": {"Open"}, self + "/internal/statefile": {"ReadFile"}}
+	allowed := []string{"logdir/fs.go", "statefile/read.go", "bundle/open.go", "replicas/digest/file.go", "place/copy.go"}
+	found, _ := callsInLinked(t, direct, func(pkg, file string) bool {
+		return slices.Contains(allowed, strings.TrimPrefix(pkg, "internal/")+"/"+file)
+	})
+	for _, f := range found {
+		t.Errorf("%s: this read ignores --rate-limit", f)
 	}
 }
 
