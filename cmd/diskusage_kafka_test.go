@@ -36,7 +36,11 @@ func TestBrokerStartsWithoutWhatMayGo(t *testing.T) {
 		t.Fatalf("exit %d\n%s", code, script)
 	}
 	carryOut(t, script, "")
-	r := k.BrokerCheck(root, oracle.BrokerOpts{Topics: []string{"due", "sized", "kept", "open", "ahead"}, Properties: map[string]string{"node.id": "1"}})
+	r := k.BrokerCheck(root, oracle.BrokerOpts{Topics: []string{"due", "sized", "kept", "open", "ahead"}, Properties: map[string]string{
+		"node.id": "1",
+		// On a slow machine, the broker would abort the open transaction before it is read.
+		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "3600000",
+	}})
 	want := map[string][2]int64{"due-0": {259, 300}, "sized-0": {140, 300}, "kept-0": {0, 300}, "open-0": {260, 301}, "ahead-0": {40, 341}}
 	for name, offsets := range want {
 		if p := r.Partitions[name]; p.BeginningOffset != offsets[0] || p.EndOffset != offsets[1] || !p.ReachedEnd {
