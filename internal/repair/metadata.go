@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -130,7 +131,7 @@ func (r *replica) damagedFile(e logdir.Entry) bool {
 
 func (p *partition) mendMetadata(r *replica) {
 	if e := r.listing.QuorumState; e != nil && r.damagedFile(*e) {
-		p.moveOut(r, *e, "the node takes the epoch from its log")
+		p.replaceQuorumState(r, *e)
 	}
 	for _, e := range r.listing.Checkpoints {
 		if r.damagedFile(e) {
@@ -141,6 +142,24 @@ func (p *partition) mendMetadata(r *replica) {
 		p.rewrite(r)
 		r.steps[len(r.steps)-1].Kind = RestoreMetadata
 	}
+}
+
+// replaceQuorumState moves a damaged quorum-state away, unless another voter remembers the
+// node as the leader. The node must know that too: otherwise it ends when that voter tells
+// it (KafkaRaftClient.maybeTransition).
+func (p *partition) replaceQuorumState(r *replica, damaged logdir.Entry) {
+	for _, o := range p.local() {
+		state := o.listing.Quorum()
+		if !state.OK() || state.Value.LeaderID != r.Node || state.Value.LeaderEpoch < p.merged.Epochs.Latest() || !slices.Contains(r.dir.Says.Broker.Voters, o.Node) {
+			continue
+		}
+		whole := func(f io.ReaderAt, size int64) ([]byte, error) { return io.ReadAll(io.NewSectionReader(f, 0, size)) }
+		if content := logdir.Parse(o.listing.QuorumState, whole); content.OK() {
+			p.setFile(r, damaged.Name, content.Value, RestoreMetadata, fmt.Sprintf("take %s from node %d, which knows that this node led", damaged.Name, o.Node))
+			return
+		}
+	}
+	p.moveOut(r, damaged, "the node takes the epoch from its log")
 }
 
 // askMetadata leaves a controller to the operator. others means that other voters may be intact.

@@ -13,12 +13,13 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // Three real controllers start on repaired copies of the metadata log, and serve what they
-// served before. One had a damaged log and quorum-state, one had nothing.
+// served before. The leader had a damaged log and quorum-state, another had nothing.
 func TestKafkaStartsOnRepairedMetadata(t *testing.T) {
 	kafka, dirs := oracle.Open(t), []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	cluster := kafka.ClusterUp(oracle.BrokerOpts{
@@ -27,14 +28,19 @@ func TestKafkaStartsOnRepairedMetadata(t *testing.T) {
 	}, dirs...)
 	before := cluster.Read("t")
 	cluster.Kill()
+	state, err := statefile.ReadFile(filepath.Join(dirs[0], "__cluster_metadata-0", "quorum-state"), statefile.ReadQuorumState)
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader := max(1, state.LeaderID) - 1
 	garbage := func(name string) error {
-		f, err := os.OpenFile(filepath.Join(dirs[0], "__cluster_metadata-0", name), os.O_WRONLY, 0)
+		f, err := os.OpenFile(filepath.Join(dirs[leader], "__cluster_metadata-0", name), os.O_WRONLY, 0)
 		if err == nil {
 			_, err = f.WriteAt(batchtest.Noise(1, 60), 10)
 		}
 		return errors.Join(err, f.Close())
 	}
-	gone := os.RemoveAll(filepath.Join(dirs[1], "__cluster_metadata-0"))
+	gone := os.RemoveAll(filepath.Join(dirs[(leader+1)%3], "__cluster_metadata-0"))
 	if err := errors.Join(gone, garbage(batchtest.FileName(0, ".log")), garbage("quorum-state")); err != nil {
 		t.Fatal(err)
 	}
