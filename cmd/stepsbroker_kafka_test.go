@@ -70,11 +70,12 @@ func restoredTrial(t *testing.T, k *oracle.Client, logDir string) {
 	first := t.TempDir()
 	required := regexp.MustCompile(`(?m)^(version|node.id|cluster.id)=.*\n`)
 	change(t, filepath.Join(logDir, "meta.properties"), func(b []byte) []byte {
+		own := regexp.MustCompile(`(?m)^directory.id=.*\n`).Find(b)
 		b = bytes.Join(required.FindAll(b, -1), nil)
 		if err := os.WriteFile(filepath.Join(first, "meta.properties"), b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return b
+		return append(b, own...)
 	})
 	move(t, filepath.Join(logDir, "odd-0"), filepath.Join(t.TempDir(), "stray"))
 	move(t, filepath.Join(logDir, "__cluster_metadata-0", "00000000000000000232-0000000001.checkpoint"), filepath.Join(t.TempDir(), "damaged"))

@@ -36,6 +36,7 @@ func (d *Dir) Fit() Fit {
 		f.clusterID()
 		f.voterID()
 		f.missingDisk()
+		f.lostID()
 		f.wiped()
 		f.metadataPlace()
 		f.unknownRecords()

@@ -195,6 +195,22 @@ func (f *fit) missingDisk() {
 	}
 }
 
+// lostID reports one of several log dirs that no longer has its directory.id. It gets a
+// new one, and the controller takes the old one for a failed disk.
+func (f *fit) lostID() {
+	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
+		return
+	}
+	for _, id := range f.Elsewhere() {
+		for topic, n := range f.Assigned() {
+			if f.Listing.Has(topic.Name, n) && slices.Contains(topic.Partitions[n].Directories, id) {
+				f.report(false, finding.LogDirUnformatted, f.Path, "the replicas in it can't lead", "%s lacks the line directory.id=%s", f.metaPath(), id)
+				return
+			}
+		}
+	}
+}
+
 // wiped reports a log dir without partitions and checkpoints, although the cluster has put
 // only replicas there. No file is left to prove how many records they had.
 func (f *fit) wiped() {

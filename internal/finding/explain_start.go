@@ -19,7 +19,7 @@ var startExplanations = []Explanation{
 		Rule:     "warning if kafsck can't tell whether the broker uses ZooKeeper",
 		Next: []Step{
 			{Do: "check that the right disk is mounted"},
-			{Do: "if the log dir has partitions, restore meta.properties from a backup, or write it with version=1, the node.id and the cluster.id"},
+			{Do: "if the log dir has partitions, restore meta.properties from a backup, or write it with version=1, the node.id and the cluster.id. With several log dirs, add the directory.id that the metadata log has for these partitions, or they get no leader"},
 			{Do: "if the disk is new, format it with the id of the cluster: kafka-storage.sh format --ignore-formatted"},
 		},
 		Logged: []Message{

@@ -187,6 +187,15 @@ var starts = []struct {
 	}},
 	{"new disk last", status.Yes, "", func(s *scene) { s.newDisk(); s.config(combined, "data", "new") }},
 	{"new disk first", status.No, finding.MetadataLogMisplaced, func(s *scene) { s.newDisk(); s.config(combined, "new", "data") }},
+	{"disk without its id", status.Later, finding.LogDirUnformatted, func(s *scene) {
+		s.captured("jbod", "a/moving-deleted-stopped")
+		deleted, _ := filepath.Glob(s.at("d?/*-delete"))
+		for _, path := range deleted {
+			s.must(os.RemoveAll(path))
+		}
+		s.editMeta("d2", "directory.id=", "#")
+		s.config(combined, "d1", "d2")
+	}},
 	{"disk left out", status.No, finding.LogDirMissing, func(s *scene) { s.captured("jbod", "a/moving-deleted-stopped"); s.config(combined, "d1") }},
 
 	{"only controller without metadata", status.No, finding.MetadataLogMissing, func(s *scene) { s.withoutMetadata(); s.config(combined, "data") }},
