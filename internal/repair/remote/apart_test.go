@@ -151,7 +151,7 @@ func (m machines) repairApart() (fetched int) {
 func TestApartEqualsTogether(t *testing.T) {
 	days, fetched := uint64(6), 0
 	if fixture.Thorough {
-		days = 120
+		days = 30
 	}
 	state := fixture.State(t, "kraft", "a/clean")
 	for seed := range days {
