@@ -35,7 +35,7 @@ const (
 // TestMain runs kafsck if the test started this binary for that.
 func TestMain(m *testing.M) {
 	if os.Getenv("KAFSCK_WORST") != "" {
-		os.Exit(cmd.Run(context.Background(), os.Args[1:], cmd.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
+		os.Exit(cmd.Main())
 	}
 	os.Exit(m.Run())
 }
