@@ -4,8 +4,13 @@ package sanity
 
 import (
 	"bytes"
+	"maps"
+	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -88,6 +93,37 @@ func TestFileThatIsExchanged(t *testing.T) {
 		}
 		if wrong != c.wrong {
 			t.Errorf("%+v: %d findings", c, wrong)
+		}
+	}
+}
+
+// A broker may append any number of bytes between two reads. All readers of a view then
+// agree on the size of the log, and none raises an alarm.
+func TestLogThatGrowsBetweenReads(t *testing.T) {
+	const name = "00000000000000000008.log"
+	for seed := range uint64(80) {
+		random, files := rand.New(rand.NewPCG(seed, 0)), smallV2().Build()
+		rest := files[name][1:]
+		files[name] = files[name][:1]
+		maps.DeleteFunc(files, func(other string, _ []byte) bool { return other[0] == '0' && other > "00000000000000000008.z" })
+		for _, extension := range []string{".index", ".timeindex"} {
+			files[strings.TrimSuffix(name, ".log")+extension] = nil
+		}
+		delete(files, "leader-epoch-checkpoint")
+		dir := locktest.Partition(t, true, files)
+		log, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_APPEND, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var mutex sync.Mutex
+		found := check(t, Options{Reading: told(func(int) {
+			mutex.Lock()
+			defer mutex.Unlock()
+			n, _ := log.Write(rest[:min(len(rest), random.IntN(2+int(seed)))])
+			rest = rest[n:]
+		})}, dir)
+		if err := log.Close(); err != nil || len(found.loud()) > 0 {
+			t.Fatalf("seed %d: %v\n%s", seed, err, found)
 		}
 	}
 }

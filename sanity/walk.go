@@ -22,7 +22,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 		return nil
 	}
 	if p.env.live {
-		size = f.Grown() // the indexes show what was appended since the view began
+		size = f.Grow() // the indexes show what was appended since the view began
 	}
 	p.looked(size)
 	return &file{f, size}

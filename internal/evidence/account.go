@@ -144,7 +144,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	if len(errs) == 0 {
 		a.missing()
 	}
-	if a.known.Damage == nil {
+	if a.known.Damage == nil && !d.Live {
 		a.known.Damage = a.Damage
 	}
 	a.converted()

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -35,7 +36,7 @@ func (a *account) converted() {
 	byFile := map[string][]*finding.Finding{}
 	for i := range a.known.Damage {
 		f := a.known.Damage[i]
-		if f.Position >= 0 && logdir.ParseName(filepath.Base(f.File)).Kind == logdir.KindLog {
+		if f.Severity != finding.Info && f.Position >= 0 && logdir.ParseName(filepath.Base(f.File)).Kind == logdir.KindLog {
 			byFile[f.File] = append(byFile[f.File], f)
 		}
 	}
@@ -52,7 +53,7 @@ func (a *account) undo(r io.ReaderAt, size int64, damage []*finding.Finding) {
 	batches, failures := 0, 0
 	var how lineends.Change
 	for _, d := range damage {
-		if d.Position < f.EndPosition {
+		if d.Position < f.EndPosition || d.Position >= size {
 			continue
 		}
 		next, n := d.Position, 0
@@ -100,7 +101,7 @@ func lacksPairs(r io.ReaderAt, size int64, d *finding.Finding) bool {
 	const most = 64 << 20
 	var b recordbatch.Batch
 	head := make([]byte, recordbatch.HeaderSize)
-	if _, err := r.ReadAt(head, d.Position); err != nil || d.EndPosition-d.Position <= recordbatch.HeaderSize {
+	if _, err := r.ReadAt(head, d.Position); err != nil || min(size, d.EndPosition)-d.Position <= recordbatch.HeaderSize {
 		return false
 	}
 	if recordbatch.ParseHeader(&b, head, d.Position); b.Magic != 2 || b.Size < recordbatch.HeaderSize || b.Size > most {
@@ -111,5 +112,6 @@ func lacksPairs(r io.ReaderAt, size int64, d *finding.Finding) bool {
 		return false
 	}
 	damaged := data[:min(int64(len(data)), d.EndPosition-d.Position)]
-	return b.Size > int64(len(damaged)) && lineends.LackPairs(damaged) || lineends.Shortened(data)
+	missing := int(b.Size) - len(damaged) // each lost byte has left a line feed, unlike those of a cut
+	return missing > 0 && missing <= bytes.Count(damaged, []byte("\n")) && lineends.LackPairs(damaged) || lineends.Shortened(data)
 }

@@ -51,7 +51,7 @@ func (f *folder) open(path string) (*File, int64, error) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if file := f.held[path]; file != nil {
-		return file, file.size, nil
+		return file, file.size.Load(), nil
 	}
 	file, size, err := f.fs.OpenFile(path)
 	if err == nil && f.viewers > 0 && heldFiles.Load() < mostHeld {
@@ -90,7 +90,7 @@ func (f *folder) leave() {
 }
 
 // Open opens a listed file and returns its size. During a view of its partition, all
-// callers share one open file, with the size that it had first.
+// callers share one open file and its size.
 func (e *Entry) Open() (*File, int64, error) { return e.in.or().open(e.Path) }
 
 // OpenFile is Entry.Open for the path of a file in the partition.

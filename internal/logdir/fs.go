@@ -121,7 +121,8 @@ func (fsys *FS) OpenFile(path string) (*File, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	f := &File{r: opened, opened: opened, size: size, fs: fsys, path: path}
+	f := &File{r: opened, opened: opened, fs: fsys, path: path}
+	f.size.Store(size)
 	if fsys != nil {
 		fsys.opens.Add(1)
 		f.r = fsys.options.Reading.Of(fsys.limiter.ReaderAt(fsys.ctx, opened))
@@ -151,7 +152,7 @@ func (fsys *FS) open(path string) (Opened, int64, error) {
 type File struct {
 	r      io.ReaderAt
 	opened Opened
-	size   int64
+	size   atomic.Int64
 	fs     *FS
 	path   string
 	held   bool // a view closes it
@@ -160,18 +161,19 @@ type File struct {
 // ReadAt implements io.ReaderAt.
 func (f *File) ReadAt(p []byte, position int64) (int, error) {
 	n, err := f.r.ReadAt(p, position)
-	if err != nil && position+int64(n) < f.size && errors.Is(err, io.EOF) && f.fs.RunningNear(f.path) {
-		return readonly.Pad(p, n, position, f.size)
+	if err != nil && position+int64(n) < f.size.Load() && errors.Is(err, io.EOF) && f.fs.RunningNear(f.path) {
+		return readonly.Pad(p, n, position, f.size.Load())
 	}
 	return n, err
 }
 
-// Grown returns the size with what a broker has appended since the file was opened.
-func (f *File) Grown() int64 {
-	if info, err := f.Stat(); err == nil {
-		return max(f.size, info.Size())
+// Grow takes in what a broker has appended since the file was opened, and returns the new
+// size. Later readers of the view get that size too, so that positions mean the same to all.
+func (f *File) Grow() int64 {
+	if info, err := f.Stat(); err == nil && info.Size() > f.size.Load() {
+		f.size.Store(info.Size())
 	}
-	return f.size
+	return f.size.Load()
 }
 
 // NextData returns the first position, from the given one on, that isn't in a hole.
@@ -182,7 +184,7 @@ func (f *File) Stored() int64 {
 	if disk, ok := f.opened.(*readonly.File); ok {
 		return disk.Stored()
 	}
-	return f.size
+	return f.size.Load()
 }
 
 // Stat describes the file as it is now.

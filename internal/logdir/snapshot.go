@@ -22,8 +22,9 @@ func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err erro
 				return true // deleted: keep the previous content
 			}
 		}
-		picture, n, whole, failed := statefile.PictureSnapshot(source, source.size)
-		f, size, err = &File{r: picture, size: n, held: true}, n, errors.Join(failed, source.Close())
+		picture, n, whole, failed := statefile.PictureSnapshot(source, source.size.Load())
+		f, size, err = &File{r: picture, held: true}, n, errors.Join(failed, source.Close())
+		f.size.Store(n)
 		source = nil
 		return whole || err != nil
 	})

@@ -114,7 +114,7 @@ func (v *View) Size(e *Entry) int64 {
 	in.mutex.Lock()
 	defer in.mutex.Unlock()
 	if f := in.held[e.Path]; f != nil {
-		return f.size
+		return f.size.Load()
 	}
 	return e.Size
 }
