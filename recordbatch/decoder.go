@@ -94,6 +94,16 @@ func (d *Decoder) Reset(b *Batch) {
 	}
 }
 
+// Single is a short cut for the many batches that have one small, uncompressed record. It
+// returns that record if it is intact. After nil, use Reset and Next.
+func (d *Decoder) Single(b *Batch) *Record {
+	if b.Count != 1 || b.Magic != 2 || b.Codec() != CodecNone || len(b.Data) <= HeaderSize || d.record.Legacy ||
+		parseShortRecord(&d.record, b.Data[HeaderSize:], b) != len(b.Data)-HeaderSize {
+		return nil
+	}
+	return &d.record
+}
+
 // close empties the window.
 func (d *Decoder) close() {
 	d.window, d.stream, d.broken, d.readAt, d.writeAt = nil, nil, nil, 0, 0

@@ -126,7 +126,7 @@ func (s *Scanner) Batches() iter.Seq2[*Batch, error] {
 	}
 }
 
-// Chunks yields the same as Batches, in runs of about a megabyte, for consumers
+// Chunks yields the same as Batches, in runs of up to a megabyte, for consumers
 // that use several workers. The consumer must release each chunk. An error
 // comes from reading the file and ends the scan.
 func (s *Scanner) Chunks() iter.Seq2[*Chunk, error] {
@@ -187,6 +187,8 @@ const (
 	// maxDamaged is how many damaged items a chunk holds. The description of
 	// damage takes more memory than the bytes of a small batch.
 	maxDamaged = 512
+	// maxItems keeps a chunk of small batches in the processor's cache.
+	maxItems = 2048
 )
 
 // frame cuts data, which starts at position, into items. It returns the
@@ -203,6 +205,9 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 			return position, data, maxHeader, nil
 		}
 		n := len(chunk.Items)
+		if n == maxItems {
+			return position, data, inHand, nil
+		}
 		if n < cap(chunk.Items) {
 			chunk.Items = chunk.Items[:n+1]
 		} else {

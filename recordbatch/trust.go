@@ -64,8 +64,9 @@ func (j *judge) followed(b *Batch) (bool, error) {
 		return true, nil
 	}
 	next, err := j.likely(b.EndPosition())
-	if j.image { // half a batch may lead anywhere
-		return next.Size > 0 && next.Offset == b.LastOffset()+1, err
+	// In an image, half a batch may lead anywhere.
+	if seamless := next.Size > 0 && next.Offset == b.LastOffset()+1; seamless || j.image {
+		return seamless, err
 	}
 	if err != nil || next.Size == 0 || next.Offset <= b.Offset || next.Offset-b.Offset >= 1<<31 {
 		return false, err

@@ -59,7 +59,9 @@ func (s *segmentCheck) order(cur, next *fact) {
 		p.last = max(last, s.next-1)
 		return
 	}
-	s.gap(cur)
+	if cur.base != last+1 || last < 0 || cur.filler {
+		s.gap(cur)
+	}
 	p.last = max(last, cur.last)
 }
 

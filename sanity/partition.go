@@ -41,7 +41,6 @@ type partitionCheck struct {
 	sawLegacy bool  // some batch is of format v0 or v1
 	epochs    epochCheck
 	producers producers
-	observers []observer
 
 	walking     bool // logs were read
 	seeded      bool // the transactions that were open before them are known
@@ -77,7 +76,6 @@ type pendingGap struct {
 func newPartitionCheck(ctx context.Context, c *checker, p *logdir.Partition, env environment) *partitionCheck {
 	check := &partitionCheck{ctx: ctx, c: c, p: p, env: env, report: &report{}, last: -1, endOffset: -1, inner: 1}
 	check.epochs.last = -1
-	check.observers = []observer{&check.epochs, &check.producers}
 	return check
 }
 

@@ -35,6 +35,12 @@ type prober struct {
 // look checks a batch by itself: its attributes, counts and records.
 func (p *prober) look(b *recordbatch.Batch, out *probe) {
 	*out = probe{first: -1, last: -1, records: 1}
+	if p.depth == Records && b.LastOffsetDelta == 0 && b.Attributes.Unknown() == 0 && !b.IsControl() {
+		if r := p.decoder.Single(b); r != nil && r.Offset == b.Offset && r.Offset >= 0 && r.Timestamp == b.MaxTimestamp {
+			out.first, out.last = r.Offset, r.Offset
+			return
+		}
+	}
 	if b.Magic == 2 {
 		out.records = max(0, int64(b.Count))
 		p.header(b, out)

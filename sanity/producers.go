@@ -37,6 +37,8 @@ type producer struct {
 
 type producers struct {
 	byID map[int64]*producer
+	// recent saves most lookups in byID.
+	recent [64]*producer
 	// quiet lists the producers without a transaction, the one idle for longest
 	// first.
 	quiet list.List
@@ -47,7 +49,15 @@ type producers struct {
 	odd       bool // a replay may fail: a plain batch in a transaction, or an unknown marker
 }
 
-func (p *producers) get(id int64) *producer { return p.byID[id] }
+func (p *producers) get(id int64) *producer {
+	slot := p.slot(id)
+	if *slot == nil || (*slot).id != id {
+		*slot = p.byID[id]
+	}
+	return *slot
+}
+
+func (p *producers) slot(id int64) **producer { return &p.recent[uint64(id)%uint64(len(p.recent))] }
 
 // seen records that the producer has written again.
 func (p *producers) seen(v *producer) {
@@ -63,8 +73,9 @@ func (p *producers) add(id int64) *producer {
 		if oldest == nil {
 			return nil
 		}
-		delete(p.byID, p.quiet.Remove(oldest).(*producer).id)
-		p.forgotten = true
+		idle := p.quiet.Remove(oldest).(*producer).id
+		delete(p.byID, idle)
+		*p.slot(idle), p.forgotten = nil, true
 	}
 	if p.byID == nil {
 		p.byID = map[int64]*producer{}
@@ -144,7 +155,7 @@ func (p *producers) seed(check *partitionCheck, segment *logdir.Segment) bool {
 
 // batch checks cur against the state of its producer: sequences, epochs,
 // transactions.
-func (p *producers) batch(s *segmentCheck, cur, _ *fact) {
+func (p *producers) batch(s *segmentCheck, cur *fact) {
 	if cur.magic < 2 || cur.producerID < 0 {
 		return
 	}

@@ -12,16 +12,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// observer checks the batches of a partition, in order. Observers are
-// independent of each other; they share only the trust in the log.
-type observer interface {
-	// batch checks a settled batch. Its successor is nil if there is none.
-	batch(s *segmentCheck, cur, next *fact)
-}
-
 // segmentCheck reads one .log. It receives the batches in order and holds one
 // back, so that both neighbors are known when it checks that batch's offsets.
-// Then it passes the batch to the observers.
+// Then it passes the batch to the observers, which share only the trust in the log.
 type segmentCheck struct {
 	partition *partitionCheck
 	file      string
@@ -131,11 +124,12 @@ func (s *segmentCheck) settle(next *fact) {
 		p.trust.partition |= thinned
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
-	p.snapshots(cur.base)
-	s.order(cur, next)
-	for _, o := range p.observers {
-		o.batch(s, cur, next)
+	if p.snapshotDue(cur.base) {
+		p.snapshots(cur.base)
 	}
+	s.order(cur, next)
+	p.epochs.batch(s, cur, next)
+	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before

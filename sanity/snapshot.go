@@ -17,11 +17,15 @@ import (
 // the log has shown so far. Snapshot N holds the state before offset N
 // (ProducerStateManager).
 func (p *partitionCheck) snapshots(next int64) {
-	for len(p.waiting) > 0 && p.waiting[0].File.BaseOffset <= next {
+	for p.snapshotDue(next) {
 		e := p.waiting[0]
 		p.waiting = p.waiting[1:]
 		p.snapshot(&e)
 	}
+}
+
+func (p *partitionCheck) snapshotDue(next int64) bool {
+	return len(p.waiting) > 0 && p.waiting[0].File.BaseOffset <= next
 }
 
 func (p *partitionCheck) snapshot(e *logdir.Entry) {

@@ -57,7 +57,9 @@ var renderedPool = sync.Pool{New: func() any { return new(rendered) }}
 
 func newRendered() *rendered {
 	r := renderedPool.Get().(*rendered)
-	r.first, r.last = -1, -1
+	if r.first, r.last = -1, -1; r.text == nil {
+		r.text = make([]byte, 0, pieceSize+pieceSize/8) // growing would touch five times the memory
+	}
 	return r
 }
 

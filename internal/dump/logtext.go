@@ -2,6 +2,7 @@ package dump
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/text"
@@ -14,71 +15,57 @@ func appendBool(dst []byte, label string, v bool) []byte {
 	return strconv.AppendBool(dst, v)
 }
 
-// batchLine writes the lines of batches as DumpLogSegments of 4.4.0 prints them. It keeps
-// the parts that seldom change.
+// batchLine writes the lines of batches as DumpLogSegments of 4.4.0 prints them.
 type batchLine struct {
-	of                 batchTraits
-	flags, time, codec []byte // each up to the next number
+	of   batchTraits
+	line *numbers
+	// earlier saves making a line again where data and markers take turns.
+	earlier map[batchTraits]*numbers
 }
 
+// batchTraits decide the words of a line.
 type batchTraits struct {
-	horizon       int64
-	leaderEpoch   int32
-	producerEpoch int16
-	attributes    recordbatch.Attributes
-	magic         int8
+	attributes recordbatch.Attributes
+	magic      int8
 }
 
 func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
-	traits := batchTraits{0, b.PartitionLeaderEpoch, b.ProducerEpoch, b.Attributes, b.Magic}
-	if ms, ok := b.DeleteHorizonMs(); ok {
-		traits.horizon = ms
-	}
-	if l.flags == nil || l.of != traits {
-		l.of = traits
-		l.prepare(b)
-	}
-	if b.IsLegacy() {
-		dst = appendInt(dst, "offset: ", b.LastOffset())
-	} else {
-		dst = appendRange(append(dst, "baseOffset: "...), b.BaseOffset(), " lastOffset: ", b.LastOffset())
-		dst = appendInt(dst, " count: ", int64(b.Count))
-		dst = appendRange(append(dst, " baseSequence: "...), int64(b.BaseSequence), " lastSequence: ", int64(b.LastSequence()))
-		dst = appendInt(dst, " producerId: ", b.ProducerID)
-	}
-	dst = appendNumber(append(dst, l.flags...), b.Position)
-	dst = appendNumber(append(dst, l.time...), b.MaxTimestamp)
-	dst = appendInt(dst, " size: ", b.Size)
-	dst = appendNumber(append(dst, l.codec...), int64(b.CRC))
-	return append(appendBool(dst, " isvalid: ", b.Valid()), '\n')
-}
-
-func (l *batchLine) prepare(b *recordbatch.Batch) {
-	dst := l.flags[:0]
-	if !b.IsLegacy() {
-		dst = appendInt(dst, " producerEpoch: ", int64(b.ProducerEpoch))
-		dst = appendInt(dst, " partitionLeaderEpoch: ", int64(b.PartitionLeaderEpoch))
-		dst = appendBool(dst, " isTransactional: ", b.IsTransactional())
-		dst = appendBool(dst, " isControl: ", b.IsControl())
-		if ms, ok := b.DeleteHorizonMs(); ok {
-			dst = append(appendInt(dst, " deleteHorizonMs: OptionalLong[", ms), ']')
-		} else {
-			dst = append(dst, " deleteHorizonMs: OptionalLong.empty"...)
+	if traits := (batchTraits{b.Attributes &^ b.Attributes.Unknown(), b.Magic}); l.line == nil || l.of != traits {
+		if l.earlier == nil {
+			l.earlier = make(map[batchTraits]*numbers)
+		}
+		if l.of, l.line = traits, l.earlier[traits]; l.line == nil {
+			l.line = newNumbers(batchLabels(b)...)
+			l.earlier[traits] = l.line
 		}
 	}
-	l.flags = append(dst, " position: "...)
-	l.time = append(append(append(l.time[:0], ' '), b.TimestampType().String()...), ": "...)
-	dst = append(appendInt(l.codec[:0], " magic: ", int64(b.Magic)), " compresscodec: "...)
-	l.codec = append(append(dst, b.Codec().String()...), " crc: "...)
+	values := make([]int64, 0, 12)
+	if values = append(values, b.Offset); !b.IsLegacy() {
+		values = append(values, b.LastOffset(), int64(b.Count), int64(b.BaseSequence), int64(b.LastSequence()),
+			b.ProducerID, int64(b.ProducerEpoch), int64(b.PartitionLeaderEpoch))
+	}
+	if ms, ok := b.DeleteHorizonMs(); ok {
+		values = append(values, ms)
+	}
+	dst = l.line.append(dst, append(values, b.Position, b.MaxTimestamp, b.Size)...)
+	if dst = appendNumber(dst, int64(b.CRC)); b.Valid() {
+		return append(dst, " isvalid: true\n"...)
+	}
+	return append(dst, " isvalid: false\n"...)
 }
 
-// appendRange appends two numbers, which are equal in a batch of one record.
-func appendRange(dst []byte, first int64, label string, last int64) []byte {
-	with := appendNumber(dst, first)
-	if first != last {
-		return appendInt(with, label, last)
+func batchLabels(b *recordbatch.Batch) []string {
+	labels := []string{"offset: ", " position: "}
+	if !b.IsLegacy() {
+		labels = []string{"baseOffset: ", " lastOffset: ", " count: ", " baseSequence: ", " lastSequence: ", " producerId: ", " producerEpoch: ", " partitionLeaderEpoch: "}
+		flags := fmt.Sprintf(" isTransactional: %t isControl: %t deleteHorizonMs: OptionalLong", b.IsTransactional(), b.IsControl())
+		if b.Attributes.HasDeleteHorizon() {
+			labels = append(labels, flags+"[", "] position: ")
+		} else {
+			labels = append(labels, flags+".empty position: ")
+		}
 	}
-	return append(append(with, label...), with[len(dst):]...)
+	return append(labels, " "+b.TimestampType().String()+": ", " size: ", fmt.Sprintf(" magic: %d compresscodec: %s crc: ", b.Magic, b.Codec()))
 }
 
 // text appends the line of a record.

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"strconv"
 )
@@ -17,9 +18,11 @@ type numbers struct {
 
 type number struct {
 	value int64
-	high  int64 // value without its last four digits
-	end   int   // position in the text
+	// from and to are the values that are as long; none for a negative one.
+	from, to int64
+	end      int // position in the text
 }
+
 
 func newNumbers(labels ...string) *numbers {
 	n := &numbers{labels: labels, values: make([]number, len(labels)-1)}
@@ -34,21 +37,18 @@ func (n *numbers) append(dst []byte, values ...int64) []byte {
 		if value == last.value {
 			continue
 		}
-		if digit := &n.text[last.end-1]; value == last.value+1 && value > 0 && *digit < '9' {
-			*digit++ // as most offsets
-			last.value = value
-			continue
-		}
-		high := value / 10000
-		if high != last.high || high <= 0 {
+		if value < last.from || value >= last.to {
 			n.rewrite(i, values)
 			break
 		}
+		for now, before, at := uint64(value), uint64(last.value), last.end; now != before; now, before, at = now/100, before/100, at-2 {
+			if now < 10 {
+				n.text[at-1] = '0' + byte(now)
+				break
+			}
+			binary.LittleEndian.PutUint16(n.text[at-2:], twoDigits[now%100])
+		}
 		last.value = value
-		low := value - 10000*high
-		digits := n.text[last.end-4 : last.end]
-		copy(digits, twoDigits[2*(low/100):][:2])
-		copy(digits[2:], twoDigits[2*(low%100):][:2])
 	}
 	return append(dst, n.text...)
 }
@@ -62,22 +62,25 @@ func (n *numbers) rewrite(from int, values []int64) {
 	n.text = n.text[:start]
 	for i := from; i < len(values); i++ {
 		n.text = append(n.text, n.labels[i]...)
+		start := len(n.text)
 		n.text = appendNumber(n.text, values[i])
-		n.values[i] = number{values[i], values[i] / 10000, len(n.text)}
+		n.values[i] = number{value: values[i], end: len(n.text)}
+		if digits := len(n.text) - start; values[i] >= 0 {
+			n.values[i].from, n.values[i].to = smallestOf[digits-1], smallestOf[digits]
+		}
 	}
 	n.text = append(n.text, n.labels[len(values)]...)
 }
 
-const twoDigits = "00010203040506070809" +
-	"10111213141516171819" +
-	"20212223242526272829" +
-	"30313233343536373839" +
-	"40414243444546474849" +
-	"50515253545556575859" +
-	"60616263646566676869" +
-	"70717273747576777879" +
-	"80818283848586878889" +
-	"90919293949596979899"
+// smallestOf has the smallest number of one digit, of two, and so on.
+var smallestOf = [...]int64{0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, math.MaxInt64}
+
+var twoDigits = func() (all [100]uint16) {
+	for i := range uint16(len(all)) {
+		all[i] = '0' + i/10 | ('0'+i%10)<<8
+	}
+	return all
+}()
 
 // appendInt appends a label and a number. A line of a batch has a dozen, which take most
 // of its time with strconv.

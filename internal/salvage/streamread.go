@@ -47,6 +47,7 @@ func (s *stream) readAll(ctx context.Context) iter.Seq2[[]*candidate, error] {
 func (s *stream) newCandidate() (c *candidate) {
 	if n := len(s.spare); n > 0 {
 		c, s.spare = s.spare[n-1], s.spare[:n-1]
+		*c = candidate{}
 		return c
 	}
 	return new(candidate)
@@ -128,7 +129,7 @@ func (s *stream) readChunk(log *logFile, open *openLog, disk *tolerant, chunk *r
 		}
 		held.users++
 		c := s.newCandidate()
-		*c = candidate{batch: item.Batch, log: log, stream: s, chunk: held, afterLoss: s.lost, framed: s.framed}
+		c.batch, c.log, c.stream, c.chunk, c.afterLoss, c.framed = item.Batch, log, s, held, s.lost, s.framed
 		c.from, c.to = c.batch.Position, c.batch.EndPosition()
 		if len(log.parts) > 1 {
 			c.from, c.to, c.rest = log.parts[0].Position, log.parts[0].EndPosition, &log.parts[1]

@@ -9,6 +9,8 @@ type table struct {
 	entries []*statefile.ProducerEntry
 	own     []bool  // nobody else has the entry
 	changed []int32 // the slots of those entries
+	// recent saves most lookups in slots.
+	recent [16]int32
 }
 
 func newTable(producers int) table {
@@ -17,14 +19,23 @@ func newTable(producers int) table {
 
 // get returns nil for an unknown producer. The caller must not change the entry.
 func (t *table) get(id int64) *statefile.ProducerEntry {
-	if slot, ok := t.slots[id]; ok {
+	if slot, ok := t.find(id); ok {
 		return t.entries[slot]
 	}
 	return nil
 }
 
+func (t *table) find(id int64) (slot int32, ok bool) {
+	recent := &t.recent[uint64(id)%uint64(len(t.recent))]
+	if int(*recent) < len(t.entries) && t.entries[*recent].ProducerID == id {
+		return *recent, true
+	}
+	*recent, ok = t.slots[id]
+	return *recent, ok
+}
+
 func (t *table) slot(id int64) int32 {
-	slot, ok := t.slots[id]
+	slot, ok := t.find(id)
 	if !ok {
 		slot = int32(len(t.entries))
 		t.slots[id], t.entries, t.own = slot, append(t.entries, nil), append(t.own, false)
