@@ -18,6 +18,7 @@ type Replica struct {
 	// partition is the listing of its directory; nil for single files.
 	partition *logdir.Partition
 	files     []logdir.Entry // single files
+	swaps     []logdir.Entry // see swapped
 	carved    []*logFile     // found by Carve
 	// further means that this is a part of the previous replica: files that a
 	// broker is going to put in place in its directory, or additional data on a
@@ -53,9 +54,10 @@ func (j *Job) view(ctx context.Context, read func(held *Job) error) error {
 		}
 		return r.partition.View(ctx, func(v *logdir.View) error {
 			r.partition = v.Partition
+			r.swaps = r.swapped()
 			held.Replicas = append(held.Replicas, r)
-			if swapped := r.swapped(); swapped != nil && r.filter == nil {
-				held.Replicas = append(held.Replicas, Replica{Path: swapped[len(swapped)-1].Path, files: swapped, further: true})
+			if r.swaps != nil && r.filter == nil {
+				held.Replicas = append(held.Replicas, Replica{Path: r.swaps[len(r.swaps)-1].Path, files: r.swaps, further: true})
 			}
 			return hold(rest[1:])
 		})
@@ -120,6 +122,13 @@ func (r *Replica) segmentAt(offset int64) *logdir.Segment {
 func (r *Replica) lostLogAt(offset int64) bool {
 	s := r.segmentAt(offset)
 	return s != nil && s.Log == nil
+}
+
+// swappedAt reports whether a .swap takes the place of the segment with an offset.
+func (r *Replica) swappedAt(offset int64) bool {
+	return slices.ContainsFunc(r.swaps, func(e logdir.Entry) bool {
+		return e.File.BaseOffset <= offset && r.segmentAt(e.File.BaseOffset) == r.segmentAt(offset)
+	})
 }
 
 // logs returns the files of a replica that contain batches, by offset.

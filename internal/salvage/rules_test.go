@@ -3,6 +3,8 @@ package salvage
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -155,6 +157,20 @@ func TestLastOffsetOfTheOnlyCopy(t *testing.T) {
 		r := salvage(t, call{Paths: []string{replicaOf(t, "a=1 b=1^")}, Request: Request{Options: Options{Heal: heal}}})
 		if got := consumed(t, r.dir); got != want || r.summaries[0].Exit != 3 {
 			t.Errorf("heal %v: %q, %+v", heal, got, r.summaries[0])
+		}
+	}
+}
+
+// A .swap fills its own replica's gap: that gap is no work of a cleaner that is further.
+func TestSwapAtEveryPlace(t *testing.T) {
+	for base := range int64(3) {
+		dir := replicaOf(t, "k=1 | k=2 | k=3 | k=4", "index")
+		log := filepath.Join(dir, batchtest.FileName(base, ".log"))
+		if err := os.Rename(log, log+".swap"); err != nil {
+			t.Fatal(err)
+		}
+		if got := consumed(t, salvage(t, call{Paths: []string{dir}}).dir); got != "0:k=1 1:k=2 2:k=3 3:k=4" {
+			t.Errorf("a swap at %d: %s", base, got)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (s *stream) without(c *candidate) stanceKind {
 		return lacks
 	case h != nil && c.first >= h.log.base:
 		return skips
-	case s.replica.partition == nil || s.replica.lostLogAt(c.first):
+	case s.replica.partition == nil || s.replica.lostLogAt(c.first) || s.replica.swappedAt(c.first):
 		return lacks
 	}
 	return passes
