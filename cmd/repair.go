@@ -58,6 +58,7 @@ func (o *repairFlags) declare(f *flagSet) {
 	f.path(&o.undo, "undo", "take back the repair that was kept in `DIR`")
 	f.paths(&o.From, "from", "also take batches from the partition directories in `DIR`: fetched segments, or a backup")
 	f.names(&o.AcceptLoss, "accept-loss", "give up the records of `PARTITION` that no given copy has; a name or a pattern")
+	f.names(&o.IgnoreLogStart, "ignore-log-start", "keep the records of `PARTITION` although its checkpointed log start is past them")
 	f.paths(&o.Prefer, "prefer", "where the copies of a partition differ, let the one in `DIR` win")
 	f.paths(&o.Fill, "fill", "fill the empty `LOGDIR` from the other replicas")
 	transaction := certain(repair.ParseTransactionID)

@@ -43,6 +43,8 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 			if err := run.judgeInPartition(plan, x); err != nil {
 				return err
 			}
+		case run.partition.Next(plan.BaseOffset) < 0: // a start sets the active indexes to that size
+			x.Damaged = x.Before.Entries*x.Kind.EntrySize() > run.settings.MaxIndexSize
 		}
 	}
 	return nil

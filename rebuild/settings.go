@@ -29,6 +29,20 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil}
 }
 
+// doubt returns why the metadata at hand may lack the settings of a topic, or "".
+func (r *Rebuilder) doubt(p *logdir.Partition) string {
+	if r.store == nil {
+		return ""
+	}
+	switch c := r.store.Cluster(p.LogDir()); {
+	case c != nil && !c.Whole:
+		return "the topic's own settings are unknown: " + c.Path + " is damaged"
+	case c != nil && r.store.Config(p).Topic == nil:
+		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
+	}
+	return ""
+}
+
 // mostSampled is how many segments are asked for their interval.
 const mostSampled = 8
 
@@ -41,7 +55,9 @@ func (run *partitionRun) suggest(plan *Plan) {
 	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
-	run.sampled = true
+	if run.sampled = true; run.doubt != "" {
+		plan.Notes = append(plan.Notes, run.doubt)
+	}
 	all := indexcheck.NoSpacing
 	segments := run.partition.Segments
 	for _, segment := range segments[max(0, len(segments)-mostSampled):] {

@@ -178,6 +178,9 @@ func (x *indexes) lastTime(s *segmentCheck) {
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.times.File)
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(s.log.maxTimestamp).UTC().Format(time.RFC3339)
 	f.Broker = "until the broker rolls the segment or rebuilds the index, retention and lookups by time take the segment for older than it is"
+	if s.next >= 0 && x.times.Overdue() && !s.partition.env.live {
+		f.Severity = finding.Warning // it was cut
+	}
 	s.partition.report.add(f)
 }
 

@@ -17,7 +17,16 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
 	if d.Live {
 		return nil
 	}
-	here := d.Broker.names()
+	// A start keeps the target of a move only if the partition belongs there by now
+	// (LogManager.recoverAbandonedFutureLogs). Any other follows the new, empty log.
+	here := make(map[string]bool)
+	for _, o := range d.Broker.Dirs {
+		for _, ref := range o.Partitions {
+			if ref.Dir.Marker != logdir.Future || o == d.Listing {
+				here[ref.Dir.String()] = true
+			}
+		}
+	}
 	add := func(topic string, n int32, known Account) {
 		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
 		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {

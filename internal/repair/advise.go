@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/merge"
@@ -105,7 +106,7 @@ func (a *adviser) adviseLogDir(problem *status.Problem) {
 	case decision != nil:
 		a.wait(problem, decision)
 	case a.stepFor(problem.Dir, problem.Finding) != nil: // only some partitions were chosen
-		a.set(problem, status.Repair, advice.Repair([]string{problem.Dir.Path}).Because("repair the whole log dir"))
+		a.set(problem, status.Repair, a.wholeCommand())
 	default:
 		a.wait(problem, a.manual(problem.Finding, problem.Dir, path))
 	}
@@ -141,7 +142,9 @@ func (a *adviser) adviseReplica(problem *status.Problem, p *partition, r *replic
 	case len(r.steps) == 0: // another copy could not be read
 		a.wait(problem, a.manual(problem.Finding, r.dir, r.Path))
 	default:
-		a.adviseSteps(problem, p, r)
+		if a.adviseSteps(problem, p, r); problem.Code == finding.RecordsMissing && problem.Holder < 0 && r.source() != nil {
+			a.report.Hold(status.No, fmt.Sprintf("%s lacks %s, which another copy still has", p.name, offsetsText(r.target.Gains)))
+		}
 	}
 }
 
@@ -173,7 +176,7 @@ func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica)
 	source := r.source()
 	switch {
 	case r.needsOnlyIndexes():
-		a.set(problem, status.RebuildIndex, a.rebuildIndex(r.Path))
+		a.set(problem, status.RebuildIndex, triage.RebuildIndex(a.store, r.Path))
 	case problem.Code == finding.SnapshotMissing && !r.changes():
 		a.set(problem, status.RebuildIndex, advice.RebuildSnapshots(r.Path))
 	case p.name.IsMetadata() && r.dir.Says.Broker.Role != evidence.RoleBroker:
@@ -238,7 +241,7 @@ func (a *adviser) next() advice.Step {
 		switch {
 		case p == problems[0] && (p.Action == status.Chown || p.Code == finding.PartitionDuplicate || p.Replica == nil && !a.repaired[p]):
 			return a.nextFor(p) // the other problems may only follow from it
-		case p.Action == status.RebuildIndex && p.Code.Area() == finding.AreaIndex:
+		case p.Action == status.RebuildIndex && p.Code != finding.SnapshotMissing:
 			indexes = append(indexes, p.Path)
 		case p.Action == status.RebuildIndex:
 			snapshots = append(snapshots, p.Path)
@@ -250,7 +253,7 @@ func (a *adviser) next() advice.Step {
 	case len(indexes)+len(snapshots) > mostNamed && len(a.Steps) > 0:
 		return a.Command("rebuild the damaged files")
 	case len(indexes) > 0:
-		return a.rebuildIndex(indexes...)
+		return triage.RebuildIndex(a.store, indexes...)
 	case len(snapshots) > 0:
 		return advice.RebuildSnapshots(snapshots...)
 	}

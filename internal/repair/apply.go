@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -27,10 +30,16 @@ type Applied struct {
 func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writing journal.Options) (_ *Applied, err error) {
 	var dirs []string
 	for _, d := range s.Dirs() {
-		dirs = append(dirs, d.Path)
+		if _, err := s.FS().Stat(d.Path); !errors.Is(err, fs.ErrNotExist) { // a configured disk may be gone
+			dirs = append(dirs, d.Path)
+		}
 	}
-	if dirs == nil {
+	switch {
+	case s.Dirs() == nil:
 		return nil, errors.New("repair needs a log dir, or a partition in one")
+	case dirs == nil:
+		plan, err := Read(ctx, s, o)
+		return &Applied{Plan: plan}, err
 	}
 	j, err := journal.Open(keepIn, dirs, writing)
 	if err != nil {
@@ -52,8 +61,17 @@ func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writin
 	if err != nil {
 		return nil, err
 	}
-	if err := j.Apply(ctx, changes); err != nil {
-		if j.Changed() {
+	for _, l := range j.Untold() {
+		if loss := (&Loss{Partition: l.Partition, Span: inventory.Span{First: l.First, Last: l.Last}}); !slices.ContainsFunc(a.Losses, func(o *Loss) bool { return o.String() == loss.String() }) {
+			a.Losses = append(a.Losses, loss)
+		}
+	}
+	var lost []journal.Loss
+	for _, l := range a.Losses {
+		lost = append(lost, journal.Loss{Partition: l.Partition, First: l.First, Last: l.Last})
+	}
+	if err := j.Apply(ctx, changes, lost...); err != nil {
+		if j.Changed() && !errors.Is(err, journal.ErrUsed) {
 			err = fmt.Errorf("%w; the repair is incomplete: run the same command again, or kafsck repair --undo %s", err, keepIn)
 		}
 		return nil, err

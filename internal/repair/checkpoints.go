@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // checkpointAfter returns a replica's entry in a checkpoint after the repair; 0 is none.
@@ -18,9 +16,9 @@ func (p *partition) checkpointAfter(r *replica, kind logdir.Kind) int64 {
 	offset := r.checkpointed(kind)
 	switch {
 	case r.target == nil || p.name.IsMetadata():
-	case kind == logdir.KindLogStarts && (r.rewrites || r.dir.Says.Listing.Checkpoint(kind).Damaged()):
+	case kind == logdir.KindLogStarts && (r.takesStart || r.dir.Says.Listing.Checkpoint(kind).Damaged()):
 		return p.merged.LogStart
-	case !r.rewrites:
+	case !r.rewrites || kind == logdir.KindLogStarts:
 	case kind == logdir.KindCleanerOffsets:
 		if r.cleanerKnown() { // or the gaps of the source would be holes
 			offset = max(offset, r.target.Recleaned)
@@ -67,24 +65,4 @@ func (plan *Plan) checkpointChanges() (changes []journal.Change) {
 		}
 	}
 	return changes
-}
-
-// restoreLogStarts returns the step for a damaged log-start-offset-checkpoint.
-func (plan *Plan) restoreLogStarts(d *status.LogDir, path string) *Step {
-	content, _ := plan.editCheckpoint(d, logdir.KindLogStarts)
-	step := &Step{Kind: WriteCheckpoint, Path: path, Bytes: int64(len(content)), Text: "write it with the log starts of the other replicas",
-		changes: []journal.Change{journal.Write(path, content)}}
-	knows := func(o *replica) bool {
-		return o.listing == nil || o.listing.LogDir().Checkpoint(logdir.KindLogStarts).OK()
-	}
-	unknown := 0
-	for p, r := range plan.replicasIn(d) {
-		if !p.name.IsMetadata() && r.Held() != nil && !slices.ContainsFunc(p.replicas, knows) {
-			unknown++
-		}
-	}
-	if unknown > 0 {
-		step.Text += fmt.Sprintf("; in %s without one, records that DeleteRecords hid in the oldest segment come back", text.Count(unknown, "partition"))
-	}
-	return step
 }

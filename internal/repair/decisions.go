@@ -70,6 +70,15 @@ func (p *partition) unseenReplica(r *replica, lost []inventory.Span) *Decision {
 	return d
 }
 
+func (p *partition) unseenBucket(r *replica, lost []inventory.Span) *Decision {
+	return &Decision{Kind: Unseen, Path: r.Path, Offsets: countOf(lost), brief: "remote storage may have the records",
+		Stake: "no replica has " + offsetsText(lost) + ", but the topic is tiered, and their segment may be uploaded",
+		Choices: []advice.Step{
+			p.fromBackup().Because("download the segment to BACKUP/" + p.name.String() + ", under its name on the broker, and take them from it"),
+			p.acceptLoss("if remote storage doesn't have the records, give them up"),
+		}}
+}
+
 // digestCommand writes the file that stands for a broker on another machine.
 var digestCommand = advice.Kafsck("scrub", "--digest").With(advice.Placeholder("FILE"), advice.Placeholder("LOGDIR"))
 

@@ -53,8 +53,6 @@ func (plan *Plan) gather(ctx context.Context) error {
 	return plan.applyOptions()
 }
 
-func clusterID(d *logdir.Dir) string { return *cmp.Or(d.Meta().Value.ClusterID, new("")) }
-
 // fits reports whether two ids are equal as far as they are known.
 func fits[T comparable](a, b T) bool {
 	var unknown T
@@ -62,10 +60,10 @@ func fits[T comparable](a, b T) bool {
 }
 
 // find returns the partition of which r is one more copy, or nil. Two directories of one
-// broker are no replicas of each other, and neither are those of unknown brokers.
+// broker are no replicas of each other, except in a move, and neither are those of unknown brokers.
 func (g *gathering) find(r *replica, cluster string) *partition {
 	for _, p := range g.named[fmt.Sprintf("%s-%d", r.Topic, r.Partition)] {
-		if fits(p.cluster, cluster) && fits(p.id, r.TopicID) && (r.Backup || r.Node >= 0 && p.on(r.Node) == nil && p.on(-1) == nil) {
+		if fits(p.cluster, cluster) && fits(p.id, r.TopicID) && (r.Backup || r.Node >= 0 && (r.future() || p.on(r.Node) == nil) && p.on(-1) == nil) {
 			return p
 		}
 	}
@@ -93,7 +91,10 @@ func (g *gathering) addLocal(seen *status.Replica) {
 			r.findings = append(r.findings, &f)
 		}
 	}
-	name, cluster := r.listing.Dir, clusterID(r.dir.Says.Listing)
+	name, cluster := r.listing.Dir, evidence.ClusterID(r.dir.Says.Listing)
+	if r.future() {
+		name.Marker, name.UniqueID = logdir.NoMarker, ""
+	}
 	p := g.find(r, cluster)
 	if p == nil || name.Marker != logdir.NoMarker {
 		p = &partition{plan: g.Plan, name: name, cluster: cluster}
@@ -117,7 +118,7 @@ func (g *gathering) addAbsent(d *status.LogDir) {
 	}
 	add := func(topic string, number int32) {
 		name := logdir.PartitionDir{Topic: topic, Partition: number, Canonical: true}
-		known := slices.ContainsFunc(g.named[name.String()], func(p *partition) bool { return p.on(node) != nil })
+		known := slices.ContainsFunc(g.named[name.String()], func(p *partition) bool { return p.where(func(r *replica) bool { return r.Node == node }) != nil })
 		if !known && !broker.Has(topic, number) && g.store.Filter().Match(name) {
 			copies := d.Says.Copies(topic, statefile.ZeroUUID, number)
 			g.addLocal(&status.Replica{Path: filepath.Join(d.Path, name.String()), Dir: d, Name: name, Account: new(evidence.Account), Copies: copies})

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/merge"
@@ -26,7 +27,7 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		return nil, errors.New("the log dirs must have the meta.properties of one broker")
 	}
 	dir := report.Dirs[0].Says
-	b := &inventory.Broker{ClusterID: clusterID(dir.Listing), Node: report.BrokerID, LogDirs: len(report.Dirs), MetadataEpoch: -1, MetadataOffset: -1}
+	b := &inventory.Broker{ClusterID: evidence.ClusterID(dir.Listing), Node: report.BrokerID, LogDirs: len(report.Dirs), MetadataEpoch: -1, MetadataOffset: -1}
 	if dir.Cluster != nil {
 		b.MetadataEpoch, b.MetadataOffset = dir.Cluster.LastEpoch, dir.Cluster.LastOffset
 	}
@@ -35,8 +36,8 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		return nil, err
 	}
 	for _, p := range plan.partitions {
-		r := p.replicas[0]
-		if p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
+		r := p.on(b.Node)
+		if r == nil || p.name.Marker != logdir.NoMarker || !p.takesPart(r) {
 			b.Unusable = append(b.Unusable, p.name.String())
 			continue // the others count it as not seen
 		}
@@ -70,7 +71,7 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 
 // describeMetadata adds a node's own copy of the metadata log to its inventory.
 func (p *partition) describeMetadata(r *replica, b *inventory.Broker) {
-	b.MetadataSpoiled = p.spoiled(r.Node)
+	b.MetadataSpoiled, b.QuorumState = p.spoiled(r.Node), p.quorumState(r)
 	if c, _ := p.plan.store.Copy(r.dir.Says.Listing); c != nil && c.Whole {
 		b.Metadata = c.Summary()
 	}

@@ -19,6 +19,7 @@ import (
 func (plan *Plan) planLogDir(d *status.LogDir) {
 	plan.planOwner(d)
 	if !plan.isNamed(d) || plan.store.Filter().ChoosesPartitions() {
+		plan.leavesDirs = plan.leavesDirs || slices.ContainsFunc(plan.faultsOf(d), func(f *finding.Finding) bool { return f.Severity == finding.Error })
 		return
 	}
 	for _, f := range plan.faultsOf(d) {

@@ -23,6 +23,11 @@ func (p *partition) planLogs(ctx context.Context) error {
 	if err := p.merge(ctx); err != nil {
 		return err
 	}
+	if (p.merged.Lost != nil || p.merged.TailLost || p.vanished()) && p.addSpares() {
+		if err := p.merge(ctx); err != nil {
+			return err
+		}
+	}
 	for _, r := range p.replicas {
 		if r.listing == nil && r.changes() && (r.target.Gains != nil || r.target.Dropped != nil) {
 			p.ask(p.elsewhere(r))
@@ -187,6 +192,9 @@ func (p *partition) obstacle(changed []*replica) *Decision {
 	if lost := p.losses(changed); len(lost) > 0 && !p.accepted {
 		if p.assigned == nil || len(p.unseen()) > 0 {
 			return p.unseenReplica(changed[0], lost)
+		}
+		if p.tiered() && len(changed[0].Segments) > 0 && lost[0].First < changed[0].Segments[len(changed[0].Segments)-1].Base {
+			return p.unseenBucket(changed[0], lost)
 		}
 		if !mends {
 			return p.lostRecords(changed[0], lost)

@@ -1,14 +1,17 @@
 package repair
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // needsAction reports whether a finding must have a step or a decision.
@@ -83,7 +86,15 @@ func (d *Decision) recommend(action status.Action, s advice.Step) {
 
 // refine adds the choices that depend on the other copies.
 func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
-	switch {
+	switch interval, overfull := r.overfull(f); {
+	case overfull:
+		d.recommend(status.Repair, advice.Change("rebuild the indexes with fewer entries",
+			advice.Kafsck("rebuild-index", "--in-place").Flag("--interval", text.Int(interval)).Paths(logdir.SiblingPath(f.File, logdir.KindLog))))
+	case f.Code == finding.CheckpointOffsetOutOfRange && p.merged != nil && r.LogStart > p.merged.LogStart:
+		p.refineLogStart(d, r)
+	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && p.tiered():
+		d.Choices = nil
+		d.recommend(status.Restore, advice.Do("restore the file from a replica, a backup or the newest remote segment: the log lacks the remote epochs"))
 	case f.Code == finding.TopicIDMismatch && r.config.Topic != nil && r.config.Topic.Name != r.Topic:
 		d.recommend(status.Restore, advice.MoveAway(r.Path).Because("move it away: it has the id of another topic"))
 	case f.Code == finding.RecordsMissing:
@@ -91,7 +102,7 @@ func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 	case f.Code == finding.PartitionDuplicate:
 		d.recommend(status.Restore, advice.MoveAway(p.plan.smallerOfTwo(r).Path).Because("move away the copy with less"))
 	case f.Code.Area() == finding.AreaIndex && r.listing.LogDir() == nil:
-		d.recommend(status.RebuildIndex, p.plan.rebuildIndex(r.Path))
+		d.recommend(status.RebuildIndex, triage.RebuildIndex(p.plan.store, r.Path))
 	case f.Code.Area() == finding.AreaLog && p.name.Marker == logdir.NoMarker:
 		d.recommend(status.Save, p.salvage(r))
 	}
@@ -106,11 +117,11 @@ func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 // smallerOfTwo returns the shorter one of a broker's directories for r's partition.
 func (plan *Plan) smallerOfTwo(r *replica) *replica {
 	for _, p := range plan.partitions {
-		if p.name != r.listing.Dir {
+		if p.name.String() != r.listing.Dir.String() {
 			continue
 		}
 		for _, o := range slices.Concat(p.inDirs, p.local()) {
-			if o.Node == r.Node && (o.account.End < r.account.End || o.account.End == r.account.End && o.Path > r.Path) {
+			if o.Node == r.Node && o.listing.Dir.Marker == r.listing.Dir.Marker && (o.account.End < r.account.End || o.account.End == r.account.End && o.Path > r.Path) {
 				r = o
 			}
 		}

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
 )
 
@@ -130,8 +132,8 @@ func (r *replica) damagedFile(e logdir.Entry) bool {
 }
 
 func (p *partition) mendMetadata(r *replica) {
-	if e := r.listing.QuorumState; e != nil && r.damagedFile(*e) {
-		p.replaceQuorumState(r, *e)
+	if r.found(func(f *finding.Finding) bool { return f.Code == finding.QuorumStateMalformed }) {
+		p.replaceQuorumState(r)
 	}
 	for _, e := range r.listing.Checkpoints {
 		if r.damagedFile(e) {
@@ -147,19 +149,31 @@ func (p *partition) mendMetadata(r *replica) {
 // replaceQuorumState moves a damaged quorum-state away, unless another voter remembers the
 // node as the leader. The node must know that too: otherwise it ends when that voter tells
 // it (KafkaRaftClient.maybeTransition).
-func (p *partition) replaceQuorumState(r *replica, damaged logdir.Entry) {
-	for _, o := range p.local() {
-		state := o.listing.Quorum()
-		if !state.OK() || state.Value.LeaderID != r.Node || state.Value.LeaderEpoch < p.merged.Epochs.Latest() || !slices.Contains(r.dir.Says.Broker.Voters, o.Node) {
-			continue
-		}
-		whole := func(f io.ReaderAt, size int64) ([]byte, error) { return io.ReadAll(io.NewSectionReader(f, 0, size)) }
-		if content := logdir.Parse(o.listing.QuorumState, whole); content.OK() {
-			p.setFile(r, damaged.Name, content.Value, RestoreMetadata, fmt.Sprintf("take %s from node %d, which knows that this node led", damaged.Name, o.Node))
+func (p *partition) replaceQuorumState(r *replica) {
+	name := logdir.KindQuorumState.String()
+	for _, o := range p.where(func(o *replica) bool { return slices.Contains(r.dir.Says.Broker.Voters, o.Node) }) {
+		content := p.quorumState(o)
+		state, err := statefile.ReadQuorumState(strings.NewReader(content), int64(len(content)))
+		if err == nil && state.LeaderID == r.Node && state.LeaderEpoch >= p.merged.Epochs.Latest() {
+			p.setFile(r, name, []byte(content), RestoreMetadata, fmt.Sprintf("take %s from node %d, which knows that this node led", name, o.Node))
 			return
 		}
 	}
-	p.moveOut(r, damaged, "the node takes the epoch from its log")
+	if damaged := r.listing.QuorumState; damaged != nil {
+		p.moveOut(r, *damaged, "the node takes the epoch from its log")
+	}
+}
+
+// quorumState returns that file of a node's copy, or "" unless it is intact.
+func (p *partition) quorumState(r *replica) string {
+	switch {
+	case r.listing == nil:
+		return p.plan.remote(r.Node).QuorumState
+	case !r.listing.Quorum().OK():
+		return ""
+	}
+	whole := func(f io.ReaderAt, size int64) ([]byte, error) { return io.ReadAll(io.NewSectionReader(f, 0, size)) }
+	return string(logdir.Parse(r.listing.QuorumState, whole).Value)
 }
 
 // askMetadata leaves a controller to the operator. others means that other voters may be intact.

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -24,6 +25,8 @@ type Options struct {
 
 	// AcceptLoss are patterns for the partitions whose missing records are given up.
 	AcceptLoss []string
+	// IgnoreLogStart are those whose records stay although a checkpoint has a later start.
+	IgnoreLogStart []string
 	// Prefer are the copies that win where the copies of their partition differ.
 	Prefer []string
 	// Abort and Commit are transactions whose markers may be lost.
@@ -57,16 +60,11 @@ func ParseTransactionID(s string) (TransactionID, error) {
 
 // applyOptions gives each partition its decisions. A name or path that matches nothing is an error.
 func (plan *Plan) applyOptions() error {
-	for _, pattern := range plan.options.AcceptLoss {
-		used := false
-		for _, p := range plan.partitions {
-			if ok, _ := path.Match(pattern, p.name.String()); ok {
-				p.accepted, used = true, true
-			}
-		}
-		if !used {
-			return fmt.Errorf("--accept-loss %s: no partition has this name", pattern)
-		}
+	if err := cmp.Or(
+		plan.mark("--accept-loss", plan.options.AcceptLoss, func(p *partition) { p.accepted = true }),
+		plan.mark("--ignore-log-start", plan.options.IgnoreLogStart, func(p *partition) { p.ignoresStart = true }),
+	); err != nil {
+		return err
 	}
 	for _, dir := range plan.options.Prefer {
 		if err := plan.prefer(dir); err != nil {
@@ -76,6 +74,22 @@ func (plan *Plan) applyOptions() error {
 	for _, dir := range plan.options.Fill {
 		if !slices.ContainsFunc(plan.report.Dirs, func(d *status.LogDir) bool { return logdir.Same(d.Path, dir) && d.Says.Meta != nil }) {
 			return fmt.Errorf("--fill %s: must be one of the log dirs, and formatted (kafka-storage.sh format)", dir)
+		}
+	}
+	return nil
+}
+
+func (plan *Plan) mark(flag string, patterns []string, set func(*partition)) error {
+	for _, pattern := range patterns {
+		used := false
+		for _, p := range plan.partitions {
+			if ok, _ := path.Match(pattern, p.name.String()); ok {
+				set(p)
+				used = true
+			}
+		}
+		if !used {
+			return fmt.Errorf("%s %s: no partition has this name", flag, pattern)
 		}
 	}
 	return nil
@@ -118,11 +132,15 @@ func (plan *Plan) Command(reason string, flags ...advice.Word) advice.Step {
 	return advice.Repair(slices.Concat(paths, o.Digests), all...).Because(reason)
 }
 
-// rebuildIndex returns the command that rebuilds indexes with the settings of the plan.
-func (plan *Plan) rebuildIndex(paths ...string) advice.Step {
-	step := advice.RebuildIndex(paths...)
-	step.Commands[0] = step.Commands[0].With(plan.store.SettingFlags()...)
-	return step
+// wholeCommand is Command for all of the stopped log dirs, if only partitions were chosen.
+func (plan *Plan) wholeCommand() advice.Step {
+	var paths []string
+	for _, d := range plan.store.Dirs() {
+		if !d.Running() {
+			paths = append(paths, d.Path)
+		}
+	}
+	return advice.Repair(slices.Concat(paths, plan.options.Digests), plan.store.SettingFlags()...).Because("repair the whole log dirs")
 }
 
 // Status returns the command that says whether the brokers may start.

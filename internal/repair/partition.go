@@ -31,8 +31,9 @@ type partition struct {
 	assigned, eligible []int32
 	assignedAt         [2]int64
 
-	accepted bool
-	prefer   *replica
+	accepted     bool
+	ignoresStart bool
+	prefer       *replica
 
 	merged *merge.Result
 	// undecidedFrom is the first hole that may have had a marker, and openEnd means that the
@@ -72,6 +73,8 @@ type replica struct {
 	derive   []string
 	// files are the new contents of small files; nil moves one away.
 	files map[string][]byte
+	// takesStart means that it gets the log start of the partition.
+	takesStart bool
 	// replaced means that the whole directory goes.
 	replaced bool
 	steps    []*Step
@@ -117,6 +120,10 @@ func (r *replica) handle(is func(*finding.Finding) bool) (some bool) {
 
 func (r *replica) absent() bool { return r.seen.Partition == nil }
 
+// future reports whether this is the target of a move between two disks. It follows the
+// broker's current log, and replaces it in the end.
+func (r *replica) future() bool { return r.listing != nil && r.listing.Dir.Marker == logdir.Future }
+
 // reverted reports whether this is the metadata log of a broker that doesn't read it.
 func (r *replica) reverted() bool {
 	return r.listing.Dir.IsMetadata() && r.dir.Says.Broker.Mode == evidence.ZooKeeper
@@ -130,7 +137,7 @@ func (r *replica) remoteName() string { return fmt.Sprintf("%d:%s-%d", r.Node, r
 
 // title names the copy in a sentence.
 func (r *replica) title() string {
-	if r.Node < 0 {
+	if r.Node < 0 || r.future() {
 		return r.Path
 	}
 	return fmt.Sprintf("broker %d", r.Node)
@@ -154,7 +161,7 @@ func (p *partition) where(is func(*replica) bool) (found []*replica) {
 
 // on returns the replica of a broker, or nil.
 func (p *partition) on(node int32) *replica {
-	return cmp.Or(p.where(func(r *replica) bool { return !r.Backup && r.Node == node })...)
+	return cmp.Or(p.where(func(r *replica) bool { return !r.Backup && !r.future() && r.Node == node })...)
 }
 
 func (p *partition) replicaOf(c *merge.Copy) *replica {
@@ -164,6 +171,11 @@ func (p *partition) replicaOf(c *merge.Copy) *replica {
 // local returns the replicas in the log dirs.
 func (p *partition) local() []*replica {
 	return p.where(func(r *replica) bool { return r.dir != nil })
+}
+
+// tiered reports whether remote storage has the beginning of the log.
+func (p *partition) tiered() bool {
+	return slices.ContainsFunc(p.local(), func(r *replica) bool { return r.config.Remote.Value || p.plan.store.Bounds(r.listing).Tiered() })
 }
 
 // unseen returns the brokers whose replicas aren't among the copies.
@@ -181,7 +193,7 @@ func (p *partition) decide(ctx context.Context) (err error) {
 	})
 	for _, r := range p.replicas {
 		r.peerCompacted = compacted
-		r.MayLead = !leaderRuns && (p.plan.anyMayLead || len(p.eligible) == 0 || slices.Contains(p.eligible, r.Node))
+		r.MayLead = !leaderRuns && !r.future() && (p.plan.anyMayLead || len(p.eligible) == 0 || slices.Contains(p.eligible, r.Node))
 	}
 	switch {
 	case len(p.local()) == 0:
@@ -234,6 +246,6 @@ func (p *partition) withdraw() {
 	p.plan.Steps = slices.DeleteFunc(p.plan.Steps, func(s *Step) bool { return s.partition == p })
 	p.plan.Losses = slices.DeleteFunc(p.plan.Losses, func(l *Loss) bool { return l.partition == p })
 	for _, r := range p.replicas {
-		r.steps, r.rewrites, r.derive, r.files = nil, false, nil, nil
+		r.steps, r.rewrites, r.takesStart, r.derive, r.files = nil, false, false, nil, nil
 	}
 }

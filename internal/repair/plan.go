@@ -32,6 +32,7 @@ type Plan struct {
 	partitions []*partition
 	contents   contents
 	full       bool // every log was checked
+	leavesDirs bool // only partitions were chosen, and their log dirs have problems too
 	// anyMayLead is set if the controllers' log changes, and with it who was in sync.
 	anyMayLead bool
 }
@@ -95,6 +96,7 @@ const (
 	Conflict    DecisionKind = "conflict"       // intact copies differ
 	Compaction  DecisionKind = "compaction"     // the other copy is compacted differently
 	Transaction DecisionKind = "transaction"    // a marker may be lost
+	LogStart    DecisionKind = "log-start"      // a checkpoint has it past the end of every log
 	Displaced   DecisionKind = "displaced"      // intact batches don't fit their segment
 	EmptyLogDir DecisionKind = "empty-log-dir"  // it may be a disk that isn't mounted
 	Metadata    DecisionKind = "metadata"       // a controller can't be restored safely
@@ -186,6 +188,8 @@ func (plan *Plan) LeavesDamage() bool {
 // Scope says which replicas the plan doesn't cover, or "" if it covers all.
 func (plan *Plan) Scope() string {
 	switch {
+	case plan.leavesDirs:
+		return "The log dirs have problems outside the chosen partitions: repair them as a whole too."
 	case len(plan.Unseen) > 0:
 		return "The replicas on " + brokersText(plan.Unseen) + " were not compared: they may have more or less than these."
 	case plan.Unassigned:

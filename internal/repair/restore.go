@@ -95,7 +95,7 @@ func (p *partition) outdates(image *evidence.Cluster, voterIntact bool) string {
 	}
 	for _, d := range p.plan.report.Dirs {
 		for _, ref := range d.Says.Listing.Partitions {
-			if ref.Dir.Marker != logdir.NoMarker || ref.Dir.IsMetadata() || clusterID(d.Says.Listing) != p.cluster {
+			if ref.Dir.Marker != logdir.NoMarker || ref.Dir.IsMetadata() || evidence.ClusterID(d.Says.Listing) != p.cluster {
 				continue
 			}
 			listing, _ := ref.Open()

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -27,6 +28,7 @@ func (p *partition) planSmallFiles(r *replica) {
 	}
 	p.planTopicID(r)
 	p.planEpochs(r)
+	p.planLogStart(r)
 	for _, f := range r.findings {
 		if name, ok := r.derivedFile(f); ok {
 			r.handle(func(o *finding.Finding) bool { return o == f })
@@ -80,8 +82,10 @@ func (p *partition) planTopicID(r *replica) {
 // planEpochs writes leader-epoch-checkpoint if it is damaged or gone, or the log changes.
 func (p *partition) planEpochs(r *replica) {
 	own, what := r.listing.Epochs(), ""
-	damaged := r.handle(func(f *finding.Finding) bool { return f.File == own.Path && remedyOf(f.Code) == byCheckpoint })
-	if damaged || own.Absent() && len(r.Epochs) > 0 {
+	about := func(f *finding.Finding) bool {
+		return filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && remedyOf(f.Code) == byCheckpoint
+	}
+	if r.found(about) || own.Absent() && len(r.Epochs) > 0 {
 		what = "rebuild leader-epoch-checkpoint"
 	} else if !r.rewrites {
 		return
@@ -98,6 +102,15 @@ func (p *partition) planEpochs(r *replica) {
 		})
 		history = slices.CompactFunc(append(earlier, shared...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
 	}
+	if p.tiered() { // a broker finds remote segments by their epochs, and deletes those of unknown ones
+		start = p.merged.LogStart
+		if _, known := history.At(start); !known && len(history) > 0 && history[0].Epoch == 0 {
+			history = slices.Concat(leaderepoch.History{{StartOffset: start}}, history[1:])
+		} else if !known && what != "" {
+			return
+		}
+	}
+	r.handle(about)
 	epochs := leaderepoch.NewCache(history)
 	epochs.TruncateFromEnd(end + 1) // an epoch without batches still shows where the others diverge
 	epochs.TruncateFromStart(min(max(start, r.LogStart), end))
@@ -108,6 +121,9 @@ func (p *partition) planEpochs(r *replica) {
 
 // derivedFile returns the name of the index or snapshot whose rebuilding removes a finding.
 func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
+	if least, ok := r.overfull(f); ok && least <= r.config.IndexInterval.Value {
+		return filepath.Base(f.File), true
+	}
 	if f.Severity == finding.Info || remedyOf(f.Code) != byRebuild && (f.Code != finding.SnapshotMismatch || !r.rewrites && !needsAction(f)) {
 		return "", false
 	}
@@ -123,6 +139,17 @@ func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
 		file.Kind = logdir.KindTxnIndex
 	}
 	return fileName(file.BaseOffset, file.Kind), file.HasOffset && file.Suffix == logdir.NoSuffix && (file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot)
+}
+
+// overfull reports whether the load fails at an index above segment.index.bytes, and
+// returns an interval with which that surely fits.
+func (r *replica) overfull(f *finding.Finding) (interval int64, ok bool) {
+	file := logdir.ParseName(filepath.Base(f.File))
+	log := r.logs[file.BaseOffset]
+	if f.Code != finding.LoadFails || log == nil || file.Kind != logdir.KindOffsetIndex && file.Kind != logdir.KindTimeIndex {
+		return 0, false
+	}
+	return log.Size / max(1, r.config.MaxIndexSize.Value/indexfile.TimeEntrySize-2), true
 }
 
 // canDerive reports whether a file can be rebuilt although the log stays as it is. Near

@@ -110,6 +110,16 @@ func (s *Store) Config(p *logdir.Partition) TopicConfig {
 		static := s.static(d)
 		l, c.BrokerKnown = slices.Concat(l, dynamic(metadata, c.Topic, d.Node()), static), static[len(static)-1].seen
 	}
+	c.resolve(l)
+	if p.Dir.IsMetadata() { // only its checkpoints make segments go
+		c.Cleanup.Value, c.RetentionMs.Value = Cleanup{}, -1
+	}
+	_, c.Cleaned = p.Checkpointed(logdir.KindCleanerOffsets)
+	c.Cleaned = c.Cleaned || p.Cleaning()
+	return c
+}
+
+func (c *TopicConfig) resolve(l layers) {
 	c.IndexInterval = resolve(l, DefaultIndexInterval, between(0, math.MaxInt32), "index.interval.bytes", "log.index.interval.bytes")
 	c.MaxIndexSize = resolve(l, DefaultMaxIndexSize, between(0, math.MaxInt32), "segment.index.bytes", "log.index.size.max.bytes")
 	c.SegmentBytes = resolve(l, DefaultSegmentBytes, between(1, math.MaxInt32), "segment.bytes", "log.segment.bytes")
@@ -117,10 +127,4 @@ func (s *Store) Config(p *logdir.Partition) TopicConfig {
 	c.RetentionBytes = resolve(l, -1, between(math.MinInt64, math.MaxInt64), "retention.bytes", "log.retention.bytes")
 	c.Cleanup = resolve(l, Cleanup{Delete: true}, cleanup, "cleanup.policy", "log.cleanup.policy")
 	c.Remote = resolve(l, false, boolean, "remote.storage.enable")
-	if p.Dir.IsMetadata() { // only its checkpoints make segments go
-		c.Cleanup.Value, c.RetentionMs.Value = Cleanup{}, -1
-	}
-	_, c.Cleaned = p.Checkpointed(logdir.KindCleanerOffsets)
-	c.Cleaned = c.Cleaned || p.Cleaning()
-	return c
 }

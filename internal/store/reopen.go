@@ -11,7 +11,9 @@ func (s *Store) Reopen() (err error) {
 	s.fs.Forget()
 	s.known.Store(s.newKnowledge())
 	for i := 0; i < len(s.targets) && err == nil; i++ {
-		s.targets[i], err = s.fs.Open(s.targets[i].Path)
+		if t := s.targets[i]; t.Dir == nil || len(t.Dir.Partitions)+len(t.Dir.Files()) > 0 { // else a blank disk
+			s.targets[i], err = s.fs.Open(t.Path)
+		}
 	}
 	return err
 }

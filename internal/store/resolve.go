@@ -17,6 +17,8 @@ type layer struct {
 	values map[string]string
 	broker bool // the keys are the broker's synonyms
 	seen   bool // values are all that it has, for certain
+	// unparsed, if not nil, is told of the values that don't count.
+	unparsed func(key, value string)
 }
 
 // layers are in the order in which Kafka asks them.
@@ -52,8 +54,8 @@ func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32) layer
 		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Whole
 	}
 	return append(l,
-		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
-		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true})
+		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0, nil},
+		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true, nil})
 }
 
 // static returns the settings that the broker of a log dir is started with.
@@ -72,7 +74,7 @@ func (s *Store) static(d *logdir.Dir) layers {
 	if *retention < 0 {
 		ms = -1
 	}
-	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true}, file}
+	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true, nil}, file}
 }
 
 // resolve returns the first value of a topic's key or of the broker's synonyms for it.
@@ -93,7 +95,9 @@ func resolve[T any](l layers, kafkas T, parse func(key, text string) (T, bool), 
 			if value, ok := parse(key, strings.TrimSpace(text)); ok {
 				return Setting[T]{value, layer.source, known}
 			}
-			known = false
+			if known = false; layer.unparsed != nil {
+				layer.unparsed(key, text)
+			}
 		}
 	}
 	return Setting[T]{kafkas, FromDefault, known}

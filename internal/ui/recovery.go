@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -189,9 +190,11 @@ func (r recoveryView) retention() string {
 
 // step returns what to do.
 func (r recoveryView) step() advice.Step {
-	switch {
+	switch clean := slices.IndexFunc(r.Dirs, func(d *status.LogDir) bool { return !d.Judged && d.Clean }); {
 	case r.Start != status.Yes:
 		return advice.Do("don't start the broker yet: "+r.Reason, r.Next.Commands...)
+	case clean >= 0:
+		return advice.Do("this was about a crash, but the broker stopped cleanly: ask about its log dir", advice.Kafsck("recovery").Paths(r.Dirs[clean].Path))
 	case len(r.Problems) > 0 && r.Problems[0].Action == status.Start && !r.Problems[0].Harmless:
 		return advice.Do("start the broker: " + r.Problems[0].Why)
 	case r.Lost.Any():

@@ -83,6 +83,7 @@ func (p *Printer) repairText(plan *repair.Plan, title string) {
 	switch {
 	case len(plan.Steps) > 0:
 		p.repairSteps(plan, title)
+	case len(plan.Losses) > 0: // of an interrupted run
 	case plan.LeavesDamage():
 		p.Line("nothing can be repaired without a decision")
 	case len(plan.Unread) > 0:

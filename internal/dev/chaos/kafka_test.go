@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -26,23 +28,48 @@ func TestBrokersAgree(t *testing.T) {
 			o.Fatal("the brokers may not start: ", left)
 		}
 		o.check(o.judge(nil))
-		want := map[string][]string{} // any replica in sync may lead
-		for _, p := range o.Partitions {
-			for _, r := range p.Replicas {
-				if r.InSync {
-					want[p.Name()] = append(want[p.Name()], digest(p.Load(r.Path).Committed))
-				}
-			}
-		}
-		up := o.start()
-		served := up.Read()
-		up.Kill()
-		for _, p := range o.Partitions {
-			if got := served[p.Name()]; !slices.Contains(want[p.Name()], got.Digest) {
-				o.Errorf("%s: a consumer gets other records: %+v", p.Name(), got)
-			}
-		}
+		o.askBrokers()
 	})
+}
+
+// Real brokers start among the temporary files of a killed repair, and serve what the
+// judge of TestRepairSurvivesFaults predicts.
+func TestBrokersStartOnAHalfDoneRepair(t *testing.T) {
+	o := newOperator(t, 1, chaos.Shape{})
+	for i, p := range o.Partitions {
+		if r := p.Replicas[0]; len(p.Replicas) > 1 && i%2 == 0 {
+			o.check(os.RemoveAll(r.Path))
+		} else {
+			indexes, _ := filepath.Glob(filepath.Join(r.Path, "*.index"))
+			o.check(os.Remove(indexes[0]))
+		}
+	}
+	writes, err := o.applyUntil(0, false)
+	o.check(err)
+	o.undo()
+	if _, err := o.applyUntil(writes*9/10, true); err == nil || !strings.Contains(err.Error(), "the repair is incomplete") {
+		t.Fatal("the repair wasn't stopped between its steps: ", err)
+	}
+	o.askBrokers()
+}
+
+func (o *operator) askBrokers() {
+	want := map[string][]string{} // any replica in sync may lead
+	for _, p := range o.Partitions {
+		for _, r := range p.Replicas {
+			if r.InSync {
+				want[p.Name()] = append(want[p.Name()], digest(p.Load(r.Path).Committed))
+			}
+		}
+	}
+	up := o.start()
+	served := up.Read()
+	up.Kill()
+	for _, p := range o.Partitions {
+		if got := served[p.Name()]; !slices.Contains(want[p.Name()], got.Digest) {
+			o.Errorf("%s: a consumer gets other records: %+v", p.Name(), got)
+		}
+	}
 }
 
 func (o *operator) start() *oracle.Cluster {

@@ -10,9 +10,6 @@ func TestRepairHasNoDeadEnd(t *testing.T) {
 	for _, b := range brokers {
 		t.Run(b.name, func(t *testing.T) {
 			b.eachCell(t, func(t *testing.T, c cell, _ outcome) {
-				if c.file == "." && (c.fault == "missing" || c.fault == "empty") {
-					t.Skip("--apply refuses to run without any log dir")
-				}
 				home := b.prepare(t, c)
 				decisions := b.repair(t, home)
 				if f := b.forecast(t, home, "--full"); f.start != "yes" && len(decisions) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // WorstFirst orders findings by severity, then by the records at stake.
@@ -47,18 +48,53 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 // one log dir are named by it.
 func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.Step {
 	const few = 3
-	step, d := advice.RebuildIndex(), p.LogDir()
-	command := step.Commands[0].With(s.SettingFlags()...)
-	elsewhere := func(path string) bool { return logdir.Parent(path) != logdir.Parent(p.Path) }
+	step, d := RebuildIndex(s, paths...), p.LogDir()
+	special := func(path string) bool {
+		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
+	}
 	switch {
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
 		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
-	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, elsewhere):
-		command, paths = command.Args("--all"), []string{d.Path}
+	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, special):
+		step.Commands[0] = advice.RebuildIndex().Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
-	step.Commands[0] = command.Paths(paths...)
 	return step
+}
+
+// RebuildIndex returns the step that rebuilds the damaged indexes of partitions with the
+// settings that the store has for them.
+func RebuildIndex(s *store.Store, paths ...string) advice.Step {
+	step := advice.RebuildIndex()
+	command, commands := step.Commands[0].With(s.SettingFlags()...), []advice.Command{}
+	var last advice.Command
+	for i, path := range paths {
+		if flags := borrowed(s, path); i == 0 || !slices.Equal(flags, last) {
+			commands, last = append(commands, command.With(flags...)), flags
+		}
+		commands[len(commands)-1] = commands[len(commands)-1].Paths(path)
+	}
+	step.Commands = commands
+	return step
+}
+
+// borrowed returns as flags the settings that come from another log dir or a digest. A
+// command that gets only the partition would not find them.
+func borrowed(s *store.Store, path string) (flags advice.Command) {
+	p, d := placeOf(s, path)
+	own, _ := s.Copy(d) // the check has reported its errors
+	if c := s.Cluster(d); p == nil || c == nil || c == own || c.Named {
+		return nil
+	}
+	add := func(flag string, setting store.Setting[int64]) {
+		if setting.Source != store.FromDefault && setting.Source != store.FromConfig {
+			flags = flags.Flag(flag, text.Int(setting.Value))
+		}
+	}
+	config := s.Config(p)
+	add("--interval", config.IndexInterval)
+	add("--max-index-size", config.MaxIndexSize)
+	return flags
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.
@@ -81,6 +117,9 @@ func placeOf(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
 	t, err := s.FS().Open(path)
 	if err != nil || t.File != nil {
 		t, err = s.FS().Open(logdir.Parent(path))
+	}
+	if errors.Is(err, fs.ErrNotExist) { // the whole partition is missing
+		t, err = s.FS().Open(filepath.Dir(filepath.Dir(path)))
 	}
 	if err != nil {
 		return nil, nil

@@ -31,6 +31,8 @@ type Broker struct {
 	Metadata *evidence.Summary `json:"metadata,omitempty"`
 	// MetadataSpoiled means that more than a derived file of that log is damaged.
 	MetadataSpoiled bool `json:"metadataSpoiled,omitempty"`
+	// QuorumState is that file of the log, if it is intact.
+	QuorumState string `json:"quorumState,omitempty"`
 	// MetadataFiles are all files of that log, if they can replace a controller's.
 	MetadataFiles []File `json:"metadataFiles,omitempty"`
 }

@@ -7,7 +7,6 @@ type Op string
 const (
 	OpPut      Op = "put"
 	OpMoveAway Op = "move-away"
-	OpMakeDir  Op = "make-directory"
 	OpChown    Op = "chown"
 	OpPermit   Op = "permit"
 )
@@ -20,19 +19,13 @@ type Change struct {
 	Path string
 
 	from     string
-	length   int64 // of the part of from; −1 for all
 	data     []byte
 	uid, gid int
 }
 
 // Put makes path a copy of a file or of a directory. A missing directory around it
 // is made.
-func Put(path, from string) Change { return PutPrefix(path, from, -1) }
-
-// PutPrefix makes path a copy of the first bytes of a file, which may be path itself.
-func PutPrefix(path, from string, length int64) Change {
-	return Change{Op: OpPut, Path: path, from: from, length: length}
-}
+func Put(path, from string) Change { return Change{Op: OpPut, Path: path, from: from} }
 
 // Write makes path a file with this content.
 func Write(path string, data []byte) Change { return Change{Op: OpPut, Path: path, data: data} }
@@ -40,9 +33,6 @@ func Write(path string, data []byte) Change { return Change{Op: OpPut, Path: pat
 // MoveAway moves a file or a directory to the journal's directory. What other
 // changes put at or below the path takes its place.
 func MoveAway(path string) Change { return Change{Op: OpMoveAway, Path: path} }
-
-// MakeDir makes a directory, unless it exists.
-func MakeDir(path string) Change { return Change{Op: OpMakeDir, Path: path} }
 
 // Chown changes the owner of a path and of everything below it. An id of −1 stays
 // as it is. The path may be a log directory itself.

@@ -14,6 +14,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// ErrUsed means that the log directories have changed since the journal's last round.
+var ErrUsed = errors.New("name a new directory for another repair")
+
 // Options are optional.
 type Options struct {
 	// Progress is called with the bytes of a round that are prepared so far.
@@ -30,6 +33,7 @@ type Journal struct {
 	editor   *place.Editor
 	progress func(done, total int64)
 	stages   int
+	resumed  *round
 	linked   map[string]bool // staged files that have a name in a log directory
 }
 
@@ -44,6 +48,10 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 	for i := range logDirs {
 		if logDirs[i], err = realPath(logDirs[i]); err != nil {
 			return nil, err
+		}
+		old := filepath.Dir(filepath.Dir(logDirs[i]))
+		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
+			return nil, fmt.Errorf("%s: %w: it has the old files of a repair, and is no log dir", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
@@ -114,6 +122,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	if r == nil {
 		return 0, j.sweep()
 	}
+	j.resumed = r
 	taken, err := j.settle()
 	if err != nil {
 		return 0, err
@@ -127,10 +136,18 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
 }
 
+// Untold returns what the round that Resume found gives up: its run could not report that.
+func (j *Journal) Untold() []Loss {
+	if r := j.resumed; r != nil && r == j.last() && !r.Steps[0].Access {
+		return r.Lost
+	}
+	return nil
+}
+
 // Apply makes the changes, in the order that is safest if a broker starts between two
 // of them. It skips those that change nothing. After an error, Resume or [Undo] can
 // follow.
-func (j *Journal) Apply(ctx context.Context, changes []Change) error {
+func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) error {
 	if j.open != nil {
 		return fmt.Errorf("%s: an interrupted repair must be resumed first", j.dir)
 	}
@@ -145,10 +162,10 @@ func (j *Journal) Apply(ctx context.Context, changes []Change) error {
 		}
 		if last := j.last(); last != nil {
 			if err := j.verify(last, last.taken); err != nil {
-				return fmt.Errorf("%w; name a new directory for another repair", err)
+				return fmt.Errorf("%w; %w", err, ErrUsed)
 			}
 		}
-		if err := j.run(ctx, &round{Steps: steps}); err != nil {
+		if err := j.run(ctx, &round{Steps: steps, Lost: lost}); err != nil {
 			return err
 		}
 	}

@@ -117,7 +117,7 @@ func (d day) repair(o journal.Options) error {
 			journal.MoveAway(d.at("a/backup")),
 			journal.MoveAway(d.at("a" + points)),
 			journal.Write(d.at("a/t-0"+seg0+".index"), []byte("new index")),
-			journal.PutPrefix(log, log, 5),
+			journal.Write(log, []byte("01234")),
 			journal.Put(d.at("a/t-0"+seg5+".log"), stage+"/log"),
 			journal.Put(d.at("b/t-0"+seg5+".log"), stage+"/log"),
 			journal.Permit(d.at("a/t-0")),
@@ -222,7 +222,7 @@ func TestReplaceDirectoriesAndKinds(t *testing.T) {
 		journal.Write(d.at("a/t-1"+seg0+".log"), []byte("mended")),
 		journal.Write(d.at("a/backup"), []byte("no directory")),
 		journal.MoveAway(d.at("a/gone-0/x")),
-		journal.MakeDir(d.at("a/new-0")),
+		journal.Write(d.at("a/new-0/x"), nil),
 	))
 	now := d.state(d.root)
 	for name, want := range map[string]string{
@@ -252,7 +252,7 @@ func TestRefusesOnceABrokerHasWritten(t *testing.T) {
 		if err := d.undo(quick); !errors.Is(err, journal.ErrWritten) {
 			t.Errorf("undo after writing %s: %v", name, err)
 		}
-		if err := d.change(journal.MakeDir(d.at("a/u-0"))); !errors.Is(err, journal.ErrWritten) {
+		if err := d.change(journal.Write(d.at("a/u-0/x"), nil)); !errors.Is(err, journal.ErrWritten) {
 			t.Errorf("another repair after writing %s: %v", name, err)
 		}
 		d.requireState(name, before)
@@ -319,7 +319,6 @@ func TestRefusals(t *testing.T) {
 		{"is inside", nil, func(d day) error { d.keep = d.at("a/keep"); return repair(d) }},
 		{"neither in a log dir", nil, func(d day) error { return d.change(journal.Write(d.at("c"), nil)) }},
 		{"never replaced", nil, func(d day) error { return d.change(journal.MoveAway(d.at("a"))) }},
-		{"EOF", nil, func(d day) error { return d.change(journal.PutPrefix(d.at("a/x"), d.at("b"+points), 9)) }},
 		{"holds no journal", nil, undo},
 		{"has version 2", edit(`"version":1`, `"version":2`), undo},
 		{"is damaged", edit(`"name":"backup"`, `"name":"../backup"`), undo},

@@ -47,12 +47,20 @@ type round struct {
 	// Undo means that the steps take back those of the last round.
 	Undo  bool   `json:"undo,omitempty"`
 	Steps []step `json:"steps"`
+	Lost  []Loss `json:"lost,omitempty"`
 	// Stamps has for each log directory the state of all that no step replaces.
 	Stamps []stamps `json:"stamps"`
 
 	number   int
 	prepared bool
 	taken    int
+}
+
+// Loss is a range of offsets that a round gives up.
+type Loss struct {
+	Partition string `json:"partition"`
+	First     int64  `json:"first"`
+	Last      int64  `json:"last"`
 }
 
 // location is a path in one of the journal's log directories.

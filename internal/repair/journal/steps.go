@@ -95,8 +95,6 @@ func (j *Journal) addGoal(goals []goal, c Change) error {
 	switch {
 	case c.Op == OpMoveAway:
 		g.clear = true
-	case c.Op == OpMakeDir:
-		g.makeDir()
 	case isDir(c.from):
 		g.clear = true
 		g.makeDir()
@@ -220,10 +218,7 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 		}
 		// Retention goes by the time of a log whose records have no timestamps.
 		n.Size, modified = info.Size(), info.ModTime()
-		if c.length >= 0 {
-			n.Size = c.length
-		}
-		source.Link = j.mayLink(c.from, n.Size)
+		source.Link = j.mayLink(c.from)
 	}
 	n.Modified = modified.Truncate(2 * time.Second).UnixNano() // every file system can store that
 	s.After, s.sources[n.Name] = append(s.After, n), source
@@ -232,10 +227,10 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 
 // mayLink reports whether a file is staged and has no other name, nor was promised
 // one. Two replicas must never share a file.
-func (j *Journal) mayLink(path string, size int64) bool {
+func (j *Journal) mayLink(path string) bool {
 	name, staged := place.Below(j.staged(), path)
 	info, err := os.Lstat(path)
-	if !staged || j.linked[name] || err != nil || !info.Mode().IsRegular() || info.Size() != size {
+	if !staged || j.linked[name] || err != nil || !info.Mode().IsRegular() {
 		return false
 	}
 	j.linked[name] = true

@@ -42,7 +42,7 @@ type Options struct {
 // Result is the merged partition.
 type Result struct {
 	Epochs leaderepoch.History
-	// LogStart is the highest checkpointed log start, and End the highest log end.
+	// LogStart is the highest checkpointed log start that some log has reached, and End the highest log end.
 	LogStart, End int64
 	// Lost are offsets that existed, and that no copy has.
 	Lost inventory.Spans
@@ -69,11 +69,18 @@ func Partition(copies []*Copy, o Options) *Result {
 	m := &merger{Options: o, copies: copies}
 	m.chooseHistory()
 	var missing, known inventory.Spans
+	var reached int64
 	for _, c := range copies {
+		reached = max(reached, c.Reached(), c.HighWatermark)
+	}
+	for _, c := range copies {
+		if c.LogStart <= reached {
+			m.LogStart = max(m.LogStart, c.LogStart)
+		}
 		history := inventory.Between(0, c.Limit)
 		held := c.Held().Intersect(history)
 		known = known.Plus(held).Plus(c.Compacted().Intersect(history))
-		m.LogStart, m.End = max(m.LogStart, c.LogStart), max(m.End, held.End())
+		m.End = max(m.End, held.End())
 		if c.Backup {
 			continue
 		}

@@ -1,0 +1,79 @@
+package repair
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/status"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// planLogStart gives a replica the log start of the others, where its own would show
+// deleted offsets as present or as missing. One past every log end is a decision.
+func (p *partition) planLogStart(r *replica) {
+	file := r.dir.Says.Listing.Checkpoint(logdir.KindLogStarts)
+	shared, why := p.merged.LogStart, "another replica has deleted the records before it"
+	switch {
+	case p.name.IsMetadata() || file.Damaged() || r.LogStart == shared:
+	case r.LogStart > shared:
+		r.takesStart, why = p.ignoresStart, fmt.Sprintf("no log has reached %d", r.LogStart)
+		r.handle(func(f *finding.Finding) bool { return r.takesStart && f.Code == finding.CheckpointOffsetOutOfRange })
+	case r.changes():
+		r.takesStart = r.rewrites
+	case shared <= r.End():
+		emptied := file.Size == 0 && r.dir.Says.Clean && shared > r.Start() // a clean stop writes it
+		r.takesStart = r.handle(func(f *finding.Finding) bool { return f.Code == finding.RecordsMissing && f.LastOffset < shared }) || emptied
+	}
+	if r.takesStart {
+		p.addStep(r, &Step{Kind: WriteCheckpoint, Text: fmt.Sprintf("set the log start to %d: %s", shared, why)})
+	}
+}
+
+// refineLogStart gives the decision about a log start past the end its choices.
+func (p *partition) refineLogStart(d *Decision, r *replica) {
+	d.Stake = fmt.Sprintf("%s has the log start %d, but the log ends at %d: the start deletes all its segments", logdir.KindLogStarts, r.LogStart, r.End())
+	d.Offsets, d.Choices = r.Held().Count(), []advice.Step{advice.Do("if the records were deleted on purpose, start the broker")}
+	d.Kind = LogStart
+	d.recommend(status.Restore, p.plan.Command("if the checkpoint is wrong, keep the records", advice.Run().Flag("--ignore-log-start", p.name.String())...))
+}
+
+// restoreLogStarts returns the step for a damaged log-start-offset-checkpoint.
+func (plan *Plan) restoreLogStarts(d *status.LogDir, path string) *Step {
+	legible := logdir.Parse(d.Says.Listing.LogStarts, func(r io.ReaderAt, size int64) (statefile.PartitionOffsets, error) {
+		lines, _ := statefile.ReadOffsetCheckpoint(r, size) // those around the damage
+		return lines.ByPartition(), nil
+	}).Value
+	knows := func(o *replica) bool {
+		return o.listing == nil || o.listing.LogDir().Checkpoint(logdir.KindLogStarts).OK()
+	}
+	var entries []statefile.CheckpointEntry
+	unknown := 0
+	for p, r := range plan.replicasIn(d) {
+		if p.name.IsMetadata() || p.name.Marker != logdir.NoMarker {
+			continue
+		}
+		offset := p.checkpointAfter(r, logdir.KindLogStarts)
+		own, listed := legible.Lookup(r.Topic, r.Partition)
+		if listed = listed && own <= r.account.End; listed {
+			offset = max(offset, own)
+		} else if r.Held() != nil && !slices.ContainsFunc(p.replicas, knows) {
+			unknown++
+		}
+		if listed || offset > 0 {
+			entries = append(entries, statefile.CheckpointEntry{Topic: r.Topic, Partition: r.Partition, Offset: offset})
+		}
+	}
+	content := statefile.AppendOffsetCheckpoint(nil, entries)
+	step := &Step{Kind: WriteCheckpoint, Path: path, Bytes: int64(len(content)), Text: "write it with its legible lines and the log starts of other replicas",
+		changes: []journal.Change{journal.Write(path, content)}}
+	if unknown > 0 {
+		step.Text += fmt.Sprintf("; in %s with neither, records that DeleteRecords hid in the oldest segment come back", text.Count(unknown, "partition"))
+	}
+	return step
+}
