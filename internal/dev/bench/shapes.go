@@ -13,6 +13,7 @@ import (
 var shapes = map[string]func(root string, n int) error{
 	"plain": large(batchtest.None), "lz4": large(batchtest.Lz4), "zstd": large(batchtest.Zstd),
 	"singles":      func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
+	"forty":        func(root string, n int) error { return broker{segments: rolled(n, n/40, single(8))}.write(root) },
 	"producers":    func(root string, n int) error { return broker{segments: rolled(n, n, single(n))}.write(root) },
 	"transactions": func(root string, n int) error { return broker{segments: rolled(2*n, n, transaction)}.write(root) },
 	"segments":     func(root string, n int) error { return broker{segments: rolled(30*n, 30, single(8))}.write(root) },

@@ -52,6 +52,7 @@ var workloads = []struct {
 	{"200 MB, lz4", input{"lz4", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"200 MB, zstd", input{"zstd", 2e8}, []string{"sanity-check LOG", franz + " LOG"}},
 	{"a million one-record batches", input{"singles", 1e6}, []string{cat + " LOG", "sanity-check DIR", "dump LOG", "salvage PART --out-dir OUT"}},
+	{"the same in 40 segments", input{"forty", 1e6}, []string{"report DIR --out OUT.tar.gz"}},
 	{"two million commits", input{"commits", 2e6}, []string{"groups DIR"}},
 	{"a week of metadata", input{"metadata", 1.2e6}, []string{"status PART"}},
 	{"100 partitions, killed", input{"killed", 100}, []string{"rebuild-index --all DIR"}},
