@@ -1,3 +1,5 @@
+//go:build unix
+
 package dump
 
 import (
@@ -5,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -49,7 +52,7 @@ func BenchmarkDump(b *testing.B) {
 }
 
 // BenchmarkSchemas dumps captured orders and payments as JSON, with and without their
-// schemas.
+// schemas in turn, and compares the CPU time. The limits are 4 for Avro and 6 for Protobuf.
 func BenchmarkSchemas(b *testing.B) {
 	root, _ := capture(b)
 	for _, c := range []struct{ format, partition string }{{"avro", "orders-1"}, {"protobuf", "payments-0"}} {
@@ -70,17 +73,28 @@ func BenchmarkSchemas(b *testing.B) {
 		if err := os.WriteFile(path, log, 0o600); err != nil {
 			b.Fatal(err)
 		}
-		for _, how := range []string{"raw", "decoded"} {
-			b.Run(c.format+"-"+how, func(b *testing.B) {
-				o := DefaultOptions()
-				o.Format, o.PrintData, o.UseSchemas, o.Workers = JSON, true, how == "decoded", runtime.GOMAXPROCS(0)
-				for b.Loop() {
-					if _, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, &o); err != nil {
-						b.Fatal(err)
-					}
-				}
-				b.ReportMetric(float64(b.N)*count/b.Elapsed().Seconds(), "records/s")
-			})
+		cpu := func(decoded bool) float64 {
+			o := DefaultOptions()
+			o.Format, o.PrintData, o.UseSchemas, o.Workers = JSON, true, decoded, runtime.GOMAXPROCS(0)
+			before := cpuTime()
+			if _, err := Run(b.Context(), storetest.Open(b, path), &recorder{Writer: io.Discard}, &o); err != nil {
+				b.Fatal(err)
+			}
+			return float64(cpuTime()-before) / count
 		}
+		b.Run(c.format, func(b *testing.B) {
+			var raw, decoded float64
+			for b.Loop() {
+				raw, decoded = raw+cpu(false), decoded+cpu(true)
+			}
+			b.ReportMetric(decoded/float64(b.N), "cpu-ns/record")
+			b.ReportMetric(decoded/raw, "x-undecoded")
+		})
 	}
+}
+
+func cpuTime() int64 {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return usage.Utime.Nano() + usage.Stime.Nano()
 }

@@ -1,37 +1,21 @@
 package schemas
 
 import (
-	"errors"
+	"encoding/binary"
+	"math"
 	"strconv"
-
-	"github.com/twmb/avro"
 )
 
-// The library decodes one primitive at a time, in the order of the schema. Given a
-// whole record, it would build all of it in memory before a limit could apply, lose
-// the order of fields, and not say at which byte it failed.
-var (
-	avroBoolean = avro.MustParse(`"boolean"`)
-	avroInt     = avro.MustParse(`"int"`)
-	avroLong    = avro.MustParse(`"long"`)
-	avroFloat   = avro.MustParse(`"float"`)
-	avroDouble  = avro.MustParse(`"double"`)
-)
-
-// avroValues receive the primitives, so that none is allocated.
-type avroValues struct {
-	boolean bool
-	long    int64
-	double  float64
-}
-
+// avroWriters walk a record. The library only parses the schema: it would build the whole
+// record in memory before a limit could apply, not say at which byte it failed, and take
+// many times as long.
 var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"null":    func(w *writer, _ *avroType) *Error { w.literal("null"); return nil },
 	"boolean": (*writer).avroBoolean,
-	"int":     func(w *writer, t *avroType) *Error { return w.avroInteger(avroInt, t) },
-	"long":    func(w *writer, t *avroType) *Error { return w.avroInteger(avroLong, t) },
-	"float":   func(w *writer, _ *avroType) *Error { return w.avroFloat(avroFloat, 32) },
-	"double":  func(w *writer, _ *avroType) *Error { return w.avroFloat(avroDouble, 64) },
+	"int":     (*writer).avroInteger,
+	"long":    (*writer).avroInteger,
+	"float":   func(w *writer, _ *avroType) *Error { return w.avroFloat(32) },
+	"double":  func(w *writer, _ *avroType) *Error { return w.avroFloat(64) },
 	"string":  (*writer).avroString,
 	"bytes":   (*writer).avroBytes,
 	"fixed":   (*writer).avroFixed,
@@ -52,26 +36,24 @@ func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 	return t.name, err
 }
 
-func (w *writer) primitive(s *avro.Schema, to any) *Error {
-	rest, err := s.Decode(w.data[w.at:], to)
-	if err == nil {
-		w.at = len(w.data) - len(rest)
-		return nil
+// take reads n bytes.
+func (w *writer) take(n int) ([]byte, *Error) {
+	if n > len(w.data)-w.at {
+		return nil, w.fail("the data ends too early")
 	}
-	if _, short := errors.AsType[*avro.ShortBufferError](err); short {
-		return w.fail("the data ends too early")
-	}
-	return w.fail("%v", err)
+	w.at += n
+	return w.data[w.at-n : w.at], nil
 }
 
-// long reads a length, a count or an index. Nearly all of them have one byte.
 func (w *writer) long() (int64, *Error) {
-	if w.at < len(w.data) && w.data[w.at]&0x81 == 0 {
-		w.at++
-		return int64(w.data[w.at-1] >> 1), nil
+	u, n := binary.Uvarint(w.data[w.at:])
+	if n == 0 {
+		return 0, w.fail("the data ends too early")
+	} else if n < 0 {
+		return 0, w.fail("the number has more than 64 bits")
 	}
-	err := w.primitive(avroLong, &w.avro.long)
-	return w.avro.long, err
+	w.at += n
+	return int64(u>>1) ^ -int64(u&1), nil
 }
 
 // sized reads a length and that many bytes.
@@ -104,20 +86,30 @@ func (w *writer) choice(t *avroType, what string) (*avroMember, *Error) {
 }
 
 func (w *writer) avroBoolean(*avroType) *Error {
-	err := w.primitive(avroBoolean, &w.avro.boolean)
-	w.out = strconv.AppendBool(w.out, w.avro.boolean)
+	b, err := w.take(1)
+	w.out = strconv.AppendBool(w.out, err == nil && b[0] == 1) // as in Java, other bytes are false
 	return err
 }
 
-func (w *writer) avroInteger(s *avro.Schema, t *avroType) *Error {
-	err := w.primitive(s, &w.avro.long)
-	w.logicalInteger(w.avro.long, t.logical)
+func (w *writer) avroInteger(t *avroType) *Error {
+	start := w.at
+	n, err := w.long()
+	if (n != int64(int32(n)) || w.at-start > binary.MaxVarintLen32) && t.name == "int" {
+		w.at = start
+		return w.fail("the number has more than 32 bits")
+	}
+	w.logicalInteger(n, t.logical)
 	return err
 }
 
-func (w *writer) avroFloat(s *avro.Schema, bits int) *Error {
-	err := w.primitive(s, &w.avro.double)
-	w.float(w.avro.double, bits)
+func (w *writer) avroFloat(bits int) *Error {
+	b, err := w.take(bits / 8)
+	switch len(b) {
+	case 4:
+		w.float(float64(math.Float32frombits(binary.LittleEndian.Uint32(b))), bits)
+	case 8:
+		w.float(math.Float64frombits(binary.LittleEndian.Uint64(b)), bits)
+	}
 	return err
 }
 
@@ -138,11 +130,11 @@ func (w *writer) avroBytes(t *avroType) *Error {
 }
 
 func (w *writer) avroFixed(t *avroType) *Error {
-	if t.size > len(w.data)-w.at {
-		return w.fail("the data ends too early")
+	b, err := w.take(t.size)
+	if err != nil {
+		return err
 	}
-	w.at += t.size
-	return w.logicalBytes(w.data[w.at-t.size:w.at], t.logical)
+	return w.logicalBytes(b, t.logical)
 }
 
 func (w *writer) avroEnum(t *avroType) *Error {

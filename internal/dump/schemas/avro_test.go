@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/twmb/avro"
 )
 
@@ -40,6 +41,10 @@ var avroCases = []struct{ schema, data, want string }{
 	{`{"type":"int","logicalType":"date"}`, long(-1), `"1969-12-31"`},
 	{`{"type":"fixed","name":"U","size":16,"logicalType":"uuid"}`, "0123456789abcdef", `"30313233-3435-3637-3839-616263646566"`},
 	{`{"type":"fixed","name":"D","size":12,"logicalType":"duration"}`, "\x01\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00", `"P1M2D"`},
+	{`{"type":"record","name":"R","namespace":null,"fields":[{"name":"a","type":"long","logicalType":"timestamp-millis"}]}`, "\x02", `{"a":1}`},
+	{`{"type":"array","name":7,"size":"x","fields":1,"logicalType":3,"items":{"type":"int","items":0,"scale":"2"}}`, "\x02\x02\x00", "[1]"},
+	{`{"type":"bytes","logicalType":"decimal","precision":9,"scale":"2"}`, "a", `"YQ=="`},
+	{`"int"`, long(1 << 31), "value, byte 5: the number has more than 32 bits"},
 	{`"float"`, "\xcd\xcc\xcc\x3d", "0.1"},
 	{`{"type":"record","name":"a-b.R","fields":[{"name":"x y","type":"int","default":"wrong"}]}`, "\x02left over", `{"x y":1}`},
 	{`{"type":"array","items":"int"}`, long(-2) + "\x04\x02\x04\x02\x06\x00", "[1,2,3]"},
@@ -63,34 +68,85 @@ func TestAvro(t *testing.T) {
 // sameJSON fails unless two texts mean the same.
 func sameJSON(t *testing.T, data []byte, got, want string) {
 	t.Helper()
-	var a, b any
-	if json.Unmarshal([]byte(got), &a) != nil || json.Unmarshal([]byte(want), &b) != nil || !cmp.Equal(a, b) {
+	parse := func(text string) (value any) {
+		d := json.NewDecoder(strings.NewReader(strings.ReplaceAll(text, "e-0", "e-")))
+		if d.UseNumber(); d.Decode(&value) != nil {
+			t.Fatalf("%x: no JSON: %s", data, text)
+		}
+		return value
+	}
+	if !cmp.Equal(parse(got), parse(want)) {
 		t.Fatalf("%x:\n got %s\nwant %s", data, got, want)
 	}
 }
 
-// Decoding value by value gives what the library gives for the whole record, and
-// fails where that fails.
+// randomAvro returns a schema, and a maker of its records.
+func randomAvro(random *rand.Rand, depth int) (schema string, record func() string) {
+	noise := func(n int) string { return string(batchtest.Noise(random.Uint64(), n)) }
+	text := func() string { n := random.IntN(7); return long(int64(n)) + "a\"\n\\é"[:n] }
+	name := fmt.Sprintf(`"name":"n%d.T%d"`, random.IntN(2), random.Uint64())
+	switch kind := random.IntN(10 + 5*depth); kind {
+	case 0:
+		return `"null"`, func() string { return "" }
+	case 1:
+		return `"boolean"`, func() string { return string(rune(random.IntN(2))) }
+	case 2, 3:
+		return []string{`"int"`, `"long"`}[kind-2], func() string { return long(int64(random.Uint64()) >> (63 - random.IntN(kind*31-29))) }
+	case 4, 5:
+		return []string{`"float"`, `"double"`}[kind-4], func() string { return noise(4 * (kind - 3)) }
+	case 6, 7:
+		return []string{`"string"`, `["bytes"]`}[kind-6], func() string { return "\x00"[:kind-6] + text() }
+	case 8:
+		return `{"type":"fixed","size":3,` + name + `}`, func() string { return noise(3) }
+	case 9:
+		return `{"type":"enum","symbols":["X","Y"],` + name + `}`, func() string { return long(random.Int64N(2)) }
+	}
+	a, first := randomAvro(random, depth-1)
+	b, second := randomAvro(random, depth-1)
+	pair := fmt.Sprintf(`{"type":"record",%s,"fields":[{"name":"a","type":%s},{"name":"b","type":%s}]}`, name, a, b)
+	blocks := func(key func() string) (data string) {
+		for range random.IntN(3) {
+			items := key() + first() + key() + first()
+			data += []string{long(2), long(-2) + long(int64(len(items)))}[random.IntN(2)] + items
+		}
+		return data + long(0)
+	}
+	switch random.IntN(4) {
+	case 0:
+		return `{"type":"array","items":` + a + `}`, func() string { return blocks(func() string { return "" }) }
+	case 1:
+		return `{"type":"map","values":` + a + `}`, func() string { return blocks(text) }
+	case 2:
+		return `["null",` + pair + `]`, func() string { return []string{long(0), long(1) + first() + second()}[random.IntN(2)] }
+	}
+	return pair, func() string { return first() + second() }
+}
+
+// The walk gives what the library gives, and fails where that fails.
 func TestAvroAgreesWithTheLibrary(t *testing.T) {
-	whole, d, random := avro.MustParse(tree), single(formatAvro, tree), rand.New(rand.NewPCG(1, 1))
-	valid := 0
-	for range 5000 {
-		data := make([]byte, random.IntN(60))
-		for i := range data {
-			data[i] = "\x00\x00\x00\x00\x00\x02\x02\x02\x04\x06"[random.IntN(10)]
-		}
-		var value any
-		_, err := whole.Decode(data, &value)
-		got := shown(d, framed(1, string(data)))
-		if strings.HasPrefix(got, "value, byte") != (err != nil) {
-			t.Fatalf("%x: got %s, and the library says %v", data, got, err)
-		}
-		if want, _ := json.Marshal(value); err == nil {
-			sameJSON(t, data, got, string(want))
-			valid++
+	random, valid := rand.New(rand.NewPCG(1, 1)), 0
+	for range 400 {
+		schema, record := randomAvro(random, 3)
+		whole, d := avro.MustParse(schema), single(formatAvro, schema)
+		for range 25 {
+			data := []byte(record())
+			if at := random.IntN(4*len(data) + 1); at < len(data) {
+				data[at] ^= 1 << random.IntN(8)
+				data = data[:len(data)-random.IntN(2)]
+			}
+			var value any
+			_, err := whole.Decode(data, &value)
+			got := shown(d, framed(1, string(data)))
+			if strings.HasPrefix(got, "value, byte") != (err != nil) {
+				t.Fatalf("%s, %x: got %.300s, and the library says %v", schema, data, got, err)
+			}
+			if want, notFinite := json.Marshal(value); err == nil && notFinite == nil {
+				sameJSON(t, data, got, string(want))
+				valid++
+			}
 		}
 	}
-	if valid < 1000 {
+	if valid < 7000 {
 		t.Errorf("only %d records were valid", valid)
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/twmb/avro"
@@ -59,28 +61,41 @@ func compileAvro(sources []source) (codec, error) {
 	return root, nil
 }
 
-// lenient removes what the library checks and Confluent's deserializer doesn't. None
-// of it changes how a writer's bytes are read.
+// avroAttributes are those that decide how a type's bytes are read.
+var avroAttributes = map[string][]string{
+	"record": {"name", "namespace", "fields"}, "error": {"name", "namespace", "fields"},
+	"enum": {"name", "namespace", "symbols"}, "fixed": {"name", "namespace", "size"},
+	"array": {"items"}, "map": {"values"},
+}
+
+// lenient keeps only what Confluent's deserializer uses of a writer's schema. The library
+// would check or interpret the rest.
 func lenient(schema any) {
 	switch node := schema.(type) {
 	case []any:
-		for _, item := range node {
-			lenient(item)
+		for _, branch := range node {
+			lenient(branch)
 		}
 	case map[string]any:
-		for _, key := range []string{"default", "aliases", "order", "doc"} {
-			delete(node, key)
-		}
+		kind, _ := node["type"].(string)
+		keep := append([]string{"type"}, avroAttributes[kind]...)
 		// Java ignores a decimal with impossible parameters.
 		precision, _ := node["precision"].(float64)
-		scale, _ := node["scale"].(float64)
-		size, fixed := node["size"].(float64)
-		fits := precision >= 1 && (!fixed || precision <= (8*size-1)*math.Log10(2))
-		if node["logicalType"] == "decimal" && (!fits || scale < 0 || scale > min(precision, maxDecimal)) {
-			delete(node, "logicalType")
+		scale, scaled := node["scale"].(float64)
+		size, _ := node["size"].(float64)
+		fits := precision >= 1 && (kind == "bytes" || precision <= (8*size-1)*math.Log10(2))
+		if logical, _ := node["logicalType"].(string); logical != "decimal" && logical != "" {
+			keep = append(keep, "logicalType")
+		} else if logical != "" && fits && (scaled || node["scale"] == nil) && scale >= 0 && scale <= min(precision, maxDecimal) {
+			keep = append(keep, "logicalType", "precision", "scale")
 		}
-		for _, key := range []string{"type", "fields", "items", "values"} {
-			lenient(node[key])
+		maps.DeleteFunc(node, func(key string, value any) bool { return value == nil || !slices.Contains(keep, key) })
+		lenient([]any{node["type"], node["items"], node["values"]})
+		fields, _ := node["fields"].([]any)
+		for i := range fields {
+			field, _ := fields[i].(map[string]any)
+			fields[i] = map[string]any{"name": field["name"], "type": field["type"]}
+			lenient(field["type"])
 		}
 	}
 }

@@ -58,6 +58,8 @@ var protobufCases = []struct{ schema, data, want string }{
 	{`message M { required int32 i = 1; }`, "\x00", "field i: the required field is missing"},
 	{`edition = "2023"; message M { int32 i = 1 [features.field_presence = IMPLICIT]; int32 j = 2; }`, "\x00", `{"i":0}`},
 	{`import public "google/type/fraction.proto";`, "\x00\x08\x01", `{"numerator":"1","denominator":"0"}`},
+	{`option php_generic_services = true; option optimize_for = 7; enum E { option allow_alias = true; option x = 1; A = 0 [y = 2]; B = 0; }
+		message M { option x = 1; oneof o { option x = 1; E e = 1 [x.y = 1, default = C]; } extensions 5 [(x) = 1]; }`, "\x00\x08\x00", `{"e":"A"}`},
 	{`import "mine.proto";`, "\x00", `it imports "mine.proto" without a reference`},
 }
 

@@ -89,8 +89,8 @@ func compileProtobuf(sources []source) (codec, error) {
 	return s, nil
 }
 
-// parse parses a file without its custom options, which don't change the encoding
-// and whose definitions the registry doesn't demand. It accepts the entry of a map
+// parse parses a file without the options that don't change how it is read: the
+// registry accepts any, defined or not. It accepts the entry of a map
 // as a message with the option map_entry, as older registries wrote it.
 func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto, err error) {
 	defer func() { // the parser panics on some texts; the compiler guards it likewise
@@ -114,6 +114,9 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 		entry := dropOptions(d)
 		switch d := d.(type) {
 		case *descriptorpb.DescriptorProto:
+			for _, extensions := range d.GetExtensionRange() {
+				extensions.Options = nil
+			}
 			if entry {
 				d.Options.MapEntry, s.spelled[name] = new(true), true
 			}
@@ -124,7 +127,7 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 	})
 }
 
-// dropOptions removes custom options and map_entry, and returns the latter's value.
+// dropOptions keeps the options that the compiler needs, and returns the value of map_entry.
 func dropOptions(d proto.Message) (mapEntry bool) {
 	m := d.ProtoReflect()
 	options := m.Get(m.Descriptor().Fields().ByName("options")).Message()
@@ -135,7 +138,7 @@ func dropOptions(d proto.Message) (mapEntry bool) {
 		case slices.ContainsFunc(o.GetName(), (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension):
 		case o.GetName()[0].GetNamePart() == "map_entry":
 			mapEntry = o.GetIdentifierValue() == "true"
-		default:
+		case slices.Contains([]string{"features", "allow_alias", "json_name", "deprecated_legacy_json_field_conflicts"}, o.GetName()[0].GetNamePart()):
 			list.Set(kept, list.Get(i))
 			kept++
 		}

@@ -18,7 +18,6 @@ type writer struct {
 	depth  int
 	unused bool // the schema doesn't explain every byte
 
-	avro     avroValues
 	protobuf protobufState
 }
 
