@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/text/javatext"
@@ -101,6 +103,17 @@ func TestAppendInt(t *testing.T) {
 			if got := string(appendInt(nil, "n", n)); got != "n"+strconv.FormatInt(n, 10) {
 				t.Fatalf("%d is %s", n, got)
 			}
+		}
+	}
+}
+
+// Bytes are found by the base64 that JSON prints for them, but not by a part of it.
+func TestSearchByBase64(t *testing.T) {
+	log := batchtest.NewBatch(0, 1, batchtest.KV("\xff\xfeab", "v"), batchtest.KV("ab", "v")).Encode()
+	for pattern, want := range map[string]int{"//5hYg==": 1, "5h": 0, "YWI=": 0, "ab": 2} {
+		out, _, _ := dumped(t, log, func(o *Options) { o.Format, o.Key = JSON, regexp.MustCompile(pattern) })
+		if got := strings.Count(out, `"type":"record"`); got != want {
+			t.Errorf("%s finds %d records, want %d", pattern, got, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/dump/schemas"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -47,6 +48,8 @@ func (w *renderer) match(pattern *regexp.Regexp, raw, decoded []byte, class *Dec
 	switch {
 	case decoded != nil && pattern.Match(decoded):
 		return true
+	case w.ValueFormat == ValueDecoded && w.Format == JSON && w.matchBase64(pattern, raw):
+		return true
 	case w.ValueFormat == ValueDecoded && class.verbatim:
 		return pattern.Match(raw)
 	case w.ValueFormat == ValueRedacted: // a short pattern would match many a hash
@@ -55,6 +58,16 @@ func (w *renderer) match(pattern *regexp.Regexp, raw, decoded []byte, class *Dec
 		w.part = w.ValueFormat.text(*class).append(w.part[:0], raw)
 	}
 	return pattern.Match(w.part) || pattern.Match(raw)
+}
+
+// matchBase64 matches what JSON prints for bytes that aren't UTF-8. The pattern must cover
+// all of that, because a short one is in many a base64 text by chance.
+func (w *renderer) matchBase64(pattern *regexp.Regexp, raw []byte) bool {
+	if utf8.Valid(raw) {
+		return false
+	}
+	w.part = base64Text.append(w.part[:0], raw)
+	return len(pattern.Find(w.part)) == len(w.part)
 }
 
 // hasHeaders reports whether a record has all names. Patterns for one name are
