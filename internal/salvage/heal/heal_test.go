@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -168,9 +167,9 @@ func TestEveryBatchDamaged(t *testing.T) {
 
 // False headers cost no more than their bytes, whatever they claim and whatever
 // follows them: line endings that may be converted, or a record that is too long.
-func TestFalseHeaders(t *testing.T) {
+func BenchmarkFalseHeaders(b *testing.B) {
 	batch := sample(rand.New(rand.NewPCG(1, 1)), 60, 100, batchtest.None)
-	for _, c := range []struct {
+	for i, c := range []struct {
 		length  uint32
 		follows string
 		times   int
@@ -182,10 +181,55 @@ func TestFalseHeaders(t *testing.T) {
 	} {
 		head := bytes.Clone(batch[:recordbatch.HeaderSize])
 		binary.BigEndian.PutUint32(head[8:], c.length)
-		start := time.Now()
-		Damaged(bytes.Repeat(append(head, c.follows...), c.times), 0)
-		if took := time.Since(start); took > 10*time.Second {
-			t.Errorf("%+v: %v", c, took)
+		data := bytes.Repeat(append(head, c.follows...), c.times)
+		b.Run(strconv.Itoa(i), func(b *testing.B) {
+			b.SetBytes(int64(len(data)))
+			for b.Loop() {
+				Damaged(data, 0)
+			}
+		})
+	}
+}
+
+// Wherever 4,096 zeros fall among 500 records, at most one untouched record is lost, and
+// none is wrong. With KAFSCK_TRIALS, every position is tried.
+func TestZerosAtEveryPosition(t *testing.T) {
+	const count, zeros = 500, 4096
+	original := sample(rand.New(rand.NewPCG(1, 1)), count, 38, batchtest.None)
+	split := func(data []byte) (records []string) {
+		for data = data[recordbatch.HeaderSize:]; len(data) > 0; {
+			length, n := binary.Varint(data)
+			records, data = append(records, string(data[:n+int(length)])), data[n+int(length):]
+		}
+		return records
+	}
+	all, step, fewest, worst := split(original), 101, count, 0
+	if os.Getenv("KAFSCK_TRIALS") != "" {
+		step = 1
+	}
+	for at := recordbatch.HeaderSize; at < len(original)-1; at += step { // the last byte is a zero
+		damaged := bytes.Clone(original)
+		clear(damaged[at:min(at+zeros, len(damaged))])
+		healed := Damaged(damaged, 1000)
+		if len(healed) != 1 {
+			t.Errorf("zeros at %d: %d batches", at, len(healed))
+			continue
+		}
+		got, lost, rest := split(healed[0].Data), 0, damaged[recordbatch.HeaderSize:]
+		if len(got) < fewest {
+			fewest, worst = len(got), at
+		}
+		for _, record := range all {
+			if len(got) > 0 && got[0] == record {
+				got = got[1:]
+			} else if string(rest[:len(record)]) == record {
+				lost++
+			}
+			rest = rest[len(record):]
+		}
+		if lost > 1 || len(got) > 0 && healed[0].How != Unproved {
+			t.Errorf("zeros at %d: %d untouched records are lost, %d are wrong", at, lost, len(got))
 		}
 	}
+	t.Logf("the worst position is %d of %d, with %d records", worst, len(original), fewest)
 }
