@@ -33,6 +33,7 @@ type consumed struct {
 type printed struct {
 	Type    string
 	Offset  int64
+	Value   string
 	Aborted *bool
 	Decoded struct {
 		Key, Value             any

@@ -43,7 +43,8 @@ type run struct {
 	rows  []Summary
 
 	registries registries
-	consumer   *consumer // of the last partition, with Committed
+	consumed   *logdir.View // the last partition, with Committed
+	consumer   *consumer    // of that
 	judge      judge
 }
 
@@ -82,12 +83,12 @@ func (r *run) failed(err error) {
 
 func (r *run) named(e *logdir.Entry) error {
 	if r.Committed && e.File.Kind == logdir.KindLog {
-		if p := e.Partition(); r.consumer == nil || r.consumer.partition != p.Path {
+		if p := e.Partition(); r.consumer == nil || r.consumed.Path != p.Path {
 			if err := p.View(r.ctx, r.consume); err != nil {
 				return err
 			}
 		}
-		if !r.consumer.logs[e.Name] {
+		if !slices.ContainsFunc(r.consumed.Logs(), func(log logdir.Entry) bool { return log.Name == e.Name }) {
 			r.sink.out.Note("note: %s is left out: a broker doesn't serve this file", e.Path)
 			return nil
 		}
@@ -183,6 +184,7 @@ func (r *run) file(e *logdir.Entry) error {
 	case kind == logdir.KindUnknown:
 		err = errUnknownKind
 	case kind.HasBatches():
+		r.consumer.In(e.Path)
 		return r.log(e, f, size)
 	case kind.IsSegment():
 		err = r.index(e, shown, f, size)

@@ -23,7 +23,6 @@ type number struct {
 	end      int // position in the text
 }
 
-
 func newNumbers(labels ...string) *numbers {
 	n := &numbers{labels: labels, values: make([]number, len(labels)-1)}
 	n.rewrite(0, make([]int64, len(n.values)))

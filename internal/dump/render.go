@@ -79,7 +79,7 @@ func (w *renderer) batch(d *logDump, b *recordbatch.Batch, damage []finding.Find
 	out.last = b.LastOffset()
 	out.batches++
 	out.records += int64(max(b.Count, 0))
-	if !d.wants(b) || !d.consumer.gets(b) || d.OnlyDamaged && len(damage) == 0 && !w.damaged(d, b) {
+	if !d.wants(b) || !d.consumer.Gets(b, b.Position) || d.OnlyDamaged && len(damage) == 0 && !w.damaged(d, b) {
 		out.place(damage)
 		return
 	}
@@ -135,7 +135,7 @@ func (w *renderer) damaged(d *logDump, b *recordbatch.Batch) bool {
 // record, so a batch may decompress to more than fits in memory.
 func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (shown int64) {
 	broken, search := !b.Valid(), d.searches()
-	w.doubtful = d.consumer.doubts(b)
+	w.doubtful = d.consumer != nil && d.consumer.Aborted(b) == nil
 	w.decoder.Reset(b)
 	for !w.stopped && w.decoder.Next() {
 		r := w.decoder.Record()
@@ -146,7 +146,7 @@ func (w *renderer) records(d *logDump, b *recordbatch.Batch, format Format) (sho
 			f.Message = "checksum mismatch of a message inside a wrapper"
 			w.out.place([]finding.Finding{f})
 		}
-		if !d.wantsRecord(r) || d.consumer != nil && r.Offset < d.consumer.first {
+		if !d.wantsRecord(r) || d.consumer != nil && r.Offset < d.consumer.First {
 			continue
 		}
 		decoded := w.decode(b, r)

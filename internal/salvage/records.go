@@ -2,9 +2,9 @@ package salvage
 
 import (
 	"context"
-	"errors"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -32,10 +32,9 @@ type Query struct {
 // Records visits the records of the store's partitions, merged from all replicas, in
 // order. What is damaged among them is reported to r.Tell.
 //
-// If there are transactions, a log is read twice, because their outcome comes
-// after their records.
+// With transactions or q.Committed, a log is read twice: an outcome comes after its records.
 func Records(ctx context.Context, s *store.Store, r Request, q Query, l Listener) error {
-	r.unproved, r.Undecided = true, ""
+	r.unproved, r.Undecided = !q.Committed, ""
 	n, err := begin(s, &r, l)
 	if err == nil {
 		err = n.complete(ctx, nil)
@@ -62,12 +61,11 @@ func Records(ctx context.Context, s *store.Store, r Request, q Query, l Listener
 func (r *run) records(q Query, l Listener) error {
 	var decoder recordbatch.Decoder
 	decoder.Within(r.ctx)
-	r.outcomes.LogStart = r.job.LogStart
-	first, stable := r.outcomes.Range()
 	if q.Committed {
-		q.First = max(q.First, first)
+		q.First = max(q.First, r.job.LogStart)
 	}
-	for settled := false; ; {
+	var consumer *Consumer
+	for {
 		c, err := r.next()
 		if err != nil {
 			return err
@@ -75,19 +73,22 @@ func (r *run) records(q Query, l Listener) error {
 		if c == nil || c.first > q.Last {
 			break
 		}
-		if !settled && c.batch.IsTransactional() {
-			if err := r.settleUpTo(q.Last); err != nil {
+		if consumer == nil && (q.Committed || c.batch.IsTransactional()) {
+			if consumer, err = r.consumer(q.Last); err != nil {
 				return err
 			}
-			_, stable = r.outcomes.Range()
-			settled = true
 		}
-		if q.Committed && c.first > stable {
-			l.Note("note: %s: a transaction is open from offset %d on, so no later record is committed yet", r.job.Name, stable+1)
+		if q.Committed && c.first > consumer.Last {
+			l.Note("note: %s: a transaction is open from offset %d on, so no later record is committed yet", r.job.Name, consumer.Last+1)
 			break
 		}
-		if c.last >= q.First && !(q.Committed && r.outcomes.Hides(&c.batch)) {
-			err = r.visit(c, &decoder, &q)
+		switch consumer.In(c.log.path); {
+		case c.last < q.First:
+		case q.Committed && !consumer.counts(c.from):
+			c.stream.leave(c, OutOfPlace, "it contradicts other batches of the partition")
+			continue
+		case !q.Committed || consumer.Gets(&c.batch, c.from):
+			err = r.visit(c, consumer, &decoder, &q)
 		}
 		if c.release(); err != nil {
 			return err
@@ -96,35 +97,38 @@ func (r *run) records(q Query, l Listener) error {
 	return r.summarize()
 }
 
-// errSettled ends a walk early.
-var errSettled = errors.New("all outcomes are known")
-
-// settleUpTo finds the outcome of all transactions with records up to an offset.
-func (r *run) settleUpTo(last int64) error {
-	ahead := r.again()
-	defer ahead.close()
-	err := ahead.walk(func(h hole) {
-		if e := r.job.endings; e != nil && slices.ContainsFunc(e.undecided, func(u Undecided) bool { return h.has(u.Hole.First) }) {
-			r.outcomes.Lose(h.first)
+// consumer reads all of the partition, even if only some segments are chosen: the others
+// may have their markers.
+func (r *run) consumer(last int64) (c *Consumer, err error) {
+	whole := *r.job
+	// A view adds the .swap files again.
+	whole.Replicas = slices.DeleteFunc(slices.Clone(whole.Replicas), func(r Replica) bool { return r.further && r.files != nil })
+	for i := range whole.Replicas {
+		part := &whole.Replicas[i]
+		p := part.listing()
+		unused := func(e logdir.Entry) bool {
+			return !slices.ContainsFunc(p.Segments, func(s logdir.Segment) bool { return s.Log != nil && s.Log.Name == e.Name })
 		}
-	}, func(c *candidate) error {
-		if c.first > last && r.outcomes.Settled(last) {
-			return errSettled
+		if p != nil && !slices.ContainsFunc(part.files, unused) {
+			part.partition, part.files, part.filter = p, nil, nil
 		}
-		if c.unproved() {
-			r.outcomes.Lose(c.first)
-		}
-		r.outcomes.Add(&c.batch)
-		return nil
-	})
-	if errors.Is(err, errSettled) {
-		return nil
 	}
-	return err
+	err = whole.view(r.ctx, func(held *Job) error {
+		c, err = newPass(r.ctx, held, r.options, nil).consume(last)
+		return err
+	})
+	return c, err
 }
 
-func (r *run) visit(c *candidate, decoder *recordbatch.Decoder, q *Query) error {
-	found := &Found{File: c.log.path, Batch: &c.batch, Aborted: r.outcomes.Aborted(&c.batch), Checked: c.proved()}
+func (r *run) visit(c *candidate, consumer *Consumer, decoder *recordbatch.Decoder, q *Query) error {
+	found := &Found{File: c.log.path, Batch: &c.batch, Checked: c.proved()}
+	switch {
+	case c.batch.IsControl():
+	case !c.batch.IsTransactional():
+		found.Aborted = new(false)
+	case consumer.counts(c.from):
+		found.Aborted = consumer.Aborted(&c.batch)
+	}
 	if c.healed != nil && !c.unproved() {
 		r.report.healed(c.healed)
 	}

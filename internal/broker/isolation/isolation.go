@@ -12,18 +12,14 @@ import (
 // Outcomes tracks how the transactions of a log ended. Add the intact batches in
 // order, then ask about any of them, from any goroutine. The zero value is ready.
 type Outcomes struct {
-	// LogStart is the log start offset. Records below it are deleted for consumers,
-	// although their segment may still be there.
-	LogStart int64
-
-	open    map[int64]pending // by producer
-	others  map[int64][]span  // what each producer did not commit, by rising offsets
-	lost    int64             // records whose marker may be lost
+	open    map[int64]Open   // by producer
+	others  map[int64][]span // what each producer did not commit, by rising offsets
+	lost    int64            // records whose marker may be lost
 	decoder recordbatch.Decoder
 }
 
-// pending is what a producer has written since its last marker or the last loss.
-type pending struct{ first, records int64 }
+// Open is what a producer has written since its last marker or the last loss.
+type Open struct{ Producer, First, Records int64 }
 
 type span struct {
 	first, last int64
@@ -33,9 +29,9 @@ type span struct {
 // Begin opens a transaction. Call it for those that began before the first batch.
 func (o *Outcomes) Begin(producer, first int64) {
 	if o.open == nil {
-		o.open, o.others = map[int64]pending{}, map[int64][]span{}
+		o.open, o.others = map[int64]Open{}, map[int64][]span{}
 	}
-	o.open[producer] = pending{first: first}
+	o.open[producer] = Open{Producer: producer, First: first}
 }
 
 // Add adds the next batch.
@@ -47,10 +43,10 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	switch {
 	case !b.IsControl():
 		if !open {
-			t.first = b.BaseOffset()
-			o.Begin(b.ProducerID, t.first)
+			o.Begin(b.ProducerID, b.BaseOffset())
+			t = o.open[b.ProducerID]
 		}
-		t.records += int64(b.Count)
+		t.Records += int64(b.Count)
 		o.open[b.ProducerID] = t
 	case open:
 		o.marker(b)
@@ -71,11 +67,13 @@ func (o *Outcomes) marker(b *recordbatch.Batch) {
 	}
 }
 
-// Lose records that batches below an offset are lost or damaged. The marker of any
-// open transaction may be among them, so a later marker doesn't decide it.
-func (o *Outcomes) Lose(below int64) {
-	for producer := range o.open {
-		o.end(producer, below-1, false)
+// Lose records that batches below an offset are lost or damaged. A later marker doesn't
+// decide a transaction that may have ended among them; with a nil mayEnd, any may have.
+func (o *Outcomes) Lose(below int64, mayEnd func(Open) bool) {
+	for producer, t := range o.open {
+		if mayEnd == nil || mayEnd(t) {
+			o.end(producer, below-1, false)
+		}
 	}
 }
 
@@ -83,9 +81,9 @@ func (o *Outcomes) end(producer, last int64, aborted bool) {
 	t := o.open[producer]
 	delete(o.open, producer)
 	if !aborted {
-		o.lost += t.records
+		o.lost += t.Records
 	}
-	o.others[producer] = append(o.others[producer], span{t.first, last, aborted})
+	o.others[producer] = append(o.others[producer], span{t.First, last, aborted})
 }
 
 // Undecided returns how many records are in transactions that are open, or whose
@@ -93,30 +91,22 @@ func (o *Outcomes) end(producer, last int64, aborted bool) {
 func (o *Outcomes) Undecided() int64 {
 	n := o.lost
 	for _, t := range o.open {
-		n += t.records
+		n += t.Records
 	}
 	return n
 }
 
 // Settled reports whether later batches can't change the outcome of any batch that
 // was added up to an offset.
-func (o *Outcomes) Settled(offset int64) bool {
-	for _, t := range o.open {
-		if t.first <= offset {
-			return false
-		}
-	}
-	return true
-}
+func (o *Outcomes) Settled(offset int64) bool { return offset <= o.Stable() }
 
-// Range returns the offsets that a consumer can get: from the log start to just before
-// the first open transaction. If none is open, last is math.MaxInt64.
-func (o *Outcomes) Range() (first, last int64) {
+// Stable returns the offset before the first open transaction, or math.MaxInt64.
+func (o *Outcomes) Stable() (last int64) {
 	last = math.MaxInt64
 	for _, t := range o.open {
-		last = min(last, t.first-1)
+		last = min(last, t.First-1)
 	}
-	return o.LogStart, last
+	return last
 }
 
 // Aborted reports whether the records of a batch were aborted. It returns nil for a
@@ -128,7 +118,7 @@ func (o *Outcomes) Aborted(b *recordbatch.Batch) *bool {
 	return nil
 }
 
-// Hides reports whether a consumer skips a batch within Range: a marker, or aborted
+// Hides reports whether a consumer skips a batch up to Stable: a marker, or aborted
 // records. Records whose marker may be lost are not hidden.
 func (o *Outcomes) Hides(b *recordbatch.Batch) bool {
 	aborted, _ := o.outcome(b)
@@ -140,7 +130,7 @@ func (o *Outcomes) outcome(b *recordbatch.Batch) (aborted, known bool) {
 		return false, !b.IsControl()
 	}
 	all, offset := o.others[b.ProducerID], b.BaseOffset()
-	if t, open := o.open[b.ProducerID]; open && t.first <= offset {
+	if t, open := o.open[b.ProducerID]; open && t.First <= offset {
 		return false, false
 	}
 	i := sort.Search(len(all), func(i int) bool { return all[i].last >= offset })

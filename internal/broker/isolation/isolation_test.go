@@ -41,12 +41,12 @@ func TestOutcomes(t *testing.T) {
 			var o Outcomes
 			each(t, s, func(i int, b *recordbatch.Batch) {
 				if i == lost {
-					o.Lose(b.LastOffset() + 1)
+					o.Lose(b.LastOffset()+1, nil)
 				} else {
 					o.Add(b)
 				}
 			})
-			if _, last := o.Range(); lost < 0 && (last != stable || !o.Settled(last)) {
+			if last := o.Stable(); lost < 0 && (last != stable || !o.Settled(last)) {
 				t.Fatalf("seed %d: a consumer reads up to %d, want %d", seed, last, stable)
 			}
 			undecided := int64(0)

@@ -1,0 +1,148 @@
+package salvage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"sort"
+
+	"github.com/kafsck/kafsck/internal/broker/isolation"
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Consumer is what a read_committed consumer gets from a partition. Records and dump both ask it.
+type Consumer struct {
+	isolation.Outcomes
+	First, Last int64 // the log start, and the offset before the first open transaction
+	// Misplaced are intact batches that are left out, because they contradict the others.
+	Misplaced []*Left
+
+	files map[string][]span // the positions of the batches that count
+	path  string
+	kept  []span // those in path
+}
+
+// Consume reads the logs that a broker serves, until all is decided up to an offset. If
+// only the log start is unknown, it returns both a result and an error.
+func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
+	served := Replica{files: v.Logs()}
+	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: served.logs()}}}
+	unknown := errors.Join(job.configure(s), job.trace(ctx))
+	p := newPass(ctx, job, new(Options), nil)
+	c, err := p.consume(last)
+	if err = cmp.Or(err, p.unread()); err != nil {
+		return nil, err
+	}
+	return c, unknown
+}
+
+// In chooses the file that later questions are about.
+func (c *Consumer) In(path string) {
+	if c != nil && path != c.path {
+		c.path, c.kept = path, c.files[filepath.Clean(path)]
+	}
+}
+
+// Gets reports whether the batch at a position has records for the consumer; nil gets all.
+func (c *Consumer) Gets(b *recordbatch.Batch, position int64) bool {
+	return c == nil || c.counts(position) && b.LastOffset() >= c.First && b.LastOffset() <= c.Last && !c.Hides(b)
+}
+
+// counts is false for a batch that is damaged, misplaced, or was appended since.
+func (c *Consumer) counts(position int64) bool {
+	i := sort.Search(len(c.kept), func(i int) bool { return c.kept[i].first > position })
+	return i > 0 && c.kept[i-1].has(position)
+}
+
+// errSettled ends a walk early.
+var errSettled = errors.New("all outcomes are known")
+
+// consume uses up the pass. It begins at the first log, since any open transaction stops
+// a consumer, and goes past last until all before is decided.
+func (p *pass) consume(last int64) (*Consumer, error) {
+	defer p.close()
+	n, kept, due := &Consumer{files: map[string][]span{}}, map[*logFile][]span{}, int64(-1)
+	resumed := n.resume(p.job.Replicas[0].partition)
+	p.report.tell = func(e Event) error {
+		if l, ok := e.(*Left); ok && (l.Reason == OutOfPlace || l.Reason == Overlap || l.Reason == Refused) {
+			n.Misplaced = append(n.Misplaced, l)
+		}
+		return nil
+	}
+	err := p.walk(func(h hole) {
+		n.Lose(h.first, func(t isolation.Open) bool { return (t.Records > 0 || h.last >= resumed) && p.mayEnd(t, h) })
+		due = h.last + 1
+	}, func(c *candidate) error {
+		if c.first > last && n.Settled(last) {
+			return errSettled
+		}
+		if c.moved && c.first < c.log.base { // a wrong offset that fits a hole in an earlier segment
+			n.Lose(c.first, nil)
+			return nil
+		}
+		// A damaged batch may be a marker, and so may one that the walk has refused.
+		if c.unproved() || c.marker == nil && due >= 0 && c.first > due && len(p.streams) == 1 {
+			n.Lose(c.first, nil)
+		}
+		n.Add(&c.batch)
+		due = c.last + 1
+		if all := kept[c.log]; len(all) > 0 && all[len(all)-1].last+1 == c.from {
+			all[len(all)-1].last = c.to - 1
+		} else {
+			kept[c.log] = append(all, span{c.from, c.to - 1})
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errSettled) {
+		return nil, err
+	}
+	p.report.flush()
+	for log, all := range kept {
+		path := filepath.Clean(log.path) // the parts of a carved file share it
+		n.files[path] = append(n.files[path], all...)
+	}
+	for _, all := range n.files {
+		slices.SortFunc(all, func(a, b span) int { return cmp.Compare(a.first, b.first) })
+	}
+	n.First, n.Last = p.job.LogStart, n.Stable()
+	return n, nil
+}
+
+// mayEnd reports whether a hole may have had the marker of a transaction, while no file
+// shows which.
+func (p *pass) mayEnd(t isolation.Open, h hole) bool {
+	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, func(u Undecided) bool { return u.ProducerID == t.Producer && h.has(u.Hole.First) }) {
+		return true
+	}
+	// Endings know only of transactions with records, and not of batches that were cut out cleanly.
+	cut := !h.lost && p.job.Policy == evidence.PolicyDelete
+	if t.Records == 0 {
+		return cut || h.lost && !h.isTail()
+	}
+	if w := p.job.witnesses; cut && w != nil {
+		abort, listed := w.nextAbort(t.Producer, h.last)
+		return !listed || abort.FirstOffset > t.First
+	}
+	return cut
+}
+
+// resume opens the transactions whose beginning retention has removed, and returns the
+// offset at which they are open. Like a broker, it ignores a damaged snapshot.
+func (c *Consumer) resume(p *logdir.Partition) (first int64) {
+	if p == nil {
+		return 0
+	}
+	first = p.FirstBase()
+	for _, e := range logdir.Parse(snapshotFrom(p, first), statefile.ReadProducerSnapshot).Value.Entries {
+		if e.InTransaction() && e.CurrentTxnFirstOffset < first {
+			c.Begin(e.ProducerID, e.CurrentTxnFirstOffset)
+		}
+	}
+	return first
+}
