@@ -32,9 +32,6 @@ var trials = []struct {
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
-	{"metadata", func(*testing.T, *oracle.Client, string) {}, []string{"kafsck rebuild-metadata LOGDIR --out-dir OUT"}}, // TestClusterComesBack
-	{"repair", func(*testing.T, *oracle.Client, string) {}, []string{"kafsck repair "}},                                 // chaos.TestBrokersAgree
-	{"other cluster id", func(*testing.T, *oracle.Client, string) {}, []string{"don't delete the volume"}},              // incidents.TestIncidents
 	{"restored", restoredTrial, []string{
 		"if the log dir has partitions, restore meta.properties", "set metadata.log.dir to the log dir", "if you don't need them, move the directory out",
 		"to keep the records, set log.retention.ms=-1", "if the log begins at offset 0",
@@ -48,7 +45,7 @@ var trials = []struct {
 	{"twice", duplicateTrial, []string{"while the broker is stopped, move the directory with fewer records"}},
 	{"checkpoint", checkpointTrial, []string{"for log-start-offset-checkpoint: while the broker is stopped, correct"}},
 	{"checkpoints away", checkpointsAwayTrial, []string{"for recovery-point-, replication- and cleaner-offset-checkpoint"}},
-	{"fetched anew", refetchTrial, []string{"if another broker leads the partition"}},
+	{"fetched anew", refetchTrial, []string{"if another broker leads the partition", "if the disk is lost", "if the disk is new, format it"}},
 	{"controller", controllerTrial, []string{"if a majority of the controllers runs without this node"}},
 	{"go on", goOnTrial, []string{"if there is no intact copy, let the consumers continue", "let the consumers continue after"}},
 	{"owner", ownerTrial, []string{"give the files to the broker's user"}},
@@ -59,8 +56,21 @@ var trials = []struct {
 var elsewhere = []string{
 	"don't start the broker yet", "copy the file again from its source", "don't start a broker on these log dirs", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
-	"check that the right disk", "if the disk is new, format it", "mount the disk", "if the disk is lost", "attach the right volume",
-	"if the metadata log is that voter's own", "go back to the old configuration", "start the release that ran before",
+	"check that the right disk",
+}
+
+// undoing lists steps that only bring back the files and settings on which the broker ran.
+// They aren't tried, and neither is the other way for a voter, kafka-metadata-quorum.sh.
+var undoing = []string{
+	"mount the disk", "attach the right volume", "if the metadata log is that voter's own", "go back to the old configuration",
+	"start the release that ran before", "correct log.dirs", "if the quorum is static", "if the setting is missing", "if epochs are missing",
+}
+
+// triedByOthers lists steps that other tests carry out with real brokers.
+var triedByOthers = []string{
+	"kafsck rebuild-metadata LOGDIR --out-dir OUT", // TestClusterComesBack
+	"kafsck repair ",          // chaos.TestBrokersAgree
+	"don't delete the volume", // incidents.TestIncidents
 }
 
 // looks lists the commands that only read.
@@ -69,7 +79,7 @@ var looks = []string{
 	"kafsck status ", "kafsck sanity-check ", "kafsck rebuild-index DIR", "kafka-transactions.sh --bootstrap-server HOST:9092 find-hanging ",
 }
 
-// Every step that an explanation recommends is carried out here, and works.
+// Every step that an explanation recommends is carried out here and works, or is in a list above.
 func TestRecommendedStepsHelp(t *testing.T) {
 	begins := func(text string) func(string) bool {
 		return func(start string) bool { return strings.HasPrefix(text, start) }
@@ -81,7 +91,7 @@ func TestRecommendedStepsHelp(t *testing.T) {
 			if s.Command != "" {
 				text = s.Command
 			}
-			if slices.ContainsFunc(elsewhere, begins(text)) || slices.ContainsFunc(looks, begins(text)) {
+			if slices.ContainsFunc(slices.Concat(elsewhere, undoing, triedByOthers, looks), begins(text)) {
 				continue
 			}
 			tried := false

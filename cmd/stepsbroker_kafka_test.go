@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -212,7 +213,22 @@ func checkpointTrial(t *testing.T, k *oracle.Client, _ string) {
 	}
 }
 
-// A follower fetches a lost partition again from its leader.
+// replaceDisk puts an empty, formatted directory in the place of a broker's log dir.
+func replaceDisk(t *testing.T, k *oracle.Client, logDir string) {
+	t.Helper()
+	move(t, logDir, logDir+".lost")
+	carryOut(t, fmt.Appendf(nil, `cd '%[1]s.lost'
+grep ^node.id meta.properties >config
+cat >>config <<END
+process.roles=broker
+controller.listener.names=CONTROLLER
+controller.quorum.voters=99@127.0.0.1:1
+log.dirs=%[1]s
+END
+kafka-storage.sh format --ignore-formatted -c config -t "$(sed -n s/^cluster.id=//p meta.properties)"`, logDir), k.Tools())
+}
+
+// A follower fetches a lost partition again from its leader, and then a whole lost disk.
 func refetchTrial(t *testing.T, k *oracle.Client, _ string) {
 	base := t.TempDir()
 	a, b := filepath.Join(base, "a"), filepath.Join(base, "b")
@@ -224,6 +240,10 @@ func refetchTrial(t *testing.T, k *oracle.Client, _ string) {
 	log := filepath.Join("pair-0", "00000000000000000000.log")
 	change(t, filepath.Join(b, log), func(b []byte) []byte { b[len(b)/2] ^= 1; return b })
 	move(t, filepath.Join(b, "pair-0"), filepath.Join(base, "away"))
+	up.StartNode(1)
+	same(t, "records", want, up.Read("pair"))
+	up.StopNode(1)
+	replaceDisk(t, k, b)
 	up.StartNode(1)
 	same(t, "records", want, up.Read("pair"))
 	up.Stop()

@@ -237,6 +237,7 @@ func (c *checker) partition(ctx context.Context, p *logdir.Partition, member boo
 			check.replayed()
 			check.evidence()
 			check.startPastEnd()
+			check.tiered()
 		}
 		if !check.report.alarms() && !check.planAlarms() {
 			return nil

@@ -51,8 +51,10 @@ func (c *checker) around(ctx context.Context, dir *logdir.Dir) *unitResult {
 		d.report.issue(issue, dir.Running())
 	}
 	says := c.store.DirEvidence(dir)
-	d.names(c.reads, says.OnlyMetadata())
 	fit := says.Fit()
+	if !fit.NoLogDir {
+		d.names(c.reads, says.OnlyMetadata())
+	}
 	for _, f := range fit.Faults {
 		if f.Code != finding.MetaPropertiesConflict || !c.options.Apart || c.surveying {
 			d.report.add(f)

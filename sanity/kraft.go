@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -38,6 +39,27 @@ func (p *partitionCheck) metadataStart() {
 	f.Broker = "the node does not start: IllegalStateException, Inconsistent snapshot state"
 	f.Detail.LogStart = new(log.BaseOffset)
 	p.report.add(f)
+}
+
+var (
+	snapshotEnding = regexp.MustCompile(`\.checkpoint(\.part|\.deleted)?$`)
+	snapshotID     = regexp.MustCompile(`^\d{20}.\d{10}`)
+)
+
+// misnamedSnapshot reports whether a node takes a file for a snapshot, and finds no numbers
+// at their fixed positions in its name (Snapshots.parse).
+func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
+	return p.p.Dir.IsMetadata() && p.env.marker == logdir.NoMarker && snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
+}
+
+func (p *partitionCheck) snapshotNames() {
+	for _, e := range slices.Concat(p.p.Checkpoints, p.p.Leftovers, p.p.Other) {
+		if p.misnamedSnapshot(&e) {
+			f := finding.At(finding.FileName, e.Path)
+			f.Severity, f.Message, f.Broker = finding.Error, "the name of a snapshot must begin with OFFSET-EPOCH, in 20 and 10 digits", "the node does not start"
+			p.report.add(f)
+		}
+	}
 }
 
 // kraftCheckpoints checks the KRaft snapshots of the metadata log.

@@ -16,6 +16,7 @@ func (p *partitionCheck) names() {
 		fold.add(f)
 	}
 	p.directoryName()
+	p.snapshotNames()
 	for _, issue := range p.p.Issues {
 		p.report.issue(issue, p.env.live)
 	}
@@ -28,11 +29,13 @@ func (p *partitionCheck) names() {
 	}
 	for i := range p.p.Other {
 		e := &p.p.Other[i]
-		if e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment() {
+		if e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment() || p.misnamedSnapshot(e) {
 			continue
 		}
 		f := finding.At(finding.FileName, e.Path)
 		switch {
+		case !e.File.Kind.Numbered(), e.File.Kind == logdir.KindKRaftCheckpoint:
+			f.Message, f.Broker = "the file doesn't belong in this directory", "ignored"
 		case !e.File.HasOffset:
 			f.Message = "the name doesn't begin with an offset"
 			f.Broker = "the partition does not load: NumberFormatException"

@@ -150,6 +150,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	a.converted()
 	a.fate()
 	a.snapshots()
+	a.quorumState()
 	a.owner()
 	return a.Account, errors.Join(errs...)
 }

@@ -13,6 +13,8 @@ type Fit struct {
 	// Doubts hold only if a broker starts on just what is at hand: they are no faults
 	// of a partial copy, or of one disk among several.
 	Doubts []finding.Finding
+	// NoLogDir means that the configuration names the wrong directory: its content is no fault.
+	NoLogDir bool
 }
 
 // fit is a Fit under construction.
@@ -28,13 +30,20 @@ const noStart = "the broker does not start"
 // is running has passed all of it, but may still be moved to another release.
 func (d *Dir) Fit() Fit {
 	f := &fit{Dir: d}
+	if f.NoLogDir = !f.level(); f.NoLogDir {
+		return f.Fit
+	}
 	if !d.Live {
+		f.twice()
+		f.leftOut()
 		f.access()
 		f.formatted()
 		f.nodeID()
 		f.otherDisks()
 		f.clusterID()
 		f.voterID()
+		f.staticVoters()
+		f.quorumState()
 		f.missingDisk()
 		f.lostID()
 		f.wiped()

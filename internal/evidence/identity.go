@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
@@ -38,7 +37,10 @@ func (f *fit) formatted() {
 // and against the registrations (ClusterControlManager.registerBroker).
 func (f *fit) nodeID() {
 	node := f.Node()
-	if node < 0 {
+	if b := &f.Broker; node < 0 {
+		if b.Mode == ZooKeeper && b.Config != nil && b.Config.NodeID < 0 && f.first() && len(b.names()) > 0 && !slices.ContainsFunc(b.Dirs, writtenWithZooKeeper) {
+			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "takes a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
+		}
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
@@ -143,20 +145,6 @@ func shareTopic(a, b *logdir.Dir) bool {
 		}
 	}
 	return false
-}
-
-// voterID reports a controller that a dynamic quorum knows by another directory id
-// (VoterSet.isVoter).
-func (f *fit) voterID() {
-	if f.Cluster == nil || f.Meta == nil || f.Meta.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
-		return
-	}
-	voters := f.Cluster.Voters
-	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
-	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
-		f.report(len(voters) == 1, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
-			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
-	}
 }
 
 // Elsewhere returns the ids of the log dirs that the broker has registered, and that

@@ -101,11 +101,10 @@ func bootstrapsTopics(d *logdir.Dir) bool {
 // unknownRecords doubts a metadata log with types of records that its metadata.version
 // doesn't have (MetadataRecordSerde). Confluent Server has types and features of its own.
 func (f *fit) unknownRecords() {
-	path := filepath.Join(f.Path, MetadataDir)
-	for _, c := range f.setup.Clusters {
+	if c := f.ownCopy(); c != nil {
 		level, vendor := c.Features["metadata.version"], c.Features["confluent.metadata.version"]
-		if c.Path == path && f.Broker.Mode == KRaft && c.Whole && c.Skipped > 0 && vendor == 0 && level > 0 && level <= kafkaversion.Latest.MetadataLevel() {
-			f.report(false, finding.RecordUndecodable, path, noStart, "%s has %s that Apache Kafka can't read", path, text.Count(c.Skipped, "record"))
+		if c.Whole && c.Skipped > 0 && vendor == 0 && level > 0 && level <= kafkaversion.Latest.MetadataLevel() {
+			f.report(false, finding.RecordUndecodable, c.Path, noStart, "%s has %s that Apache Kafka can't read", c.Path, text.Count(c.Skipped, "record"))
 		}
 	}
 }

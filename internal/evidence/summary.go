@@ -5,20 +5,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
 // Summary is the part of an intact metadata log that decides about log dirs. It travels
 // in digests, so it has no secret, and its fields may be added to, but not changed.
 type Summary struct {
-	Epoch     int32            `json:"epoch"`
-	Offset    int64            `json:"offset"`
-	Timestamp int64            `json:"timestamp"`
-	Features  map[string]int16 `json:"features"`
-	Voters    []int32          `json:"voters"`
-	Brokers   []cluster.Broker `json:"brokers"`
-	Topics    []topicSummary   `json:"topics"`
-	Configs   []configSummary  `json:"configs"`
+	Epoch     int32                  `json:"epoch"`
+	Offset    int64                  `json:"offset"`
+	Timestamp int64                  `json:"timestamp"`
+	Features  map[string]int16       `json:"features"`
+	Voters    []int32                `json:"voters"`
+	Brokers   []cluster.Broker       `json:"brokers"`
+	Topics    []topicSummary         `json:"topics"`
+	Configs   []configSummary        `json:"configs"`
+	Quorum    *statefile.QuorumState `json:"quorum,omitempty"`
 }
 
 type topicSummary struct {
@@ -39,7 +41,7 @@ func aboutLogs(key string) bool {
 
 // Summary returns the summary of the copy.
 func (c *Cluster) Summary() *Summary {
-	s := &Summary{Epoch: c.LastEpoch, Offset: c.LastOffset, Timestamp: c.LastTimestamp, Features: c.Features, Voters: c.voterIDs()}
+	s := &Summary{Epoch: c.LastEpoch, Offset: c.LastOffset, Timestamp: c.LastTimestamp, Features: c.Features, Voters: c.voterIDs(), Quorum: c.QuorumState}
 	for _, b := range c.SortedBrokers() {
 		s.Brokers = append(s.Brokers, *b)
 		s.Brokers[len(s.Brokers)-1].Endpoints = nil
@@ -64,6 +66,7 @@ func (c *Cluster) Summary() *Summary {
 func (s *Summary) Cluster(path, clusterID string, node int32) *Cluster {
 	c := &Cluster{Whole: true, names: make(map[string]*cluster.Topic), Result: &cluster.Result{
 		Path: path, ClusterID: &clusterID, NodeID: &node, LastEpoch: s.Epoch, LastOffset: s.Offset, IntactOffset: s.Offset, LastTimestamp: s.Timestamp,
+		QuorumState: s.Quorum,
 		Image: &cluster.Image{
 			Features: s.Features, Brokers: make(map[int32]*cluster.Broker),
 			Topics: make(map[cluster.UUID]*cluster.Topic), Configs: make(map[cluster.Resource]map[string]string),

@@ -136,6 +136,7 @@ const (
 
 	LogDirUnformatted    Code = "log-dir-unformatted"
 	LogDirMissing        Code = "log-dir-missing"
+	LogDirsWrong         Code = "log-dirs-wrong"
 	NodeIDMismatch       Code = "node-id-mismatch"
 	ClusterIDMismatch    Code = "cluster-id-mismatch"
 	QuorumMismatch       Code = "quorum-mismatch"
@@ -144,6 +145,7 @@ const (
 	MetadataLogMisplaced Code = "metadata-log-misplaced"
 	RecordUndecodable    Code = "record-undecodable"
 	ReleaseMismatch      Code = "release-mismatch"
+	RemoteUnreachable    Code = "remote-unreachable"
 	StrayRecords         Code = "stray-records"
 	RetentionDue         Code = "retention-due"
 

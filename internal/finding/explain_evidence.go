@@ -114,6 +114,7 @@ var evidenceExplanations = []Explanation{
 		},
 		Logged: []Message{
 			{"AccessDeniedException", ""},
+			{"", "dub path … writable] FAILED"},
 			{"FileNotFoundException", "(Permission denied)"},
 			{"IOException", "IOException: Permission denied"},
 			{"FileSystemException", "Operation not permitted … FileSystemException"},

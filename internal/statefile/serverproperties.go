@@ -15,6 +15,8 @@ type ServerProperties struct {
 	// LogDirs are the directories in log.dirs, or the one in log.dir, as written
 	// there: relative ones start at the broker's working directory.
 	LogDirs []string
+	// Repeated are the items of log.dirs that LogDirs already has.
+	Repeated []string
 	// MetadataLogDir contains the log __cluster_metadata-0. It is metadata.log.dir,
 	// or the first of LogDirs.
 	MetadataLogDir string
@@ -44,6 +46,12 @@ func (s *ServerProperties) UsesZooKeeper() bool {
 // Migrates reports whether the node takes part in a migration from ZooKeeper to KRaft.
 func (s *ServerProperties) Migrates() bool {
 	return strings.EqualFold(s.Settings["zookeeper.metadata.migration.enable"], "true")
+}
+
+// LacksTiering reports whether this is the whole configuration of a broker without tiered storage.
+func (s *ServerProperties) LacksTiering() bool {
+	enabled := s.Settings["remote.log.storage.system.enable"]
+	return (slices.Contains(s.Roles(), "broker") || s.UsesZooKeeper()) && (enabled == "" || strings.EqualFold(enabled, "false"))
 }
 
 // Voters returns the ids in controller.quorum.voters.
@@ -93,7 +101,9 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 		return ""
 	}
 	for dir := range strings.SplitSeq(first("log.dirs", "log.dir"), ",") {
-		if dir = strings.TrimSpace(dir); dir != "" && !slices.Contains(s.LogDirs, dir) {
+		if dir = strings.TrimSpace(dir); slices.Contains(s.LogDirs, dir) {
+			s.Repeated = append(s.Repeated, dir)
+		} else if dir != "" {
 			s.LogDirs = append(s.LogDirs, dir)
 		}
 	}

@@ -142,7 +142,7 @@ func (r *Replica) found(f *finding.Finding) *Problem {
 	case f.Code == finding.RecordsMissing:
 		p.Lost = f.LastOffset >= r.Account.End
 		p.Cut = p.Lost
-	case f.Code == finding.PartitionStray:
+	case f.Code == finding.PartitionStray, f.Code == finding.RemoteUnreachable:
 		p.Lost = f.Severity == finding.Error
 	default:
 		p.Harmless = r.mends(f)
@@ -173,7 +173,7 @@ func (r *Replica) stopsAt(f *finding.Finding) bool {
 	case finding.MetadataReference:
 		return says.Broker.Role != evidence.RoleBroker
 	}
-	return f.Code == finding.RecordUndecodable && r.Name.IsMetadata()
+	return (f.Code == finding.RecordUndecodable || f.Code == finding.FileName) && r.Name.IsMetadata()
 }
 
 // usedLater reports whether a clean start comes up without writing to the file of a finding.

@@ -120,6 +120,9 @@ func (s *Report) addPartition(u *sanity.Surveyed) {
 			}
 		}
 	}
+	if !r.setAside() && s.store.Bounds(p).Tiered() {
+		s.Tiered++
+	}
 	s.duplicate(r)
 	s.expiry(r)
 	s.add(r)

@@ -63,11 +63,13 @@ type Report struct {
 	// Doubts are reasons against a start that the files at hand can't settle.
 	Doubts []finding.Finding
 	// Replicas is the number of partition directories, also of those that are lost.
-	Replicas  int
-	Checked   sanity.Summary
-	Live      bool // whether a broker is running on one of the log dirs
-	Clean     bool // whether all were stopped cleanly
-	LastWrite time.Time
+	Replicas int
+	// Unchosen counts the other partitions in their log dirs, Tiered those with remote offsets.
+	Unchosen, Tiered int
+	Checked          sanity.Summary
+	Live             bool // whether a broker is running on one of the log dirs
+	Clean            bool // whether all were stopped cleanly
+	LastWrite        time.Time
 	// LogBytes is the size of all logs, ReadBytes how much of that was read.
 	LogBytes, ReadBytes int64
 	// Unread are the errors of files that could not be read.
@@ -120,6 +122,9 @@ func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
 		return nil, err
 	}
 	for _, d := range r.Dirs {
+		if s.Filter().ChoosesPartitions() || !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d.Says.Listing }) {
+			r.Unchosen += max(0, len(d.Says.Listing.Partitions)-len(d.Replicas))
+		}
 		r.addAbsent(d)
 	}
 	if r.ReadBytes = r.LogBytes; !r.Full() {

@@ -36,6 +36,8 @@ type Object struct {
 	LogDirs    []DirObject      `json:"logDirs"`
 	Elsewhere  int              `json:"unseenLogDirs"`
 	Unseen     []int32          `json:"unseenBrokers"`
+	Unchosen   int              `json:"unseenPartitions"`
+	Tiered     int              `json:"tieredPartitions"`
 	Doubts     []Objection      `json:"doubts"`
 	Expiring   Amount           `json:"expiring"`
 	Strays     Amount           `json:"strays"`
@@ -127,7 +129,7 @@ func (s *Report) Screen(names Names, commands bool) *Screen {
 		Type: "status", Paths: len(s.Dirs), BrokerID: jsonvalue.Offset(s.BrokerID), State: s.State, Start: s.Start, Reason: orNull(names.Text(s.Reason)),
 		Partitions: s.Replicas, Count: len(s.Problems), Notes: s.Checked.Infos, BytesRead: s.ReadBytes, BytesTotal: s.LogBytes,
 		Exit: ExitFor(len(s.Unread) > 0, s.Failing()), Full: s.Full(), Live: s.Live, Clean: s.Clean, LastWrite: jsonvalue.Offset(s.LastWrite.Unix()),
-		LogDirs: []DirObject{}, Unseen: append([]int32{}, s.Unseen()...), Doubts: []Objection{},
+		LogDirs: []DirObject{}, Unseen: append([]int32{}, s.Unseen()...), Doubts: []Objection{}, Unchosen: s.Unchosen, Tiered: s.Tiered,
 	}}
 	screen.Expiring, screen.Strays = s.Cautions()
 	if commands {

@@ -1,6 +1,7 @@
 package status_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,10 +22,12 @@ import (
 )
 
 const (
-	otherID  = "ZmllbGQtY2FzZXMtaWQtMQ"
-	snapshot = "data/" + evidence.MetadataDir + "/00000000000000000000-0000000000.checkpoint"
-	firstLog = "/00000000000000000000.log"
-	stray    = "data/orders-0.0123456789abcdef0123456789abcdef-stray"
+	otherID      = "ZmllbGQtY2FzZXMtaWQtMQ"
+	snapshot     = "data/" + evidence.MetadataDir + "/00000000000000000000-0000000000.checkpoint"
+	firstLog     = "/00000000000000000000.log"
+	quorumState  = "/" + evidence.MetadataDir + "/quorum-state"
+	tieredEpochs = "d1/coldtx-0/leader-epoch-checkpoint"
+	stray        = "data/orders-0.0123456789abcdef0123456789abcdef-stray"
 
 	combined   = "process.roles=broker,controller node.id=1 controller.quorum.voters=1@h:1 "
 	brokerOnly = "process.roles=broker node.id=1 controller.quorum.voters=9@h:1 "
@@ -125,6 +128,23 @@ func (s *scene) ofZooKeeper() {
 	s.withoutMetadata()
 }
 
+func (s *scene) tiered() { s.captured("tiered", "a", "d1") }
+
+// voters configures a node that was the only voter.
+func (s *scene) voters(list string) {
+	s.write("data"+quorumState, `{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}`)
+	s.config(combined+"controller.quorum.voters="+list, "data")
+}
+
+// forgetful has three controllers. Only the second and the third remember the leader.
+func (s *scene) forgetful(leader int, paths ...string) {
+	s.captured("kraft", "a/clean", paths...)
+	s.remove("n1" + quorumState)
+	for _, node := range []string{"n2", "n3"} {
+		s.write(node+quorumState, fmt.Sprintf(`{"leaderId":%d,"leaderEpoch":99,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`, leader))
+	}
+}
+
 func (s *scene) tornTail() {
 	const log = "data/orders-0/00000000000000000002.log"
 	s.write(log, s.read(log)+string(batchtest.OneRecord(4)[:65]))
@@ -197,6 +217,49 @@ var starts = []struct {
 		s.config(combined, "d1", "d2")
 	}},
 	{"disk left out", status.No, finding.LogDirMissing, func(s *scene) { s.captured("jbod", "a/moving-deleted-stopped"); s.config(combined, "d1") }},
+
+	{"log.dirs too high", status.No, finding.LogDirsWrong, func(s *scene) { s.config(combined, ".") }},
+	{"log.dirs too high without a path", status.No, finding.LogDirsWrong, func(s *scene) { s.ofZooKeeper(); s.paths = nil; s.config(zooKeeper, ".") }},
+	{"log.dirs too low", status.No, finding.LogDirsWrong, func(s *scene) { s.config(combined, "data/orders-0") }},
+	{"log dir in two spellings", status.No, finding.LogDirsWrong, func(s *scene) { s.config(combined+"metadata.log.dir="+filepath.ToSlash(s.at("data"))+"/", "data") }},
+	{"log dir repeated", status.Yes, "", func(s *scene) { s.config(combined, "data", "data") }},
+	{"log dir repeated in 3.9", status.No, finding.LogDirsWrong, func(s *scene) { s.ofZooKeeper(); s.config(zooKeeper, "data", "data") }},
+	{"ZooKeeper with a disk left out", status.No, finding.LogDirsWrong, func(s *scene) { s.ofZooKeeper(); s.newDisk(); s.config(zooKeeper, "new") }},
+	{"ZooKeeper beside its backup", status.Yes, "", func(s *scene) {
+		s.ofZooKeeper()
+		s.must(os.CopyFS(s.at("new"), os.DirFS(s.at("data"))))
+		s.config(zooKeeper, "new")
+	}},
+	{"ZooKeeper with a generated id", status.Yes, "", func(s *scene) { s.ofZooKeeper(); s.config(zooKeeper+"broker.id=-1", "data") }},
+	{"ZooKeeper without any id", status.No, finding.NodeIDMismatch, func(s *scene) {
+		s.ofZooKeeper()
+		s.remove("data/meta.properties")
+		s.config(zooKeeper+"broker.id=-1", "data")
+	}},
+
+	{"tiered", status.Yes, "", func(s *scene) { s.tiered(); s.config(combined+"remote.log.storage.system.enable=true", "d1") }},
+	{"tiering off", status.No, finding.RemoteUnreachable, func(s *scene) { s.tiered(); s.config(combined, "d1") }},
+	{"tiered without epochs", status.No, finding.RemoteUnreachable, func(s *scene) { s.tiered(); s.remove(tieredEpochs) }},
+	{"tiered with empty epochs", status.No, finding.RemoteUnreachable, func(s *scene) { s.tiered(); s.write(tieredEpochs, "") }},
+	{"tiered with late epochs", status.No, finding.RemoteUnreachable, func(s *scene) { s.tiered(); s.write(tieredEpochs, "0\n1\n0 100\n") }},
+
+	{"one voter more", status.Yes, "", func(s *scene) { s.voters("1@h:1,2@h:2") }},
+	{"one voter more in 3.7", status.No, finding.QuorumMismatch, func(s *scene) {
+		s.voters("1@h:1,2@h:2")
+		s.metadata(19, ordersOn(1)...)
+		s.Version = kafkaversion.Version{3, 7}
+	}},
+	{"two voters more", status.Later, finding.QuorumMismatch, func(s *scene) { s.voters("1@h:1,2@h:2,3@h:3") }},
+	{"static quorum without voters", status.No, finding.QuorumMismatch, func(s *scene) {
+		s.captured("deleterecords", "a/stopped")
+		s.config(combined+"controller.quorum.voters= controller.quorum.bootstrap.servers=h:1", "d1")
+	}},
+	{"leader without quorum-state", status.No, finding.QuorumStateMalformed, func(s *scene) { s.forgetful(1, "n1", "n2", "n3") }},
+	{"follower without quorum-state", status.Yes, "", func(s *scene) { s.forgetful(2, "n1", "n2", "n3") }},
+	{"one of three without quorum-state", status.Later, finding.QuorumStateMalformed, func(s *scene) { s.forgetful(1, "n1") }},
+	{"misnamed snapshot", status.No, finding.FileName, func(s *scene) { s.write("data/"+evidence.MetadataDir+"/bootstrap.checkpoint", s.read(snapshot)) }},
+	{"misnamed part of a snapshot", status.No, finding.FileName, func(s *scene) { s.write("data/"+evidence.MetadataDir+"/5-1.checkpoint.part", "") }},
+	{"snapshot in a topic", status.Yes, "", func(s *scene) { s.write("data/orders-0/backup.checkpoint", "") }},
 
 	{"only controller without metadata", status.No, finding.MetadataLogMissing, func(s *scene) { s.withoutMetadata(); s.config(combined, "data") }},
 	{"broker without metadata", status.Yes, "", func(s *scene) { s.withoutMetadata(); s.config(brokerOnly, "data") }},

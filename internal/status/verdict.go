@@ -102,7 +102,7 @@ func (p *Problem) hold() hold {
 	}
 	about, _ := finding.Explain(p.Code)
 	switch {
-	case p.ofBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.OwnerMismatch && p.Stops:
+	case p.ofBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable, p.Code == finding.OwnerMismatch && p.Stops:
 		return hold{No, p.Finding.Message}
 	case p.Code == finding.OwnerMismatch:
 		return hold{Later, p.Finding.Message}

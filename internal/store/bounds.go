@@ -13,8 +13,8 @@ type Bounds struct {
 	LogStart, LocalStart int64
 }
 
-// Remote reports whether an offset from first to last is only in remote storage. Such
-// offsets are not lost; kafsck can't see whether the bucket really has them.
+// Remote reports whether an offset from first to last is only in remote storage. kafsck
+// can't see whether it was uploaded, or whether the bucket still has it.
 func (b Bounds) Remote(first, last int64) bool {
 	return max(first, b.LogStart) <= min(last, b.LocalStart-1)
 }
@@ -24,7 +24,7 @@ func (b Bounds) Tiered() bool { return b.LogStart < b.LocalStart }
 
 // RemoteNote names the remote offsets of a partition that is Tiered.
 func (b Bounds) RemoteNote() string {
-	return fmt.Sprintf("offsets %d to %d are in remote storage (tiered topic), not on this disk", b.LogStart, b.LocalStart-1)
+	return fmt.Sprintf("offsets %d to %d are in remote storage if they were uploaded (tiered topic), not on this disk", b.LogStart, b.LocalStart-1)
 }
 
 // Bounds returns where a partition begins. A broker raises the checkpointed log start

@@ -8,6 +8,23 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// among reports whether one of the paths leads to the same place as path.
+func among(paths []string, path string) bool {
+	return slices.ContainsFunc(paths, func(other string) bool { return other == path || logdir.Same(other, path) })
+}
+
+// target opens a path. A broker takes a configured one for a log dir, even if it is a
+// partition or has log dirs below it.
+func (s *Store) target(path string, configured bool) (*logdir.Target, error) {
+	t, err := s.fs.Open(path)
+	if configured {
+		if _, below, _ := s.find(path, false); below || err == nil && t.Partition != nil {
+			return &logdir.Target{Path: path, Dir: s.fs.Dir(path)}, nil
+		}
+	}
+	return t, err
+}
+
 // addBlankDisks makes log dirs of the paths that could not be opened because nothing is
 // there: those of the configuration, and empty directories beside other log dirs. If none
 // of the configuration's exists but the user named others, its disks are mounted elsewhere.
@@ -21,7 +38,7 @@ func (s *Store) addBlankDisks() {
 			return false
 		}
 		d := s.fs.Dir(failed.Path)
-		configured := s.properties != nil && (slices.Contains(s.properties.Dirs(), d.Path) || s.configured(d))
+		configured := s.properties != nil && s.configured(d)
 		switch {
 		case configured && elsewhere && !slices.Contains(s.named, d.Path):
 			return true

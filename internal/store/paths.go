@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -38,10 +37,11 @@ func (s *Store) open(paths []string) error {
 	if err := s.readProperties(); err != nil {
 		return err
 	}
+	var configured []string
 	if s.properties != nil && (s.options.ConfigDirs || len(paths) == 0) {
 		for _, dir := range s.properties.Dirs() {
 			if filepath.IsAbs(dir) {
-				paths = append(slices.Clip(paths), dir)
+				configured = append(configured, dir)
 			} else if len(s.named) == 0 && len(dir) > 1 && dir[1] == ':' {
 				return fmt.Errorf("%s: the log dir %q is on a drive of Windows: give its place here as a PATH", s.options.Config, dir)
 			} else if len(s.named) == 0 {
@@ -62,8 +62,13 @@ func (s *Store) open(paths []string) error {
 	if !s.options.Repeats {
 		all = s.fs.Distinct(all)
 	}
+	for _, dir := range configured {
+		if !among(all, dir) {
+			all = append(all, dir)
+		}
+	}
 	for _, path := range all {
-		if t, err := s.fs.Open(path); err != nil {
+		if t, err := s.target(path, among(configured, path)); err != nil {
 			s.failed = append(s.failed, &PathError{path, err})
 		} else {
 			s.targets = append(s.targets, t)

@@ -120,6 +120,4 @@ func (s *Store) compare(d *logdir.Dir) fit {
 }
 
 // configured reports whether the properties name the log dir.
-func (s *Store) configured(d *logdir.Dir) bool {
-	return slices.ContainsFunc(s.properties.Dirs(), func(path string) bool { return path == d.Path || logdir.Same(path, d.Path) })
-}
+func (s *Store) configured(d *logdir.Dir) bool { return among(s.properties.Dirs(), d.Path) }

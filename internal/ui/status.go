@@ -131,7 +131,7 @@ func (v statusView) state() string {
 		word = "DAMAGED"
 	case v.Count > 0 || len(v.Doubts) > 0 || v.Strays.Partitions > 0:
 		word = "no damage in what was read"
-	case v.State == status.Sound:
+	case v.State == status.Sound && v.Unchosen == 0:
 		word = "healthy"
 	}
 	switch {
@@ -148,6 +148,8 @@ func (v statusView) state() string {
 func (v statusView) start() []string {
 	const label = "  start?  "
 	switch reason := *cmp.Or(v.Reason, new("")); {
+	case v.Start == status.Yes && v.Unchosen > 0:
+		return v.verdict(bold, label, "yes, for what you chose; not checked: "+text.Count(v.Unchosen, "other partition"))
 	case v.Start == status.Yes:
 		return v.verdict(green, label, "yes")
 	case reason == status.Running:
@@ -229,6 +231,9 @@ func (v statusView) remarks() (lines []string) {
 	}
 	if a := v.Strays; a.Partitions > 0 {
 		add("not served: %s in -stray directories; kafsck salvage saves them", text.Count(a.Records, "record"))
+	}
+	if v.Tiered > 0 {
+		add("not seen: the remote offsets of %s", text.Count(v.Tiered, "tiered partition"))
 	}
 	var unseen []string
 	for _, node := range v.Unseen {

@@ -6,11 +6,17 @@ import (
 	"context"
 	"errors"
 	"io"
+	"regexp"
+	"slices"
 	"strings"
+	"time"
 )
 
 // mostText limits a line and an entry. What follows is skipped.
 const mostText = 256 << 10
+
+// longestPrefix limits what precedes the level in a line.
+const longestPrefix = 250
 
 // level is how seriously the broker took an entry.
 type level uint8
@@ -42,7 +48,7 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 		raw, err := in.ReadSlice('\n')
 		if !skip && len(raw) > 0 {
 			lines++
-			for line := range bytes.Lines(unwrap(raw)) {
+			for line := range bytes.Lines(unjoin(unwrap(raw))) {
 				if has(line, "’") { // chats and tickets curl apostrophes
 					line = bytes.ReplaceAll(line, []byte("’"), []byte("'"))
 				}
@@ -66,6 +72,34 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 	return lines, ctx.Err()
 }
 
+var joined = regexp.MustCompile(` (\[20[-\d]+ [\d:,.]+\] [A-Z]{4,5} )`)
+
+// unjoin separates the entries of a paste that has lost its line breaks.
+func unjoin(line []byte) []byte {
+	if bytes.Count(line, []byte("[20")) < 2 {
+		return line
+	}
+	return joined.ReplaceAll(line, []byte("\n$1"))
+}
+
+// fatal reports whether the entry ends the broker or one of its log dirs.
+func (e *entry) fatal() bool {
+	header, _, _ := bytes.Cut(e.text, []byte("\n"))
+	return e.level == levelError && slices.ContainsFunc(fatalWords, func(word string) bool { return has(header, word) })
+}
+
+var fatalWords = []string{"FATAL", "Fatal error", "fatal exception", "fatal fault", "Shutdown broker", "LogDirFailureChannel", " in dir ", `thread "main"`}
+
+var timestamp = regexp.MustCompile(`(20\d\d-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)`)
+
+// time returns when the entry was logged, zero if it doesn't say.
+func (e *entry) time() (t time.Time) {
+	if m := timestamp.FindSubmatch(e.text[:min(len(e.text), longestPrefix)]); m != nil {
+		t, _ = time.Parse(time.DateTime, string(m[1])+" "+string(m[2]))
+	}
+	return t
+}
+
 // continuesWith reports whether a line without a level belongs to the entry.
 func (e *entry) continuesWith(line []byte) bool {
 	switch {
@@ -80,7 +114,6 @@ func (e *entry) continuesWith(line []byte) bool {
 
 // levelOf finds the level of a line after any prefix, and returns what follows it.
 func levelOf(line []byte) (l level, rest []byte) {
-	const longestPrefix = 250
 	for i := 0; i < min(len(line), longestPrefix); i++ {
 		from := i
 		for i < len(line) && ('A' <= line[i] && line[i] <= 'Z' || line[i] == '_') {

@@ -48,6 +48,9 @@ func match(e *entry) (found *Reason, shown []byte) {
 			found, shown = r, line
 		}
 	}
+	if found != nil && found.Kind == OnDisk && found.next == nil && outsideFile.Match(shown) {
+		found = &outside
+	}
 	return found, shown
 }
 

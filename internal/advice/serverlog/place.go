@@ -23,6 +23,9 @@ const (
 	plainPath   = root + `[/\\][^\s:,()\[\]'"\x60]*[\w-]`
 )
 
+// outsideFile is a logger's file, a key or a configuration. The name of a segment begins with a digit.
+var outsideFile = regexp.MustCompile(`Exception: \S*[/\\][A-Za-z][\w.-]*\.(?:log|out|jks|p12|pem|key|crt|keytab|conf|jar|ya?ml)(?:[\s:]|$)`)
+
 // places are tried in this order.
 var places = sync.OnceValue(func() (all []*regexp.Regexp) {
 	inLogDir := pathStart + `(?P<file>(?P<dir>` + root + directories + `)`
@@ -31,7 +34,7 @@ var places = sync.OnceValue(func() (all []*regexp.Regexp) {
 		inLogDir + `[/\\](?:[a-z-]+-offset-checkpoint|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(?:\.tmp)?)`,
 		`Found directory (?P<file>(?P<dir>` + root + directories + `)[/\\][^/\\,]+), `,
 		`(?:Log\(dir=|Log in |data directory \x60|Exception: )(?P<dir>` + root + directories + `)` + partition + `(?:[\s,\x60]|$)`,
-		`(?:\bdir[= ]|directory |dirs in |\.lock in |found in )(?P<dir>` + plainPath + `)`,
+		`(?:\bdir[= ]|directory |dirs in |\.lock in |found in |dub path )(?P<dir>` + plainPath + `)`,
 		`(?:[pP]artition[= ]|\b(?:for|from|of|to|log) )(?P<partition>` + partitionName + `)(?:[\s,:\])]|\.\s|$)`,
 		`Exception: (?P<file>` + plainPath + `)`,
 	} {

@@ -11,6 +11,13 @@ var unknown = Reason{
 	Why:   "It may or may not be about the broker's files.",
 }
 
+// outside replaces a reason on the disk if the message is about an outsideFile.
+var outside = Reason{
+	Kind:  Elsewhere,
+	Title: "the broker can't use a file outside of its log dirs",
+	Why:   "Check that the file or its directory exists, and that the broker's user may use it.",
+}
+
 // otherReasons have no finding code. The messages of all others are in the rows of their codes.
 var otherReasons = []Reason{
 	{
@@ -47,6 +54,7 @@ var otherReasons = []Reason{
 		Why:   "Another program deletes files while the broker runs, such as a cleaner of /tmp or a rotation of *.log, or a disk was unmounted.",
 		logged: []finding.Message{
 			{Exception: "NoSuchFileException", Text: "NoSuchFileException … in dir"},
+			{Exception: "NoSuchFileException", Text: "NoSuchFileException: / … /0000"},
 			{Exception: "FileNotFoundException", Text: "(No such file or directory) … Error while"},
 		},
 	},
@@ -80,10 +88,13 @@ var otherReasons = []Reason{
 		logged: []finding.Message{{Text: "Failed to acquire lock on file .lock"}},
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "another program has a file open",
-		Why:    "Windows can't rename or delete a file that is open or mapped, and Kafka does both.",
-		logged: []finding.Message{{Exception: "FileSystemException", Text: "being used by another process"}},
+		Kind:  Elsewhere,
+		Title: "another program has a file open",
+		Why:   "Windows can't rename or delete a file that is open or mapped, and Kafka does both.",
+		logged: []finding.Message{
+			{Exception: "FileSystemException", Text: "being used by another process"},
+			{Text: `AccessDeniedException … :\ …  -> `},
+		},
 	},
 	{
 		Kind:   Elsewhere,
@@ -157,6 +168,12 @@ var otherReasons = []Reason{
 			{Text: "Error while creating ephemeral at /brokers/ids"},
 			{Exception: "DuplicateBrokerRegistrationException"},
 		},
+	},
+	{
+		Kind:   Elsewhere,
+		Title:  "the partition's leader has a corrupt batch",
+		Why:    "This broker only fetches it. Run kafsck status --full on the broker that the log names as leaderId.",
+		logged: []finding.Message{{Text: "CorruptRecordException … ReplicaFetcher … Error for partition"}},
 	},
 	{
 		Kind:   Elsewhere,

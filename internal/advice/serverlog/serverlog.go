@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -55,6 +56,9 @@ type Cause struct {
 	Restarted bool
 	run       int
 	level     level
+	last      time.Time // of its newest entry
+	fatal     bool      // it ended a running broker or a log dir
+	survived  bool      // the broker ran on, and something else ended it
 }
 
 // Diagnosis is what a log says.
@@ -76,8 +80,9 @@ func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 // history holds one cause for each reason seen so far.
 type history struct {
 	causes  []*Cause
-	run     int // counts the starts
-	started int // the newest run that came up
+	run     int  // counts the starts
+	started int  // the newest run that came up
+	up      bool // the current run is known to have come up
 }
 
 func (h *history) add(e *entry) {
@@ -87,10 +92,10 @@ func (h *history) add(e *entry) {
 	case e.level == levelError, e.level == levelNone && has(e.text, "Exception"):
 		reason, shown = &unknown, rootLine(e.text)
 	case has(e.text, "kafka:type=kafka.Log4jController"), has(e.text, "Registered signal handlers"):
-		h.run++
+		h.run, h.up = h.run+1, false
 		return
 	case has(e.text, "Kafka Server started"), has(e.text, "[KafkaServer id=") && has(e.text, "] started"):
-		h.started = h.run
+		h.started, h.up = h.run, true
 		return
 	default:
 		return
@@ -100,23 +105,36 @@ func (h *history) add(e *entry) {
 		i, h.causes = len(h.causes), append(h.causes, &Cause{run: -1})
 	}
 	c, l := h.causes[i], cmp.Or(e.level, levelError)
-	if has(e.text, "rebuilding index") {
+	if has(e.text, "rebuilding index") || reason == &outside && has(shown, ".log") {
 		l = levelWarning // logged as an error, but the broker goes on
 	}
 	if c.run != h.run {
 		*c = Cause{Reason: reason, run: h.run}
 	}
-	if c.Count++; l > c.level {
+	fatal, now := e.fatal(), e.time()
+	if fatal {
+		for _, o := range h.causes {
+			o.survived = o.survived || o.run == h.run && !o.last.IsZero() && now.Sub(o.last) > longestDying
+		}
+	}
+	// The last words of a failed start say less than its first error.
+	ends := fatal && (h.up || has(e.text, " in dir "))
+	// Unknown messages share one cause, and need not be related.
+	if c.Count++; l > c.level || fatal && c.survived || ends && reason == &unknown && !c.fatal {
 		c.level, c.Line, c.Message, c.Place = l, e.line, quote(shown), Place{}
 		c.complete(shown)
 		c.complete(e.text)
 	}
+	c.last, c.fatal, c.survived = now, ends || c.fatal && !c.survived, false
 }
+
+// longestDying is how long before a fatal error its cause may be logged.
+const longestDying = 10 * time.Minute
 
 // ranked puts first what failed most recently, and within one run what failed first.
 func (h *history) ranked() []*Cause {
-	slices.SortFunc(h.causes, func(a, b *Cause) int {
-		if max(a.rank(), b.rank()) <= rankUnknown && a.run != b.run {
+	slices.SortStableFunc(h.causes, func(a, b *Cause) int {
+		if max(a.rank(), b.rank()) <= rankSurvived && a.run != b.run {
 			return b.run - a.run
 		}
 		return cmp.Or(a.rank()-b.rank(), cmp.Compare(a.Line, b.Line))
@@ -135,8 +153,10 @@ func (h *history) ranked() []*Cause {
 
 // An unknown error ranks before a known warning: the warning didn't stop the broker.
 const (
-	rankError = iota
+	rankFatal = iota
+	rankError
 	rankUnknown
+	rankSurvived
 	rankWarning
 	rankEcho
 	rankRoutine
@@ -148,10 +168,14 @@ func (c *Cause) rank() int {
 		return rankRoutine
 	case c.Kind == Echo:
 		return rankEcho
+	case c.survived && c.level == levelError:
+		return rankSurvived
 	case c.Kind == Unknown:
 		return rankUnknown
 	case c.level < levelError:
 		return rankWarning
+	case c.fatal:
+		return rankFatal
 	}
 	return rankError
 }

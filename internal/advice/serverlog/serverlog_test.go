@@ -75,6 +75,17 @@ func TestNoMessageHidesAnother(t *testing.T) {
 	}
 }
 
+func TestNoSurvivedErrorHidesTheFatalOne(t *testing.T) {
+	for _, p := range patterns() {
+		for _, fatal := range []string{"No space left on device", "com.example.OddException"} {
+			log := fmt.Sprintf("[2024-05-02 10:00:00,000] ERROR %s\n[2024-05-09 10:00:00,000] ERROR Encountered fatal fault: %s\n", p.parts, fatal)
+			if got := diagnose(t, log); got.Line != 2 {
+				t.Errorf("%s: %s", log, got.Title)
+			}
+		}
+	}
+}
+
 func TestCandidates(t *testing.T) {
 	for _, name := range []string{"InconsistentClusterIdException", "kafka.common.InconsistentClusterIdException:", "INCONSISTENT_CLUSTER_ID"} {
 		if got := Candidates(name); len(got) != 1 || got[0].Code != "cluster-id-mismatch" {

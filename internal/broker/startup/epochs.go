@@ -23,15 +23,16 @@ func (l *load) readEpochs() error {
 		l.dir.create(epochsName, 0)
 		return nil
 	}
-	read, err := parse(l, f, statefile.ReadLeaderEpochs)
-	if errors.Is(err, statefile.ErrNegativeEpoch) && l.options.Version.Before(2, 7) {
-		err = nil
+	read := l.view.Epochs()
+	if errors.Is(read.Err, statefile.ErrNegativeEpoch) && l.options.Version.Before(2, 7) {
+		read.Value, _ = parse(l, f, statefile.ReadLeaderEpochs) // these releases use the entries
+		read.Err = nil
 	}
-	if err := l.asStorage(l.numbers(thrownBy(err, l.dir.abs(f.name)), f.name), l.dir.abs(f.name)); err != nil {
+	if err := l.asStorage(l.numbers(thrownBy(read.Err, l.dir.abs(f.name)), f.name), l.dir.abs(f.name)); err != nil {
 		return l.at(err, f.name, -1)
 	}
-	l.epochs = leaderepoch.NewCache(read.Entries)
-	l.plan.EpochsBefore = len(read.Entries)
+	l.epochs = leaderepoch.NewCache(read.Value.Entries)
+	l.plan.EpochsBefore = len(read.Value.Entries)
 	return nil
 }
 

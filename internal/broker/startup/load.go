@@ -162,8 +162,8 @@ func (l *load) readTopicID() error {
 	if f == nil || l.options.Version.Before(2, 8) {
 		return nil
 	}
-	m, err := parse(l, f, statefile.ReadPartitionMetadata)
-	path := l.dir.abs(f.name)
+	read := l.view.PartitionMetadata()
+	m, err, path := read.Value, read.Err, l.dir.abs(f.name)
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
 	}

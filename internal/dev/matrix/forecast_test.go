@@ -67,10 +67,10 @@ func answers(c cell, o outcome) []string {
 }
 
 // harmsUnseen reports whether a fault can do harm that the clients of the matrix don't meet:
-// they look up no offset or time, retry no batch, roll no segment, read aborted records
+// they look up no offset or time, roll no segment, read aborted records
 // too, have no transaction open, and need no metadata newer than the snapshot.
 func (c cell) harmsUnseen() bool {
-	return slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(c.file)) ||
+	return slices.Contains([]string{".index", ".timeindex", ".txnindex"}, path.Ext(c.file)) ||
 		c.file == "__transaction_state-0/LAST.log" || c.file == "__cluster_metadata-0/LAST.log" ||
 		c.file == "orders-0" && c.fault == "foreign"
 }
@@ -110,7 +110,11 @@ func TestStatusAgreesWithTheBrokers(t *testing.T) {
 			b.eachCell(t, func(t *testing.T, c cell, o outcome) {
 				home := b.prepare(t, c)
 				for _, depth := range []string{"--quick", "--full"} {
-					if f := b.forecast(t, home, depth); !slices.Contains(answers(c, o), f.start) || o.start != "runs" && f.exit == 0 {
+					f := b.forecast(t, home, depth)
+					if o == intact && f.start != "yes" {
+						t.Logf("cautious: %s %s %s: %v", b.name, c, depth, f)
+					}
+					if !slices.Contains(answers(c, o), f.start) || o.start != "runs" && f.exit == 0 {
 						t.Errorf("status %s says %v, but the broker %s", depth, f, o)
 					}
 				}

@@ -16,6 +16,7 @@ var tools = map[string]string{
 	"kafka-delete-records.sh":   "org.apache.kafka.tools.DeleteRecordsCommand",
 	"kafka-features.sh":         "org.apache.kafka.tools.FeatureCommand",
 	"kafka-server-start.sh":     "kafka.Kafka",
+	"kafka-storage.sh":          "kafka.tools.StorageTool",
 	"kafka-topics.sh":           "org.apache.kafka.tools.TopicCommand",
 	"kafka-transactions.sh":     "org.apache.kafka.tools.TransactionsCommand",
 }

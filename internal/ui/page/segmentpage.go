@@ -167,7 +167,7 @@ func resultLines(r *lookup.Result) (lines []string) {
 
 var absences = map[lookup.Absence]string{
 	lookup.BeforeStart:  "Nothing is there: the offset is below the log start offset.",
-	lookup.Remote:       "Nothing is here: the offset is in remote storage.",
+	lookup.Remote:       "Nothing is here: the offset is in remote storage if it was uploaded.",
 	lookup.AtEnd:        "Nothing is there yet: it is the log end offset, which the next record will get.",
 	lookup.PastEnd:      "Nothing is there: the offset is above the log end offset.",
 	lookup.NothingLeft:  "Nothing is there: all records from it to the log end are gone.",

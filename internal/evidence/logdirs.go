@@ -1,0 +1,63 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// level reports a path in log.dirs that is above or below the log dir. It returns false
+// if it does.
+func (f *fit) level() bool {
+	d := f.Listing
+	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
+		return true
+	}
+	near, _ := d.FS().Find(d.Path) // too many directories are a fault of their own
+	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.File.HasOffset }) {
+		near = []string{logdir.Parent(d.Path)}
+	}
+	for _, path := range near {
+		if o := d.FS().Dir(path); o.Meta().OK() && !f.setup.names(o) {
+			f.report(true, finding.LogDirsWrong, f.Path, "the broker finds none of its partitions", "the configuration names %s, but the log dir is %s", f.Path, path)
+			return false
+		}
+	}
+	return true
+}
+
+// twice reports a directory that the configuration has under two names, even if they differ
+// only by a slash (MetaPropertiesEnsemble.verify, LogManager.createAndValidateLogDirs).
+func (f *fit) twice() {
+	b := &f.Broker
+	if !b.Configured {
+		return
+	}
+	names := b.Config.Dirs()
+	if b.Mode != KRaft {
+		names = b.Config.LogDirs
+	}
+	if b.Release.Before(4, 2) && !f.OnlyMetadata() { // later ones drop a repeated item (KIP-1161)
+		names = slices.Concat(names, b.Config.Repeated)
+	}
+	if names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) }); len(names) > 1 {
+		f.report(true, finding.LogDirsWrong, f.Path, noStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
+	}
+}
+
+// leftOut reports a disk at hand that log.dirs lacks, where missingDisk has no ids to go
+// by. A copy of a disk shares partitions with it.
+func (f *fit) leftOut() {
+	i := slices.IndexFunc(f.Broker.Dirs, f.setup.names)
+	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Cluster != nil && f.Cluster.ownerOf(f.Listing.Meta().Value.DirectoryID) >= 0 {
+		return
+	}
+	configured := f.setup.brokerOf(f.Broker.Dirs[i])
+	if !slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
+	}) {
+		f.report(true, finding.LogDirsWrong, f.Path, "creates these partitions again, empty", "log.dirs lacks %s, with %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
+	}
+}

@@ -1,0 +1,95 @@
+package evidence
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+// ownCopy returns the metadata log in this log dir, nil if there is none in use.
+func (d *Dir) ownCopy() *Cluster {
+	for _, c := range d.setup.Clusters {
+		if c.Path == filepath.Join(d.Path, MetadataDir) && d.Broker.Mode == KRaft {
+			return c
+		}
+	}
+	return nil
+}
+
+// staticVoters holds controller.quorum.voters against the voters of the last run. Only
+// releases up to 3.7 compare them (QuorumState.initialize).
+func (f *fit) staticVoters() {
+	b, own := &f.Broker, f.ownCopy()
+	if own == nil || b.Config == nil || len(own.Voters) > 0 || own.QuorumState == nil || own.QuorumState.DataVersion > 0 {
+		return
+	}
+	before, now := own.voterIDs(), b.Config.Voters()
+	changed := slices.DeleteFunc(slices.Concat(before, now), func(id int32) bool { return slices.Contains(before, id) && slices.Contains(now, id) })
+	const differ = "controller.quorum.voters has the nodes %v, but quorum-state has %v"
+	switch settings := b.Config.Settings; {
+	case b.Role == RoleController && own.LastEpoch > 0 && settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != "":
+		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
+	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0:
+	case len(changed) > 0 && b.Release.Before(3, 8):
+		f.report(true, finding.QuorumMismatch, f.Path, noStart, differ, now, before)
+	case len(changed) > 1 && b.Role == RoleController: // after one change, an old and a new majority still overlap
+		f.report(false, finding.QuorumMismatch, f.Path, "nodes without the newest metadata may elect a leader", differ, now, before)
+	}
+}
+
+// forgottenLead is about a controller that has lost quorum-state. It ends when a voter tells it
+// that it is the leader (KafkaRaftClient.maybeTransition). witness is such a voter, or −1;
+// unseen means that there are voters whose files aren't at hand.
+func (d *Dir) forgottenLead() (witness int32, unseen bool) {
+	own := d.ownCopy()
+	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
+		return -1, false
+	}
+	for _, id := range d.Broker.Voters {
+		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == id && c.isAbout(d.Path, d.Meta) })
+		if i < 0 {
+			unseen = unseen || id != d.Node()
+		} else if q := d.setup.Clusters[i].QuorumState; q != nil && id != d.Node() && q.LeaderID == d.Node() && q.LeaderEpoch >= d.Cluster.LastEpoch {
+			return id, false
+		}
+	}
+	return -1, unseen
+}
+
+const endsAsLeader = "the node ends when another voter names it as the leader"
+
+func (f *fit) quorumState() {
+	if _, unseen := f.forgottenLead(); unseen && len(f.ownCopy().Damage) == 0 {
+		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state: start it after the others have elected a leader", f.Node())
+	}
+}
+
+func (a *account) quorumState() {
+	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
+		return
+	}
+	if witness, _ := a.dir.forgottenLead(); witness >= 0 {
+		f := finding.At(finding.QuorumStateMalformed, filepath.Join(a.p.Path, logdir.KindQuorumState.String()))
+		f.Message, f.Broker = fmt.Sprintf("the file is missing, and node %d remembers this node as the leader", witness), endsAsLeader
+		a.Findings = append(a.Findings, f)
+	}
+}
+
+// voterID reports a controller that a dynamic quorum knows by another directory id
+// (VoterSet.isVoter).
+func (f *fit) voterID() {
+	if f.Cluster == nil || f.Meta == nil || f.Meta.DirectoryID == nil || !f.Listing.Has(logdir.MetadataTopic, 0) {
+		return
+	}
+	voters := f.Cluster.Voters
+	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
+	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
+		f.report(len(voters) == 1, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
+			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
+	}
+}

@@ -1,0 +1,42 @@
+package sanity
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// tiered reports what cuts a broker off from the remote offsets of a partition.
+func (p *partitionCheck) tiered() {
+	if p.env.live || p.env.marker != logdir.NoMarker || p.account.Fate != evidence.Stays {
+		return
+	}
+	s := p.c.store
+	bounds, config, epochs := s.Bounds(p.p), s.Evidence(p.p).Broker.Config, p.p.Epochs()
+	f := finding.At(finding.RemoteUnreachable, p.p.Path)
+	if bounds.Tiered() {
+		f.Offset, f.LastOffset = bounds.LogStart, bounds.LocalStart-1
+	}
+	// Only a clean stop leaves a log start that is as new as the epochs.
+	_, listed := p.p.Checkpointed(logdir.KindLogStarts)
+	switch entries := epochs.Value.Entries; {
+	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):
+		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
+		f.Broker = "moves the log start past the remote offsets"
+	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent():
+		return
+	case len(entries) == 0, listed && p.env.closedCleanly && entries[0].StartOffset > bounds.LogStart:
+		if len(entries) > 0 {
+			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
+		}
+		f.File = filepath.Join(p.p.Path, logdir.KindLeaderEpochCheckpoint.String())
+		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d", p.p.Dir, f.Offset, f.LastOffset)
+		f.Broker = "as the leader it can't find their segments, and deletes those of earlier epochs"
+	default:
+		return
+	}
+	p.report.add(f)
+}
