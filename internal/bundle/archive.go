@@ -10,6 +10,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/golang/snappy"
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/kafsck/kafsck/internal/place"
@@ -19,15 +20,12 @@ import (
 // compressed stream.
 type spool struct {
 	file    *place.File
-	zip     *gzip.Writer
+	zip     *snappy.Writer
 	members []Member
 	err     error // from writing; nothing works after it
 }
 
-func newSpool(file *place.File) (*spool, error) {
-	zip, err := gzip.NewWriterLevel(nil, gzip.BestSpeed)
-	return &spool{file: file, zip: zip}, err
-}
+func newSpool(file *place.File) *spool { return &spool{file: file, zip: snappy.NewBufferedWriter(nil)} }
 
 // memberWriter writes one member; there is only one at a time. The spool keeps the
 // first error.
@@ -81,15 +79,13 @@ func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) er
 	if _, err := archive.Write(manifest); err != nil {
 		return err
 	}
-	unzip, buffer := new(gzip.Reader), make([]byte, 32<<10)
+	unzip, buffer := snappy.NewReader(nil), make([]byte, 32<<10)
 	for i := range s.members {
 		m := &s.members[i]
 		if err := archive.WriteHeader(header(m)); err != nil {
 			return err
 		}
-		if err := unzip.Reset(io.NewSectionReader(s.file, m.at, m.len)); err != nil {
-			return err
-		}
+		unzip.Reset(io.NewSectionReader(s.file, m.at, m.len))
 		if _, err := io.CopyBuffer(archive, contextReader{ctx, unzip}, buffer); err != nil {
 			return err
 		}

@@ -67,12 +67,14 @@ func (b *builder) headers(ctx context.Context, it *item) error {
 			failed = err
 			break
 		}
-		d.step(batch, corrupt)
-		d.flush()
+		if d.step(batch, corrupt); len(d.line) > flushAt {
+			d.flush()
+		}
 		if err := errors.Join(ctx.Err(), b.spool.err); err != nil {
 			return err
 		}
 	}
+	d.flush()
 	last, err := json.Marshal(d.end)
 	if err != nil {
 		return err
@@ -86,6 +88,9 @@ func (b *builder) headers(ctx context.Context, it *item) error {
 	}
 	return errors.Join(w.end(), failed)
 }
+
+// flushAt is in bytes. Hashing and compressing single lines is slow.
+const flushAt = 64 << 10
 
 func (d *headerDump) flush() {
 	_, _ = d.out.Write(d.line)
@@ -137,7 +142,7 @@ func (d *headerDump) step(batch *recordbatch.Batch, damage *recordbatch.CorruptE
 				break // the findings report it
 			}
 			d.record(batch, record)
-			if len(d.line) > 64<<10 {
+			if len(d.line) > flushAt {
 				d.flush()
 			}
 		}

@@ -164,7 +164,12 @@ func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
 		return nil
 	}
 	again := newScan(r.scan.source)
-	again.onEnded = each
+	again.onEnded = func(t txn) {
+		const mostIdle = 4096 // the first scan has all producers
+		if each(t); len(again.open) == 0 && again.state.Len() > mostIdle {
+			again.state.Reset(t.last + 1)
+		}
+	}
 	return again.partition.View(ctx, func(v *logdir.View) error {
 		again.all(v, r.scan.end)
 		return again.err
