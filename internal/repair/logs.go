@@ -16,6 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // planLogs plans the changes to the logs of all replicas at hand, or none of them.
@@ -229,11 +230,16 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 	var undecided []salvage.Undecided
 	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses)
 	for _, u := range undecided {
+		committed, known := txnstate.Ending(ctx, p.logDirs(), u.ProducerID, u.ProducerEpoch)
 		switch id := (TransactionID{p.name.String(), u.FirstOffset}); {
 		case slices.Contains(p.plan.options.Abort, id):
 			r.markers = append(r.markers, u.Abort)
 		case slices.Contains(p.plan.options.Commit, id):
 			r.markers = append(r.markers, u.Commit)
+		case committed && u.Commit.Batch != nil:
+			r.markers = append(r.markers, u.Commit)
+		case known && u.Abort.Batch != nil:
+			r.markers = append(r.markers, u.Abort)
 		case p.openEnd && u.Hole.First >= r.target.End:
 		case p.blocked == nil:
 			p.blocked, p.undecidedFrom = p.undecided(r, id, u), u.Hole.First

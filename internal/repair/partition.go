@@ -173,6 +173,16 @@ func (p *partition) local() []*replica {
 	return p.where(func(r *replica) bool { return r.dir != nil })
 }
 
+// logDirs returns those of the partition's cluster.
+func (p *partition) logDirs() (dirs []*logdir.Target) {
+	for _, d := range p.plan.store.Dirs() {
+		if evidence.ClusterID(d) == p.cluster {
+			dirs = append(dirs, &logdir.Target{Path: d.Path, Dir: d})
+		}
+	}
+	return dirs
+}
+
 // tiered reports whether remote storage has the beginning of the log.
 func (p *partition) tiered() bool {
 	return slices.ContainsFunc(p.local(), func(r *replica) bool { return r.config.Remote.Value || p.plan.store.Bounds(r.listing).Tiered() })

@@ -17,7 +17,8 @@ type Hole struct{ First, Last int64 }
 // Undecided is a transaction whose marker may be lost, while no file shows its outcome.
 type Undecided struct {
 	Transaction
-	Hole Hole // the first that may have had the marker
+	ProducerEpoch int16
+	Hole          Hole // the first that may have had the marker
 	// Otherwise is the outcome without a new marker: that of the producer's next
 	// transaction, or "" if there is none.
 	Otherwise Outcome
@@ -150,7 +151,7 @@ func (e *endings) end(s *stretch, t *interrupted, then Outcome) Outcome {
 			return Commit
 		}
 	}
-	u := Undecided{Transaction: s.Transaction, Hole: Hole{s.holes[0].first, s.holes[0].last}}
+	u := Undecided{Transaction: s.Transaction, ProducerEpoch: s.last.ProducerEpoch, Hole: Hole{s.holes[0].first, s.holes[0].last}}
 	if then != unknown {
 		u.Otherwise = then
 	}

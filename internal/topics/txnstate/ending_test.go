@@ -1,0 +1,41 @@
+package txnstate_test
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+	"github.com/kafsck/kafsck/internal/transactions"
+)
+
+// Where the coordinator's log knows an outcome, it is that of the marker that a broker wrote.
+func TestEndingsAreThoseOfTheMarkers(t *testing.T) {
+	proved := map[transactions.State]int{}
+	for _, state := range []string{"schemas", "tiered", "deleterecords"} {
+		s := storetest.Open(t, fixture.LogDirs(t, fixture.State(t, state))[0])
+		for report, err := range transactions.Read(t.Context(), s, true) {
+			if err == nil {
+				err = report.Ended(t.Context(), func(x *transactions.Transaction) {
+					committed, known := txnstate.Ending(t.Context(), s.Targets(), x.ProducerID, x.ProducerEpoch-1) // the marker has the next epoch
+					if known && committed != (x.State == transactions.Committed) {
+						t.Errorf("%s: the coordinator contradicts %+v", state, x)
+					} else if known {
+						proved[x.State]++
+					}
+				})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, x := range report.OpenList {
+				if _, known := txnstate.Ending(t.Context(), s.Targets(), x.ProducerID, x.ProducerEpoch); known {
+					t.Errorf("%s: %+v is open", state, x)
+				}
+			}
+		}
+	}
+	if len(proved) != 2 {
+		t.Errorf("proved only %v", proved)
+	}
+}
