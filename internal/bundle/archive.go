@@ -10,7 +10,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/golang/snappy"
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/kafsck/kafsck/internal/place"
@@ -20,12 +19,15 @@ import (
 // compressed stream.
 type spool struct {
 	file    *place.File
-	zip     *snappy.Writer
+	zip     *gzip.Writer
 	members []Member
 	err     error // from writing; nothing works after it
 }
 
-func newSpool(file *place.File) *spool { return &spool{file: file, zip: snappy.NewBufferedWriter(nil)} }
+func newSpool(file *place.File) (*spool, error) {
+	zip, err := gzip.NewWriterLevel(nil, gzip.BestSpeed)
+	return &spool{file: file, zip: zip}, err
+}
 
 // memberWriter writes one member; there is only one at a time. The spool keeps the
 // first error.
@@ -79,13 +81,15 @@ func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) er
 	if _, err := archive.Write(manifest); err != nil {
 		return err
 	}
-	unzip, buffer := snappy.NewReader(nil), make([]byte, 32<<10)
+	unzip, buffer := new(gzip.Reader), make([]byte, 32<<10)
 	for i := range s.members {
 		m := &s.members[i]
 		if err := archive.WriteHeader(header(m)); err != nil {
 			return err
 		}
-		unzip.Reset(io.NewSectionReader(s.file, m.at, m.len))
+		if err := unzip.Reset(io.NewSectionReader(s.file, m.at, m.len)); err != nil {
+			return err
+		}
 		if _, err := io.CopyBuffer(archive, contextReader{ctx, unzip}, buffer); err != nil {
 			return err
 		}

@@ -72,7 +72,10 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 	if err != nil {
 		return nil, err
 	}
-	s := newSpool(file)
+	s, err := newSpool(file)
+	if err != nil {
+		return nil, err
+	}
 	b := &builder{store: st, options: &o, names: newNamer(target, o.RedactNames), spool: s, logSizes: map[string]int64{}}
 	b.result.LeftOut = never(&o)
 	if err := b.all(ctx, target); err != nil {

@@ -82,10 +82,6 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.first > last && n.Settled(last) {
 			return errSettled
 		}
-		if c.moved && c.first < c.log.base { // a wrong offset that fits a hole in an earlier segment
-			n.Lose(c.first, nil)
-			return nil
-		}
 		// A damaged batch may be a marker, and so may one that the walk has refused.
 		if c.unproved() || c.marker == nil && due >= 0 && c.first > due && len(p.streams) == 1 {
 			n.Lose(c.first, nil)

@@ -76,6 +76,9 @@ func (s *stream) next() (*candidate, error) {
 		}
 		s.healHeader()
 		i, verdict := choose(s.spans, s.due, s.breaks)
+		if c := s.window[i]; verdict == moved && c.first < c.log.base { // a wrong offset that fits an earlier segment's hole
+			i, verdict = 0, inOrder
+		}
 		c := s.window[i]
 		if verdict == inOrder && c.last-c.log.base > math.MaxInt32 && !s.supported(c) {
 			verdict = outOfPlace
