@@ -88,7 +88,7 @@ func (plan *Plan) mark(flag string, patterns []string, set func(*partition)) err
 				used = true
 			}
 		}
-		if !used {
+		if !used && len(plan.partitions) > 0 { // else the decision about the empty disk says more
 			return fmt.Errorf("%s %s: no partition has this name", flag, pattern)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -77,46 +76,6 @@ func (p *partition) planTopicID(r *replica) {
 		return
 	}
 	r.handle(func(f *finding.Finding) bool { return remedyOf(f.Code) == byTopicID })
-}
-
-// planEpochs writes leader-epoch-checkpoint if it is damaged or gone, or the log changes.
-func (p *partition) planEpochs(r *replica) {
-	own, what := r.listing.Epochs(), ""
-	about := func(f *finding.Finding) bool {
-		return filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && remedyOf(f.Code) == byCheckpoint
-	}
-	if r.found(about) || own.Absent() && len(r.Epochs) > 0 {
-		what = "rebuild leader-epoch-checkpoint"
-	} else if !r.rewrites {
-		return
-	}
-	history, start, end := r.Epochs, r.Start(), r.Reached()
-	if r.rewrites {
-		if end = r.target.End; len(r.target.Pieces) > 0 {
-			start = min(start, r.target.Pieces[0].First)
-		}
-	}
-	if shared := p.merged.Epochs; len(shared) > 0 && (r.rewrites || r.Limit >= end) {
-		earlier := slices.DeleteFunc(slices.Clone(history), func(e statefile.EpochEntry) bool {
-			return e.Epoch > shared[0].Epoch || e.StartOffset >= shared[0].StartOffset
-		})
-		history = slices.CompactFunc(append(earlier, shared...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
-	}
-	if p.tiered() { // a broker finds remote segments by their epochs, and deletes those of unknown ones
-		start = p.merged.LogStart
-		if _, known := history.At(start); !known && len(history) > 0 && history[0].Epoch == 0 {
-			history = slices.Concat(leaderepoch.History{{StartOffset: start}}, history[1:])
-		} else if !known && what != "" {
-			return
-		}
-	}
-	r.handle(about)
-	epochs := leaderepoch.NewCache(history)
-	epochs.TruncateFromEnd(end + 1) // an epoch without batches still shows where the others diverge
-	epochs.TruncateFromStart(min(max(start, r.LogStart), end))
-	if what != "" || !slices.Equal(epochs.Entries, own.Value.Entries) {
-		p.setFile(r, logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries), Rebuild, what)
-	}
 }
 
 // derivedFile returns the name of the index or snapshot whose rebuilding removes a finding.

@@ -1,0 +1,61 @@
+package repair
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// planEpochs writes leader-epoch-checkpoint if it is damaged or gone, or the log changes.
+func (p *partition) planEpochs(r *replica) {
+	own, what := r.listing.Epochs(), ""
+	about := func(f *finding.Finding) bool {
+		return filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && (remedyOf(f.Code) == byCheckpoint || f.Code == finding.RemoteUnreachable)
+	}
+	if r.found(about) || own.Absent() && len(r.Epochs) > 0 {
+		what = "rebuild leader-epoch-checkpoint"
+	} else if !r.rewrites {
+		return
+	}
+	history, start, end := r.Epochs, r.Start(), r.Reached()
+	if r.rewrites {
+		if end = r.target.End; len(r.target.Pieces) > 0 {
+			start = min(start, r.target.Pieces[0].First)
+		}
+	}
+	if shared := p.merged.Epochs; len(shared) > 0 && (r.rewrites || r.Limit >= end) {
+		history = continued(history, shared)
+	}
+	if p.tiered() { // a broker finds remote segments by their epochs, and deletes those of unknown ones
+		start = p.merged.LogStart
+		for _, o := range p.replicas {
+			if len(history) > 0 && min(o.Limit, o.Reached()) >= history[0].StartOffset {
+				history = continued(o.Epochs, history)
+			}
+		}
+		if _, known := history.At(start); !known && len(history) > 0 && history[0].Epoch == 0 {
+			history = slices.Concat(leaderepoch.History{{StartOffset: start}}, history[1:])
+		} else if !known && what != "" {
+			return
+		}
+	}
+	r.handle(about)
+	epochs := leaderepoch.NewCache(history)
+	epochs.TruncateFromEnd(end + 1) // an epoch without batches still shows where the others diverge
+	epochs.TruncateFromStart(min(max(start, r.LogStart), end))
+	if what != "" || !slices.Equal(epochs.Entries, own.Value.Entries) {
+		p.setFile(r, logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries), Rebuild, what)
+	}
+}
+
+// continued returns a history with the entries of an earlier one before it.
+func continued(earlier, history leaderepoch.History) leaderepoch.History {
+	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e statefile.EpochEntry) bool {
+		return e.Epoch > history[0].Epoch || e.StartOffset >= history[0].StartOffset
+	})
+	return slices.CompactFunc(append(earlier, history...), func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
+}
