@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
@@ -28,7 +29,7 @@ func TestKafkaStartsOnRepairedMetadata(t *testing.T) {
 	}, dirs...)
 	before := cluster.Read("t")
 	cluster.Kill()
-	state, err := statefile.ReadFile(filepath.Join(dirs[0], "__cluster_metadata-0", "quorum-state"), statefile.ReadQuorumState)
+	state, err := fixture.Parse(filepath.Join(dirs[0], "__cluster_metadata-0", "quorum-state"), statefile.ReadQuorumState)
 	if err != nil {
 		t.Fatal(err)
 	}

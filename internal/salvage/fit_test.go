@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -40,11 +41,11 @@ func TestFitInto(t *testing.T) {
 				}
 			}
 			out := salvage(t, call{Paths: []string{dir}, Request: Request{For: logDir}}).dir
-			m, err := statefile.ReadFile(filepath.Join(out, "partition.metadata"), statefile.ReadPartitionMetadata)
+			m, err := fixture.Parse(filepath.Join(out, "partition.metadata"), statefile.ReadPartitionMetadata)
 			if err != nil || m.TopicID != id {
 				t.Errorf("%v, %v", m, err)
 			}
-			epochs, err := statefile.ReadFile(filepath.Join(out, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
+			epochs, err := fixture.Parse(filepath.Join(out, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
 			if err != nil || c.restart && (len(epochs.Entries) != 1 || epochs.Entries[0].Epoch != 0) || !c.restart && len(epochs.Entries) < 2 {
 				t.Errorf("%+v, %v", epochs, err)
 			}

@@ -118,7 +118,7 @@ func TestUncleanElectionMerges(t *testing.T) {
 		if first.FirstOffset != 65 || last.LastOffset != 104 || first.DecidedBy != "leader-epoch" || first.KeptEpoch != 3 || first.LeftEpoch != 2 {
 			t.Errorf("%+v … %+v", *first, *last)
 		}
-		epochs, err := statefile.ReadFile(filepath.Join(r.dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
+		epochs, err := fixture.Parse(filepath.Join(r.dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
 		if err != nil || len(epochs.Entries) != 3 || epochs.Entries[2].Epoch != 3 || epochs.Entries[2].StartOffset != 65 {
 			t.Errorf("%+v %v", epochs, err)
 		}
@@ -157,7 +157,7 @@ func TestDamagedEpochIsNoElection(t *testing.T) {
 				n++
 			}
 		}
-		epochs, err := statefile.ReadFile(filepath.Join(r.dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
+		epochs, err := fixture.Parse(filepath.Join(r.dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
 		if err != nil || slices.ContainsFunc(epochs.Entries, func(e statefile.EpochEntry) bool { return e.Epoch > 1<<15 }) {
 			t.Errorf("checkpoint %v: %+v %v", checkpoint, epochs, err)
 		}

@@ -1,37 +1,15 @@
 package statefile
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"math"
 	"unicode/utf8"
-
-	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // MaxTextSize is the maximum size of a text file to read: 64 MiB, more than a
 // million checkpoint lines.
 const MaxTextSize = 64 << 20
-
-// ReadFile opens path read-only, reads it with one of the package's readers and
-// adds the path to the error.
-//
-//	epochs, err := statefile.ReadFile(path, statefile.ReadLeaderEpochs)
-func ReadFile[T any](path string, read func(io.ReaderAt, int64) (T, error)) (T, error) {
-	var none T
-	f, size, err := readonly.Open(path)
-	if err != nil {
-		return none, err
-	}
-	defer func() { _ = f.Close() }()
-	value, err := read(f, size)
-	var fault *Error
-	if errors.As(err, &fault) {
-		fault.File = path
-	}
-	return value, err
-}
 
 // readText reads a whole text file. Its buffer grows with the data read.
 func readText(r io.ReaderAt, size int64) ([]byte, error) {

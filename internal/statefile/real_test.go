@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -20,25 +21,25 @@ func roundTrip(path string) (again []byte, known bool, err error) {
 	name := filepath.Base(path)
 	switch {
 	case strings.HasSuffix(name, ".snapshot"):
-		s, err := statefile.ReadFile(path, statefile.ReadProducerSnapshot)
+		s, err := fixture.Parse(path, statefile.ReadProducerSnapshot)
 		return statefile.AppendProducerSnapshot(nil, s.Entries), true, err
 	case name == "leader-epoch-checkpoint" || strings.HasSuffix(name, ".leader_epoch_checkpoint"):
-		c, err := statefile.ReadFile(path, statefile.ReadLeaderEpochs)
+		c, err := fixture.Parse(path, statefile.ReadLeaderEpochs)
 		return statefile.AppendLeaderEpochs(nil, c.Entries), true, err
 	case strings.HasSuffix(name, "-offset-checkpoint"):
-		c, err := statefile.ReadFile(path, statefile.ReadOffsetCheckpoint)
+		c, err := fixture.Parse(path, statefile.ReadOffsetCheckpoint)
 		return statefile.AppendOffsetCheckpoint(nil, c.Entries), true, err
 	case name == "partition.metadata":
-		m, err := statefile.ReadFile(path, statefile.ReadPartitionMetadata)
+		m, err := fixture.Parse(path, statefile.ReadPartitionMetadata)
 		return statefile.AppendPartitionMetadata(nil, m), true, err
 	case name == ".kafka_cleanshutdown":
-		c, err := statefile.ReadFile(path, statefile.ReadCleanShutdown)
+		c, err := fixture.Parse(path, statefile.ReadCleanShutdown)
 		if err != nil || c.BrokerEpoch == nil {
 			return nil, true, err
 		}
 		return fmt.Appendf(nil, `{"version":%d,"brokerEpoch":%d}`, *c.Version, *c.BrokerEpoch), true, nil
 	case name == "meta.properties":
-		m, err := statefile.ReadFile(path, statefile.ReadMetaProperties)
+		m, err := fixture.Parse(path, statefile.ReadMetaProperties)
 		if err != nil {
 			return nil, true, err
 		}
@@ -46,7 +47,7 @@ func roundTrip(path string) (again []byte, known bool, err error) {
 		head, _, _ := strings.Cut(readString(path), "node.id")
 		return fmt.Appendf([]byte(head), "node.id=%d\ndirectory.id=%s\nversion=%d\ncluster.id=%s\n", *m.NodeID, m.DirectoryID, m.Version, *m.ClusterID), true, nil
 	case name == "quorum-state":
-		q, err := statefile.ReadFile(path, statefile.ReadQuorumState)
+		q, err := fixture.Parse(path, statefile.ReadQuorumState)
 		if err != nil {
 			return nil, true, err
 		}
@@ -114,7 +115,7 @@ func TestSnapshotDumps(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s, err := statefile.ReadFile(path, statefile.ReadProducerSnapshot)
+		s, err := fixture.Parse(path, statefile.ReadProducerSnapshot)
 		if err != nil {
 			t.Error(err)
 			continue
@@ -176,20 +177,22 @@ func TestTooLargeIsNotRead(t *testing.T) {
 	}
 }
 
-func TestReadFileErrors(t *testing.T) {
+func TestErrorsNameTheFile(t *testing.T) {
+	read := func(path string) error {
+		return logdir.Parse(&logdir.Entry{Path: path}, statefile.ReadLeaderEpochs).Err
+	}
 	dir := t.TempDir()
-	if _, err := statefile.ReadFile(dir, statefile.ReadLeaderEpochs); err == nil || !strings.Contains(err.Error(), "is a directory, not a file") {
+	if err := read(dir); err == nil || !strings.Contains(err.Error(), "is a directory, not a file") {
 		t.Errorf("directory: %v", err)
 	}
 	path := filepath.Join(dir, "leader-epoch-checkpoint")
-	if _, err := statefile.ReadFile(path, statefile.ReadLeaderEpochs); !errors.Is(err, fs.ErrNotExist) {
+	if err := read(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing: %v", err)
 	}
 	if err := os.WriteFile(path, []byte("0\n1\nx 0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := statefile.ReadFile(path, statefile.ReadLeaderEpochs)
-	if want := path + `: line 3 at position 4: malformed: epoch "x" is no number`; err == nil || err.Error() != want {
+	if err, want := read(path), path+`: line 3 at position 4: malformed: epoch "x" is no number`; err == nil || err.Error() != want {
 		t.Errorf("got %v\nwant %s", err, want)
 	}
 }

@@ -61,20 +61,3 @@ func NoFlag(path string) string {
 	}
 	return path
 }
-
-// Flag returns a flag with its value, which may begin with a dash.
-func Flag(name, value string) string {
-	if strings.HasPrefix(value, "-") {
-		return name + "=" + Word(value)
-	}
-	return name + " " + Word(value)
-}
-
-// Line returns a command with these words.
-func Line(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = Word(word)
-	}
-	return strings.Join(quoted, " ")
-}

@@ -52,7 +52,4 @@ func TestPathsAndValuesAreNoFlags(t *testing.T) {
 	if got := Path("--x-0"); got != "./--x-0" {
 		t.Error(got)
 	}
-	if got := Flag("--topic", "--x") + " " + Flag("--topic", "a b"); got != "--topic=--x --topic 'a b'" {
-		t.Error(got)
-	}
 }

@@ -111,7 +111,7 @@ func TestStateIsThatOfSnapshots(t *testing.T) {
 		o := logsegment.Options{Version: version(t, p.Version), Interval: 4096, MaxIndexSize: 10 << 20}
 		recoverPartition(t, dir, o, func(base string, r *logsegment.Result, state *producerstate.State) {
 			name := filepath.Join(dir, fmt.Sprintf("%020d.snapshot", state.EndOffset()))
-			snapshot, err := statefile.ReadFile(name, statefile.ReadProducerSnapshot)
+			snapshot, err := fixture.Parse(name, statefile.ReadProducerSnapshot)
 			if errors.Is(err, fs.ErrNotExist) {
 				return
 			}

@@ -51,7 +51,7 @@ func sameAsKafka(t *testing.T, k *oracle.Client, dir string, base int64, interva
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkpoint, err := statefile.ReadFile(filepath.Join(dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
+	checkpoint, err := fixture.Parse(filepath.Join(dir, "leader-epoch-checkpoint"), statefile.ReadLeaderEpochs)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}

@@ -127,9 +127,6 @@ func (s *State) All() iter.Seq[statefile.ProducerEntry] {
 	}
 }
 
-// ByID compares the ids of two producers.
-func ByID(a, b statefile.ProducerEntry) int { return cmp.Compare(a.ProducerID, b.ProducerID) }
-
 // FirstUndecidedOffset returns the first offset of the oldest open transaction.
 // That is the last stable offset if all markers are replicated
 // (ProducerStateManager.firstUndecidedOffset).

@@ -57,17 +57,12 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	return !worse(extentOf(f), was)
 }
 
-// ReadBaseline reads the output of sanity-check --format json: one object per line,
+func newBaseline() *Baseline { return &Baseline{known: map[key]extent{}, former: map[string][]line{}} }
+
+// read reads the output of sanity-check --format json: one object per line,
 // of which only the findings count. The outputs of several runs may be
 // concatenated. Any other input is an error, so that a wrong file isn't mistaken
 // for an empty baseline.
-func ReadBaseline(r io.Reader) (*Baseline, error) {
-	b := newBaseline()
-	return b, b.read(r)
-}
-
-func newBaseline() *Baseline { return &Baseline{known: map[key]extent{}, former: map[string][]line{}} }
-
 func (b *Baseline) read(r io.Reader) error {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(make([]byte, 0, 64<<10), maxLine)

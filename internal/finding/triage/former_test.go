@@ -25,7 +25,7 @@ func TestFormerCodesAcceptOnlyTheSameLoss(t *testing.T) {
 		"wider gap":         {gap, log, 0, false},
 		"another partition": {gap, "b" + log, 10, false},
 	} {
-		b, err := ReadBaseline(strings.NewReader(c.baseline))
+		b, err := readBaseline(strings.NewReader(c.baseline))
 		f := finding.At(finding.RecordsMissing, c.file)
 		f.Offset, f.LastOffset = c.from, 19
 		if err != nil || b.Has(&f) != c.known {
@@ -35,7 +35,7 @@ func TestFormerCodesAcceptOnlyTheSameLoss(t *testing.T) {
 }
 
 func TestNewerBaselineIsRefused(t *testing.T) {
-	if _, err := ReadBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
+	if _, err := readBaseline(strings.NewReader(`{"type":"summary","version":2}`)); err == nil || !strings.Contains(err.Error(), "version 2") {
 		t.Error(err)
 	}
 }

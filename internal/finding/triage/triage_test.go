@@ -23,7 +23,7 @@ func baselineOf(t *testing.T, findings ...*finding.Finding) *Baseline {
 		b = append(f.AppendJSON(b), '\n')
 	}
 	b = append(b, `{"type":"summary","exit":3}`...)
-	baseline, err := ReadBaseline(strings.NewReader(string(b)))
+	baseline, err := readBaseline(strings.NewReader(string(b)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,11 +164,11 @@ func TestReadBaselineRefuses(t *testing.T) {
 		"an endless line":   {`{"type":"` + strings.Repeat("x", maxLine) + `"}`, "line 1: "},
 		"a fractional byte": {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: no JSON object"},
 	} {
-		if _, err := ReadBaseline(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := readBaseline(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
-	b, err := ReadBaseline(strings.NewReader("\n" + `{"type":"summary","exit":0}` + "\r\n\n"))
+	b, err := readBaseline(strings.NewReader("\n" + `{"type":"summary","exit":0}` + "\r\n\n"))
 	if err != nil || len(b.known) != 0 {
 		t.Errorf("a clean run is a baseline: %v, %d", err, len(b.known))
 	}
@@ -189,7 +189,7 @@ func TestBaselineIsBounded(t *testing.T) {
 		}
 	}()
 	before := heap()
-	b, err := ReadBaseline(w)
+	b, err := readBaseline(w)
 	if err != nil || len(b.known) != findings {
 		t.Fatalf("%d findings, %v", len(b.known), err)
 	}
@@ -242,7 +242,7 @@ func FuzzReadBaseline(f *testing.F) {
 	f.Add(append(sample(finding.LogGarbage).AppendJSON(nil), '\n'))
 	f.Add([]byte("{\"type\":\"finding\",\"code\":\"c\",\"severity\":\"info\",\"file\":\"a\",\"detail\":{\"count\":1e400}}"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		b, err := ReadBaseline(strings.NewReader(string(text)))
+		b, err := readBaseline(strings.NewReader(string(text)))
 		if err != nil {
 			return
 		}
@@ -250,9 +250,14 @@ func FuzzReadBaseline(f *testing.F) {
 			t.Errorf("%d findings in %d lines", len(b.known), strings.Count(string(text), "\n")+1)
 		}
 		// Valid lines stay valid when they are combined.
-		again, err := ReadBaseline(strings.NewReader(string(text) + "\n" + string(text)))
+		again, err := readBaseline(strings.NewReader(string(text) + "\n" + string(text)))
 		if err != nil || len(again.known) != len(b.known) {
 			t.Errorf("twice: %v", err)
 		}
 	})
+}
+
+func readBaseline(r io.Reader) (*Baseline, error) {
+	b := newBaseline()
+	return b, b.read(r)
 }
