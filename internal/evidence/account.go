@@ -70,7 +70,9 @@ type Missing struct {
 type Account struct {
 	Path    string // of the partition directory, which may be missing
 	Missing []Missing
-	Fate    Fate
+	// Proofs has the files of their claims, each with the first offset that it proves missing.
+	Proofs map[string]int64
+	Fate   Fate
 	// Start and End are the first offset in the logs, and the one after the
 	// last.
 	Start, End int64

@@ -3,6 +3,7 @@ package evidence
 import (
 	"path/filepath"
 	"slices"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -15,25 +16,26 @@ func (a *Account) Explains(f *finding.Finding) bool {
 	if a.Fate == Delete && (f.Code == finding.FileOrphan || f.Code == finding.FileLeftover) {
 		return true
 	}
-	return slices.ContainsFunc(a.Missing, func(m Missing) bool { return m.explains(f) }) ||
+	return len(a.Missing) > 0 && a.missingExplains(f) ||
 		slices.ContainsFunc(a.conversions, func(c conversion) bool {
 			// The indexes match the log as it was before the conversion.
 			return c.file == f.File && c.from <= f.Position && f.Position < c.to || logdir.SiblingPath(f.File, logdir.KindLog) == c.file && f.File != c.file
 		})
 }
 
-// explains reports whether a finding is about a gap in the offsets, or about a
-// file that is evidence for it. Findings about the entries of an index are
+// missingExplains reports whether a finding is about a gap in the offsets, or about a
+// file that is evidence for one. Findings about the entries of an index are
 // kept: every command that reads the index reports them.
-func (m *Missing) explains(f *finding.Finding) bool {
-	name := logdir.ParseName(filepath.Base(f.File))
-	switch {
+func (a *Account) missingExplains(f *finding.Finding) bool {
+	switch name := logdir.ParseName(filepath.Base(f.File)); {
 	case f.Code == finding.OffsetGap:
-		return m.First <= f.Offset && f.Offset <= m.Last
+		i := sort.Search(len(a.Missing), func(i int) bool { return a.Missing[i].Last >= f.Offset })
+		return i < len(a.Missing) && a.Missing[i].First <= f.Offset
 	case f.Code == finding.SnapshotMismatch:
-		return name.BaseOffset > m.First
-	case name.Kind == logdir.KindLog, name.Kind.IsIndex() && f.Code != finding.FileOrphan, f.Offset >= 0 && f.Offset < m.First:
+		return name.BaseOffset > a.Missing[0].First
+	case name.Kind == logdir.KindLog, name.Kind.IsIndex() && f.Code != finding.FileOrphan:
 		return false
 	}
-	return slices.ContainsFunc(m.Claims, func(c finding.Claim) bool { return c.File == f.File })
+	first, proves := a.Proofs[f.File]
+	return proves && (f.Offset < 0 || f.Offset >= first)
 }

@@ -1,9 +1,12 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -67,9 +70,9 @@ func (a *account) missing() {
 // there too early, or in the one that should begin there.
 func (a *account) gapAt(next int64) *Missing {
 	gap := &Missing{First: next, File: a.logAt(next), Position: -1}
-	for base, end := range a.Ends {
-		if end.Next == next && base < next && !a.rolledAt(next) {
-			gap.File, gap.Position = a.logAt(base), end.Position
+	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
+		if s := &a.p.Segments[i]; s.Log != nil && a.Ends[s.BaseOffset].Next == next {
+			gap.File, gap.Position = s.Log.Path, a.Ends[s.BaseOffset].Position
 		}
 	}
 	return gap
@@ -78,18 +81,19 @@ func (a *account) gapAt(next int64) *Missing {
 // rolledAt reports whether a segment began at the offset: the broker writes a
 // producer snapshot when it starts a segment.
 func (a *account) rolledAt(offset int64) bool {
-	for i := range a.p.Snapshots {
-		if a.p.Snapshots[i].File.BaseOffset == offset {
-			return true
-		}
-	}
-	return false
+	_, found := slices.BinarySearchFunc(a.p.Snapshots, offset, func(e logdir.Entry, at int64) int { return cmp.Compare(e.File.BaseOffset, at) })
+	return found
+}
+
+// segmentFrom returns the index of the first segment that begins at or after an offset.
+func (a *account) segmentFrom(offset int64) int {
+	return sort.Search(len(a.p.Segments), func(i int) bool { return a.p.Segments[i].BaseOffset >= offset })
 }
 
 // logAt returns the path of the log with a base offset, whether it exists or
 // not.
 func (a *account) logAt(base int64) string {
-	for i := range a.p.Segments {
+	if i := a.segmentFrom(base); i < len(a.p.Segments) {
 		if s := &a.p.Segments[i]; s.BaseOffset == base && s.Log != nil {
 			return s.Log.Path
 		}
@@ -177,11 +181,16 @@ func (a *account) close(gap *Missing, most int64) {
 	if gap.Last < gap.First {
 		return
 	}
-	a.Missing = append(a.Missing, *gap)
+	if a.Missing = append(a.Missing, *gap); a.Proofs == nil {
+		a.Proofs = make(map[string]int64)
+	}
 	f := finding.At(finding.RecordsMissing, gap.File)
 	f.Position, f.Offset, f.LastOffset = gap.Position, gap.First, gap.Last
 	best := gap.Claims[0]
 	for _, c := range gap.Claims {
+		if _, earlier := a.Proofs[c.File]; !earlier {
+			a.Proofs[c.File] = gap.First
+		}
 		if c.LastOffset > best.LastOffset {
 			best = c
 		}

@@ -176,7 +176,7 @@ func (e *Editor) conform(r rooted, name string, want Node) error {
 		is := NodeOf(info)
 		if is.UID != want.UID || is.GID != want.GID {
 			if err := r.Lchown(name, want.UID, want.GID); err != nil {
-				return fmt.Errorf("%w; run kafsck as root or as user %d", errors.Unwrap(err), want.UID)
+				return fmt.Errorf("%w; run kafsck as root or as user %d in the group %d", errors.Unwrap(err), want.UID, want.GID)
 			}
 		}
 		if is.Mode != want.Mode && is.Mode.Type() != fs.ModeSymlink {

@@ -187,7 +187,7 @@ func (a *adviser) adviseSteps(problem *status.Problem, p *partition, r *replica)
 		a.set(problem, status.Save, p.salvage(r).Because("no replica has it intact"))
 	case source != nil:
 		problem.Holder = source.Node
-		a.set(problem, status.Restore, command.Because(fmt.Sprintf("repair it from broker %d", problem.Holder)))
+		a.set(problem, status.Restore, command.Because("repair it from "+p.replicaOf(source).title()))
 	default:
 		a.set(problem, status.Repair, command)
 	}
@@ -271,6 +271,9 @@ func (a *adviser) next() advice.Step {
 		return a.Command("restore the controller's log")
 	default: // no problem holds the start, but a doubt or a comparison does
 		if i := slices.IndexFunc(a.Decisions, func(d *Decision) bool { return strings.HasPrefix(d.Stake, a.report.Reason) }); i >= 0 {
+			return a.Decisions[i].nextStep()
+		}
+		if i := slices.IndexFunc(a.Decisions, func(d *Decision) bool { return !d.warning }); i >= 0 {
 			return a.Decisions[i].nextStep()
 		}
 	}

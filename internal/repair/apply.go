@@ -50,34 +50,51 @@ func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writin
 	if a.Resumed, err = j.Resume(ctx); err != nil {
 		return nil, err
 	}
+	var untold []*Loss
+	for _, l := range j.Untold() {
+		untold = append(untold, &Loss{Partition: l.Partition, Span: inventory.Span{First: l.First, Last: l.Last}})
+	}
+	isLater := func(s *Step) bool { return s.later }
+	if a.Plan, err = round(ctx, s, o, j, untold); err == nil && slices.ContainsFunc(a.Steps, isLater) {
+		first := a.Plan
+		o.From, o.Prefer, o.lastRound = nil, nil, true // these have served, and may be gone
+		if a.Plan, err = round(ctx, s, o, j, first.Losses); err == nil {
+			a.Steps = append(slices.DeleteFunc(first.Steps, isLater), a.Steps...)
+		}
+	}
+	if a.Changed = j.Changed(); err != nil && a.Changed && a.Plan != nil && !errors.Is(err, journal.ErrUsed) {
+		err = fmt.Errorf("%w; the repair is incomplete: run the same command again, or kafsck repair --undo %s", err, keepIn)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// round makes a plan and carries it out. Its losses include the earlier ones.
+func round(ctx context.Context, s *store.Store, o Options, j *journal.Journal, earlier []*Loss) (*Plan, error) {
 	// What was listed before the locks were held may have changed.
 	if err := s.Reopen(); err != nil {
 		return nil, err
 	}
-	if a.Plan, err = Read(ctx, s, o); err != nil {
-		return nil, err
-	}
-	changes, err := a.prepare(ctx, j)
+	plan, err := Read(ctx, s, o)
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range j.Untold() {
-		if loss := (&Loss{Partition: l.Partition, Span: inventory.Span{First: l.First, Last: l.Last}}); !slices.ContainsFunc(a.Losses, func(o *Loss) bool { return o.String() == loss.String() }) {
-			a.Losses = append(a.Losses, loss)
+	changes, err := plan.prepare(ctx, j)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range earlier {
+		if !slices.ContainsFunc(plan.Losses, func(o *Loss) bool { return o.Partition == l.Partition && o.Span == l.Span }) {
+			plan.Losses = append(plan.Losses, l)
 		}
 	}
 	var lost []journal.Loss
-	for _, l := range a.Losses {
+	for _, l := range plan.Losses {
 		lost = append(lost, journal.Loss{Partition: l.Partition, First: l.First, Last: l.Last})
 	}
-	if err := j.Apply(ctx, changes, lost...); err != nil {
-		if j.Changed() && !errors.Is(err, journal.ErrUsed) {
-			err = fmt.Errorf("%w; the repair is incomplete: run the same command again, or kafsck repair --undo %s", err, keepIn)
-		}
-		return nil, err
-	}
-	a.Changed = j.Changed()
-	return a, nil
+	return plan, j.Apply(ctx, changes, lost...)
 }
 
 // prepare builds and checks all new files, and returns the changes of the whole plan. A

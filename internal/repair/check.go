@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
@@ -99,8 +100,11 @@ func (p *partition) checkSpan(ctx context.Context, r *replica, span inventory.Sp
 // within yields the batches at hand that have an offset in a span.
 func (r *replica) within(ctx context.Context, span inventory.Span) batches {
 	var logs []*segmentLog
-	for _, s := range r.Segments {
-		if log := r.logs[s.Base]; log != nil && s.Base <= span.Last && span.First < s.End {
+	after := func(offset int64) int {
+		return sort.Search(len(r.Segments), func(i int) bool { return r.Segments[i].Base > offset })
+	}
+	for _, s := range r.Segments[max(0, after(span.First)-1):after(span.Last)] {
+		if log := r.logs[s.Base]; log != nil && span.First < s.End {
 			logs = append(logs, log)
 		}
 	}
@@ -191,7 +195,7 @@ func (p *partition) cleanedTo() (offset int64) {
 // don't fit the segment, as in a file with a wrong name. A single batch that doesn't
 // fit has a damaged offset. log may be nil.
 func (p *partition) checkDisplaced(ctx context.Context, r *replica, log *segmentLog) error {
-	if log == nil || !r.found(func(f *finding.Finding) bool { return f.File == log.Path && misplaces(f.Code) }) {
+	if log == nil || !r.foundIn(log.Path, func(f *finding.Finding) bool { return misplaces(f.Code) }) {
 		return nil
 	}
 	held := r.Held().Plus(r.target.Gains)

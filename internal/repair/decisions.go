@@ -34,7 +34,7 @@ func (p *partition) preferring(r *replica) advice.Step {
 	if r.listing == nil {
 		name = advice.Literal(r.remoteName())
 	}
-	return p.plan.Command("make all replicas equal to the copy of "+r.title(), advice.Literal("--prefer"), name)
+	return p.plan.Command("where the copies differ, take that of "+r.title(), advice.Literal("--prefer"), name)
 }
 
 func brokersText(nodes []int32) string {
@@ -117,6 +117,7 @@ func (p *partition) refused(r *replica, why *refusal) *Decision {
 	} else {
 		d.brief = "it can't be repaired safely"
 		d.Choices = append(d.Choices, p.salvage(r))
+		d.recommendWithoutSwaps(r)
 	}
 	if r.target.Stale != nil {
 		d.Choices = append(d.Choices, p.acceptLoss("leave these records out"))
@@ -202,8 +203,7 @@ func (p *partition) fetch(changed []*replica) *Decision {
 }
 
 // elsewhere returns the decision about a replica in a digest that has to change.
-func (p *partition) elsewhere(r *replica) *Decision {
-	offsets := r.target.Gains.Plus(r.target.Dropped)
+func (p *partition) elsewhere(r *replica, offsets inventory.Spans) *Decision {
 	return &Decision{Kind: Elsewhere, Path: r.remoteName(), Offsets: offsets.Count(), brief: "repair " + r.title() + " first",
 		Stake:   fmt.Sprintf("%s lacks %s of %s, or has other records there", r.title(), offsetsText(offsets), p.name),
 		Choices: []advice.Step{advice.Do("run kafsck repair on " + r.title() + " with the digests of the others, then make its digest again")}}

@@ -160,6 +160,11 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 			stale = append(stale, fileName(base, kind))
 		}
 	}
+	for _, e := range r.listing.Leftovers {
+		if e.File.Suffix == logdir.Swap && slices.Contains(bases, e.File.BaseOffset) { // a start would put it over the new index
+			err = cmp.Or(err, d.remove(e.Name))
+		}
+	}
 	for _, e := range r.listing.Snapshots {
 		if e.File.BaseOffset > d.p.validTo(r) {
 			stale = append(stale, e.Name)
@@ -169,14 +174,13 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		return nil, err
 	}
 	return stale, d.open(func(_ *store.Store, listing *logdir.Partition) error {
+		var logs []*segmentLog
+		for _, e := range listing.Logs() {
+			logs = append(logs, &segmentLog{Entry: e, next: listing.Next(e.File.BaseOffset)})
+		}
 		return d.p.check(ctx, r, func(span inventory.Span) batches {
-			var logs []*segmentLog
-			for _, e := range listing.Logs() {
-				if next := listing.Next(e.File.BaseOffset); next < 0 || next > span.First {
-					logs = append(logs, &segmentLog{Entry: e, next: next})
-				}
-			}
-			return overlapping(ctx, logs, span)
+			first := sort.Search(len(logs), func(i int) bool { return logs[i].next < 0 || logs[i].next > span.First })
+			return overlapping(ctx, logs[first:], span)
 		})
 	})
 }

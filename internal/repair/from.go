@@ -4,13 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/evidence"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
-	"github.com/kafsck/kafsck/internal/statefile"
 )
 
 // addFrom adds the partition directories at or below a path as sources.
@@ -58,40 +55,6 @@ func (g *gathering) addFrom(ctx context.Context, path string) error {
 	}
 	return nil
 }
-
-// addSpares adds as sources the directories in the log dirs that are no replicas, but have
-// the partition's id: a copy of a log dir, one without meta.properties, or orders-0.bak.
-// It reports whether there are any.
-func (p *partition) addSpares() (some bool) {
-	for _, d := range p.plan.report.Dirs {
-		var paths []string
-		if ref, ok := d.Says.Listing.Ref(p.name.Topic, p.name.Partition); ok {
-			paths = append(paths, ref.Path)
-		}
-		for _, e := range d.Says.Listing.UnknownDirs {
-			if rest, ok := strings.CutPrefix(e.Name, p.name.String()); ok && strings.TrimLeft(rest, "0123456789") == rest {
-				paths = append(paths, e.Path)
-			}
-		}
-		for _, path := range paths {
-			known := func(r *replica) bool {
-				return r.listing != nil && logdir.Same(r.Path, path) && (slices.Contains(p.replicas, r) || r.found(isUnread))
-			}
-			if d.Says.Live || slices.ContainsFunc(slices.Concat(p.replicas, p.inDirs), known) {
-				continue
-			}
-			listing, err := p.plan.store.FS().Partition(path)
-			if id := listing.TopicID().Value; err == nil && id == p.id && (id != statefile.ZeroUUID || p.cluster != "" && p.cluster == evidence.ClusterID(d.Says.Listing)) {
-				spare := p.plan.newReplica(listing, nil)
-				spare.peerCompacted = p.replicas[0].peerCompacted
-				p.replicas, some = append(p.replicas, spare), true
-			}
-		}
-	}
-	return some
-}
-
-func isUnread(f *finding.Finding) bool { return f.Code == finding.IOError }
 
 // takeFetched recognises logs as segments of replicas on other machines, which are then
 // at hand. It reports whether all were; otherwise the directory is a backup.

@@ -78,6 +78,9 @@ func (g *gathering) addLocal(seen *status.Replica) {
 	r := g.newReplica(listing, seen.Dir)
 	r.seen, r.account, r.findings = seen, seen.Account, slices.Clone(seen.Findings)
 	for _, problem := range seen.Problems() { // some only show in the model of the start
+		if slices.Contains(r.about(problem.Finding.File), problem.Finding) && needsAction(problem.Finding) {
+			continue
+		}
 		f := *problem.Finding
 		if logs := listing.Logs(); f.File == r.Path && len(logs) > 0 { // the log ends before its last records
 			switch newest := logs[len(logs)-1].Path; f.Code {
@@ -88,7 +91,7 @@ func (g *gathering) addLocal(seen *status.Replica) {
 			}
 		}
 		if !r.found(func(o *finding.Finding) bool { return o.File == f.File && o.Code == f.Code && needsAction(o) }) {
-			r.findings = append(r.findings, &f)
+			r.findings, r.byFile = append(r.findings, &f), nil
 		}
 	}
 	name, cluster := r.listing.Dir, evidence.ClusterID(r.dir.Says.Listing)

@@ -51,6 +51,9 @@ func Inventory(ctx context.Context, s *store.Store) (*inventory.Broker, error) {
 		if err := r.survey(ctx, d); err != nil {
 			return nil, err
 		}
+		if err := p.noteSpares(ctx, r); err != nil {
+			return nil, err
+		}
 		if r.mayBeCompacted() || r.CleanedTo > 0 {
 			if err := r.sampleSurvivors(ctx, r.Held()); err != nil {
 				return nil, err

@@ -34,7 +34,10 @@ func (plan *Plan) planLogDir(d *status.LogDir) {
 			continue
 		}
 		decision := plan.manual(f, d, subject(d, f))
-		if f.Code == finding.FileName && !d.Says.Live {
+		if plan.awaited(f.File) {
+			decision.Choices = nil
+			decision.recommend(status.None, advice.Do(`it stays until the decision about its records is made: see "kafsck repair"`))
+		} else if f.Code == finding.FileName && !d.Says.Live {
 			decision.recommend(status.None, advice.MoveAway(f.File).Because("as its owner, move it out of the log dir"))
 		}
 		plan.Decisions = append(plan.Decisions, decision)
@@ -92,7 +95,7 @@ func (plan *Plan) stepFor(d *status.LogDir, f *finding.Finding) *Step {
 		return away("the broker writes a new one")
 	case remedyOf(f.Code) == byMetadata && kind == logdir.KindBootstrapCheckpoint && d.Says.Cluster != nil && d.Says.Cluster.LastOffset >= 0:
 		return away("only a new cluster needs it")
-	case remedyOf(f.Code) == byMoving && plan.isForeign(d, f.File):
+	case remedyOf(f.Code) == byMoving && plan.isForeign(d, f.File) && !plan.awaited(f.File):
 		return away("it is no partition, and stops the broker")
 	}
 	return nil

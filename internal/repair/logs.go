@@ -24,14 +24,19 @@ func (p *partition) planLogs(ctx context.Context) error {
 	if err := p.merge(ctx); err != nil {
 		return err
 	}
-	if (p.merged.Lost != nil || p.merged.TailLost || p.vanished()) && p.addSpares() {
-		if err := p.merge(ctx); err != nil {
-			return err
+	switch doubt, err := p.useSpares(ctx); {
+	case err != nil:
+		return err
+	case doubt != nil:
+		for _, r := range p.local() {
+			r.handle(func(f *finding.Finding) bool { return remedyOf(f.Code) == byMerge })
 		}
+		p.block(doubt)
+		return nil
 	}
 	for _, r := range p.replicas {
 		if r.listing == nil && r.changes() && (r.target.Gains != nil || r.target.Dropped != nil) {
-			p.ask(p.elsewhere(r))
+			p.ask(p.elsewhere(r, r.target.Gains.Plus(r.target.Dropped)))
 		}
 	}
 	if p.vanished() {
@@ -73,7 +78,8 @@ func (p *partition) planTargets(ctx context.Context) error {
 	p.blocked = cmp.Or(conflict, p.obstacle(changed))
 	for _, r := range changed {
 		r.handle(func(f *finding.Finding) bool {
-			return remedyOf(f.Code) == byMerge || f.Code == finding.LoadFails || p.prefer != nil && remedyOf(f.Code) == byChoice
+			reachesStart := f.Code == finding.CheckpointOffsetOutOfRange && r.LogStart <= r.target.End
+			return remedyOf(f.Code) == byMerge || f.Code == finding.LoadFails || reachesStart || p.prefer != nil && remedyOf(f.Code) == byChoice
 		})
 		if p.blocked == nil && p.plan.full {
 			if err := p.rehearse(ctx, r); err != nil {
@@ -191,6 +197,9 @@ func (p *partition) obstacle(changed []*replica) *Decision {
 		mends = mends || r.target.Gains != nil || r.target.Dropped != nil || r.Damaged()
 	}
 	if lost := p.losses(changed); len(lost) > 0 && !p.accepted {
+		if d := p.spareElsewhere(lost); d != nil {
+			return d
+		}
 		if p.assigned == nil || len(p.unseen()) > 0 {
 			return p.unseenReplica(changed[0], lost)
 		}

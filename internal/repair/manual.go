@@ -84,6 +84,26 @@ func (d *Decision) recommend(action status.Action, s advice.Step) {
 	d.Choices, d.action, d.brief, d.next = slices.Insert(d.Choices, 0, s), action, s.Reason, s
 }
 
+// recommendWithoutSwaps offers to take back an interrupted cleaning, if the segments that
+// it replaces are still there. A broker deletes the first of them first.
+func (d *Decision) recommendWithoutSwaps(r *replica) {
+	swaps, logs := r.listing.Swapped(), r.listing.Logs()
+	for _, swap := range swaps {
+		if !slices.ContainsFunc(logs, func(log logdir.Entry) bool { return log.File.BaseOffset == swap.File.BaseOffset }) {
+			return
+		}
+	}
+	var paths []string
+	for _, e := range r.listing.Leftovers {
+		if e.File.Suffix == logdir.Swap && len(swaps) > 0 {
+			paths = append(paths, e.Path)
+		}
+	}
+	if paths != nil {
+		d.recommend(status.Restore, advice.MoveAway(paths...).Because("move the .swap files away: the old segments are still there"))
+	}
+}
+
 // refine adds the choices that depend on the other copies.
 func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 	switch interval, overfull := r.overfull(f); {
@@ -95,6 +115,10 @@ func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && p.tiered():
 		d.Choices = nil
 		d.recommend(status.Restore, advice.Do("restore the file from a replica, a backup or the newest remote segment: the log lacks the remote epochs"))
+	case f.Code == finding.FileLeftover:
+		d.Choices = nil
+		d.recommend(status.Save, p.salvage(r))
+		d.recommendWithoutSwaps(r)
 	case f.Code == finding.TopicIDMismatch && r.config.Topic != nil && r.config.Topic.Name != r.Topic:
 		d.recommend(status.Restore, advice.MoveAway(r.Path).Because("move it away: it has the id of another topic"))
 	case f.Code == finding.RecordsMissing:

@@ -128,7 +128,7 @@ func (p *partition) mendable(ctx context.Context, r *replica) (bool, error) {
 }
 
 func (r *replica) damagedFile(e logdir.Entry) bool {
-	return r.found(func(f *finding.Finding) bool { return f.File == e.Path && spoilsMetadata(f) })
+	return r.foundIn(e.Path, spoilsMetadata)
 }
 
 func (p *partition) mendMetadata(r *replica) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,8 @@ type Options struct {
 	// The commands of the plan repeat these typed flags: Reading are those that status has
 	// too, Deciding those of repair alone.
 	Reading, Deciding advice.Command
+
+	lastRound bool // no step may wait for another round
 }
 
 // TransactionID names a transaction by its partition and its first offset.
@@ -102,6 +105,9 @@ func (plan *Plan) fills(d *status.LogDir) bool {
 
 func (plan *Plan) prefer(name string) error {
 	for _, p := range plan.partitions {
+		if strings.HasPrefix(filepath.Base(name), p.name.String()) {
+			p.replicas = append(p.replicas, slices.DeleteFunc(p.spares(), func(r *replica) bool { return !logdir.Same(r.Path, name) })...)
+		}
 		for _, r := range p.replicas {
 			if r.listing == nil && r.remoteName() != name || r.listing != nil && !logdir.Same(r.Path, name) {
 				continue

@@ -40,6 +40,7 @@ type partition struct {
 	// lost end of the log waits for that decision.
 	undecidedFrom int64
 	openEnd       bool
+	usedSpares    []string
 	// blocked is why the logs stay as they are, or nil.
 	blocked *Decision
 }
@@ -64,6 +65,7 @@ type replica struct {
 	seen     *status.Replica
 	account  *evidence.Account
 	findings []*finding.Finding
+	byFile   map[string][]*finding.Finding // see about
 
 	target  *merge.Target
 	markers []salvage.Marker
@@ -84,7 +86,7 @@ type replica struct {
 }
 
 func (plan *Plan) newReplica(listing *logdir.Partition, dir *status.LogDir) *replica {
-	r := &replica{dir: dir, listing: listing, config: plan.store.Config(listing)}
+	r := &replica{handled: map[*finding.Finding]bool{}, dir: dir, listing: listing, config: plan.store.Config(listing)}
 	r.Replica = &inventory.Replica{Topic: listing.Dir.Topic, Partition: listing.Dir.Partition, TopicID: listing.TopicID().Value, Path: listing.Path}
 	if r.Node, r.Backup = -1, dir == nil; r.Backup {
 		return r
@@ -105,13 +107,25 @@ func (r *replica) found(is func(*finding.Finding) bool) bool {
 	return slices.ContainsFunc(r.findings, is)
 }
 
+// about returns the findings of one file. A replica may have thousands.
+func (r *replica) about(path string) []*finding.Finding {
+	if r.byFile == nil && len(r.findings) > 0 {
+		r.byFile = make(map[string][]*finding.Finding)
+		for _, f := range r.findings {
+			r.byFile[f.File] = append(r.byFile[f.File], f)
+		}
+	}
+	return r.byFile[path]
+}
+
+func (r *replica) foundIn(path string, is func(*finding.Finding) bool) bool {
+	return slices.ContainsFunc(r.about(path), is)
+}
+
 // handle marks the findings that the plan deals with, and reports whether there are any.
 func (r *replica) handle(is func(*finding.Finding) bool) (some bool) {
 	for _, f := range r.findings {
 		if is(f) {
-			if r.handled == nil {
-				r.handled = make(map[*finding.Finding]bool)
-			}
 			r.handled[f], some = true, true
 		}
 	}
@@ -225,7 +239,7 @@ func (p *partition) decide(ctx context.Context) (err error) {
 	}
 	if !slices.ContainsFunc(p.replicas, func(r *replica) bool { return len(r.steps) > 0 || r.changes() }) {
 		for _, r := range p.replicas {
-			r.logs = nil // a plan holds all partitions
+			r.logs, r.byFile = nil, nil // a plan holds all partitions
 		}
 	}
 	return nil

@@ -68,6 +68,7 @@ type Step struct {
 	Text  string
 
 	changes   []journal.Change // none if the partition's draft has them
+	later     bool             // it needs the results of the others, and is planned again after them
 	partition *partition
 }
 

@@ -26,6 +26,9 @@ func (p *partition) restoreMetadata(ctx context.Context, r *replica, voters []in
 			source, image = o, c
 		}
 	}
+	if source == nil && p.awaitMending(ctx, r) {
+		return false
+	}
 	why := "no node has an intact copy"
 	if source != nil {
 		why = p.outdates(image, slices.ContainsFunc(voters, func(node int32) bool { return node != r.Node && !p.spoiled(node) }))
@@ -50,6 +53,26 @@ func (p *partition) restoreMetadata(ctx context.Context, r *replica, voters []in
 	r.replaced = true
 	p.addStep(r, step)
 	return true
+}
+
+// awaitMending reports whether another copy is intact after its own repair, and makes r
+// wait for that.
+func (p *partition) awaitMending(ctx context.Context, r *replica) bool {
+	for _, o := range p.local() {
+		// An error comes again when that copy is planned.
+		if mendable, _ := p.mendable(ctx, o); mendable && o.found(needsAction) && p.fetch([]*replica{o}) == nil && !p.plan.options.lastRound {
+			r.replaced = true
+			p.addStep(r, &Step{Kind: RestoreMetadata, later: true, Text: fmt.Sprintf("replace it by the copy of node %d, once that is repaired", o.Node)})
+			return true
+		}
+	}
+	for _, o := range p.replicas {
+		if o.listing == nil && o.target.Gains != nil && o.Held() != nil && holes(o.target.Pieces) == nil {
+			p.block(p.elsewhere(o, o.target.Gains))
+			return true
+		}
+	}
+	return false
 }
 
 // intactImage returns the content of a node's copy, or nil if anything is wrong with it.

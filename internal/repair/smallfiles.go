@@ -30,7 +30,7 @@ func (p *partition) planSmallFiles(r *replica) {
 	p.planLogStart(r)
 	for _, f := range r.findings {
 		if name, ok := r.derivedFile(f); ok {
-			r.handle(func(o *finding.Finding) bool { return o == f })
+			r.handled[f] = true
 			if r.rewrites || p.canDerive(r, logdir.ParseName(name)) {
 				r.derive = append(r.derive, name)
 			}
@@ -127,11 +127,8 @@ func (p *partition) canDerive(r *replica, file logdir.Name) bool {
 			return false
 		}
 	}
-	path := logdir.SiblingPath(log.Path, file.Kind)
-	for _, m := range r.account.Missing {
-		if slices.ContainsFunc(m.Claims, func(c finding.Claim) bool { return c.File == path }) {
-			return false
-		}
+	if _, proves := r.account.Proofs[logdir.SiblingPath(log.Path, file.Kind)]; proves {
+		return false
 	}
 	return !slices.ContainsFunc(r.Segments, func(s inventory.Segment) bool { return s.Damaged && from <= s.Base && s.Base <= file.BaseOffset })
 }

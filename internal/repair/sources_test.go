@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/status"
 )
 
 // Records are never given up while a directory in the given log dirs has them.
@@ -17,6 +20,10 @@ func TestEveryCopyAtHandIsASource(t *testing.T) {
 	for name, hide := range map[string]func(*testCluster) error{
 		"a copy of the log dir": func(c *testCluster) error { return os.WriteFile(meta(c, 1), c.read(meta(c, 0)), 0o600) },
 		"no meta.properties":    func(c *testCluster) error { return os.Remove(meta(c, 1)) },
+		"a backup with a date": func(c *testCluster) error {
+			defer func() { c.dirs = c.dirs[:1] }()
+			return os.Rename(c.replica(1), c.replica(0)+"-20240101")
+		},
 		"a backup beside it": func(c *testCluster) error {
 			defer func() { c.dirs = c.dirs[:1] }()
 			return os.Rename(c.replica(1), c.replica(0)+".bak")
@@ -77,5 +84,49 @@ func TestResumedRepairNamesItsLosses(t *testing.T) {
 	}
 	if resumed == 0 {
 		t.Error("no run was killed between its steps")
+	}
+}
+
+func TestSpareWithoutEpochsToJudgeItIsADecision(t *testing.T) {
+	c := newCluster(t, "abc")
+	spare := c.replica(0) + ".bak"
+	c.ok(os.Rename(c.replica(0), spare))
+	if applied := c.apply(unasked); applied.Changed || applied.Decisions[0].Kind != Unseen {
+		t.Fatal(describe(applied.Plan))
+	}
+	c.gives(Options{Prefer: []string{spare}}, "abc")
+}
+
+func TestSpareOnAnotherMachineIsAwaited(t *testing.T) {
+	c := newCluster(t, "abc", "abc")
+	c.ok(os.CopyFS(c.replica(1)+".bak", os.DirFS(c.replica(1))))
+	c.zero(0, 1)
+	c.zero(1, 1)
+	other, err := Inventory(t.Context(), (&testCluster{T: t, dirs: c.dirs[1:]}).open())
+	c.ok(err)
+	c.dirs = c.dirs[:1]
+	c.asks(Options{Remote: []*inventory.Broker{other}}, Elsewhere)
+}
+
+func TestPreferredCopyThatIsOlderDropsNothing(t *testing.T) {
+	c, backup := newCluster(t, "axc/de"), newCluster(t, "abc")
+	c.gives(Options{From: backup.dirs, Prefer: []string{backup.replica(0)}}, "abcde")
+}
+
+func TestInterruptedCleaner(t *testing.T) {
+	swap := func(c *testCluster, pattern string, size int) {
+		name := c.files(0, pattern)[0]
+		c.ok(os.WriteFile(name+".swap", c.read(name)[:size], 0o600))
+	}
+	c := newCluster(t, "abc|d", "abc|d")
+	swap(c, "*.timeindex", 12)
+	c.zero(0, 1)
+	if c.gives(unasked, "abcd"); c.files(0, "*.swap") != nil {
+		t.Error("a stale index will replace the new one")
+	}
+	swap(c, "*.log", 700)
+	report, err := unasked.Diagnose(t.Context(), c.open(), status.Options{})
+	if c.ok(err); !strings.Contains(report.Next.Line(), ".log.swap OUT") {
+		t.Errorf("next: %s", report.Next.Line())
 	}
 }

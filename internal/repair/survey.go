@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/bits"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
@@ -100,8 +101,8 @@ func (s *survey) mustRead(log *segmentLog, d depth) bool {
 	if d == doubtfulLogs && log.next < 0 && s.mayBeCompacted() && !s.vouchesFor(s.account.Ends[log.File.BaseOffset].Next) {
 		return true
 	}
-	return s.found(func(f *finding.Finding) bool {
-		return f.File == log.Path && (remedyOf(f.Code) == byMerge || f.Code == finding.OffsetGap || f.Code == finding.MetadataGap || f.Code == finding.EpochUnknown)
+	return s.foundIn(log.Path, func(f *finding.Finding) bool {
+		return remedyOf(f.Code) == byMerge || f.Code == finding.OffsetGap || f.Code == finding.MetadataGap || f.Code == finding.EpochUnknown
 	})
 }
 
@@ -118,10 +119,8 @@ func (s *survey) assume(log *segmentLog) {
 	for from := base; from < segment.End; {
 		epoch, _ := s.Epochs.At(from)
 		to := segment.End
-		for _, e := range s.Epochs {
-			if e.StartOffset > from {
-				to = min(to, e.StartOffset)
-			}
+		if i := sort.Search(len(s.Epochs), func(i int) bool { return s.Epochs[i].StartOffset > from }); i < len(s.Epochs) {
+			to = min(to, s.Epochs[i].StartOffset)
 		}
 		segment.Runs = append(segment.Runs, inventory.Run{Span: inventory.Span{First: from, Last: to - 1}, Epoch: epoch})
 		from = to
@@ -168,15 +167,15 @@ func (s *survey) read(ctx context.Context, log *segmentLog) error {
 		segment.Damaged = true
 		s.missing = append(s.missing, inventory.Span{First: segment.End, Last: log.next - 1})
 		closed := s.listing.LogDir().Clean() && s.checkpointed(logdir.KindRecoveryPoints) == segment.End
-		s.TailDamaged = log.next < 0 && !closed && !last.Healed && s.found(func(f *finding.Finding) bool {
-			return f.File == log.Path && f.Position >= position && f.Severity == finding.Error &&
+		s.TailDamaged = log.next < 0 && !closed && !last.Healed && s.foundIn(log.Path, func(f *finding.Finding) bool {
+			return f.Position >= position && f.Severity == finding.Error &&
 				f.Code != finding.LogTornTail && f.Code != finding.LogZeroTail && f.Code != finding.RecordsMissing
 		})
 	}
 	// A .txnindex may be the only trace of a marker in a gap: restore that before the
 	// index is rebuilt.
 	txnIndex := logdir.SiblingPath(log.Path, logdir.KindTxnIndex)
-	if s.gaps > gapsBefore && !s.compacted() && s.found(func(f *finding.Finding) bool { return f.File == txnIndex && f.Code == finding.TxnIndexMismatch }) {
+	if s.gaps > gapsBefore && !s.compacted() && s.foundIn(txnIndex, func(f *finding.Finding) bool { return f.Code == finding.TxnIndexMismatch }) {
 		segment.Damaged = true
 	}
 	s.Segments = append(s.Segments, segment)
@@ -233,7 +232,7 @@ func (s *survey) cutEnds() (gaps inventory.Spans) {
 	for i := 1; i < len(s.Segments) && s.compacted(); i++ {
 		from, to := s.Segments[i-1].End, s.Segments[i].Base
 		index := logdir.SiblingPath(s.logs[s.Segments[i-1].Base].Path, logdir.KindTimeIndex)
-		if from >= s.CleanedTo && s.found(func(f *finding.Finding) bool { return f.File == index && from <= f.Offset && f.Offset < to }) {
+		if from >= s.CleanedTo && s.foundIn(index, func(f *finding.Finding) bool { return from <= f.Offset && f.Offset < to }) {
 			gaps = append(gaps, inventory.Between(from, to)...)
 		}
 	}

@@ -203,16 +203,25 @@ func (r *Replica) mends(f *finding.Finding) bool {
 	case r.setAside():
 		return true
 	}
-	log := logdir.SiblingPath(f.File, logdir.KindLog)
-	i := slices.IndexFunc(r.Plan.Decisions, func(d startup.Decision) bool { return d.File == filepath.Clean(log) })
-	if i < 0 {
+	d := r.decisionAbout(filepath.Clean(logdir.SiblingPath(f.File, logdir.KindLog)))
+	if d == nil {
 		return false
 	}
-	d := &r.Plan.Decisions[i]
 	if area == finding.AreaIndex {
 		// Nothing says how the broker of a copied partition was stopped.
 		copied := r.Dir.Says.Meta == nil && r.Dir.Says.Listing.RecoveryPoints == nil && !r.Dir.Says.Clean
 		return d.Action != startup.Keep && !copied
 	}
 	return d.Action == startup.Split && f.Code == finding.OffsetOverflow || d.Action != startup.Split && d.SizeAfter < d.SizeBefore && d.SizeAfter <= f.Position
+}
+
+// decisionAbout returns what the start first does with a file, or nil.
+func (r *Replica) decisionAbout(path string) *startup.Decision {
+	if r.decisions == nil {
+		r.decisions = make(map[string]*startup.Decision)
+		for i := range slices.Backward(r.Plan.Decisions) {
+			r.decisions[r.Plan.Decisions[i].File] = &r.Plan.Decisions[i]
+		}
+	}
+	return r.decisions[path]
 }

@@ -52,7 +52,8 @@ type Replica struct {
 	// Expires is set if retention deletes all records right after the start.
 	Expires *finding.Finding
 
-	worst *Problem
+	worst     *Problem
+	decisions map[string]*startup.Decision // of Plan, by file
 }
 
 // Problem returns the worst problem of the replica, nil if there is none.

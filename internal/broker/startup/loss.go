@@ -195,7 +195,8 @@ func (c *count) batch(b *recordbatch.Batch, intact bool) {
 	x.Batches++
 	x.Bytes += b.Size
 	if !intact {
-		if delta := b.LastOffset() - b.BaseOffset(); !b.IsLegacy() && b.BaseOffset() == c.next && b.Count >= 0 && int64(b.Count) <= delta+1 {
+		const densest = 100 // records in a byte; no codec comes near that
+		if delta := b.LastOffset() - b.BaseOffset(); !b.IsLegacy() && b.BaseOffset() == c.next && b.Count >= 0 && int64(b.Count) <= min(delta+1, densest*b.Size) {
 			x.Records += int64(b.Count)
 			x.offsets(b.BaseOffset(), b.LastOffset())
 			c.next = b.LastOffset() + 1

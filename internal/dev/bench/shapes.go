@@ -30,6 +30,7 @@ var shapes = map[string]func(root string, n int) error{
 		segments[0].Data[segments[0].Layout.Batches[n/2].Position+100] ^= 1
 		return broker{segments: segments}.write(root)
 	},
+	"broken": broken,
 	"damages": func(root string, n int) error {
 		s, next := batchtest.NewSegment(0), single(8)
 		for offset := range int64(n) {
@@ -37,6 +38,22 @@ var shapes = map[string]func(root string, n int) error{
 		}
 		return broker{segments: []*batchtest.Segment{s}}.write(root)
 	},
+}
+
+// broken builds a partition of n segments, most with a damaged index, a damaged batch or no log.
+func broken(root string, n int) error {
+	segments := rolled(30*n, 30, single(8))
+	for i := 1; i < n; i += 4 {
+		copy(segments[i].Data[segments[i].Layout.Batches[9].Position+100:], "damage")
+	}
+	err := broker{segments: segments}.write(root)
+	for i := 0; i+3 < n && err == nil; i += 4 {
+		path := func(k int, suffix string) string {
+			return filepath.Join(root, "t-0", batchtest.FileName(int64(30*k), suffix))
+		}
+		err = errors.Join(os.WriteFile(path(i, ".index"), []byte("garbage!"), 0o600), os.Remove(path(i+2, ".log")))
+	}
+	return err
 }
 
 // firstTime is the timestamp of offset 0; each offset is a millisecond later.

@@ -82,11 +82,12 @@ var growths = []struct {
 	{"logs as arguments", input{"segments", 1000}, 60, []string{"sanity-check LOGS", "dump LOGS", "index LOGS", "rebuild-index LOGS"}},
 	{"producer ids", input{"producers", 1e6}, 5000, onLogDirs},
 	{"commits", input{"commits", 1e6}, 5000, []string{"groups DIR", "salvage DIR --out-dir OUT"}},
+	{"damaged segments", input{"broken", 2000}, 80, onLogDirs},
 	{"damages", input{"damages", 2e4}, 1000, onLogDirs},
 }
 
 // answered reports whether a command has done its work: a quick failure is no result.
 func answered(in input, line string, code int) bool {
-	refuses := in.shape == "damages" && strings.HasPrefix(line, "rebuild-index")
+	refuses := (in.shape == "damages" || in.shape == "broken") && strings.HasPrefix(line, "rebuild-index")
 	return code == 0 || code == 3 || code == 4 || code == 1 && refuses
 }

@@ -74,6 +74,8 @@ type Replica struct {
 	HeadGone bool `json:"headGone,omitempty"`
 	// Missing are offsets that the replica had, and that are damaged or gone.
 	Missing Spans `json:"missing,omitempty"`
+	// Spare are those of them that another directory of the broker has.
+	Spare Spans `json:"spare,omitempty"`
 	// TailDamaged means that records with unknown offsets may follow the last intact
 	// batch. A write that a crash interrupted doesn't count.
 	TailDamaged bool `json:"tailDamaged,omitempty"`

@@ -19,7 +19,7 @@ func (b *Broker) Valid() bool {
 }
 
 func (r *Replica) valid() bool {
-	if !isName(r.Topic) || r.Partition < 0 || !rising(r.Missing) || !slices.IsSorted(r.Survivors) {
+	if !isName(r.Topic) || r.Partition < 0 || !rising(r.Missing) || !rising(r.Spare) || !slices.IsSorted(r.Survivors) {
 		return false
 	}
 	for i, s := range r.Segments {

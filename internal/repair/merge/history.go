@@ -11,9 +11,13 @@ import (
 // chooseHistory takes the leader epochs of the copy that saw the latest leader, and
 // finds where each other copy departs from them.
 func (m *merger) chooseHistory() {
-	authority := cmp.Or(m.Prefer, slices.MaxFunc(m.copies, func(a, b *Copy) int {
+	authority := slices.MaxFunc(m.copies, func(a, b *Copy) int {
 		return cmp.Or(cmp.Compare(a.Epochs.Latest(), b.Epochs.Latest()), trueFirst(a.EpochsInferred, b.EpochsInferred), cmp.Compare(a.End(), b.End()))
-	}))
+	})
+	// A preferred copy that is only older says nothing against later leaders.
+	if m.Prefer != nil && divergence(m.Prefer, authority, authority.Held()) < math.MaxInt64 {
+		authority = m.Prefer
+	}
 	m.Epochs = authority.Epochs
 	held := authority.Held()
 	for _, c := range m.copies {
