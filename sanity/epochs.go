@@ -17,6 +17,9 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
 	}
+	if n := len(e.checkpoint) - 1; n >= 0 && cur.epoch == e.last && cur.epoch == e.checkpoint[n].Epoch && cur.base >= e.checkpoint[n].StartOffset {
+		return // as most batches
+	}
 	if cur.epoch < 0 {
 		f := s.of(cur, finding.EpochUnknown, "leader epoch %d; no epoch is below -1", cur.epoch)
 		f.Broker = "followers that compare epochs may truncate at the wrong offset"

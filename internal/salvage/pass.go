@@ -124,8 +124,8 @@ const mostIdle = 4096
 // accept replays a batch like a broker. Its error is why a broker would not load a log
 // with this batch, or would truncate the log before it.
 func (p *pass) accept(c *candidate) error {
-	if c.batch.IsLegacy() {
-		return nil
+	if c.batch.IsLegacy() || !c.batch.IsTransactional() && !c.batch.IsControl() && !p.inTransaction() {
+		return nil // only transactions make a replay fail
 	}
 	if p.producers.Len() > mostIdle && !p.inTransaction() {
 		p.producers.Reset(c.first)

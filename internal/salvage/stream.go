@@ -213,8 +213,11 @@ func (s *stream) fill() error {
 
 func (s *stream) remove(i int) {
 	s.bytes -= s.window[i].batch.Size
-	s.window = append(s.window[:i], s.window[i+1:]...)
-	s.spans = append(s.spans[:i], s.spans[i+1:]...)
+	if i > 0 {
+		copy(s.window[1:], s.window[:i])
+		copy(s.spans[1:], s.spans[:i])
+	}
+	s.window, s.spans = s.window[1:], s.spans[1:]
 	if s.breaks > 0 {
 		s.recount()
 	}

@@ -19,7 +19,7 @@ type cost struct {
 	memory int64         // peak, in bytes
 }
 
-const mostRuns = 5
+const mostRuns = 9
 
 // best lets programs take turns on an input until enough CPU time is spent. It returns
 // the least time and the most memory of each.

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"html/template"
 	"io"
+	"sync"
 )
 
 // MaxBytes is the maximum size of a segment's page.
@@ -17,7 +18,7 @@ var web embed.FS
 
 // document is a kind of page: a template, its style and its script.
 type document struct {
-	template *template.Template
+	template func() *template.Template // parsed on first use, not at every start
 	style    template.CSS
 	script   template.JS
 	policy   string
@@ -27,9 +28,11 @@ type document struct {
 func newDocument(body string, scripts ...string) *document {
 	style, script := join("base.css", body+".css"), join(scripts...)
 	d := &document{
-		template: template.Must(template.New(body+".html").Funcs(functions).ParseFS(web, "web/"+body+".html", "web/parts.html")),
-		style:    template.CSS(style),
-		script:   template.JS(script),
+		template: sync.OnceValue(func() *template.Template {
+			return template.Must(template.New(body+".html").Funcs(functions).ParseFS(web, "web/"+body+".html", "web/parts.html"))
+		}),
+		style:  template.CSS(style),
+		script: template.JS(script),
 	}
 	d.policy = "default-src 'none'; style-src " + hash(style) + "; script-src " + hash(script) + "; base-uri 'none'; form-action 'none'"
 	return d
@@ -64,5 +67,5 @@ type frame struct {
 }
 
 func (d *document) write(w io.Writer, version string, content any) error {
-	return d.template.Execute(w, frame{Policy: d.policy, Style: d.style, Script: d.script, Version: version, Page: content})
+	return d.template().Execute(w, frame{Policy: d.policy, Style: d.style, Script: d.script, Version: version, Page: content})
 }
