@@ -36,6 +36,11 @@ func (n *numbers) append(dst []byte, values ...int64) []byte {
 		if value == last.value {
 			continue
 		}
+		if digit := &n.text[last.end-1]; value == last.value+1 && value > 0 && *digit < '9' {
+			*digit++ // as most offsets
+			last.value = value
+			continue
+		}
 		if value < last.from || value >= last.to {
 			n.rewrite(i, values)
 			break
