@@ -9,8 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/kafsck/kafsck/recordbatch/batchtest"
 	"github.com/twmb/avro"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 func long(n int64) string { return string(binary.AppendVarint(nil, n)) }
