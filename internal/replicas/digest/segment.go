@@ -77,8 +77,12 @@ func (s *Segment) Read(ctx context.Context, r io.ReaderAt, size int64, log Log) 
 	options := recordbatch.Options{File: log.Path, Base: log.Base, From: s.Position}
 	for b, err := range recordbatch.NewScanner(ratelimit.Until(ctx, r), size, options).Batches() {
 		corrupt, ok := errors.AsType[*recordbatch.CorruptError](err)
+		excused := ok && log.Partition().Excuse(new(finding.FromCorrupt(corrupt)))
+		if excused && log.Next == math.MaxInt64 {
+			break // the next Read gets the batch that was being written
+		}
 		switch {
-		case ok && log.Partition().Excuse(new(finding.FromCorrupt(corrupt))):
+		case excused:
 		case ok:
 			damaged = true
 			s.damage(corrupt, log)

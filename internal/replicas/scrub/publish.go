@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"path/filepath"
 	"strings"
 	"time"
@@ -100,6 +101,9 @@ func (s *scrub) metrics() []byte {
 func (l *log) current() *digest.Segment {
 	if !l.grown {
 		return l.known.Segment
+	}
+	if l.Next < math.MaxInt64 {
+		return nil // closed since: its unread end would look like a gap
 	}
 	f, size, err := l.Open()
 	if err != nil {

@@ -321,3 +321,28 @@ func TestStateVersion(t *testing.T) {
 		t.Errorf("a newer state: %v, and it is now %s", err, b.read(path))
 	}
 }
+
+// A run may end before it gets to a log that has grown and was closed since. The new
+// offsets are unread then, and must not look missing.
+func TestGrownLogThatARunDoesNotReach(t *testing.T) {
+	b, state := newBroker(t, 1), t.TempDir()
+	first := filepath.Join("a-0", batchtest.FileName(0, ".log")) // takes the second run's share
+	b.write(first, b.read(b.log(0)))
+	b.append(1)
+	run(t, b.dir, state, Options{Every: time.Hour, Bytes: 1 << 30})
+	read := b.offset
+	b.append(5)
+	b.write(first, b.read(b.log(0)))
+	b.bases = append(b.bases, b.offset)
+	b.append(1)
+	run(t, b.dir, state, Options{Every: time.Hour, Bytes: 1})
+	f, err := digest.Open(nil, DigestPath(state))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	got, err := f.Load(f.Refs[1])
+	if err != nil || !slices.ContainsFunc(got.Unread, func(r digest.Range) bool { return r.First <= read && r.Last >= b.bases[1]-1 }) {
+		t.Errorf("offsets %d to %d aren't unread: %+v, %v", read, b.bases[1]-1, got, err)
+	}
+}
