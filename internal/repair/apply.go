@@ -28,9 +28,13 @@ type Applied struct {
 // Apply locks the log dirs, plans their repair, and carries it out. What it replaces
 // goes to the directory keepIn. It first finishes a run that was interrupted there.
 func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writing journal.Options) (_ *Applied, err error) {
+	gone := func(path string) bool {
+		_, err := s.FS().Stat(path)
+		return errors.Is(err, fs.ErrNotExist)
+	}
 	var dirs []string
 	for _, d := range s.Dirs() {
-		if _, err := s.FS().Stat(d.Path); !errors.Is(err, fs.ErrNotExist) { // a configured disk may be gone
+		if !gone(d.Path) { // a configured disk may be
 			dirs = append(dirs, d.Path)
 		}
 	}
@@ -57,7 +61,7 @@ func Apply(ctx context.Context, s *store.Store, o Options, keepIn string, writin
 	isLater := func(s *Step) bool { return s.later }
 	if a.Plan, err = round(ctx, s, o, j, untold); err == nil && slices.ContainsFunc(a.Steps, isLater) {
 		first := a.Plan
-		o.From, o.Prefer, o.lastRound = nil, nil, true // these have served, and may be gone
+		o.From, o.Prefer, o.lastRound = slices.DeleteFunc(slices.Clone(o.From), gone), nil, true // a source may have been moved away
 		if a.Plan, err = round(ctx, s, o, j, first.Losses); err == nil {
 			a.Steps = append(slices.DeleteFunc(first.Steps, isLater), a.Steps...)
 		}

@@ -46,7 +46,7 @@ func (p *partition) planEpochs(r *replica) {
 	r.handle(about)
 	epochs := leaderepoch.NewCache(history)
 	epochs.TruncateFromEnd(end + 1) // an epoch without batches still shows where the others diverge
-	epochs.TruncateFromStart(min(max(start, r.LogStart), end))
+	epochs.TruncateFromStart(min(max(start, min(r.LogStart, p.merged.LogStart)), end))
 	if what != "" || !slices.Equal(epochs.Entries, own.Value.Entries) {
 		p.setFile(r, logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, epochs.Entries), Rebuild, what)
 	}

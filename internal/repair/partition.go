@@ -265,9 +265,11 @@ func (p *partition) addStep(r *replica, s *Step) {
 	r.steps, p.plan.Steps = append(r.steps, s), append(p.plan.Steps, s)
 }
 
-// withdraw takes all steps of the partition out of the plan.
+// withdraw takes all steps of the partition out of the plan. Its spares stay in place.
 func (p *partition) withdraw() {
-	p.plan.Steps = slices.DeleteFunc(p.plan.Steps, func(s *Step) bool { return s.partition == p })
+	p.plan.Steps = slices.DeleteFunc(p.plan.Steps, func(s *Step) bool {
+		return s.partition == p || s.partition == nil && slices.Contains(p.usedSpares, s.Path)
+	})
 	p.plan.Losses = slices.DeleteFunc(p.plan.Losses, func(l *Loss) bool { return l.partition == p })
 	for _, r := range p.replicas {
 		r.steps, r.rewrites, r.takesStart, r.derive, r.files = nil, false, false, nil, nil
