@@ -49,6 +49,12 @@ func TestAccess(t *testing.T) {
 		if err := errors.Join(os.Chmod(filepath.Join(source, "a"), c.file), os.Chmod(filepath.Join(source, "b"), c.other), os.Chmod(source, c.dir)); err != nil {
 			t.Fatal(err)
 		}
+		// Only root can empty a read-only directory.
+		t.Cleanup(func() {
+			if err := os.Chmod(source, 0o700); err != nil {
+				t.Error(err)
+			}
+		})
 		if os.Geteuid() == 0 {
 			for _, name := range []string{"a", "b", ""} {
 				if err := os.Chown(filepath.Join(source, name), 1234, 2345); err != nil {
