@@ -17,7 +17,7 @@ type layer struct {
 	values map[string]string
 	broker bool // the keys are the broker's synonyms
 	seen   bool // values are all that it has, for certain
-	// unparsed, if not nil, is told of the values that don't count.
+	// unparsed, if not nil, is called for each value that can't be parsed.
 	unparsed func(key, value string)
 }
 
