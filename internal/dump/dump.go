@@ -43,8 +43,9 @@ type run struct {
 	rows  []Summary
 
 	registries registries
-	consumed   *logdir.View // the last partition, with Committed
-	consumer   *consumer    // of that
+	consumed   string          // the path of the last partition, with Committed
+	served     map[string]bool // the names of its logs
+	consumer   *consumer       // of that
 	judge      judge
 }
 
@@ -83,12 +84,12 @@ func (r *run) failed(err error) {
 
 func (r *run) named(e *logdir.Entry) error {
 	if r.Committed && e.File.Kind == logdir.KindLog {
-		if p := e.Partition(); r.consumer == nil || r.consumed.Path != p.Path {
+		if p := e.Partition(); r.consumer == nil || r.consumed != p.Path {
 			if err := p.View(r.ctx, r.consume); err != nil {
 				return err
 			}
 		}
-		if !slices.ContainsFunc(r.consumed.Logs(), func(log logdir.Entry) bool { return log.Name == e.Name }) {
+		if !r.served[e.Name] {
 			r.sink.out.Note("note: %s is left out: a broker doesn't serve this file", e.Path)
 			return nil
 		}
