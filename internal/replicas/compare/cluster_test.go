@@ -190,3 +190,15 @@ func TestSimulatedCluster(t *testing.T) {
 	}
 	t.Logf("%d brokers, %d partitions, digests of %d bytes: %v", *brokers, total, bytes, time.Since(began))
 }
+
+func TestTwoClustersAreRefusedInAnyOrder(t *testing.T) {
+	for _, ids := range [][]string{{"a", "b", ""}, {"a", "", "b"}, {"", "a", "b"}} {
+		var sets []*set
+		for _, id := range ids {
+			sets = append(sets, &set{File: &digest.File{Header: digest.Header{ClusterID: id, Dirs: []string{"dir"}}}})
+		}
+		if _, err := match(sets); err == nil {
+			t.Errorf("the clusters %q are compared", ids)
+		}
+	}
+}

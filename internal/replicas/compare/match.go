@@ -25,8 +25,9 @@ type group struct {
 // match groups the copies of each partition by topic id. A copy without an id is
 // matched by name, if only one topic has that name. The result is sorted by name.
 func match(sets []*set) ([]group, error) {
-	for _, s := range sets[1:] {
-		if err := sets[0].SameCluster(&s.Header); err != nil {
+	known := sets[max(0, slices.IndexFunc(sets, func(s *set) bool { return s.ClusterID != "" }))]
+	for _, s := range sets {
+		if err := known.SameCluster(&s.Header); err != nil {
 			return nil, err
 		}
 	}
