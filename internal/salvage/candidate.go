@@ -2,7 +2,6 @@ package salvage
 
 import (
 	"errors"
-	"io"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -80,7 +79,7 @@ func (i *island) alone() bool { return i != nil && i.after && i.ends && i.bytes 
 // release frees the batch and its memory; c may be nil.
 func (c *candidate) release() {
 	if c != nil && c.chunk != nil {
-		c.chunk.release()
+		c.chunk.release(c.stream.open)
 		c.chunk, c.stream.spare = nil, append(c.stream.spare, c)
 	}
 }
@@ -130,36 +129,24 @@ func (c *candidate) unproved() bool { return c.healed != nil && c.healed.How == 
 type heldChunk struct {
 	chunk *recordbatch.Chunk
 	users int
-	log   *openLog
+	log   *logdir.File
 }
 
-func (h *heldChunk) release() {
+func (h *heldChunk) release(open openLogs) {
 	if h.users--; h.users == 0 {
 		h.chunk.Release()
-		h.log.release()
+		open.release(h.log)
 	}
 }
 
-// openLog closes a log when its last chunk is no longer needed. It is nil for a
-// log in memory.
-type openLog struct {
-	file  io.Closer
-	users int
-}
+// openLogs counts the users of each open log. A log in memory is nil.
+type openLogs map[*logdir.File]int
 
-func (l *openLog) retain() *openLog {
-	if l != nil {
-		l.users++
-	}
-	return l
-}
-
-func (l *openLog) release() {
-	if l == nil {
-		return
-	}
-	if l.users--; l.users == 0 {
-		_ = l.file.Close()
+// release closes a log after its last user.
+func (open openLogs) release(f *logdir.File) {
+	if open[f]--; open[f] == 0 && f != nil {
+		delete(open, f)
+		_ = f.Close()
 	}
 }
 

@@ -4,10 +4,13 @@ package salvage
 
 import (
 	"io"
+	"os"
+	"runtime/debug"
 	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -39,4 +42,19 @@ type onRead struct {
 func (r onRead) ReadAt(p []byte, position int64) (int, error) {
 	r.do()
 	return r.ReaderAt.ReadAt(p, position)
+}
+
+// A repair reads only the first batch of thousands of segments.
+func TestStoppingEarlyClosesTheLog(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would close it too
+	log := storetest.Open(t, replicaOf(t, "a=1 b=1 c=1")).Targets()[0].Partition.Logs()[0]
+	before, _ := os.ReadDir("/dev/fd")
+	for range 100 {
+		for range Intact(t.Context(), log, -1) {
+			break
+		}
+	}
+	if after, _ := os.ReadDir("/dev/fd"); len(after) > len(before)+50 {
+		t.Errorf("%d files were open, and now %d", len(before), len(after))
+	}
 }

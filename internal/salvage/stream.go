@@ -26,7 +26,8 @@ type stream struct {
 
 	// The reading of the files, which runs ahead.
 	pull     func() ([]*candidate, error, bool)
-	stop     func()
+	stopPull func()
+	open     openLogs
 	read     []*candidate // not yet in the window
 	spare    []*candidate // released
 	ended    bool
@@ -60,11 +61,20 @@ type stream struct {
 }
 
 func newStream(ctx context.Context, r *Replica, logs []*logFile, o *Options, report *reporter) *stream {
-	s := &stream{replica: r, logs: logs, options: o, report: report}
+	s := &stream{replica: r, logs: logs, options: o, report: report, open: openLogs{}}
 	s.decoder.Within(ctx)
 	s.last.BaseSequence = -1
-	s.pull, s.stop = iter.Pull2(s.readAll(ctx))
+	s.pull, s.stopPull = iter.Pull2(s.readAll(ctx))
 	return s
+}
+
+// stop ends the reading. It also closes the logs of batches that were only read ahead.
+func (s *stream) stop() {
+	s.stopPull()
+	for f := range s.open {
+		s.open[f] = 1
+		s.open.release(f)
+	}
 }
 
 // next returns the next batch, or nil at the end.

@@ -8,6 +8,7 @@ import (
 	"iter"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -90,8 +91,8 @@ func (s *stream) readLog(ctx context.Context, log *logFile, yield func(*candidat
 		s.wait(log, &Left{File: log.path, FirstOffset: -1, LastOffset: -1, Reason: Unreadable, Message: err.Error()})
 		return true
 	}
-	open := &openLog{file: f, users: 1}
-	defer open.release()
+	s.open[f]++
+	defer s.open.release(f)
 	disk := &tolerant{r: f}
 	defer func() { s.fail(disk.first) }()
 	options := recordbatch.Options{File: log.path, Base: log.base}
@@ -108,16 +109,17 @@ func (s *stream) readLog(ctx context.Context, log *logFile, yield func(*candidat
 			yield(nil, err)
 			return false
 		}
-		if !s.readChunk(log, open, disk, chunk, yield) {
+		if !s.readChunk(log, f, disk, chunk, yield) {
 			return false
 		}
 	}
 	return s.healDamage(log, disk, -1, yield)
 }
 
-func (s *stream) readChunk(log *logFile, open *openLog, disk *tolerant, chunk *recordbatch.Chunk, yield func(*candidate, error) bool) bool {
-	held := &heldChunk{chunk: chunk, users: 1, log: open.retain()}
-	defer held.release()
+func (s *stream) readChunk(log *logFile, f *logdir.File, disk *tolerant, chunk *recordbatch.Chunk, yield func(*candidate, error) bool) bool {
+	held := &heldChunk{chunk: chunk, users: 1, log: f}
+	s.open[f]++
+	defer held.release(s.open)
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
 		if item.Err != nil {
