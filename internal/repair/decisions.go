@@ -143,14 +143,20 @@ func (p *partition) salvage(r *replica) advice.Step {
 	return advice.Salvage([]string{r.Path}, flags...)
 }
 
-func (p *partition) undecided(r *replica, id TransactionID, u salvage.Undecided) *Decision {
-	return &Decision{Kind: Transaction, Path: r.Path, Offsets: u.Records, brief: "decide how a transaction ended",
+func (p *partition) undecided(r *replica, u salvage.Undecided) *Decision {
+	id := TransactionID{p.name.String(), u.FirstOffset}
+	d := &Decision{Kind: Transaction, Path: r.Path, Offsets: u.Records, brief: "decide how a transaction ended",
 		Stake: fmt.Sprintf("the marker of producer %d's transaction (%s from offset %d) may have been at the lost %s, and no file shows its outcome",
-			u.ProducerID, text.Count(u.Records, "record"), u.FirstOffset, offsetsText([]inventory.Span{inventory.Span(u.Hole)})),
+			u.ProducerID, text.Count(u.Records, "record"), u.FirstOffset, offsetsText([]inventory.Span{u.Hole})),
 		Choices: []advice.Step{
 			p.plan.Command("hide its records from read_committed consumers", advice.Run().Flag("--abort", id.String())...),
 			p.plan.Command("show its records", advice.Run().Flag("--commit", id.String())...),
 		}}
+	if u.Chosen != "" {
+		d.Stake = fmt.Sprintf("--%s %s needs a marker at the lost %s, but other transactions need that room", u.Chosen, id, offsetsText([]inventory.Span{u.Hole}))
+		d.Choices = []advice.Step{advice.Do("not all of them have ended there: give one of them the other outcome"), p.salvage(r)}
+	}
+	return d
 }
 
 // isEmpty reports whether no broker has stored a topic in a log dir.

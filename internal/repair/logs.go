@@ -16,7 +16,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/merge"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/text"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // planLogs plans the changes to the logs of all replicas at hand, or none of them.
@@ -158,15 +157,21 @@ func (p *partition) losses(changed []*replica) []inventory.Span {
 	tail := false
 	for _, r := range changed {
 		tail = tail || r.TailDamaged && p.merged.TailLost
-		for _, s := range r.target.Writes {
-			written = append(written, holes(s.Pieces)...)
-		}
+		written = append(written, r.writtenHoles()...)
 	}
 	lost := p.merged.Lost.Intersect(inventory.Union(written...))
 	if tail {
 		lost = append(lost, inventory.Span{First: p.merged.End, Last: -1})
 	}
 	return lost
+}
+
+// writtenHoles returns the holes in the segments that are written for a replica.
+func (r *replica) writtenHoles() (spans []inventory.Span) {
+	for _, s := range r.target.Writes {
+		spans = append(spans, holes(s.Pieces)...)
+	}
+	return spans
 }
 
 func holes(pieces []merge.Piece) (spans []inventory.Span) {
@@ -221,12 +226,7 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 		p.blocked = p.refused(r, why)
 		return nil
 	}
-	var lost []salvage.Hole
-	for _, s := range r.target.Writes {
-		for _, hole := range holes(s.Pieces) {
-			lost = append(lost, salvage.Hole(hole))
-		}
-	}
+	lost := r.writtenHoles()
 	if err != nil || lost == nil {
 		return err
 	}
@@ -237,26 +237,33 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 		}
 	}
 	var undecided []salvage.Undecided
-	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses)
+	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses,
+		func(u *salvage.Undecided) salvage.Outcome { return p.outcome(ctx, u) })
+	// Those without a choice come first: their outcomes may free an offset.
+	slices.SortStableFunc(undecided, func(a, b salvage.Undecided) int { return cmp.Compare(a.Chosen, b.Chosen) })
 	for _, u := range undecided {
-		committed, known := txnstate.Ending(ctx, p.logDirs(), u.ProducerID, u.ProducerEpoch)
-		switch id := (TransactionID{p.name.String(), u.FirstOffset}); {
-		case slices.Contains(p.plan.options.Abort, id):
-			r.markers = append(r.markers, u.Abort)
-		case slices.Contains(p.plan.options.Commit, id):
-			r.markers = append(r.markers, u.Commit)
-		case committed && u.Commit.Batch != nil:
-			r.markers = append(r.markers, u.Commit)
-		case known && u.Abort.Batch != nil:
-			r.markers = append(r.markers, u.Abort)
-		case p.openEnd && u.Hole.First >= r.target.End:
-		case p.blocked == nil:
-			p.blocked, p.undecidedFrom = p.undecided(r, id, u), u.Hole.First
+		if p.blocked == nil && (!p.openEnd || u.Hole.First < r.target.End) {
+			p.blocked, p.undecidedFrom = p.undecided(r, u), u.Hole.First
 		}
 	}
-	r.markers = slices.DeleteFunc(r.markers, func(m salvage.Marker) bool { return m.Batch == nil })
-	slices.SortFunc(r.markers, func(a, b salvage.Marker) int { return cmp.Compare(a.Offset, b.Offset) })
 	return err
+}
+
+// outcome returns how a transaction ended according to the operator or its coordinator, or "".
+func (p *partition) outcome(ctx context.Context, u *salvage.Undecided) salvage.Outcome {
+	switch id := (TransactionID{p.name.String(), u.FirstOffset}); {
+	case slices.Contains(p.plan.options.Abort, id):
+		return salvage.Abort
+	case slices.Contains(p.plan.options.Commit, id):
+		return salvage.Commit
+	}
+	switch committed, known := p.endings(ctx).Of(u.ProducerID, u.ProducerEpoch); {
+	case !known || u.Offset < 0:
+		return ""
+	case committed:
+		return salvage.Commit
+	}
+	return salvage.Abort
 }
 
 // rewrite adds the step that gives a replica its target.

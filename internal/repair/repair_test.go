@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -335,4 +336,37 @@ func TestGapsOfTheSourceAreNoNewHoles(t *testing.T) {
 	c := newCluster(t, ".1|2a|3b|4", ".12.3b|4")
 	c.zero(0, 3)
 	c.gives(unasked, ".12.3b4")
+}
+
+// Two transactions are open at one lost offset. Each gets the outcome that the operator
+// chose, or nothing changes.
+func TestOneOffsetForTwoMarkers(t *testing.T) {
+	damaged := func() *testCluster {
+		data := func(offset, producer int64, sequence int32, value string) batchtest.Batch {
+			return batchtest.NewBatch(offset, 1<<42, batchtest.KV("key", value)).WithProducer(producer, 0, sequence).WithAttributes(batchtest.AttrTransactional)
+		}
+		commit := func(offset, producer int64) batchtest.Batch {
+			return batchtest.Marker(offset, 1<<42, producer, 0, true, 0)
+		}
+		c, p := newCluster(t), newPartition("")
+		for _, b := range []batchtest.Batch{data(0, 1, 0, "A"), data(1, 2, 0, "B"), commit(2, 2), data(3, 1, 1, "C"), data(4, 2, 1, "D"), commit(5, 1), commit(6, 2)} {
+			p.Segments[0].Add(b.WithEpoch(0))
+		}
+		c.add(p)
+		c.zero(0, 2)
+		return c
+	}
+	ids := []TransactionID{{"t-0", 0}, {"t-0", 1}}
+	for i := range ids {
+		c := damaged()
+		o := Options{AcceptLoss: accepting.AcceptLoss, Abort: ids[i : i+1]}
+		c.asks(o, Transaction)
+		o.Commit = ids[1-i : 2-i]
+		c.gives(o, "AB-CD++")
+		if e, _ := indexfile.ParseTxnEntry(c.read(c.files(0, "*.txnindex")[0])); e.FirstOffset != ids[i].FirstOffset {
+			t.Errorf("--abort %s has aborted %+v", ids[i], e)
+		}
+	}
+	damaged().gives(Options{AcceptLoss: accepting.AcceptLoss, Commit: ids}, "AB+CD++")
+	damaged().asks(Options{AcceptLoss: accepting.AcceptLoss, Abort: ids}, Transaction)
 }

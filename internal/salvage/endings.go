@@ -9,29 +9,33 @@ import (
 	"sort"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/inventory"
 )
-
-// Hole is a range of offsets that no replica has any more.
-type Hole struct{ First, Last int64 }
 
 // Undecided is a transaction whose marker may be lost, while no file shows its outcome.
 type Undecided struct {
 	Transaction
 	ProducerEpoch int16
-	Hole          Hole // the first that may have had the marker
-	// Otherwise is the outcome without a new marker: that of the producer's next
+	Hole          inventory.Span // the first that may have had the marker
+	// Offset is that of a new marker; −1 if other markers take all offsets of the holes.
+	Offset int64
+	// Chosen is the outcome that the caller of LostMarkers has given it, or "".
+	Chosen Outcome
+
+	// otherwise is the outcome without a new marker: that of the producer's next
 	// transaction, or "" if there is none.
-	Otherwise Outcome
-	// Abort and Commit carry out a decision. They have no Batch if other markers take
-	// all offsets of the holes.
-	Abort, Commit Marker
+	otherwise Outcome
+	stretch   *stretch
 }
 
 // LostMarkers returns the markers to write into the holes of a log, by offset, so that no
 // transaction changes its outcome: without its marker, it would share that of the
 // producer's next one. The evidence is in the old files of the replicas, which must not
 // have diverged from the log. A marker may also lie past the end.
-func LostMarkers(ctx context.Context, log iter.Seq2[Kept, error], holes []Hole, replicas []*logdir.Partition) ([]Marker, []Undecided, error) {
+//
+// Without evidence, choose gives the outcome, or "". A transaction also stays undecided if
+// no offset is free for the marker that it needs.
+func LostMarkers(ctx context.Context, log iter.Seq2[Kept, error], holes []inventory.Span, replicas []*logdir.Partition, choose func(*Undecided) Outcome) ([]Marker, []Undecided, error) {
 	n, end := newInterruptions(), int64(0)
 	holesBefore := func(offset int64) {
 		for ; len(holes) > 0 && holes[0].First < offset; holes = holes[1:] {
@@ -53,6 +57,7 @@ func LostMarkers(ctx context.Context, log iter.Seq2[Kept, error], holes []Hole, 
 		all = append(all, Replica{partition: p, divergence: math.MaxInt64})
 	}
 	e := decide(n.end(end), newWitnesses(all))
+	e.carryOut(choose)
 	return e.markers, e.undecided, ctx.Err()
 }
 
@@ -151,12 +156,12 @@ func (e *endings) end(s *stretch, t *interrupted, then Outcome) Outcome {
 			return Commit
 		}
 	}
-	u := Undecided{Transaction: s.Transaction, ProducerEpoch: s.last.ProducerEpoch, Hole: Hole{s.holes[0].first, s.holes[0].last}}
-	if then != unknown {
-		u.Otherwise = then
+	u := Undecided{
+		Transaction: s.Transaction, ProducerEpoch: s.last.ProducerEpoch, Hole: inventory.Span{First: s.holes[0].first, Last: s.holes[0].last},
+		Offset: -1, otherwise: then, stretch: s,
 	}
 	if free {
-		e.taken[offset], u.Abort, u.Commit = true, s.marker(offset, Abort, false), s.marker(offset, Commit, false)
+		e.taken[offset], u.Offset = true, offset
 	}
 	e.undecided = append(e.undecided, u)
 	return unknown
@@ -176,21 +181,55 @@ func (e *endings) free(s *stretch, taken map[int64]bool) (offset int64, ok bool)
 
 // assume gives all undecided transactions one outcome.
 func (e *endings) assume(outcome Outcome) {
-	for i := range e.undecided {
-		u := &e.undecided[i]
-		marker := u.Abort
-		if outcome == Commit {
-			marker = u.Commit
-		}
-		switch {
-		case u.Otherwise == outcome:
-		case marker.Batch != nil:
-			e.markers = append(e.markers, marker)
-		case u.Otherwise == Commit:
+	exposed := map[int64]bool{} // by producer: its next transaction is withheld, so a commit comes next
+	for _, u := range slices.Backward(e.undecided) {
+		commits := u.otherwise == Commit || u.otherwise == unknown && exposed[u.ProducerID]
+		switch exposed[u.ProducerID] = false; {
+		case u.otherwise == outcome:
+		case u.Offset >= 0:
+			e.markers = append(e.markers, u.stretch.marker(u.Offset, outcome, false))
+		case commits:
+			exposed[u.ProducerID] = true
 			e.withheld[u.ProducerID] = append(e.withheld[u.ProducerID], span{u.FirstOffset, u.LastOffset})
 		}
 	}
 	e.sort()
+}
+
+// carryOut adds the markers for chosen outcomes, and leaves the other transactions undecided.
+func (e *endings) carryOut(choose func(*Undecided) Outcome) {
+	next := map[int64]Outcome{} // by producer
+	for i := range slices.Backward(e.undecided) {
+		u := &e.undecided[i]
+		if u.Chosen = choose(u); u.otherwise == unknown {
+			u.otherwise = next[u.ProducerID]
+		}
+		next[u.ProducerID] = u.Chosen
+	}
+	var rest []Undecided
+	for i := range e.undecided {
+		if u := &e.undecided[i]; u.Chosen == "" || u.Offset < 0 && u.Chosen != u.otherwise && !e.makeRoom(u) && u.otherwise != "" {
+			rest = append(rest, *u)
+		}
+	}
+	for _, u := range e.undecided {
+		if u.Chosen != "" && u.Offset >= 0 {
+			e.markers = append(e.markers, u.stretch.marker(u.Offset, u.Chosen, false))
+		}
+	}
+	e.undecided = rest
+	e.sort()
+}
+
+// makeRoom gives u the offset of a marker that changes no outcome, if its holes have one.
+func (e *endings) makeRoom(u *Undecided) bool {
+	for i, o := range e.undecided {
+		if o.Chosen != "" && o.Chosen == o.otherwise && slices.ContainsFunc(u.stretch.holes, func(h hole) bool { return h.has(o.Offset) }) {
+			u.Offset, e.undecided[i].Offset = o.Offset, -1
+			return true
+		}
+	}
+	return false
 }
 
 // within returns the markers in a range of offsets; e may be nil.

@@ -102,6 +102,7 @@ func TestLostMarkers(t *testing.T) {
 		{"no evidence", "1:a=1 1-! 1:b=1 1+", ".txnindex", "", "2:b=1", 1, 1},
 		{"the operator's word", "1:a=1 1+! 1:b=1 1+", "", Commit, "0:a=1 2:b=1", 0, 1},
 		{"one offset for two markers", "1:a=1 2:b=1 2-! 1+ 2:c=1 2+", ".txnindex", "", "4:c=1", 1, 2},
+		{"and that twice", "1:a=1 2:b=1 2-! 1:c=1 2:d=1 2-! 1+ 2:e=1 2+", ".txnindex", "", "7:e=1", 2, 4},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := salvage(t, call{Paths: []string{replicaOf(t, c.log, cmp.Or(c.gone, "none"))}, Request: Request{Options: Options{Undecided: c.undecided}}})

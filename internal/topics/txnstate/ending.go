@@ -2,28 +2,49 @@ package txnstate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Ending returns how a producer's transaction of one epoch ended, if the coordinators'
-// logs still show it. That takes transaction version 2, where each transaction has its own
-// epoch and ends with the next one (KIP-890). What can't be read proves nothing.
-func Ending(ctx context.Context, targets []*logdir.Target, producer int64, epoch int16) (committed, known bool) {
+// Endings are the outcomes that the coordinators' logs still show, by producer id. That
+// takes transaction version 2, where each transaction has its own epoch and ends with the
+// next one (KIP-890).
+type Endings map[int64][]ending
+
+type ending struct {
+	epoch     int16
+	committed bool
+}
+
+// ReadEndings replays the coordinators' logs. What can't be read proves nothing.
+func ReadEndings(ctx context.Context, targets []*logdir.Target) Endings {
 	logs, _ := topiclog.Logs(ctx, targets, topics.TransactionState)
-	begun := false
+	all, ongoing := Endings{}, map[int64]int16{}
 	_, _ = topiclog.Replay(ctx, logs, topiclog.All, topiclog.Visitor{Record: func(r *topiclog.Record) {
-		if known || r.Err != nil || r.Value == nil || r.Value.Get("producerId").Int != producer {
+		if r.Err != nil || r.Value == nil {
 			return
 		}
-		switch s := stateOf(r); s.State {
+		producer, epoch := r.Value.Get("producerId").Int, int16(r.Value.Get("producerEpoch").Int)
+		switch state := stateName(r.Value.Get("transactionStatus").Int); state {
 		case "Ongoing":
-			begun = s.ProducerEpoch == epoch && s.ClientVersion >= 2
+			if delete(ongoing, producer); r.Value.Get("clientTransactionVersion").Int >= 2 {
+				ongoing[producer] = epoch
+			}
 		case "CompleteCommit", "CompleteAbort":
-			committed, known = s.State == "CompleteCommit", begun && s.ProducerEpoch == epoch+1
+			if begun, ok := ongoing[producer]; ok && epoch == begun+1 {
+				all[producer] = append(all[producer], ending{begun, state == "CompleteCommit"})
+				delete(ongoing, producer)
+			}
 		}
 	}})
-	return committed && known, known
+	return all
+}
+
+// Of returns how a producer's transaction of one epoch ended.
+func (all Endings) Of(producer int64, epoch int16) (committed, known bool) {
+	i := slices.IndexFunc(all[producer], func(e ending) bool { return e.epoch == epoch })
+	return i >= 0 && all[producer][i].committed, i >= 0
 }

@@ -14,10 +14,11 @@ func TestEndingsAreThoseOfTheMarkers(t *testing.T) {
 	proved := map[transactions.State]int{}
 	for _, state := range []string{"schemas", "tiered", "deleterecords"} {
 		s := storetest.Open(t, fixture.LogDirs(t, fixture.State(t, state))[0])
+		endings := txnstate.ReadEndings(t.Context(), s.Targets())
 		for report, err := range transactions.Read(t.Context(), s, true) {
 			if err == nil {
 				err = report.Ended(t.Context(), func(x *transactions.Transaction) {
-					committed, known := txnstate.Ending(t.Context(), s.Targets(), x.ProducerID, x.ProducerEpoch-1) // the marker has the next epoch
+					committed, known := endings.Of(x.ProducerID, x.ProducerEpoch-1) // the marker has the next epoch
 					if known && committed != (x.State == transactions.Committed) {
 						t.Errorf("%s: the coordinator contradicts %+v", state, x)
 					} else if known {
@@ -29,7 +30,7 @@ func TestEndingsAreThoseOfTheMarkers(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, x := range report.OpenList {
-				if _, known := txnstate.Ending(t.Context(), s.Targets(), x.ProducerID, x.ProducerEpoch); known {
+				if _, known := endings.Of(x.ProducerID, x.ProducerEpoch); known {
 					t.Errorf("%s: %+v is open", state, x)
 				}
 			}
