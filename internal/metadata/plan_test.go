@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
@@ -234,13 +234,11 @@ func planOf(t *testing.T, paths []string) *Plan {
 func written(t *testing.T, p *Plan) *cluster.Result {
 	t.Helper()
 	root := t.TempDir()
-	err := p.Write(t.Context(), func(name string) (io.WriteCloser, error) {
-		path := filepath.Join(root, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			return nil, err
-		}
-		return os.Create(path)
-	})
+	out, err := place.Open(root, place.Options{})
+	if err == nil {
+		defer out.Close()
+		err = out.Write(nil, func(set *place.Set) error { return p.Write(t.Context(), set) })
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

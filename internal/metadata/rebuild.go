@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 
@@ -43,7 +42,7 @@ func Rebuild(ctx context.Context, s *store.Store, outDir string) (*Plan, error) 
 	}
 	defer out.Close()
 	return p, out.Write(sources, func(set *place.Set) error {
-		return p.Write(ctx, func(name string) (io.WriteCloser, error) { return set.Create(name) })
+		return p.Write(ctx, set)
 	})
 }
 

@@ -219,10 +219,12 @@ func (d *Dir) Has(name string) (bool, error) {
 }
 
 // Drop removes a file that this run or an earlier one completed, or a directory with
-// files.
+// files, if it exists.
 func (d *Dir) Drop(name string) error {
 	info, err := d.fs.Lstat(name)
 	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
 	case err != nil:
 		return err
 	case d.own(name) && info.IsDir():

@@ -68,13 +68,7 @@ func (pathDisk) Names(dir string) (names []string, err error) {
 	return names, err
 }
 
-func (pathDisk) SyncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(syncDir(f), f.Close())
-}
+func (pathDisk) SyncDir(dir string) error { return within(dir, rooted.Sync) }
 
 // Through lets a PathFS create, list and publish the files of a directory that
 // Options.System was given.

@@ -1,8 +1,11 @@
 package place
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math/rand/v2"
 	"slices"
@@ -64,6 +67,22 @@ func (s *Set) Create(name string) (*File, error) {
 		i = len(s.folders) - 1
 	}
 	return s.create(&File{in: s.folders[i], name: base}, s.access)
+}
+
+// Add is Create for a file whose whole content is at hand. It returns the closed file.
+func (s *Set) Add(name string, content io.Reader) (*File, error) {
+	f, err := s.Create(name)
+	if err != nil {
+		return nil, err
+	}
+	_, err = io.Copy(f, content)
+	return f, cmp.Or(err, f.Close())
+}
+
+// WriteFile is Add for a small file.
+func (s *Set) WriteFile(name string, content []byte) error {
+	_, err := s.Add(name, bytes.NewReader(content))
+	return err
 }
 
 func (s *Set) mkdir(name string) error {

@@ -112,18 +112,7 @@ func (r *run) copyFile(e *logdir.Entry) error {
 		return err
 	}
 	defer func() { _ = source.Close() }()
-	target, err := r.writer.create(e.Name)
-	if err != nil {
-		return err
-	}
-	if _, err := io.Copy(target, io.NewSectionReader(source, 0, size)); err != nil {
-		return err
-	}
-	if err := target.Close(); err != nil {
-		return err
-	}
-	r.report.wrote(r.writer.path(e.Name), target)
-	return nil
+	return r.writer.copy(e.Name, io.NewSectionReader(source, 0, size))
 }
 
 // otherFiles lists the files that were not read.

@@ -3,7 +3,6 @@ package salvage
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"math"
 
 	"github.com/kafsck/kafsck/internal/broker/isolation"
@@ -15,7 +14,7 @@ import (
 // save salvages one partition into out. If it fails or is interrupted, nothing of the
 // partition remains. The summary is reported last.
 func (j *Job) save(ctx context.Context, out *place.Dir, o *Options) error {
-	if err := out.Drop(j.Name + manifestSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := out.Drop(j.Name + manifestSuffix); err != nil {
 		return err
 	}
 	m := &manifest{tell: o.Tell}

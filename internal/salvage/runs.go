@@ -1,11 +1,8 @@
 package salvage
 
 import (
-	"encoding/hex"
 	"maps"
 	"slices"
-
-	"github.com/kafsck/kafsck/internal/place"
 )
 
 // reporter combines consecutive batches and ranges, reports them, and counts.
@@ -131,14 +128,6 @@ func (r *reporter) flushDecision() {
 		r.say(r.decision)
 		r.decision = nil
 	}
-}
-
-// wrote records a small file of the result.
-func (r *reporter) wrote(path string, f *place.File) {
-	r.say(&Written{
-		Type: "written", Partition: r.name, File: path, Bytes: f.Size(),
-		FirstOffset: -1, LastOffset: -1, SHA256: hex.EncodeToString(f.SHA256()),
-	})
 }
 
 // gap records lost offsets.

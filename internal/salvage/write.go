@@ -1,9 +1,11 @@
 package salvage
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 
@@ -37,15 +39,9 @@ type writer struct {
 // segment is the .log being written. recovery checks each batch by the rules of a
 // recovering broker, which must find nothing to truncate, and builds the indexes.
 type segment struct {
+	*Written
 	file     *place.File
 	recovery *logsegment.Recovery
-	path     string
-	base     int64
-	size     int64
-	batches  int64
-	records  int64
-	first    int64
-	last     int64
 }
 
 func newWriter(set *place.Set, job *Job, report *reporter) *writer {
@@ -72,22 +68,22 @@ func (w *writer) add(c *candidate) error {
 		}
 	}
 	s := w.segment
-	w.report.salvaged(c, s.path, s.size)
+	w.report.salvaged(c, s.File, s.Bytes)
 	if _, err := c.batch.WriteTo(s.file); err != nil {
 		return fmt.Errorf("%s: %w", c.log.path, err)
 	}
-	c.batch.Position = s.size
+	c.batch.Position = s.Bytes
 	if more, err := s.recovery.Add(&c.batch); err != nil || !more {
 		_, refused := s.recovered()
 		return errors.Join(err, refused)
 	}
-	if s.batches == 0 {
-		s.first = c.first
+	if s.Batches == 0 {
+		s.FirstOffset = Offset(c.first)
 	}
-	s.batches++
-	s.records += c.records
-	s.size += c.batch.Size
-	s.last = c.last
+	s.Batches++
+	s.Records += c.records
+	s.Bytes += c.batch.Size
+	s.LastOffset = Offset(c.last)
 	w.end = c.last + 1
 	return nil
 }
@@ -100,11 +96,11 @@ func (w *writer) rolls(c *candidate) bool {
 	if s == nil {
 		return true
 	}
-	if c.last-s.base > math.MaxInt32 {
+	if c.last-w.base > math.MaxInt32 {
 		return true
 	}
 	base, ok := w.sourceBase(c)
-	return s.batches > 0 && (s.size > w.rollAt-c.batch.Size || ok && base > s.base)
+	return s.Batches > 0 && (s.Bytes > w.rollAt-c.batch.Size || ok && base > w.base)
 }
 
 // baseFor returns the base offset of the segment that begins with a batch: that
@@ -133,7 +129,7 @@ func (w *writer) sourceBase(c *candidate) (base int64, ok bool) {
 
 func (w *writer) open(base int64) error {
 	name := fmt.Sprintf("%020d.log", base)
-	file, err := w.create(name)
+	file, err := w.set.Create(w.name + "/" + name)
 	if err != nil {
 		return err
 	}
@@ -143,11 +139,11 @@ func (w *writer) open(base int64) error {
 	} else if err := w.snapshot(base); err != nil {
 		return err
 	}
-	recovery := logsegment.Start(logsegment.Options{
-		File: w.path(name), BaseOffset: base, Version: kafkaversion.Latest,
+	w.segment = &segment{Written: w.describe(name), file: file}
+	w.segment.recovery = logsegment.Start(logsegment.Options{
+		File: w.segment.File, BaseOffset: base, Version: kafkaversion.Latest,
 		Interval: w.config.IndexInterval.Value, MaxIndexSize: int(max(w.config.MaxIndexSize.Value, store.DefaultMaxIndexSize)), Producers: w.replayed,
 	})
-	w.segment = &segment{file: file, recovery: recovery, path: w.path(name), base: base, first: -1, last: -1}
 	w.segments++
 	w.base = base
 	return nil
@@ -160,9 +156,9 @@ func (s *segment) recovered() (*logsegment.Result, error) {
 	switch {
 	case err != nil:
 	case result.Failure != nil:
-		err = fmt.Errorf("%s: a broker can't load the result: %w", s.path, result.Failure)
+		err = fmt.Errorf("%s: a broker can't load the result: %w", s.File, result.Failure)
 	case result.Caught != nil:
-		err = fmt.Errorf("%s: a broker would truncate the result at position %d: %w", s.path, result.StopPosition, result.Caught)
+		err = fmt.Errorf("%s: a broker would truncate the result at position %d: %w", s.File, result.StopPosition, result.Caught)
 	}
 	return result, err
 }
@@ -182,11 +178,8 @@ func (w *writer) finishSegment() error {
 	if err := s.file.Close(); err != nil {
 		return err
 	}
-	w.report.say(&Written{
-		Type: "written", Partition: w.name, File: s.path, Bytes: s.size, Batches: s.batches, Records: s.records,
-		FirstOffset: Offset(s.first), LastOffset: Offset(s.last), SHA256: hex.EncodeToString(s.file.SHA256()),
-	})
-	stem := fmt.Sprintf("%020d", s.base)
+	w.wrote(s.Written, s.file)
+	stem := fmt.Sprintf("%020d", w.base)
 	err = errors.Join(w.file(stem+".index", result.Offset.Bytes()), w.file(stem+".timeindex", result.Time.Bytes()))
 	if txn := result.Txn.Bytes(); len(txn) > 0 {
 		err = errors.Join(err, w.file(stem+".txnindex", txn))
@@ -201,25 +194,29 @@ func (w *writer) snapshot(offset int64) error {
 	return w.file(fmt.Sprintf("%020d.snapshot", offset), w.replayed.File())
 }
 
-// path returns where a file of the result will be, as reached by the user.
-func (w *writer) path(name string) string { return w.set.Path(w.name + "/" + name) }
-
-func (w *writer) create(name string) (*place.File, error) { return w.set.Create(w.name + "/" + name) }
-
 // file writes a small file.
 func (w *writer) file(name string, content []byte) error {
-	f, err := w.create(name)
-	if err != nil {
-		return err
+	return w.copy(name, bytes.NewReader(content))
+}
+
+// copy writes a file that is no log, and reports it.
+func (w *writer) copy(name string, content io.Reader) error {
+	f, err := w.set.Add(w.name+"/"+name, content)
+	if err == nil {
+		w.wrote(w.describe(name), f)
 	}
-	if _, err := f.Write(content); err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	w.report.wrote(w.path(name), f)
-	return nil
+	return err
+}
+
+// describe begins the report of a file.
+func (w *writer) describe(name string) *Written {
+	return &Written{Type: "written", Partition: w.name, File: w.set.Path(w.name + "/" + name), FirstOffset: -1, LastOffset: -1}
+}
+
+// wrote completes the report of a closed file.
+func (w *writer) wrote(report *Written, f *place.File) {
+	report.Bytes, report.SHA256 = f.Size(), hex.EncodeToString(f.SHA256())
+	w.report.say(report)
 }
 
 // finish completes the last segment. If nothing of the source's newest segment

@@ -5,8 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
-	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -77,16 +75,12 @@ func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []str
 		return nil, err
 	}
 	for _, name := range names {
-		if there, err := out.Has(name); err != nil {
+		if err := out.Drop(name); err != nil {
 			return nil, err
-		} else if there {
-			if err := out.Drop(name); err != nil {
-				return nil, err
-			}
 		}
 	}
 	if err := out.Write(sources, func(set *place.Set) error {
-		return add(set, logdir.KindCleanShutdown.String(), nil)
+		return set.WriteFile(logdir.KindCleanShutdown.String(), nil)
 	}); err != nil {
 		return nil, err
 	}
@@ -112,11 +106,11 @@ func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []str
 	copied, left := mirrored(plan.Topics)
 	err = out.Write(sources, func(set *place.Set) error {
 		return errors.Join(
-			plan.Write(ctx, func(name string) (io.WriteCloser, error) { return set.Create(name) }),
-			add(set, logdir.KindLogStarts.String(), logStarts(dir, saved)),
-			add(set, serverProperties, server(path)),
-			add(set, mirrorProperties, mirror(copied)),
-			add(set, readmeText, readme(left)),
+			plan.Write(ctx, set),
+			set.WriteFile(logdir.KindLogStarts.String(), logStarts(dir, saved)),
+			set.WriteFile(serverProperties, server(path)),
+			set.WriteFile(mirrorProperties, mirror(copied)),
+			set.WriteFile(readmeText, readme(left)),
 		)
 	})
 	if err != nil {
@@ -125,18 +119,9 @@ func Write(ctx context.Context, from *store.Store, out *place.Dir, sources []str
 	broker := &Broker{"salvage-broker", filepath.Clean(out.Path("")), len(plan.Topics), out.Path(serverProperties), out.Path(readmeText)}
 	// Write this last: with it alone, a broker would mark all partitions as stray.
 	return broker, out.Write(sources, func(set *place.Set) error {
-		return add(set, logdir.KindMetaProperties.String(), properties("",
+		return set.WriteFile(logdir.KindMetaProperties.String(), properties("",
 			"version", "1", "cluster.id", dir.ClusterID, "node.id", strconv.Itoa(node), "directory.id", dir.ID.String()))
 	})
-}
-
-func add(set *place.Set, name string, content []byte) error {
-	f, err := set.Create(name)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	return errors.Join(err, f.Close())
 }
 
 // carried are the topic configs that describe the records. Others, such as
@@ -164,11 +149,11 @@ func logStarts(dir *metadata.LogDir, saved []Partition) []byte {
 	for _, p := range saved {
 		starts[p.Name] = p.LogStart
 	}
-	var lines []string
+	var entries []statefile.CheckpointEntry
 	for _, r := range dir.Replicas {
 		if start := starts[filepath.Base(r.Path)]; start > 0 && start <= r.LogEnd {
-			lines = append(lines, fmt.Sprintf("%s %d %d\n", r.Topic, r.Partition, start))
+			entries = append(entries, statefile.CheckpointEntry{Topic: r.Topic, Partition: r.Partition, Offset: start})
 		}
 	}
-	return fmt.Appendf(nil, "0\n%d\n%s", len(lines), strings.Join(lines, ""))
+	return statefile.AppendOffsetCheckpoint(nil, entries)
 }
