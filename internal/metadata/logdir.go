@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -115,11 +116,10 @@ func (d *LogDir) digest(fsys *logdir.FS) error {
 			d.Nameless = append(d.Nameless, d.Path+": "+p.String())
 			continue
 		}
-		r := Replica{Path: d.Path, Topic: p.Topic, TopicID: p.ID, Partition: p.Number, Node: d.Node, LogDir: d.ID, Loads: true, Epoch: -1, LogEnd: p.End}
-		if n := len(p.Epochs); n > 0 {
-			r.Epoch = p.Epochs[n-1].Epoch
-		}
-		d.Replicas = append(d.Replicas, r)
+		d.Replicas = append(d.Replicas, Replica{
+			Path: d.Path, Topic: p.Topic, TopicID: p.ID, Partition: p.Number, Node: d.Node, LogDir: d.ID,
+			Loads: true, Epoch: p.Epochs.Latest(), LogEnd: p.End,
+		})
 	}
 	return nil
 }
@@ -131,10 +131,7 @@ func (d *LogDir) owner(dir *logdir.Dir) error {
 		return meta.Err
 	}
 	m := meta.Value
-	d.Node = m.ID()
-	if m.ClusterID != nil {
-		d.ClusterID = *m.ClusterID
-	}
+	d.Node, d.ClusterID = m.ID(), evidence.ClusterID(dir)
 	if m.DirectoryID != nil {
 		d.ID = *m.DirectoryID
 	}
@@ -181,14 +178,10 @@ func (d *LogDir) replica(ctx context.Context, p *logdir.Partition, o startup.Opt
 		d.Nameless = append(d.Nameless, p.Path)
 		return id.Unread()
 	}
-	r := Replica{
+	d.Replicas = append(d.Replicas, Replica{
 		Path: plan.Path, Topic: name.Topic, TopicID: id.Value, Partition: name.Partition, Node: d.Node, LogDir: d.ID,
-		Stray: name.Marker == logdir.Stray, Loads: plan.Loads, Epoch: -1, LogEnd: plan.LogEnd,
-	}
-	if n := len(plan.Epochs); n > 0 {
-		r.Epoch = plan.Epochs[n-1].Epoch
-	}
-	d.Replicas = append(d.Replicas, r)
+		Stray: name.Marker == logdir.Stray, Loads: plan.Loads, Epoch: leaderepoch.History(plan.Epochs).Latest(), LogEnd: plan.LogEnd,
+	})
 	return nil
 }
 

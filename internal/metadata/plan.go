@@ -95,7 +95,7 @@ func New(dirs []*LogDir, o Options) (*Plan, error) {
 		return nil, fmt.Errorf("kafka %s keeps its metadata in ZooKeeper", o.Version.Name())
 	}
 	p.begin()
-	if err := p.addTopics(topics); err != nil {
+	if err := p.addTopics(topics, held); err != nil {
 		return nil, err
 	}
 	p.records = append(p.records, cluster.ProducerIDsRecord(p.nextProducerID(dirs)))
@@ -132,12 +132,8 @@ func (p *Plan) nextProducerID(dirs []*LogDir) int64 {
 const mostMissing = 100_000
 
 // addTopics adds the topics in the log dirs, by name, and the preferred one first.
-func (p *Plan) addTopics(topics []*found) error {
+func (p *Plan) addTopics(topics []*found, held map[UUID]int) error {
 	taken := map[string]UUID{}
-	held := map[UUID]bool{}
-	for _, f := range topics {
-		held[f.id] = true
-	}
 	if p.Base != nil {
 		for _, t := range p.Base.Topics {
 			taken[t.Name] = t.ID
@@ -155,7 +151,7 @@ func (p *Plan) addTopics(topics []*found) error {
 		switch {
 		case known != nil:
 			f.name = known.Name
-		case occupied && held[other]:
+		case occupied && held[other] > 0:
 			p.Conflicts = append(p.Conflicts, conflict(f))
 			continue
 		case occupied: // it was deleted and created again after the copy was made
@@ -252,9 +248,7 @@ func (p *Plan) configure(topic string, replicas int) {
 	if p.options.Settings != nil {
 		maps.Copy(values, p.options.Settings(topic))
 	}
-	for _, s := range settings(topic, replicas) {
-		values[s.Name] = s.Value
-	}
+	maps.Copy(values, settings(topic, replicas))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		p.records = append(p.records, cluster.TopicConfigRecord(topic, name, values[name]))
 	}

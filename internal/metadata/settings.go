@@ -4,28 +4,25 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 )
 
-// Setting is a config of a topic.
-type Setting struct{ Name, Value string }
-
 // settings returns the configs of a topic whose own are lost. Nothing in it
 // expires. Kafka's internal topics get the configs with which Kafka creates them;
 // without compaction they would grow forever.
-func settings(topic string, replicas int) []Setting {
+func settings(topic string, replicas int) map[string]string {
 	switch topic {
 	case "__consumer_offsets":
-		return []Setting{{"cleanup.policy", "compact"}, {"compression.type", "producer"}, {"segment.bytes", "104857600"}}
+		return map[string]string{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
 	case "__transaction_state":
-		return []Setting{
-			{"cleanup.policy", "compact"}, {"compression.type", "uncompressed"}, {"segment.bytes", "104857600"},
-			{"min.insync.replicas", minInSync(replicas)}, {"unclean.leader.election.enable", "false"},
+		return map[string]string{
+			"cleanup.policy": "compact", "compression.type": "uncompressed", "segment.bytes": "104857600",
+			"min.insync.replicas": minInSync(replicas), "unclean.leader.election.enable": "false",
 		}
 	case "__share_group_state":
-		return []Setting{
-			{"cleanup.policy", "delete"}, {"compression.type", "producer"}, {"retention.ms", "-1"}, {"segment.bytes", "104857600"},
-			{"min.insync.replicas", minInSync(replicas)},
+		return map[string]string{
+			"cleanup.policy": "delete", "compression.type": "producer", "retention.ms": "-1", "segment.bytes": "104857600",
+			"min.insync.replicas": minInSync(replicas),
 		}
 	}
-	return []Setting{{"retention.ms", "-1"}, {"retention.bytes", "-1"}}
+	return map[string]string{"retention.ms": "-1", "retention.bytes": "-1"}
 }
 
 // minInSync returns Kafka's default if there are enough replicas for it. With two

@@ -19,10 +19,7 @@ func TestSettingsAreKafkas(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
-		got := map[string]string{}
-		for _, s := range settings(topic, 1) {
-			got[s.Name] = s.Value
-		}
+		got := settings(topic, 1)
 		if diff := cmp.Diff(result.Configs[cluster.Resource{Type: "topic", Name: topic}], got); diff != "" {
 			t.Errorf("%s (-Kafka +kafsck):\n%s", topic, diff)
 		}

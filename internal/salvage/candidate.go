@@ -150,17 +150,20 @@ func (open openLogs) release(f *logdir.File) {
 	}
 }
 
-// undecodable describes an intact batch with records that can't be decoded.
-func undecodable(c *candidate, err error) *Left {
-	l := &Left{
+// left describes the batch as one that is left out.
+func (c *candidate) left(reason, message string) *Left {
+	return &Left{
 		File: c.log.path, Position: c.from, EndPosition: c.to,
 		FirstOffset: Offset(c.first), LastOffset: Offset(c.last), Batches: 1, Records: c.records,
-		Reason: string(finding.RecordMalformed), Message: err.Error(),
+		Reason: reason, Message: message,
 	}
-	var fault *recordbatch.CorruptError
-	if errors.As(err, &fault) {
-		finding := finding.FromCorrupt(fault)
-		l.Reason, l.Message = string(finding.Code), finding.Message
+}
+
+// undecodable describes an intact batch with records that can't be decoded.
+func undecodable(c *candidate, err error) *Left {
+	if fault, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
+		f := finding.FromCorrupt(fault)
+		return c.left(string(f.Code), f.Message)
 	}
-	return l
+	return c.left(string(finding.RecordMalformed), err.Error())
 }

@@ -33,15 +33,13 @@ func (l *lineage) contradicts(c *candidate) (right int32, diverged bool) {
 // trace finds the history of the partition, and where each replica leaves it.
 func (j *Job) trace(ctx context.Context) (err error) {
 	var authority *Replica
+	var derived []*Replica
 	for i := range j.Replicas {
 		r := &j.Replicas[i]
 		if r.divergence = math.MaxInt64; r.partition != nil {
 			r.history = r.partition.SoundEpochs()
 		}
-	}
-	var derived []*Replica
-	for i := range j.Replicas {
-		if r := &j.Replicas[i]; len(r.history) == 0 && len(j.Replicas) > 1 {
+		if len(r.history) == 0 && len(j.Replicas) > 1 {
 			if r.history, err = r.readHistory(ctx); err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage/rescue"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -102,8 +103,8 @@ func (p *plan) addPartition(partition *logdir.Partition) error {
 		replica.filter = filter
 	}
 	id := partitionID{name: partition.Dir.String(), topicID: partition.TopicID().Value}
-	if cluster := partition.LogDir().Meta().Value.ClusterID; cluster != nil && partition.Metadata == nil && partition.Dir.Marker == logdir.NoMarker {
-		id.cluster = *cluster
+	if partition.Metadata == nil && partition.Dir.Marker == logdir.NoMarker {
+		id.cluster = evidence.ClusterID(partition.LogDir())
 	}
 	for _, job := range p.byID[id] {
 		if first := job.Replicas[0].partition; replicates(first, partition) && (id.cluster == "" || first.LogDir().Node() != partition.LogDir().Node()) {

@@ -171,11 +171,7 @@ func (s *stream) supported(c *candidate) bool {
 
 // leave reports a candidate that isn't kept.
 func (s *stream) leave(c *candidate, reason, message string) {
-	s.left(&Left{
-		File: c.log.path, Position: c.from, EndPosition: c.to,
-		FirstOffset: Offset(c.first), LastOffset: Offset(c.last), Batches: 1, Records: c.records,
-		Reason: reason, Message: message,
-	})
+	s.left(c.left(reason, message))
 	c.release()
 }
 

@@ -151,11 +151,7 @@ func (s *stream) readChunk(log *logFile, f *logdir.File, disk *tolerant, chunk *
 			s.damage.due = c.last + 1
 		}
 		if c.first < log.base && !between && (c.from > 0 || !oneBitApart(c.first, log.base)) {
-			s.wait(log, &Left{
-				File: log.path, Position: c.from, EndPosition: c.to,
-				FirstOffset: Offset(c.first), LastOffset: Offset(c.last), Batches: 1, Records: c.records,
-				Reason: OutOfPlace, Message: fmt.Sprintf("its offset is below %d, the base offset of the segment", log.base),
-			})
+			s.wait(log, c.left(OutOfPlace, fmt.Sprintf("its offset is below %d, the base offset of the segment", log.base)))
 			s.lost = true
 			c.release()
 			continue

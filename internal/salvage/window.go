@@ -1,5 +1,7 @@
 package salvage
 
+import "slices"
+
 // windowBatches is how many of the next batches are used to decide their order.
 // A damaged base offset differs from all of its neighbors; with this many of
 // them the majority is always clear.
@@ -49,13 +51,7 @@ func broken(a, b span) bool { return b.first <= a.last }
 func filler(w []span, due int64) int {
 	found := -1
 	for at := due; at < w[0].first; {
-		next := -1
-		for i := 1; i < len(w); i++ {
-			if w[i].first == at && w[i].last >= at && w[i].last < w[0].first {
-				next = i
-				break
-			}
-		}
+		next := slices.IndexFunc(w, func(s span) bool { return s.first == at && s.last >= at && s.last < w[0].first })
 		if next < 0 {
 			return -1
 		}

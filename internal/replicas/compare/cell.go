@@ -68,8 +68,8 @@ func (c *cell) vote(members []member) (d difference, differ bool) {
 		first, last, one := missing.Locate(c.first, c.width)
 		if one && located && (len(d.odd) == 0 || d.first == first && d.last == last) {
 			d.first, d.last = first, last
-		} else if d.first, d.last = members[0].begin, members[0].end-1; true {
-			located = false
+		} else {
+			d.first, d.last, located = members[0].begin, members[0].end-1, false
 		}
 		d.odd = append(d.odd, m.copy)
 		d.lacks = d.lacks && missing.N > 0

@@ -48,10 +48,7 @@ func Replicas(ctx context.Context, a, b *logdir.Target, o Options) (*Summary, er
 
 func (c *comparison) run() error {
 	a, b := c.a, c.b
-	if err := a.advance(); err != nil {
-		return err
-	}
-	if err := b.advance(); err != nil {
+	if err := c.advance(); err != nil {
 		return err
 	}
 	for a.head != nil || b.head != nil {
@@ -89,10 +86,14 @@ func (c *comparison) both() error {
 		return c.group()
 	}
 	c.add(&Range{Kind: Identical, FirstOffset: Offset(a.first), LastOffset: Offset(a.last), A: a.part(), B: b.part()})
-	if err := a.advance(); err != nil {
+	return c.advance()
+}
+
+func (c *comparison) advance() error {
+	if err := c.a.advance(); err != nil {
 		return err
 	}
-	return b.advance()
+	return c.b.advance()
 }
 
 // alone handles a batch that only one replica has.
@@ -197,14 +198,7 @@ func divergence(a leaderepoch.History, endA int64, b leaderepoch.History, endB i
 		return nil
 	}
 	d.Offset, d.Truncated = offset, followerEnd-offset
-	d.EpochA, d.EpochB = epochAt(a, offset, endA), epochAt(b, offset, endB)
+	d.EpochA, _ = a.At(offset)
+	d.EpochB, _ = b.At(offset)
 	return d
-}
-
-func epochAt(h leaderepoch.History, offset, end int64) int32 {
-	if offset >= end {
-		return -1
-	}
-	epoch, _ := h.At(offset)
-	return epoch
 }

@@ -73,7 +73,7 @@ func judge(copies []*digest.Partition) judgement {
 	}
 	switch {
 	case len(list) > 0:
-		return summed(list, len(copies))
+		return summed(list)
 	case len(gone) > 0:
 		return judgement{verdict: Lacks, odd: gone, first: -1, last: -1}
 	case cleaned:
@@ -124,20 +124,15 @@ func minority(differs []int, copies int) (odd []int) {
 // offsets. cleaned reports whether they differ in cleaned parts of the log, where
 // the sums prove nothing.
 func differences(copies []*digest.Partition, there []int) (list []difference, cleaned bool) {
-	shift, from, to, cleanedTo := uint8(0), int64(math.MaxInt64), int64(0), int64(0)
+	shift, cleanedTo := uint8(0), int64(0)
 	for _, i := range there {
-		c := copies[i]
-		shift = max(shift, c.Cells.Shift)
-		from, to, cleanedTo = min(from, c.Start), max(to, c.End), max(cleanedTo, c.CleanedTo)
+		shift, cleanedTo = max(shift, copies[i].Cells.Shift), max(cleanedTo, copies[i].CleanedTo)
 	}
 	cells := make([]digest.Cells, len(copies))
 	for _, i := range there {
 		cells[i] = copies[i].Cells
 		cells[i].Sums = slices.Clone(cells[i].Sums)
 		cells[i].Widen(shift)
-		if n := len(cells[i].Sums); n > 0 {
-			to = max(to, (cells[i].First+int64(n-1))<<shift)
-		}
 	}
 	for _, n := range numbers(cells, there) {
 		c := cell{first: n << shift, width: 1 << shift}
@@ -170,24 +165,18 @@ func numbers(cells []digest.Cells, there []int) (list []int64) {
 }
 
 // summed combines the differences of a partition.
-func summed(list []difference, copies int) judgement {
+func summed(list []difference) judgement {
 	j := judgement{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
 	lacks, proved := true, false
-	parts := make([]int, copies)
 	for _, d := range list {
 		j.first, j.last = min(j.first, d.first), max(j.last, d.last)
 		lacks, proved = lacks && d.lacks, proved || d.proves
-		for _, i := range d.odd {
-			parts[i]++
-		}
+		j.odd = append(j.odd, d.odd...)
 	}
 	if lacks && proved {
 		j.verdict = Lacks
 	}
-	for i, n := range parts {
-		if n > 0 {
-			j.odd = append(j.odd, i)
-		}
-	}
+	slices.Sort(j.odd)
+	j.odd = slices.Compact(j.odd)
 	return j
 }

@@ -161,7 +161,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 			return nil, err
 		}
 		if len(list) > 0 {
-			j = summed(list, len(copies))
+			j = summed(list)
 		}
 	} else if j.verdict.Alarm() && j.first >= 0 {
 		var err error

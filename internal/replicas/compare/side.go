@@ -28,7 +28,6 @@ type side struct {
 	file        string             // which contains head
 	end         int64              // after the last batch that was passed
 	afterDamage bool               // whether there is damage directly before head
-	damage      bool
 
 	decoder recordbatch.Decoder // for records
 	span    recordbatch.Decoder // for offsets
@@ -67,16 +66,15 @@ func (s *side) advance() error {
 	if s.head != nil {
 		s.end = max(s.end, s.last+1)
 	}
-	s.head, s.afterDamage = nil, s.damage
+	s.head, s.afterDamage = nil, false
 	for {
 		b, err, ok := s.pull()
 		if !ok || s.to > 0 && b != nil && b.BaseOffset() > s.to {
-			s.afterDamage = s.damage
 			return nil
 		}
 		if _, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			s.replica.Damaged++
-			s.damage = true
+			s.afterDamage = true
 			continue
 		}
 		if err != nil {
@@ -86,10 +84,10 @@ func (s *side) advance() error {
 		if s.first < s.end && s.replica.Batches > 0 || s.last < s.first {
 			// Batches out of order can't be compared.
 			s.replica.Damaged++
-			s.damage = true
+			s.afterDamage = true
 			continue
 		}
-		s.head, s.afterDamage, s.damage = b, s.damage, false
+		s.head = b
 		if s.replica.Batches == 0 {
 			s.replica.LogStartOffset = Offset(s.first)
 		}

@@ -141,8 +141,10 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 		return nil, ErrDamaged
 	}
 	sum := crc32.New(checksums)
-	in := &counted{r: bufio.NewReaderSize(io.TeeReader(io.NewSectionReader(r, 0, body), sum), 1<<20)}
-	if _, err := io.CopyN(io.Discard, in, int64(len(magic))); err != nil {
+	rest := &io.LimitedReader{R: io.NewSectionReader(r, 0, body), N: body}
+	in := bufio.NewReaderSize(io.TeeReader(rest, sum), 1<<20)
+	left := func() int64 { return rest.N + int64(in.Buffered()) }
+	if _, err := in.Discard(len(magic)); err != nil {
 		return nil, err
 	}
 	d := &File{r: r}
@@ -155,10 +157,10 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 		if n == 0 {
 			break
 		}
-		if n > maxEntry || int64(n) > body-in.n {
+		if n > maxEntry || int64(n) > left() {
 			return nil, ErrDamaged
 		}
-		position := in.n
+		position := body - left()
 		if uint64(cap(data)) < n {
 			data = make([]byte, n)
 		}
@@ -180,7 +182,7 @@ func read(r io.ReaderAt, size int64) (*File, error) {
 	if _, err := r.ReadAt(stored[:], body); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	if in.n != body || binary.BigEndian.Uint32(stored[:]) != sum.Sum32() {
+	if left() != 0 || binary.BigEndian.Uint32(stored[:]) != sum.Sum32() {
 		return nil, ErrDamaged
 	}
 	return d, d.readExtension(extension)
@@ -207,25 +209,4 @@ func (f *File) Load(ref Ref) (*Partition, error) {
 		return nil, fmt.Errorf("%s: %w", f.Path, ErrDamaged)
 	}
 	return partition, nil
-}
-
-// counted counts the bytes read.
-type counted struct {
-	r *bufio.Reader
-	n int64
-}
-
-func (c *counted) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	c.n += int64(n)
-	return n, err
-}
-
-// ReadByte implements io.ByteReader.
-func (c *counted) ReadByte() (byte, error) {
-	b, err := c.r.ReadByte()
-	if err == nil {
-		c.n++
-	}
-	return b, err
 }

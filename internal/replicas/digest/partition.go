@@ -91,14 +91,10 @@ func Join(from *store.Store, dir *logdir.Partition, logs []logdir.Entry, segment
 		for _, r := range s.Damaged {
 			p.Damaged = addRange(p.Damaged, r)
 		}
-		for _, e := range s.Epochs {
-			if e.Epoch > p.Epochs.Latest() {
-				p.Epochs = append(p.Epochs, e)
-			}
-		}
+		p.Epochs = addEpochs(p.Epochs, s.Epochs)
 		cleaned = cleaned || s.Cleaned
 	}
-	if checkpoint := dir.Epochs().Value.Entries; leaderepoch.Sound(checkpoint) {
+	if checkpoint := dir.SoundEpochs(); len(checkpoint) > 0 {
 		p.Epochs = checkpoint
 	}
 	start, _ := dir.Checkpointed(logdir.KindLogStarts)

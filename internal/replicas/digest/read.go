@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
@@ -33,10 +34,7 @@ func NameOf(p *logdir.Partition) (Name, error) {
 func HeaderOf(dirs ...*logdir.Dir) (*Header, error) {
 	h := &Header{BrokerID: -1, Stopped: !slices.ContainsFunc(dirs, (*logdir.Dir).Running)}
 	for _, d := range dirs {
-		one := Header{BrokerID: d.Node(), Dirs: []string{d.Path}}
-		if id := d.Meta().Value.ClusterID; id != nil {
-			one.ClusterID = *id
-		}
+		one := Header{ClusterID: evidence.ClusterID(d), BrokerID: d.Node(), Dirs: []string{d.Path}}
 		h.Dirs = append(h.Dirs, d.Path)
 		if err := h.SameBroker(&one); err != nil {
 			return nil, err

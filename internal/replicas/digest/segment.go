@@ -97,11 +97,7 @@ func (s *Segment) Read(ctx context.Context, r io.ReaderAt, size int64, log Log) 
 			epochs.Add(b)
 		}
 	}
-	for _, e := range epochs.History() {
-		if e.Epoch > s.Epochs.Latest() {
-			s.Epochs = append(s.Epochs, e)
-		}
-	}
+	s.Epochs = addEpochs(s.Epochs, epochs.History())
 	return damaged, nil
 }
 
@@ -158,4 +154,14 @@ func addRange(list []Range, r Range) []Range {
 		return list
 	}
 	return append(list, r)
+}
+
+// addEpochs appends the new epochs of later batches.
+func addEpochs(h, later leaderepoch.History) leaderepoch.History {
+	for _, e := range later {
+		if e.Epoch > h.Latest() {
+			h = append(h, e)
+		}
+	}
+	return h
 }

@@ -49,7 +49,7 @@ func TestFindOnFileSystem(t *testing.T) {
 		d := disk{image: image}
 		log := string(bytes.Join(d.found(t, &p), nil))
 		if want[log] == "" {
-			t.Errorf("a partition of %d batches and %d bytes is none that was written", p.Batches, p.Bytes)
+			t.Errorf("a partition of %d bytes is none that was written", p.Bytes)
 		}
 		delete(want, log)
 	}

@@ -26,10 +26,8 @@ type Stretch struct {
 type Partition struct {
 	// Layers are parts of its log by rising offsets. There are several if a
 	// disk has batches with the same offsets more than once.
-	Layers  [][]Stretch
-	Batches int64
-	Records int64
-	Bytes   int64
+	Layers [][]Stretch
+	Bytes  int64
 }
 
 // finder looks for partitions.
@@ -96,8 +94,6 @@ func (f *finder) partitions() []Partition {
 		var p Partition
 		stretches := slices.Clone(g.cuts)
 		for _, r := range g.runs {
-			p.Batches += r.batches
-			p.Records += r.records
 			to := r.to
 			if r.torn && r == g.ending { // so that readers notice what is lost
 				to = min(to+recordbatch.HeaderSize, f.sources[r.source].Size)
@@ -109,7 +105,6 @@ func (f *finder) partitions() []Partition {
 				p.Bytes += e.To - e.From
 			}
 		}
-		p.Batches += int64(len(g.cuts))
 		p.Layers = layers(stretches)
 		found = append(found, p)
 	}

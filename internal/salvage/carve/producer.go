@@ -14,16 +14,6 @@ type producer struct {
 	batch       int64 // number within the run
 }
 
-// noteFirst records the first sequences of each producer.
-func noteFirst(head []producer, p *producer) []producer {
-	for i := range head {
-		if head[i].id == p.id {
-			return head
-		}
-	}
-	return append(head, *p)
-}
-
 // noteLast records the last sequences of each producer in the latest batches.
 func noteLast(tail []producer, p *producer) []producer {
 	kept := tail[:0]

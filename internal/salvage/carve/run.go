@@ -2,6 +2,7 @@ package carve
 
 import (
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -26,7 +27,7 @@ type run struct {
 	prior    int64 // position where the previous run in the source ends
 	batches  int64
 	records  int64
-	head     []producer
+	head     []producer // the first sequences of each producer
 	tail     []producer
 	// torn means that the file has the start of another batch after the run.
 	torn bool
@@ -84,8 +85,8 @@ func (r *run) add(b *batch, outOfPlace bool) {
 		return
 	}
 	b.producer.batch = r.batches
-	if r.batches <= producerBatches {
-		r.head = noteFirst(r.head, &b.producer)
+	if r.batches <= producerBatches && !slices.ContainsFunc(r.head, func(p producer) bool { return p.id == b.producer.id }) {
+		r.head = append(r.head, b.producer)
 	}
 	r.tail = noteLast(r.tail, &b.producer)
 }

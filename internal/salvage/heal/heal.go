@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"math/bits"
 
 	"github.com/kafsck/kafsck/internal/evidence/lineends"
 	"github.com/kafsck/kafsck/internal/salvage/crcback"
@@ -285,18 +286,13 @@ func flipped(b []byte, magic int8) (at, n int, ok bool) {
 		return 0, 0, false
 	}
 	if diff&(diff-1) == 0 { // the checksum itself
-		for diff>>n != 1 {
-			n++
-		}
+		n = bits.TrailingZeros32(diff)
 		return sum + 3 - n/8, n % 8, true
 	}
 	for at = len(b) - 1; at >= int(start); at-- {
 		// The contribution of this byte: undo the state before it.
 		if diff = back.Step(diff); diff < 256 && diff&(diff-1) == 0 {
-			for diff>>n != 1 {
-				n++
-			}
-			return at, n, true
+			return at, bits.TrailingZeros32(diff), true
 		}
 	}
 	return 0, 0, false
