@@ -102,7 +102,7 @@ func (c *command) checkRequest(r *request) error {
 	if !slices.Contains(c.formats, r.format) {
 		return fmt.Errorf("--format %q: %s", r.format, text.List(namesOf(c.formats), "or"))
 	}
-	r.Archives, r.Repeats = c.paths.archives, c.paths.repeats
+	r.Archives, r.Repeats, r.SmallFiles = c.paths.archives, c.paths.repeats, c.paths.small
 	if c.check != nil {
 		if err := c.check(r); err != nil {
 			return err
@@ -144,7 +144,7 @@ func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (er
 		return err
 	}
 	defer func() { p.Failed(s.Close()) }()
-	p.Packed = len(s.Archives()) > 0
+	p.Paths, p.Packed = s.Named(), len(s.Archives()) > 0
 	switch b, err := bundleAmong(s); {
 	case err != nil:
 		return err

@@ -24,7 +24,7 @@ import (
 func saidAbout(t *testing.T, partition, logDir string, args ...string) []string {
 	t.Helper()
 	var out, notes bytes.Buffer
-	if code := Run(t.Context(), append(args, "-f", "json"), Streams{Out: &out, Err: &notes}); code != 0 && code != 3 {
+	if code := Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), Streams{Out: &out, Err: &notes}); code != 0 && code != 3 {
 		t.Fatalf("%v: exit %d: %s", args, code, &notes)
 	}
 	var said []string
@@ -90,13 +90,24 @@ func TestFindingsDoNotDependOnTheName(t *testing.T) {
 		archive := filepath.Join(t.TempDir(), "data.tar")
 		tarOf(t, archive, dir)
 		pattern, _ := filepath.Glob(filepath.Join(dir, "[a-z]*-0"))
-		for _, command := range []string{"sanity-check", "status"} {
+		everything, _ := filepath.Glob(filepath.Join(dir, "[^.]*"))
+		some, _ := filepath.Glob(filepath.Join(dir, "[a-z]*"))
+		inside, _ := filepath.Glob(filepath.Join(dir, name, "*"))
+		link := filepath.Join(t.TempDir(), "link")
+		if err := os.Symlink(dir, link); err != nil {
+			t.Fatal(err)
+		}
+		for _, command := range []string{"sanity-check", "status", "rebuild-index --only-damaged"} {
 			want := saidAbout(t, name, dir, command, dir)
 			found += len(want)
 			for how, got := range map[string][]string{
-				"by itself":     saidAbout(t, name, dir, command, filepath.Join(dir, name)),
-				"by a pattern":  saidAbout(t, name, dir, append([]string{command}, pattern...)...),
-				"in an archive": saidAbout(t, name, archive, command, archive),
+				"by itself":               saidAbout(t, name, dir, command, filepath.Join(dir, name)),
+				"by a pattern":            saidAbout(t, name, dir, append([]string{command}, pattern...)...),
+				"by DIR/*":                saidAbout(t, name, dir, append([]string{command}, everything...)...),
+				"by DIR/[a-z]*":           saidAbout(t, name, dir, append([]string{command}, some...)...),
+				"by all its files":        saidAbout(t, name, dir, append([]string{command}, inside...)...),
+				"beside another spelling": saidAbout(t, name, dir, command, filepath.Join(dir, name), filepath.Join(link, names[(seed+1)%3])),
+				"in an archive":           saidAbout(t, name, archive, command, archive),
 			} {
 				if !slices.Equal(got, want) {
 					t.Errorf("seed %d, %s of %s %s:\n%v\nby its log dir:\n%v", seed, command, name, how, got, want)
@@ -122,5 +133,67 @@ func tarOf(t *testing.T, archive, dir string) {
 	w := tar.NewWriter(&packed)
 	if err := errors.Join(w.AddFS(os.DirFS(dir)), w.Close(), os.WriteFile(archive, packed.Bytes(), 0o644)); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Links and spellings change neither the settings of a topic nor the verdict on its log dir.
+func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
+	const log = "00000000000000000000.log"
+	dir, top := fixture.Copy(t, "kafka-4.4.0/closed"), t.TempDir()
+	t.Chdir(top)
+	if err := errors.Join(os.Symlink(dir, "data"), os.Symlink(filepath.Join(dir, "full-index-0"), "link"),
+		os.WriteFile("server.properties", []byte("log.dirs="+dir), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Mkdir("blank", 0o755), os.WriteFile("blank/meta.properties", []byte("version=1\nnode.id=2\ncluster.id=AAAAAAAAQACAAAAAAAAAAQ\n"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	const settings = "index.interval.bytes 64 from the topic's config"
+	for _, c := range []struct{ in, command, want string }{
+		{".", "rebuild-index link", settings},
+		{".", "rebuild-index link/" + log, settings},
+		{".", "rebuild-index link/00000000000000000000.*", "2 identical"},
+		{".", "rebuild-index link/../full-index-0", settings},
+		{".", "rebuild-index data/*", "31 segments"},
+		{"link", "rebuild-index .", settings},
+		{"link", "rebuild-index " + log, settings},
+		{"link", "rebuild-index *", "10 identical"},
+		{".", "status link/..", "20 partitions, no problem"},
+		{".", "status --config server.properties data/many-0 blank", "20 partitions, no problem"},
+		{".", "status link data", "20 partitions, no problem"},
+		{".", "status link data/many-0", " 2 partitions, no problem"},
+		{".", "status --config server.properties data/many-0", " 1 partition, no problem"},
+		{".", "status --config server.properties link/" + log, "healthy"},
+		{"data", "status *", "20 partitions, no problem"},
+		{"data", "usage *", "20 partition directories"},
+		{"data", "groups *", "3 groups"},
+	} {
+		t.Chdir(filepath.Join(top, c.in))
+		var args []string
+		for word := range strings.FieldsSeq(c.command) {
+			matches, _ := filepath.Glob(word)
+			if !strings.Contains(word, "*") {
+				matches = []string{word}
+			}
+			args = append(args, matches...)
+		}
+		var out bytes.Buffer
+		if code := Run(t.Context(), args, Streams{Out: &out, Err: &out}); code != 0 || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
+			t.Errorf("in %s, %s: exit %d, want %q:\n%s", c.in, c.command, code, c.want, &out)
+		}
+	}
+
+	t.Chdir(top)
+	indexes := []string{"link/00000000000000000000.index", "data/many-0/00000000000000000000.index"}
+	for _, index := range indexes {
+		if err := os.WriteFile(index, []byte("no index at all"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, command := range []string{"repair link data/many-0 --apply --keep-in kept", "sanity-check data"} {
+		var out bytes.Buffer
+		if code := Run(t.Context(), strings.Fields(command), Streams{Out: &out, Err: &out}); code != 0 {
+			t.Errorf("%s: exit %d:\n%s", command, code, &out)
+		}
 	}
 }

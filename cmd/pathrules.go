@@ -23,6 +23,7 @@ type pathRules struct {
 	optional bool // no PATH is fine too
 	archives bool // also archives, compressed files and standard input
 	repeats  bool // read a PATH as often as it is given
+	small    bool // also the small files of a log dir
 	needAll  bool // don't run unless every PATH could be opened
 	needNone bool // run even if no PATH could be opened
 	// extensions are those of the files that shells complete, besides directories.

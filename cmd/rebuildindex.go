@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/ui"
 	"github.com/kafsck/kafsck/rebuild"
@@ -18,7 +19,7 @@ import (
 func newRebuildIndexCommand(global *globalOptions) *cobra.Command {
 	var o rebuild.Options
 	var all bool
-	var kinds []string
+	var kinds, typed []string
 	var repeated []advice.Word
 	rule, damaged := "recover", "refuse"
 	return command{
@@ -79,7 +80,7 @@ consumers; without any snapshot, the broker forgets open transactions.`,
 			}
 			o.Snapshots, o.Prefix, o.SkipOldHashes = slices.Contains(kinds, "snapshot"), damaged == "prefix", r.format != ui.JSON
 			all = all || o.OnlyDamaged || r.Filter.ChoosesPartitions()
-			repeated = r.typedExcept("only-damaged", "out-dir")
+			repeated, typed = r.typedExcept("only-damaged", "out-dir"), r.paths
 			return nil
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
@@ -87,7 +88,8 @@ consumers; without any snapshot, the broker forgets open transactions.`,
 				return errors.New("--in-place can't change an archive: unpack it, or use --out-dir")
 			}
 			for _, t := range s.Targets() {
-				if t.Dir != nil && !all && (!p.Packed || len(t.Dir.Partitions) > 1) {
+				byPattern := slices.Contains(s.Named(), t.Path) && !slices.ContainsFunc(typed, func(path string) bool { return logdir.Joinable(path) == t.Path })
+				if t.Dir != nil && !all && !byPattern && (!p.Packed || len(t.Dir.Partitions) > 1) {
 					return usageErrorf("%s is a log dir: --all rebuilds all of it", t.Path)
 				}
 			}

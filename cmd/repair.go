@@ -80,7 +80,7 @@ func (o *repairFlags) check(r *request) error {
 	case slices.ContainsFunc(o.Abort, func(t repair.TransactionID) bool { return slices.Contains(o.Commit, t) }):
 		return errors.New("--abort and --commit name the same transaction")
 	}
-	r.ConfigDirs = true
+	r.ConfigDirs, r.BelowLogDirs = true, true
 	return cmp.Or(r.takeDigests(&o.Options), new(pathRules).checkCount(r))
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
@@ -85,7 +86,14 @@ func Store(ctx context.Context, s *store.Store, o Options) iter.Seq2[*Plan, erro
 // has one writer at a time.
 func jobsOf(s *store.Store) (jobs []*Job, failed error) {
 	known := map[*logdir.Partition]*Job{}
+	named := map[string]bool{}
 	for _, target := range s.Targets() {
+		named[filepath.Clean(target.Path)] = true
+	}
+	for _, target := range s.Targets() {
+		if e := target.File; e != nil && e.File.Kind != logdir.KindLog && named[logdir.SiblingPath(e.Path, logdir.KindLog)] {
+			continue // as from the pattern BASE.*
+		}
 		for job, err := range Jobs(target, s.Filter()) {
 			switch failed = errors.Join(failed, err); {
 			case job == nil:

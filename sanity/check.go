@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -171,7 +170,7 @@ func (c *checker) plan(targets []*logdir.Target) []unit {
 	var units []unit
 	if c.survey.Around {
 		for _, d := range c.store.Dirs() {
-			if !slices.ContainsFunc(targets, func(t *logdir.Target) bool { return t.Dir == d }) {
+			if !c.store.IsTarget(d) {
 				units = append(units, unit{d.Path, func(ctx context.Context) *unitResult { return c.around(ctx, d) }})
 			}
 		}

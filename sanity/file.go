@@ -2,7 +2,6 @@ package sanity
 
 import (
 	"context"
-	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -50,14 +49,11 @@ func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, around *logdir.
 	case logdir.KindKRaftCheckpoint, logdir.KindBootstrapCheckpoint:
 		p.kraftCheckpoint(e)
 	case logdir.KindLeaderEpochCheckpoint:
-		p.p = &logdir.Partition{LeaderEpochs: e}
-		p.leaderEpochs()
+		p.leaderEpochs(e.Epochs())
 	case logdir.KindPartitionMetadata:
-		p.p = &logdir.Partition{Metadata: e}
-		p.partitionMetadata()
+		p.partitionMetadata(e.PartitionMetadata())
 	case logdir.KindQuorumState:
-		p.p = &logdir.Partition{QuorumState: e}
-		p.quorum()
+		p.quorum(e.Quorum())
 	case logdir.KindRecoveryPoints, logdir.KindHighWatermarks, logdir.KindLogStarts, logdir.KindCleanerOffsets,
 		logdir.KindMetaProperties, logdir.KindCleanShutdown, logdir.KindLock:
 		return c.rootFile(ctx, e)
@@ -72,19 +68,7 @@ func (c *checker) fileOnce(ctx context.Context, e *logdir.Entry, around *logdir.
 
 // rootFile checks a file of a log directory itself.
 func (c *checker) rootFile(ctx context.Context, e *logdir.Entry) *unitResult {
-	dir := &logdir.Dir{Path: filepath.Dir(e.Path)}
-	switch e.File.Kind {
-	case logdir.KindRecoveryPoints:
-		dir.RecoveryPoints = e
-	case logdir.KindHighWatermarks:
-		dir.HighWatermarks = e
-	case logdir.KindLogStarts:
-		dir.LogStarts = e
-	case logdir.KindCleanerOffsets:
-		dir.CleanerOffsets = e
-	case logdir.KindMetaProperties:
-		dir.MetaProperties = e
-	}
+	dir := e.Alone()
 	d := c.dirFiles(ctx, dir)
 	if d.report.summary.Files == 0 {
 		// Only its presence matters.

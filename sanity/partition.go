@@ -17,13 +17,11 @@ import (
 type environment struct {
 	live          bool // a process holds .lock
 	closedCleanly bool // .kafka_cleanshutdown is there
-	cleaned       bool // cleaner-offset-checkpoint has the partition
 	marker        logdir.Marker
 }
 
 func environmentOf(p *logdir.Partition) environment {
-	_, cleaned := p.Checkpointed(logdir.KindCleanerOffsets)
-	return environment{live: p.Running(), closedCleanly: p.LogDir().Clean(), cleaned: cleaned, marker: p.Dir.Marker}
+	return environment{live: p.Running(), closedCleanly: p.LogDir().Clean(), marker: p.Dir.Marker}
 }
 
 // partitionCheck checks one partition directory, or one file of it.
@@ -111,14 +109,10 @@ func (p *partitionCheck) found(fold *folder, first, last int64) {
 
 // all checks the whole directory.
 func (p *partitionCheck) all() {
-	p.names()
-	p.orphans()
-	p.partitionMetadata()
+	p.smallFiles()
 	if p.looksCompacted() {
 		p.trust.partition |= thinned
 	}
-	p.leaderEpochs()
-	p.quorum()
 	chosen := p.c.store.Filter().Segments(p.p.Segments)
 	p.logs(chosen)
 	if p.ctx.Err() == nil {
@@ -137,13 +131,13 @@ func (p *partitionCheck) all() {
 // looksCompacted reports whether something other than the logs shows that the
 // topic is compacted.
 func (p *partitionCheck) looksCompacted() bool {
-	if p.c.options.CleanupPolicy == evidence.PolicyCompact || p.env.cleaned {
+	if p.c.options.CleanupPolicy == evidence.PolicyCompact {
 		return true
 	}
 	if p.p.HasName && strings.HasPrefix(p.p.Dir.Topic, "__") && p.p.Dir.Topic != logdir.MetadataTopic {
 		return true
 	}
-	return p.p.Cleaning()
+	return p.p.Cleaned()
 }
 
 // logs checks the logs of the selected segments.

@@ -119,14 +119,7 @@ func (p *partitionCheck) readSnapshot(e *logdir.Entry, visit func(statefile.Prod
 	if err == nil {
 		return true
 	}
-	code := finding.SnapshotCRCMismatch
-	switch {
-	case errors.Is(err, statefile.ErrSnapshotVersion):
-		code = finding.SnapshotVersion
-	case errors.Is(err, statefile.ErrSnapshotSize):
-		code = finding.SnapshotSize
-	}
-	p.report.stateFault(code, e.Path, err, snapshotBroker)
+	p.report.stateFault(logdir.KindProducerSnapshot.About().Content.Fault(err), e.Path, err, snapshotBroker)
 	return false
 }
 

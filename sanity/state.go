@@ -23,23 +23,31 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 	return file.OK()
 }
 
-func (p *partitionCheck) partitionMetadata() {
-	if m := p.p.PartitionMetadata(); checkState(p, m, finding.PartitionMetadataMalformed, loadFails) {
+// smallFiles checks the names in the directory, and its text files.
+func (p *partitionCheck) smallFiles() {
+	p.names()
+	p.orphans()
+	p.partitionMetadata(p.p.PartitionMetadata())
+	p.leaderEpochs(p.p.Epochs())
+	p.quorum(p.p.Quorum())
+}
+
+func (p *partitionCheck) partitionMetadata(m logdir.Parsed[statefile.PartitionMetadata]) {
+	if checkState(p, m, finding.PartitionMetadataMalformed, loadFails) {
 		p.topicID = m.Value.TopicID
 		p.c.reads.partitionMetadata(p.report, m.Path, &m.Value)
 	}
 }
 
 // leaderEpochs reads the checkpoint and keeps it if it can be trusted.
-func (p *partitionCheck) leaderEpochs() {
-	file := p.p.Epochs()
+func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]) {
 	if !checkState(p, file, finding.CheckpointMalformed, loadFails) {
 		return
 	}
 	epochs := file.Value
 	if i := epochs.OutOfOrder(); i >= 0 {
 		a, b := epochs.Entries[i-1], epochs.Entries[i]
-		f := finding.At(finding.CheckpointEpochOrder, p.p.LeaderEpochs.Path)
+		f := finding.At(finding.CheckpointEpochOrder, file.Path)
 		f.Detail.Line = b.Line
 		f.Position = b.Position
 		f.Offset, f.LastOffset = max(-1, b.StartOffset), max(-1, b.StartOffset)
@@ -78,8 +86,8 @@ func (p *partitionCheck) epochsBeyond() {
 	}
 }
 
-func (p *partitionCheck) quorum() {
-	if q := p.p.Quorum(); checkState(p, q, finding.QuorumStateMalformed, "the controller does not start") {
+func (p *partitionCheck) quorum(q logdir.Parsed[statefile.QuorumState]) {
+	if checkState(p, q, finding.QuorumStateMalformed, "the controller does not start") {
 		p.c.reads.quorumState(p.report, q.Path, &q.Value)
 	}
 }

@@ -67,11 +67,7 @@ func (o Survey) Run(ctx context.Context, s *store.Store, visit func(*Surveyed) e
 
 // quick is the check of Survey.Quick. The model reads the logs that a start recovers.
 func (p *partitionCheck) quick() {
-	p.names()
-	p.orphans()
-	p.partitionMetadata()
-	p.leaderEpochs()
-	p.quorum()
+	p.smallFiles()
 	found, err := QuickIndexes(p.ctx, p.p, Options{KafkaVersion: p.c.store.Version()})
 	if err != nil {
 		p.report.unreadable(p.p.Path, -1, err)

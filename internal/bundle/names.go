@@ -3,6 +3,7 @@ package bundle
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -138,7 +139,7 @@ func (n *namer) Text(s string) string {
 	if !n.redact {
 		return s
 	}
-	for _, odd := range slices.SortedFunc(keys(n.odd), func(a, b string) int { return len(b) - len(a) }) {
+	for _, odd := range slices.SortedFunc(maps.Keys(n.odd), func(a, b string) int { return len(b) - len(a) }) {
 		s = strings.ReplaceAll(s, odd, n.odd[odd])
 	}
 	return word.ReplaceAllStringFunc(s, func(w string) string {

@@ -1,10 +1,11 @@
 package bundle
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -13,12 +14,7 @@ import (
 
 // state adds one of the small text files, written again from the decoded values.
 func (b *builder) state(it *item) error {
-	f, size, err := it.entry.Open()
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	text, err := b.decoded(it.entry.File.Kind, f, size)
+	text, err := b.decoded(&it.entry)
 	if err != nil {
 		return err
 	}
@@ -32,43 +28,39 @@ func (b *builder) state(it *item) error {
 	return w.end()
 }
 
-func (b *builder) decoded(kind logdir.Kind, r io.ReaderAt, size int64) ([]byte, error) {
-	switch {
+func (b *builder) decoded(e *logdir.Entry) ([]byte, error) {
+	switch kind := e.File.Kind; {
 	case kind.IsOffsetCheckpoint():
-		c, err := statefile.ReadOffsetCheckpoint(r, size)
-		if err != nil {
-			return nil, err
+		c := e.Offsets()
+		lines := slices.Clone(c.Value.Lines)
+		for i := range lines {
+			lines[i].Topic = b.names.topicName(lines[i].Topic)
 		}
-		for i := range c.Entries {
-			c.Entries[i].Topic = b.names.topicName(c.Entries[i].Topic)
-		}
-		return statefile.AppendOffsetCheckpoint(nil, c.Entries), nil
+		return statefile.AppendOffsetCheckpoint(nil, lines), c.Err
 	case kind == logdir.KindLeaderEpochCheckpoint:
-		c, err := statefile.ReadLeaderEpochs(r, size)
-		return statefile.AppendLeaderEpochs(nil, c.Entries), err
+		c := e.Epochs()
+		return statefile.AppendLeaderEpochs(nil, c.Value.Entries), c.Err
 	case kind == logdir.KindPartitionMetadata:
-		m, err := statefile.ReadPartitionMetadata(r, size)
-		return statefile.AppendPartitionMetadata(nil, m), err
+		m := e.PartitionMetadata()
+		return statefile.AppendPartitionMetadata(nil, m.Value), m.Err
 	case kind == logdir.KindMetaProperties:
-		m, err := statefile.ReadMetaProperties(r, size)
-		return statefile.AppendProperties(nil, identity(&m)), err
+		m := e.Meta()
+		return statefile.AppendProperties(nil, identity(&m.Value)), m.Err
 	case kind == logdir.KindCleanShutdown:
-		m, err := statefile.ReadCleanShutdown(r, size)
-		if err != nil || m == (statefile.CleanShutdown{}) {
-			return nil, err
+		m := logdir.Parse(e, statefile.ReadCleanShutdown)
+		if m.Value == (statefile.CleanShutdown{}) {
+			return nil, m.Err
 		}
-		return json.Marshal(m)
+		return json.Marshal(m.Value)
 	case kind == logdir.KindQuorumState:
-		q, err := statefile.ReadQuorumState(r, size)
-		if err != nil {
-			return nil, err
+		q := e.Quorum()
+		if id := q.Value.ClusterID; id != nil && !identifier.MatchString(*id) {
+			q.Value.ClusterID = nil
 		}
-		if q.ClusterID != nil && !identifier.MatchString(*q.ClusterID) {
-			q.ClusterID = nil
-		}
-		return json.Marshal(q)
+		text, err := json.Marshal(q.Value)
+		return text, cmp.Or(q.Err, err)
 	}
-	return nil, fmt.Errorf("no decoder for files of the kind %s", kind)
+	return nil, fmt.Errorf("no decoder for files of the kind %s", e.File.Kind)
 }
 
 // identifier matches the ids of clusters.

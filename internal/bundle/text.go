@@ -1,16 +1,12 @@
 package bundle
 
 import (
-	"iter"
-	"maps"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
 )
-
-func keys[V any](m map[string]V) iter.Seq[string] { return maps.Keys(m) }
 
 const leftOut = "<left out>"
 

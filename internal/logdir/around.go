@@ -14,6 +14,7 @@ func (e *Entry) Partition() *Partition {
 	in, dir := e.in.or(), filepath.Dir(e.Path)
 	list := func() *Partition {
 		p, _ := in.fs.Partition(dir) // the file is read without its neighbours then
+		p.followLink()
 		return p
 	}
 	switch {
@@ -34,26 +35,45 @@ func (p *Partition) LogDir() *Dir {
 	if in.logDir != nil || in.fs.isMount(p.Path) {
 		return in.logDir
 	}
-	if d := in.fs.Dir(Parent(p.Path)); d.ofBroker {
+	if d := in.fs.dirAbove(p.Path); d.ofBroker {
 		return d
 	}
 	return nil
 }
 
-// followLink gives a partition that was named by a link from elsewhere the name and the
-// log directory that it has for the broker.
+// followLink gives a partition that was reached by a link the name and the log directory
+// that it has for the broker. The link may be the working directory.
 func (p *Partition) followLink() {
-	if _, err := os.Readlink(filepath.Clean(p.Path)); err != nil || p.FS().Packed(p.Path) || p.LogDir() != nil {
+	link := filepath.Clean(p.Path)
+	if link == "." {
+		link, _ = os.Getwd()
+	}
+	if _, err := os.Readlink(link); err != nil || p.FS().Packed(p.Path) {
 		return
 	}
-	target, err := filepath.EvalSymlinks(p.Path)
-	if err != nil {
-		return
+	target, _ := filepath.EvalSymlinks(link)
+	for _, path := range []string{link, cmp.Or(target, link)} {
+		if d := p.FS().dirAbove(path); d.ofBroker {
+			p.in.logDir = d
+			p.Dir, p.HasName = ParsePartitionDir(baseName(path))
+			return
+		}
 	}
-	if d := p.FS().Dir(Parent(target)); d.ofBroker {
-		p.in.logDir = d
-		p.Dir, p.HasName = ParsePartitionDir(baseName(target))
+}
+
+// dirAbove returns the directory that contains path. All its spellings give the same Dir:
+// two would pass for two disks with one id.
+func (fsys *FS) dirAbove(path string) *Dir {
+	dir := Parent(path)
+	if fsys == nil {
+		return fsys.Dir(dir)
 	}
+	return fsys.above.get(dir, func() *Dir {
+		if d, ok := fsys.first.find(fsys.identity(dir)); ok {
+			return d
+		}
+		return fsys.Dir(dir)
+	})
 }
 
 // Dir lists any directory as a log directory, once. If that fails, Unread says why, and
@@ -79,7 +99,13 @@ func (fsys *FS) oneDir(path string, list func() *Dir) *Dir {
 	if fsys == nil {
 		return list()
 	}
-	return fsys.dirs.get(filepath.Clean(path), list)
+	return fsys.dirs.get(filepath.Clean(path), func() *Dir {
+		d := list()
+		if at := fsys.identity(path); at != "" {
+			fsys.first.get(at, func() *Dir { return d })
+		}
+		return d
+	})
 }
 
 // SegmentOf returns the files of the segment to which a file of the partition

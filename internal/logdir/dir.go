@@ -101,6 +101,15 @@ func newDir(path string, l listing) *Dir {
 	return d
 }
 
+// Alone returns a log directory that has only this file.
+func (e *Entry) Alone() *Dir {
+	d := &Dir{Path: filepath.Dir(e.Path)}
+	if slot := d.file(e.File.Kind); slot != nil {
+		*slot = e
+	}
+	return d
+}
+
 func (d *Dir) sort(e *Entry) {
 	if e.File.Suffix != NoSuffix {
 		d.Leftovers = append(d.Leftovers, *e)

@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,34 +45,18 @@ func (fsys *FS) Find(path string) ([]string, error) {
 // one, and those in a directory that is given too, such as a partition next to its log
 // directory.
 func (fsys *FS) Distinct(paths []string) []string {
-	real := func(path string) string {
-		at, err := filepath.EvalSymlinks(fsys.Actual(path))
-		if err == nil {
-			at, err = filepath.Abs(at)
-		}
-		if err != nil {
-			return "" // reported when it is opened
-		}
-		return at
-	}
 	given := make(map[string]bool, len(paths))
 	for _, path := range paths {
-		given[real(path)] = true
+		given[fsys.identity(path)] = true
 	}
 	seen := make(map[string]bool, len(paths))
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
-		at, parent := real(path), real(Parent(path))
-		again := at != "" && (seen[at] || parent != "" && parent != at && given[parent] && !fsys.isMount(path))
+		at, parent := fsys.identity(path), fsys.identity(Parent(path))
+		inGiven := parent != "" && parent != at && (given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.Actual(path))))])
+		again := at != "" && (seen[at] || inGiven && !fsys.isMount(path))
 		seen[at] = true
 		return again
 	})
-}
-
-// Same reports whether two paths lead to the same file or directory.
-func Same(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
 // RepairJournal is the name of the journal in the directory of a repair.
@@ -123,16 +106,7 @@ func (s *search) in(path string, l *listing, depth int, linked bool) {
 // meets reports whether a link leads to a directory that the search reaches anyway,
 // or to a parent of it.
 func (s *search) meets(link string) bool {
-	target, err := filepath.EvalSymlinks(link)
-	if err != nil {
-		return true
-	}
-	inside, err := leadsInside(s.root, link)
-	if err != nil || inside {
-		return true
-	}
-	above, err := leadsInside(target, s.root)
-	return err != nil || above
+	return leadsInside(s.root, link) || leadsInside(link, s.root)
 }
 
 // hasBrokerFile reports whether a file has exactly a name that brokers write in

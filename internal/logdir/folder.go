@@ -16,7 +16,7 @@ type folder struct {
 	logDir    *Dir       // in which the partition was listed
 
 	meta        memo[Parsed[statefile.MetaProperties]]
-	checkpoints memo[Parsed[statefile.PartitionOffsets]]
+	checkpoints memo[Parsed[Offsets]]
 	metadata    memo[Parsed[statefile.PartitionMetadata]]
 	epochs      memo[Parsed[statefile.LeaderEpochs]]
 	quorum      memo[Parsed[statefile.QuorumState]]

@@ -26,8 +26,11 @@ type FS struct {
 
 	bytes, reads, opens atomic.Int64
 
-	dirs   memo[*Dir]
-	around memo[*Partition] // only those around files that were named
+	dirs       memo[*Dir]       // by spelling
+	first      memo[*Dir]       // by identity
+	identities memo[string]     // by real path
+	above      memo[*Dir]       // around partitions and files, by spelling
+	around     memo[*Partition] // only those around files that were named
 }
 
 // Disk is the nil FS: the plain disk, outside of any run. It remembers nothing.
@@ -65,6 +68,8 @@ func (fsys *FS) Counts() Counts {
 // Forget drops all listings and small files, so that they are read again.
 func (fsys *FS) Forget() {
 	fsys.dirs.clear()
+	fsys.first.clear()
+	fsys.above.clear()
 	fsys.around.clear()
 }
 

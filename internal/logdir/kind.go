@@ -104,7 +104,7 @@ func (k Kind) HasBatches() bool {
 // IsOffsetCheckpoint reports whether the kind is one of the four checkpoints of a
 // log directory.
 func (k Kind) IsOffsetCheckpoint() bool {
-	return slices.Contains([]Kind{KindRecoveryPoints, KindHighWatermarks, KindLogStarts, KindCleanerOffsets}, k)
+	return slices.Contains(Checkpoints[:], k)
 }
 
 // remoteEpochsExtension is the extension of the leader epochs of a remote segment.

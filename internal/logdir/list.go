@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/stream/readonly"
@@ -158,37 +157,10 @@ func (l *listing) follow(dir string, entry *Entry) (fs.FileInfo, error) {
 		}
 		return nil, err
 	}
-	inside, err := leadsInside(dir, entry.Path)
-	if err != nil {
-		return nil, err
-	}
-	if !inside {
+	if !leadsInside(dir, entry.Path) {
 		l.issue(entry.Path, LeadsOutside, fmt.Errorf("symbolic link to %q, outside of the directory; it is followed", link))
 	}
 	return info, nil
-}
-
-// leadsInside reports whether the target of a link is below dir.
-func leadsInside(dir, path string) (bool, error) {
-	root, err := filepath.EvalSymlinks(dir)
-	if err != nil {
-		return false, err
-	}
-	target, err := filepath.EvalSymlinks(path)
-	if err != nil {
-		return false, err
-	}
-	if root, err = filepath.Abs(root); err != nil {
-		return false, err
-	}
-	if target, err = filepath.Abs(target); err != nil {
-		return false, err
-	}
-	rel, err := filepath.Rel(root, target)
-	if err != nil {
-		return false, nil // no relative path: the target is on another volume
-	}
-	return rel != ".." && !strings.HasPrefix(rel, ".."+string(filepath.Separator)), nil
 }
 
 // withoutPath returns the cause of a path error, because the path is reported

@@ -7,4 +7,9 @@ type OnDisk struct {
 	// Shared identifies a file with several names (hard links); nil for one
 	// with a single name. It is comparable.
 	Shared any
+
+	inode inode // zero if it is unknown
 }
+
+// inode identifies a file.
+type inode struct{ device, number uint64 }

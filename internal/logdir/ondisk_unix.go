@@ -13,12 +13,9 @@ func StatOnDisk(info fs.FileInfo) OnDisk {
 	if !ok {
 		return OnDisk{Bytes: info.Size()}
 	}
-	d := OnDisk{Bytes: stat.Blocks * 512, Known: true}
+	d := OnDisk{Bytes: stat.Blocks * 512, Known: true, inode: inode{uint64(stat.Dev), stat.Ino}} //nolint:unconvert // the type depends on the system
 	if stat.Nlink > 1 && !info.IsDir() {
-		d.Shared = inode{stat.Dev, stat.Ino}
+		d.Shared = d.inode
 	}
 	return d
 }
-
-// inode identifies a file. The types of the numbers depend on the system.
-type inode struct{ device, number any }

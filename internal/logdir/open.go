@@ -42,7 +42,7 @@ func (t *Target) LogDir() *Dir {
 	case t.File == nil || t.File.FS().isMount(t.Path):
 		return t.Dir
 	case ofLogDir(*t.File):
-		return t.File.FS().Dir(Parent(t.Path))
+		return t.File.FS().dirAbove(t.Path)
 	}
 	return t.File.Partition().LogDir()
 }

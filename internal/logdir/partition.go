@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"sort"
 	"time"
@@ -217,27 +216,6 @@ func (p *Partition) attachSnapshots() {
 	}
 }
 
-// Parent returns the directory that contains path, also for "." and "..". Links are
-// not followed, and nothing is made absolute.
-func Parent(path string) string {
-	clean := filepath.Clean(path)
-	if base := filepath.Base(clean); base == "." || base == ".." {
-		return filepath.Join(clean, "..")
-	}
-	return filepath.Dir(clean)
-}
-
-// baseName returns the last element of a path, also for "." and "..".
-func baseName(path string) string {
-	base := filepath.Base(path)
-	if base == "." || base == ".." || base == string(filepath.Separator) {
-		if abs, err := filepath.Abs(path); err == nil {
-			base = filepath.Base(abs)
-		}
-	}
-	return base
-}
-
 // Interrupted reports whether the log with this base offset is missing because a
 // broker was about to delete the segment, or to replace it.
 func (p *Partition) Interrupted(base int64) bool {
@@ -273,7 +251,9 @@ func (p *Partition) Next(base int64) int64 {
 	return -1
 }
 
-// Cleaning reports whether the log cleaner has left files of its work.
-func (p *Partition) Cleaning() bool {
-	return slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.File.Suffix == Swap || e.File.Suffix == Cleaned })
+// Cleaned reports whether the log cleaner has worked on the partition: its checkpoint says
+// so, or it has left files.
+func (p *Partition) Cleaned() bool {
+	_, listed := p.Checkpointed(KindCleanerOffsets)
+	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.File.Suffix == Swap || e.File.Suffix == Cleaned })
 }

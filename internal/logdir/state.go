@@ -36,7 +36,7 @@ func (p Parsed[T]) Unread() error {
 }
 
 // Parse reads a listed file with a reader of package statefile; nil is an absent file.
-// Files that Dir and Partition have a method for are read there, once.
+// Files that Entry has a method for are read there, once.
 func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
 	if e == nil {
 		return Parsed[T]{Err: fs.ErrNotExist}
@@ -56,18 +56,56 @@ func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] 
 	return Parsed[T]{Value: value, Path: e.Path, Size: size}
 }
 
-// parseOnce remembers what Parse returns. A file that could not even be listed is
-// among the issues, and must not pass for an absent one.
-func parseOnce[T any](m *memo[Parsed[T]], e *Entry, kind Kind, issues []Issue, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
+func parseOnce[T any](m *memo[Parsed[T]], e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
+	return m.get(e.Path, func() Parsed[T] { return Parse(e, read) })
+}
+
+// Offsets is the content of one of the Checkpoints.
+type Offsets struct {
+	statefile.PartitionOffsets
+	Lines []statefile.CheckpointEntry
+}
+
+// Offsets reads the file as one of the Checkpoints.
+func (e *Entry) Offsets() Parsed[Offsets] {
+	return parseOnce(&e.in.or().checkpoints, e, func(r io.ReaderAt, size int64) (Offsets, error) {
+		c, err := statefile.ReadOffsetCheckpoint(r, size)
+		return Offsets{c.ByPartition(), c.Entries}, err
+	})
+}
+
+// Meta reads the file as a meta.properties.
+func (e *Entry) Meta() Parsed[statefile.MetaProperties] {
+	return parseOnce(&e.in.or().meta, e, statefile.ReadMetaProperties)
+}
+
+// PartitionMetadata reads the file as a partition.metadata.
+func (e *Entry) PartitionMetadata() Parsed[statefile.PartitionMetadata] {
+	return parseOnce(&e.in.or().metadata, e, statefile.ReadPartitionMetadata)
+}
+
+// Epochs reads the file as a leader-epoch-checkpoint.
+func (e *Entry) Epochs() Parsed[statefile.LeaderEpochs] {
+	return parseOnce(&e.in.or().epochs, e, statefile.ReadLeaderEpochs)
+}
+
+// Quorum reads the file as a quorum-state.
+func (e *Entry) Quorum() Parsed[statefile.QuorumState] {
+	return parseOnce(&e.in.or().quorum, e, statefile.ReadQuorumState)
+}
+
+// parseListed reads a file of a listing. One that could not even be listed is among the issues,
+// and must not pass for an absent one.
+func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) Parsed[T]) Parsed[T] {
 	if e != nil {
-		return m.get(e.Path, func() Parsed[T] { return Parse(e, read) })
+		return read(e)
 	}
 	for _, issue := range issues {
 		if issue.Kind == Unreadable && baseName(issue.Path) == kind.String() {
 			return Parsed[T]{Path: issue.Path, Err: issue}
 		}
 	}
-	return Parse(nil, read)
+	return Parsed[T]{Err: fs.ErrNotExist}
 }
 
 // Meta returns the content of meta.properties. A nil Dir has no files.
@@ -75,7 +113,7 @@ func (d *Dir) Meta() Parsed[statefile.MetaProperties] {
 	if d == nil {
 		d = new(Dir)
 	}
-	return parseOnce(&d.in.or().meta, d.MetaProperties, KindMetaProperties, d.Issues, statefile.ReadMetaProperties)
+	return parseListed(d.MetaProperties, KindMetaProperties, d.Issues, (*Entry).Meta)
 }
 
 // Node returns the id of the node that owns the log directory, −1 if it is unknown.
@@ -88,7 +126,7 @@ func (d *Dir) Node() int32 {
 var Checkpoints = [...]Kind{KindRecoveryPoints, KindHighWatermarks, KindLogStarts, KindCleanerOffsets}
 
 // Checkpoint returns the content of one of the Checkpoints. A nil Dir has no files.
-func (d *Dir) Checkpoint(kind Kind) Parsed[statefile.PartitionOffsets] {
+func (d *Dir) Checkpoint(kind Kind) Parsed[Offsets] {
 	if d == nil {
 		d = new(Dir)
 	}
@@ -96,10 +134,7 @@ func (d *Dir) Checkpoint(kind Kind) Parsed[statefile.PartitionOffsets] {
 	if i := slices.IndexFunc(d.UnknownDirs, func(e Entry) bool { return e.Name == kind.String() }); i >= 0 {
 		e = &d.UnknownDirs[i] // a directory in its place is unreadable, not absent
 	}
-	return parseOnce(&d.in.or().checkpoints, e, kind, d.Issues, func(r io.ReaderAt, size int64) (statefile.PartitionOffsets, error) {
-		c, err := statefile.ReadOffsetCheckpoint(r, size)
-		return c.ByPartition(), err
-	})
+	return parseListed(e, kind, d.Issues, (*Entry).Offsets)
 }
 
 // Clean reports whether there is a clean-shutdown marker. A nil Dir has none.
@@ -116,7 +151,7 @@ func (p *Partition) Checkpointed(kind Kind) (offset int64, ok bool) {
 
 // PartitionMetadata returns the content of partition.metadata.
 func (p *Partition) PartitionMetadata() Parsed[statefile.PartitionMetadata] {
-	return parseOnce(&p.in.or().metadata, p.Metadata, KindPartitionMetadata, p.Issues, statefile.ReadPartitionMetadata)
+	return parseListed(p.Metadata, KindPartitionMetadata, p.Issues, (*Entry).PartitionMetadata)
 }
 
 // TopicID returns the id in partition.metadata.
@@ -127,7 +162,7 @@ func (p *Partition) TopicID() Parsed[statefile.UUID] {
 
 // Epochs returns the content of leader-epoch-checkpoint.
 func (p *Partition) Epochs() Parsed[statefile.LeaderEpochs] {
-	return parseOnce(&p.in.or().epochs, p.LeaderEpochs, KindLeaderEpochCheckpoint, p.Issues, statefile.ReadLeaderEpochs)
+	return parseListed(p.LeaderEpochs, KindLeaderEpochCheckpoint, p.Issues, (*Entry).Epochs)
 }
 
 // SoundEpochs returns the leader epochs, or none if they are damaged or out of order.
@@ -140,5 +175,5 @@ func (p *Partition) SoundEpochs() []statefile.EpochEntry {
 
 // Quorum returns the content of quorum-state.
 func (p *Partition) Quorum() Parsed[statefile.QuorumState] {
-	return parseOnce(&p.in.or().quorum, p.QuorumState, KindQuorumState, p.Issues, statefile.ReadQuorumState)
+	return parseListed(p.QuorumState, KindQuorumState, p.Issues, (*Entry).Quorum)
 }

@@ -116,7 +116,7 @@ func (g *gathering) addLocal(seen *status.Replica) {
 // controller, and on a new disk the partitions of the one that it replaces.
 func (g *gathering) addAbsent(d *status.LogDir) {
 	metadata, broker, node := d.Says.Cluster, &d.Says.Broker, d.Says.Node()
-	if metadata == nil || !g.isNamed(d) || d.Says.Live || len(broker.Dirs) < len(cmp.Or(metadata.Brokers[node], new(cluster.Broker)).LogDirs) {
+	if metadata == nil || !g.store.IsTarget(d.Says.Listing) || d.Says.Live || len(broker.Dirs) < len(cmp.Or(metadata.Brokers[node], new(cluster.Broker)).LogDirs) {
 		return
 	}
 	add := func(topic string, number int32) {
@@ -140,11 +140,6 @@ func (g *gathering) addAbsent(d *status.LogDir) {
 			}
 		}
 	}
-}
-
-// isNamed reports whether the log dir itself was given, not only partitions in it.
-func (plan *Plan) isNamed(d *status.LogDir) bool {
-	return slices.ContainsFunc(plan.store.Targets(), func(t *logdir.Target) bool { return t.Dir != nil && t.Dir.Path == d.Path })
 }
 
 // addRemote adds the replicas in a digest to the partitions at hand.

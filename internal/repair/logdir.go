@@ -18,7 +18,7 @@ import (
 // planLogDir plans the files of a log dir outside its partitions, and the owners of all.
 func (plan *Plan) planLogDir(d *status.LogDir) {
 	plan.planOwner(d)
-	if !plan.isNamed(d) || plan.store.Filter().ChoosesPartitions() {
+	if !plan.store.Whole(d.Says.Listing) {
 		plan.leavesDirs = plan.leavesDirs || slices.ContainsFunc(plan.faultsOf(d), func(f *finding.Finding) bool { return f.Severity == finding.Error })
 		return
 	}
@@ -145,7 +145,7 @@ func (plan *Plan) planOwner(d *status.LogDir) {
 	}
 	switch owner := d.Says.Owner(); {
 	case worst == nil || d.Says.Live:
-	case worst.Severity == finding.Error && plan.isNamed(d):
+	case worst.Severity == finding.Error && plan.store.IsTarget(d.Says.Listing):
 		plan.Steps = append(plan.Steps, &Step{Kind: Chown, Path: d.Path, Text: fmt.Sprintf("let user %d own, read and write all files", owner.UID),
 			changes: []journal.Change{journal.Chown(d.Path, int(owner.UID), int(owner.GID)), journal.Permit(d.Path)}})
 	default:

@@ -122,7 +122,7 @@ func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
 		return nil, err
 	}
 	for _, d := range r.Dirs {
-		if s.Filter().ChoosesPartitions() || !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d.Says.Listing }) {
+		if !s.Whole(d.Says.Listing) {
 			r.Unchosen += max(0, len(d.Says.Listing.Partitions)-len(d.Replicas))
 		}
 		r.addAbsent(d)

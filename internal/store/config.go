@@ -114,8 +114,7 @@ func (s *Store) Config(p *logdir.Partition) TopicConfig {
 	if p.Dir.IsMetadata() { // only its checkpoints make segments go
 		c.Cleanup.Value, c.RetentionMs.Value = Cleanup{}, -1
 	}
-	_, c.Cleaned = p.Checkpointed(logdir.KindCleanerOffsets)
-	c.Cleaned = c.Cleaned || p.Cleaning()
+	c.Cleaned = p.Cleaned()
 	return c
 }
 

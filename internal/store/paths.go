@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -33,7 +34,12 @@ type Archive struct {
 const stdinName = "stdin"
 
 func (s *Store) open(paths []string) error {
-	s.named = paths
+	for _, path := range paths {
+		s.named = append(s.named, logdir.Joinable(path))
+	}
+	if !s.options.Repeats {
+		s.named = s.foldPatterns(s.named)
+	}
 	if err := s.readProperties(); err != nil {
 		return err
 	}
@@ -50,7 +56,7 @@ func (s *Store) open(paths []string) error {
 		}
 	}
 	var all []string
-	for _, path := range paths {
+	for _, path := range s.named {
 		found, below, err := s.find(path, s.options.Archives)
 		if s.ctx.Err() != nil {
 			return s.ctx.Err()
@@ -62,22 +68,57 @@ func (s *Store) open(paths []string) error {
 	if !s.options.Repeats {
 		all = s.fs.Distinct(all)
 	}
-	for _, dir := range configured {
-		if !among(all, dir) {
-			all = append(all, dir)
+	for _, path := range all {
+		s.add(path, among(configured, path))
+	}
+	// For partitions and files, the configuration only gives the settings.
+	if len(s.targets) == 0 || len(s.failed) > 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil }) {
+		for _, dir := range configured {
+			if !among(all, dir) {
+				all = append(all, dir)
+				// A partition must not pass for a duplicate of itself.
+				s.targets = slices.DeleteFunc(s.targets, func(t *logdir.Target) bool {
+					return t.Partition != nil && t.LogDir() != nil && logdir.Same(t.LogDir().Path, dir)
+				})
+				s.add(dir, true)
+			}
 		}
 	}
-	for _, path := range all {
-		if t, err := s.target(path, among(configured, path)); err != nil {
-			s.failed = append(s.failed, &PathError{path, err})
-		} else {
-			s.targets = append(s.targets, t)
-		}
+	if !s.options.Repeats && len(s.targets) > 1 {
+		s.Dirs() // the first spelling of each counts, however many workers ask later
+	}
+	if s.options.BelowLogDirs {
+		s.respell()
 	}
 	if s.options.ConfigDirs {
 		s.addBlankDisks()
 	}
 	return cmp.Or(s.choosesSomething(), s.readNamedMetadata())
+}
+
+func (s *Store) add(path string, configured bool) {
+	if t, err := s.target(path, configured); err != nil {
+		s.failed = append(s.failed, &PathError{path, err})
+	} else {
+		s.targets = append(s.targets, t)
+	}
+}
+
+// respell opens the partitions again that were named by a link, or by another spelling of
+// their log dir.
+func (s *Store) respell() {
+	for _, t := range s.targets {
+		if d := t.LogDir(); d != nil && t.Partition != nil && filepath.Dir(filepath.Clean(t.Path)) != filepath.Clean(d.Path) {
+			for _, ref := range d.Partitions {
+				if ref.Dir != t.Partition.Dir {
+					continue
+				}
+				if p, err := ref.Open(); err == nil {
+					t.Path, t.Partition = p.Path, p
+				}
+			}
+		}
+	}
 }
 
 // find returns the paths to open for one from the user.
@@ -125,7 +166,7 @@ func (s *Store) Unpack(path string) (string, error) {
 // Also opens the path of a flag, such as --from, as Open does. The result doesn't become
 // one of the Targets.
 func (s *Store) Also(path string) ([]*logdir.Target, error) {
-	found, _, err := s.find(path, true)
+	found, _, err := s.find(logdir.Joinable(path), true)
 	targets := make([]*logdir.Target, len(found))
 	for i := 0; i < len(found) && err == nil; i++ {
 		targets[i], err = s.fs.Open(found[i])

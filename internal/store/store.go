@@ -35,10 +35,14 @@ type Options struct {
 	Stdin    io.Reader
 	// Repeats keeps a path that is given twice, or next to its directory.
 	Repeats bool
+	// SmallFiles keeps the files of a log dir that are given beside its partitions.
+	SmallFiles bool
+	// BelowLogDirs gives each partition the path that it has in its log dir.
+	BelowLogDirs bool
 
 	// Config is the path of a broker's server.properties. Its log dirs are opened if no
-	// path is given, and with ConfigDirs always. ConfigDirs also takes disks that are
-	// empty or missing for log dirs.
+	// path is given, and with ConfigDirs beside other log dirs too. ConfigDirs also takes
+	// disks that are empty or missing for log dirs.
 	Config     string
 	ConfigDirs bool
 	// Metadata is the path of a metadata log that counts for all log dirs.
@@ -130,7 +134,7 @@ func (s *Store) Filter() *logdir.Filter { return &s.options.Filter }
 // Version returns the release that the user named, zero for none.
 func (s *Store) Version() kafkaversion.Version { return s.options.Version }
 
-// Named returns the paths as they were given.
+// Named returns the paths as they were given, but DIR for DIR/*.
 func (s *Store) Named() []string { return s.named }
 
 // Targets returns what the paths mean, in their order.
@@ -156,6 +160,14 @@ func (s *Store) Dirs() []*logdir.Dir {
 	}
 	return dirs
 }
+
+// IsTarget reports whether a log dir itself was given, not only something in it.
+func (s *Store) IsTarget(d *logdir.Dir) bool {
+	return slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir == d })
+}
+
+// Whole reports whether all partitions of a log dir are chosen.
+func (s *Store) Whole(d *logdir.Dir) bool { return s.IsTarget(d) && !s.Filter().ChoosesPartitions() }
 
 // Partitions yields the partitions that were named, and the chosen ones of the log dirs.
 // It lists them one at a time. With an error, the listing is incomplete or empty.

@@ -1,0 +1,83 @@
+package logdir
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// realPath returns the one spelling of a path, "" if it doesn't exist.
+func realPath(path string) string {
+	if !filepath.IsAbs(path) {
+		dir, err := os.Getwd()
+		if err != nil {
+			return ""
+		}
+		path = dir + string(filepath.Separator) + path // Join would take ".." back over a link
+	}
+	path, _ = filepath.EvalSymlinks(path)
+	return path
+}
+
+// identity is the same for all paths that lead to a file or directory, also over a bind
+// mount. It is "" if there is none.
+func (fsys *FS) identity(path string) string {
+	at := realPath(fsys.Actual(path))
+	if fsys == nil {
+		return at
+	}
+	return fsys.identities.get(at, func() string {
+		info, err := os.Stat(at)
+		if err != nil || !info.IsDir() || StatOnDisk(info).inode.number == 0 {
+			return at
+		}
+		// The snapshots of some file servers keep the inode.
+		return fmt.Sprint(StatOnDisk(info).inode, info.ModTime().UnixNano())
+	})
+}
+
+// Joinable returns a path to which names can be joined. Joining drops "LINK/..", which
+// for the system leads elsewhere.
+func Joinable(path string) string {
+	if strings.Contains(path, "..") && !Same(path, filepath.Clean(path)) {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			return resolved
+		}
+	}
+	return path
+}
+
+// Same reports whether two paths lead to the same file or directory.
+func Same(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}
+
+// Parent returns the directory that contains path, also for "." and "..". Links are
+// not followed, and nothing is made absolute.
+func Parent(path string) string {
+	clean := filepath.Clean(path)
+	if base := filepath.Base(clean); base == "." || base == ".." {
+		return filepath.Join(clean, "..")
+	}
+	return filepath.Dir(clean)
+}
+
+// baseName returns the last element of a path, also for "." and "..".
+func baseName(path string) string {
+	base := filepath.Base(path)
+	if base == "." || base == ".." || base == string(filepath.Separator) {
+		if abs, err := filepath.Abs(path); err == nil {
+			base = filepath.Base(abs)
+		}
+	}
+	return base
+}
+
+// leadsInside reports whether path leads to dir, or below it.
+func leadsInside(dir, path string) bool {
+	rel, err := filepath.Rel(realPath(dir), realPath(path))
+	return err == nil && filepath.IsLocal(rel)
+}

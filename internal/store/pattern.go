@@ -1,0 +1,66 @@
+package store
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// siblings are the paths that were named in one directory.
+type siblings struct {
+	names                 map[string]bool
+	partition, log        bool // one of them has such a name
+	ofLogDir, ofPartition bool // one is a small file of a log dir, or of a partition
+}
+
+func (g *siblings) add(name string) {
+	g.names[name] = true
+	_, partition := logdir.ParsePartitionDir(name)
+	kind := logdir.ParseName(name).Kind
+	g.partition, g.log = g.partition || partition, g.log || kind == logdir.KindLog
+	g.ofLogDir = g.ofLogDir || kind.About().InLogDir
+	g.ofPartition = g.ofPartition || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
+}
+
+// fill reports whether they are what a shell makes of DIR/* in a broker's directory.
+// Segment files alone may be a capture, whose other files aren't missing.
+func (g *siblings) fill(dir string) bool {
+	if brokers := g.partition && g.ofLogDir || g.log && g.ofPartition; !brokers {
+		return false
+	}
+	entries, err := os.ReadDir(dir)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), ".") && !g.names[e.Name()] })
+	return err == nil && len(entries) == len(g.names) && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !g.names[e.Name()] })
+}
+
+// foldPatterns returns what the results of shell patterns mean. DIR/* is DIR. Among only
+// some partitions, the files of their log dir are read as their surroundings.
+func (s *Store) foldPatterns(paths []string) (folded []string) {
+	byDir := map[string]*siblings{}
+	for _, path := range paths {
+		dir := logdir.Parent(path)
+		if byDir[dir] == nil {
+			byDir[dir] = &siblings{names: map[string]bool{}}
+		}
+		byDir[dir].add(filepath.Base(path))
+	}
+	whole, added := map[string]bool{}, map[string]bool{}
+	for dir, g := range byDir {
+		whole[dir] = g.fill(dir)
+	}
+	for _, path := range paths {
+		switch dir, name := logdir.Parent(path), filepath.Base(path); {
+		case whole[dir] && !packed.NamedArchive(name):
+			if !added[dir] {
+				added[dir], folded = true, append(folded, dir)
+			}
+		case s.options.SmallFiles || !byDir[dir].partition || !logdir.ParseName(name).Kind.About().InLogDir:
+			folded = append(folded, path)
+		}
+	}
+	return folded
+}
