@@ -43,7 +43,7 @@ segment.`,
   kafsck index --html index.html orders-0`,
 		group:      groupLook,
 		paths:      pathRules{archives: true, extensions: indexExtensions},
-		shared:     withSelection,
+		shared:     withSelection | withSettings,
 		onlyPrints: true,
 		flags: func(f *flagSet) {
 			f.sizes(&intervals, "simulate", "show what these `INTERVALS` would cost (index.interval.bytes, separated by commas)").between(0, math.MaxInt32)

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
@@ -23,7 +22,7 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		}
 	}
 	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {
-		checked, err := sanity.CheckIndexes(run.ctx, run.partition, &segment, sanity.Options{})
+		checked, err := sanity.CheckSegment(run.ctx, run.store, run.partition, &segment)
 		if err != nil {
 			return err
 		}
@@ -54,9 +53,7 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 func (run *partitionRun) judgeInPartition(plan *Plan, x *Index) error {
 	if run.faults == nil {
 		faults := map[string][]finding.Finding{}
-		target := &logdir.Target{Path: run.partition.Path, Partition: run.partition}
-		o := sanity.Options{Depth: sanity.Headers, Clusters: evidence.Clusters{}}
-		_, err := sanity.Check(run.ctx, []*logdir.Target{target}, o, func(f *finding.Finding) error {
+		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
 			if name := filepath.Base(f.File); f.Severity > finding.Info && !f.Code.Unchecked() {
 				faults[name] = append(faults[name], *f)
 			}

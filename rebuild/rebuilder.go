@@ -32,7 +32,10 @@ func New(o Options) *Rebuilder { return &Rebuilder{o: o} }
 // whole partition and ends the sequence.
 func (r *Rebuilder) Partition(ctx context.Context, p *logdir.Partition, segments []logdir.Segment, logStart int64) iter.Seq2[*Plan, error] {
 	return func(yield func(*Plan, error) bool) {
-		run := &partitionRun{o: &r.o, settings: r.settings(p), doubt: r.doubt(p), ctx: ctx, partition: p, logStart: logStart, damagedFrom: -1}
+		run := &partitionRun{o: &r.o, store: r.store, settings: r.settings(p), ctx: ctx, partition: p, logStart: logStart, damagedFrom: -1}
+		if run.store == nil {
+			run.store = store.Of(ctx, []*logdir.Target{{Path: p.Path, Partition: p}}, store.Options{})
+		}
 		defer run.close()
 		if err := run.prepare(); err != nil {
 			yield(nil, err)
@@ -82,10 +85,10 @@ func each[T any](values []T) iter.Seq2[T, error] {
 type partitionRun struct {
 	o         *Options
 	ctx       context.Context
+	store     *store.Store
 	partition *logdir.Partition
 	logStart  int64
 	settings  Settings
-	doubt     string                       // about the settings
 	sampled   bool                         // other indexes were asked for their interval
 	faults    map[string][]finding.Finding // of the whole partition, by file name; nil until needed
 

@@ -30,14 +30,11 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 }
 
 // doubt returns why the metadata at hand may lack the settings of a topic, or "".
-func (r *Rebuilder) doubt(p *logdir.Partition) string {
-	if r.store == nil {
-		return ""
-	}
-	switch c := r.store.Cluster(p.LogDir()); {
+func (run *partitionRun) doubt() string {
+	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case c != nil && !c.Whole:
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
-	case c != nil && r.store.Config(p).Topic == nil:
+	case c != nil && run.store.Config(run.partition).Topic == nil:
 		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
 	}
 	return ""
@@ -55,8 +52,8 @@ func (run *partitionRun) suggest(plan *Plan) {
 	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
-	if run.sampled = true; run.doubt != "" {
-		plan.Notes = append(plan.Notes, run.doubt)
+	if run.sampled = true; run.doubt() != "" {
+		plan.Notes = append(plan.Notes, run.doubt())
 	}
 	all := indexcheck.NoSpacing
 	segments := run.partition.Segments

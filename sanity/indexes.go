@@ -160,7 +160,7 @@ func (x *indexes) sparse(s *segmentCheck) {
 	if length <= 16*store.DefaultIndexInterval+2*s.log.largestBatch || x.offsets.Count().Wrong > 0 || s.partition.trust.segment.any(damaged) {
 		return
 	}
-	if p := s.partition; !p.single && length <= 2*(p.c.store.Config(p.p).IndexInterval.Value+s.log.largestBatch) {
+	if p := s.partition; length <= 2*(p.c.store.Config(p.p).IndexInterval.Value+s.log.largestBatch) {
 		return // the topic wants it so
 	}
 	f := finding.At(finding.IndexSparse, x.offsets.File)

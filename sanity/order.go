@@ -104,6 +104,9 @@ func (s *segmentCheck) gap(cur *fact) {
 	if to < from || p.trust.here != 0 || cur.magic < 2 {
 		return
 	}
+	if !cur.filler {
+		p.lacksOffsets()
+	}
 	f := s.at(finding.OffsetGap, cur.position, cur.position, "no batch has the offsets %d to %d", from, to)
 	f.Offset, f.LastOffset = from, to
 	f.Broker = "consumers skip the gap; it is legal if the topic is or was compacted"

@@ -40,6 +40,7 @@ type partitionCheck struct {
 	epochs    epochCheck
 	producers producers
 
+	askedPolicy bool
 	walking     bool // logs were read
 	seeded      bool // the transactions that were open before them are known
 	firstOffset int64
@@ -110,9 +111,6 @@ func (p *partitionCheck) found(fold *folder, first, last int64) {
 // all checks the whole directory.
 func (p *partitionCheck) all() {
 	p.smallFiles()
-	if p.looksCompacted() {
-		p.trust.partition |= thinned
-	}
 	chosen := p.c.store.Filter().Segments(p.p.Segments)
 	p.logs(chosen)
 	if p.ctx.Err() == nil {
@@ -138,6 +136,15 @@ func (p *partitionCheck) looksCompacted() bool {
 		return true
 	}
 	return p.p.Cleaned()
+}
+
+// lacksOffsets asks the topic's settings whether the cleaner may have removed offsets that
+// no batch has. Logs without a gap are checked in full, and need no metadata.
+func (p *partitionCheck) lacksOffsets() {
+	if !p.askedPolicy && !p.trust.partition.any(thinned) && p.c.store.Config(p.p).Policy() == evidence.PolicyCompact {
+		p.trust.partition |= thinned
+	}
+	p.askedPolicy = true
 }
 
 // logs checks the logs of the selected segments.
@@ -170,6 +177,9 @@ func (p *partitionCheck) logs(chosen []logdir.Segment) {
 // begin records at which segment reading begins.
 func (p *partitionCheck) begin(first *logdir.Segment) {
 	p.walking, p.firstOffset = true, first.BaseOffset
+	if p.looksCompacted() {
+		p.trust.partition |= thinned
+	}
 	if first.BaseOffset != 0 {
 		p.trust.partition |= headless
 		p.seeded = p.producers.seed(p, first)

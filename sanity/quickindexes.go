@@ -1,32 +1,28 @@
 package sanity
 
 import (
-	"context"
-
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// QuickIndexes returns what is wrong with the indexes of a partition, as far as
-// their sizes and their first and last entries show. It reads the log of a
-// segment only if one of these looks wrong, and then reports the warnings and
-// errors of CheckIndexes, including damage of that log.
-func QuickIndexes(ctx context.Context, p *logdir.Partition, o Options) ([]finding.Finding, error) {
-	check := newIndexCheck(ctx, p, o)
-	var found []finding.Finding
-	for _, segment := range o.Filter.Segments(p.Segments) {
-		if segment.Log == nil || check.screen(&segment) {
+// quickIndexes reports what is wrong with the indexes, as far as their sizes and their
+// first and last entries show. It reads the log of a segment only if one of these looks
+// wrong, and then reports its damage too.
+func (p *partitionCheck) quickIndexes() {
+	uncounted := newIndexCheck(p.ctx, p.c.store, p.p, Options{})
+	for _, segment := range p.p.Segments {
+		if segment.Log == nil || uncounted.screen(&segment) {
 			continue
 		}
-		x, err := CheckIndexes(ctx, p, &segment, o)
+		x, err := CheckSegment(p.ctx, p.c.store, p.p, &segment)
 		if err != nil {
-			return found, err
+			return // interrupted
 		}
-		found = append(append(found, x.Faults()...), x.Damage...)
+		for _, f := range append(x.Faults(), x.Damage...) {
+			p.addOnce(f)
+		}
 	}
-	return found, ctx.Err()
 }
 
 // screen reports whether the indexes of a segment pass indexcheck.Screen. Files

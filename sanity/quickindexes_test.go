@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
-	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
 // The files of real brokers give no finding, and hardly any log has to be read
@@ -12,14 +12,12 @@ import (
 func TestRealIndexesPassTheScreen(t *testing.T) {
 	var segments, failed []string
 	for captured := range fixture.Partitions(t) {
-		p, err := logdir.Disk.Partition(captured.Dir(t))
-		if err != nil {
-			t.Fatal(err)
+		opened := storetest.Open(t, captured.Dir(t))
+		p := opened.Targets()[0].Partition
+		check := newIndexCheck(t.Context(), opened, p, Options{})
+		if check.quickIndexes(); len(check.report.findings) > 0 {
+			t.Errorf("%s: %v", captured, check.report.findings)
 		}
-		if found, err := QuickIndexes(t.Context(), p, Options{}); err != nil || len(found) > 0 {
-			t.Errorf("%s: %v, %v", captured, found, err)
-		}
-		check := newIndexCheck(t.Context(), p, Options{})
 		for _, s := range p.Segments {
 			if segments = append(segments, p.Path); !check.screen(&s) {
 				failed = append(failed, s.Log.Path)

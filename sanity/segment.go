@@ -147,6 +147,9 @@ func (s *segmentCheck) settle(next *fact) {
 // end finishes the check after the whole log was read.
 func (s *segmentCheck) end() {
 	s.settle(nil)
+	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
+		p.lacksOffsets()
+	}
 	s.indexes.end(s)
 }
 

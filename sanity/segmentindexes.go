@@ -32,26 +32,33 @@ func (x *Indexes) Faults() []finding.Finding {
 // reads only the headers of the log. If an entry looks wrong, it reads the
 // records too: they may show that the header is wrong instead.
 func CheckIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segment, o Options) (*Indexes, error) {
+	s := store.Of(ctx, []*logdir.Target{{Path: p.Path, Partition: p}}, o.forStore())
+	return checkSegment(ctx, s, s.Targets()[0].Partition, segment, o)
+}
+
+// CheckSegment is CheckIndexes for kafsck's own commands, with the settings of a store.
+func CheckSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment) (*Indexes, error) {
+	return checkSegment(ctx, s, p, segment, Options{})
+}
+
+func checkSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment, o Options) (*Indexes, error) {
 	o.Depth = Headers
-	x := checkIndexes(ctx, p, segment, o)
+	x := checkIndexes(newIndexCheck(ctx, s, p, o), segment)
 	if slices.ContainsFunc(x.Findings, func(f finding.Finding) bool { return f.Slot >= 0 && f.Severity > finding.Info }) && x.Log != nil {
 		o.Depth = Records
-		x = checkIndexes(ctx, p, segment, o)
+		x = checkIndexes(newIndexCheck(ctx, s, p, o), segment)
 	}
 	return x, ctx.Err()
 }
 
 // newIndexCheck returns a check for single segments of a partition.
-func newIndexCheck(ctx context.Context, p *logdir.Partition, o Options) *partitionCheck {
-	c := newChecker(store.Of(ctx, []*logdir.Target{{Path: p.Path, Partition: p}}, o.forStore()), o)
-	p = c.store.Targets()[0].Partition
-	check := newPartitionCheck(ctx, c, p, environmentOf(p))
-	check.single, check.inner = true, c.store.Workers()
+func newIndexCheck(ctx context.Context, s *store.Store, p *logdir.Partition, o Options) *partitionCheck {
+	check := newPartitionCheck(ctx, newChecker(s, o), p, environmentOf(p))
+	check.single, check.inner = true, s.Workers()
 	return check
 }
 
-func checkIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segment, o Options) *Indexes {
-	check := newIndexCheck(ctx, p, o)
+func checkIndexes(check *partitionCheck, segment *logdir.Segment) *Indexes {
 	s := check.segmentIndexes(new(segment.In(check.p)))
 	x := &Indexes{Offsets: s.indexes.offsets, Times: s.indexes.times, Txns: s.indexes.txns, Log: segment.Log, LogSize: s.size}
 	check.c.reads.judge(&unitResult{report: check.report, env: check.env})
@@ -77,9 +84,6 @@ func (p *partitionCheck) segmentIndexes(segment *logdir.Segment) *segmentCheck {
 		p.openIndexes(segment, s)
 		s.end()
 		return s
-	}
-	if p.looksCompacted() {
-		p.trust.partition |= thinned
 	}
 	p.begin(segment)
 	return p.segment(segment, p.p.Next(segment.BaseOffset))

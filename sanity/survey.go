@@ -68,13 +68,7 @@ func (o Survey) Run(ctx context.Context, s *store.Store, visit func(*Surveyed) e
 // quick is the check of Survey.Quick. The model reads the logs that a start recovers.
 func (p *partitionCheck) quick() {
 	p.smallFiles()
-	found, err := QuickIndexes(p.ctx, p.p, Options{KafkaVersion: p.c.store.Version()})
-	if err != nil {
-		p.report.unreadable(p.p.Path, -1, err)
-	}
-	for _, f := range found {
-		p.addOnce(f)
-	}
+	p.quickIndexes()
 	if n := len(p.p.Checkpoints); n > 0 {
 		p.kraftCheckpoint(&p.p.Checkpoints[n-1])
 	}

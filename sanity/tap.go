@@ -39,7 +39,7 @@ func TapLogs(ctx context.Context, s *store.Store, p *logdir.Partition, one *logd
 }
 
 // TapSegment reads the log of a segment, and reports whether nothing is wrong with it
-// or its indexes. Otherwise CheckIndexes says what is.
+// or its indexes. Otherwise CheckSegment says what is.
 func TapSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment, tap Tap) bool {
 	check := newTapped(ctx, s, p, tap)
 	check.single = true
@@ -49,9 +49,7 @@ func TapSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segmen
 
 func newTapped(ctx context.Context, s *store.Store, p *logdir.Partition, tap Tap) *partitionCheck {
 	check := newPartitionCheck(ctx, newChecker(s, Options{Depth: Checksums}), p, environmentOf(p))
-	if check.tap = tap; check.looksCompacted() {
-		check.trust.partition |= thinned
-	}
+	check.tap = tap
 	return check
 }
 

@@ -62,7 +62,7 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		segment = segment.Only(e.File.Kind)
 	}
 	if j.view == nil || segment.Log == nil || segment.Log != j.log {
-		x, err := sanity.CheckIndexes(r.ctx, p, &segment, sanity.Options{Workers: r.Workers})
+		x, err := sanity.CheckSegment(r.ctx, r.store, p, &segment)
 		if err != nil {
 			return err
 		}

@@ -62,6 +62,7 @@ func (m *memory) add(base int64, log io.ReaderAt, size int64, index, times []byt
 	}
 	fsys := logdir.NewFS(context.Background(), logdir.FSOptions{Open: m.open})
 	m.listing = fsys.Adopt(&logdir.Target{Partition: &logdir.Partition{Path: m.Path, Segments: append(m.Segments, s)}}).Partition
+	m.store = store.Of(context.Background(), []*logdir.Target{{Partition: m.listing}}, store.Options{})
 	m.Segments, m.LogStart = m.listing.Segments, m.listing.FirstBase()
 }
 

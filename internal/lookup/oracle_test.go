@@ -48,7 +48,7 @@ func compareDir(t *testing.T, k *oracle.Client, name, dir string) (answers int) 
 	scanned := scanPartition(t, all)
 	for i := range all.Segments {
 		s := &all.Segments[i]
-		one := &Partition{Path: dir, Segments: all.Segments[i : i+1], LogStart: s.BaseOffset, listing: all.listing}
+		one := &Partition{Path: dir, Segments: all.Segments[i : i+1], LogStart: s.BaseOffset, listing: all.listing, store: all.store}
 		offsets, times := targetsIn(s, scanned[i])
 		got := k.Lookup(dir, s.BaseOffset, offsets, times, oracle.LookupOpts{})
 		for j := range got.ByOffset {

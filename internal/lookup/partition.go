@@ -27,6 +27,7 @@ type Partition struct {
 	Unread error
 
 	listing *logdir.Partition
+	store   *store.Store
 }
 
 // At looks up a target in a partition directory, or in one .log. Beside a running
@@ -50,7 +51,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		listing = in.File.Partition()
 	}
 	gone := listing.View(ctx, func(v *logdir.View) error {
-		if p, err = partitionOf(v, in.File); err != nil {
+		if p, err = partitionOf(s, v, in.File); err != nil {
 			return logdir.ErrChanged
 		}
 		r, err = p.Lookup(ctx, target, o)
@@ -71,9 +72,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 }
 
 // partitionOf returns the logs of a view, or only the one that was named.
-func partitionOf(v *logdir.View, named *logdir.Entry) (*Partition, error) {
+func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partition, error) {
 	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
-	p := &Partition{Path: v.Path, listing: v.Partition}
+	p := &Partition{Path: v.Path, listing: v.Partition, store: s}
 	if !starts.OK() && !starts.Absent() {
 		p.Unread = fmt.Errorf("which records were deleted is unknown: %w", starts.Err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
@@ -118,12 +119,15 @@ func (s *Store) Config(p *logdir.Partition) TopicConfig {
 	return c
 }
 
-func (c *TopicConfig) resolve(l layers) {
-	c.IndexInterval = resolve(l, DefaultIndexInterval, between(0, math.MaxInt32), "index.interval.bytes", "log.index.interval.bytes")
-	c.MaxIndexSize = resolve(l, DefaultMaxIndexSize, between(0, math.MaxInt32), "segment.index.bytes", "log.index.size.max.bytes")
-	c.SegmentBytes = resolve(l, DefaultSegmentBytes, between(1, math.MaxInt32), "segment.bytes", "log.segment.bytes")
-	c.RetentionMs = resolve(l, DefaultRetention.Milliseconds(), milliseconds, "retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
-	c.RetentionBytes = resolve(l, -1, between(math.MinInt64, math.MaxInt64), "retention.bytes", "log.retention.bytes")
-	c.Cleanup = resolve(l, Cleanup{Delete: true}, cleanup, "cleanup.policy", "log.cleanup.policy")
-	c.Remote = resolve(l, false, boolean, "remote.storage.enable")
+// resolve sets all settings, and returns the values that it could not parse.
+func (c *TopicConfig) resolve(l layers) []statefile.Property {
+	r := &resolver{layers: l}
+	c.IndexInterval = resolve(r, DefaultIndexInterval, between(0, math.MaxInt32), "index.interval.bytes", "log.index.interval.bytes")
+	c.MaxIndexSize = resolve(r, DefaultMaxIndexSize, between(0, math.MaxInt32), "segment.index.bytes", "log.index.size.max.bytes")
+	c.SegmentBytes = resolve(r, DefaultSegmentBytes, between(1, math.MaxInt32), "segment.bytes", "log.segment.bytes")
+	c.RetentionMs = resolve(r, DefaultRetention.Milliseconds(), milliseconds, "retention.ms", "log.retention.ms", "log.retention.minutes", "log.retention.hours")
+	c.RetentionBytes = resolve(r, -1, between(math.MinInt64, math.MaxInt64), "retention.bytes", "log.retention.bytes")
+	c.Cleanup = resolve(r, Cleanup{Delete: true}, cleanup, "cleanup.policy", "log.cleanup.policy")
+	c.Remote = resolve(r, false, boolean, "remote.storage.enable")
+	return r.unparsed
 }

@@ -29,10 +29,9 @@ func (s *Store) Notes() (notes []string) {
 		}
 	}
 	if s.properties != nil {
-		file := layers{{source: FromConfig, values: s.properties.Settings, broker: true, unparsed: func(key, value string) {
-			notes = append(notes, fmt.Sprintf("%s: %s=%s is no value that kafsck can read: the setting is unknown", s.options.Config, key, value))
-		}}}
-		new(TopicConfig).resolve(file)
+		for _, p := range new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, broker: true}}) {
+			notes = append(notes, fmt.Sprintf("%s: %s=%s is no value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
+		}
 		for _, t := range s.targets {
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
 				notes = append(notes, why)

@@ -27,3 +27,13 @@ func (s *Store) Staged(path string, settings Typed) (*Store, error) {
 	staged.targets = []*logdir.Target{target}
 	return staged, err
 }
+
+// Only returns a store that knows the same, but whose one target is the whole partition.
+// It needs no Close.
+func (s *Store) Only(p *logdir.Partition) *Store {
+	s.Evidence(p) // with all log dirs at hand
+	one := &Store{ctx: s.ctx, options: s.options, fs: s.fs, properties: s.properties, targets: []*logdir.Target{{Path: p.Path, Partition: p}}}
+	one.options.Filter = logdir.Filter{}
+	one.known.Store(s.known.Load())
+	return one
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
@@ -17,8 +18,6 @@ type layer struct {
 	values map[string]string
 	broker bool // the keys are the broker's synonyms
 	seen   bool // values are all that it has, for certain
-	// unparsed, if not nil, is called for each value that can't be parsed.
-	unparsed func(key, value string)
 }
 
 // layers are in the order in which Kafka asks them.
@@ -54,8 +53,8 @@ func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32) layer
 		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Whole
 	}
 	return append(l,
-		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0, nil},
-		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true, nil})
+		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
+		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true})
 }
 
 // static returns the settings that the broker of a log dir is started with.
@@ -74,14 +73,20 @@ func (s *Store) static(d *logdir.Dir) layers {
 	if *retention < 0 {
 		ms = -1
 	}
-	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true, nil}, file}
+	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true}, file}
+}
+
+// resolver looks up settings, and keeps the values that it can't parse.
+type resolver struct {
+	layers   layers
+	unparsed []statefile.Property
 }
 
 // resolve returns the first value of a topic's key or of the broker's synonyms for it.
 // A value that can't be parsed, such as one from a config provider, is unknown.
-func resolve[T any](l layers, kafkas T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
+func resolve[T any](r *resolver, kafkas T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
 	known := true
-	for _, layer := range l {
+	for _, layer := range r.layers {
 		keys := []string{key}
 		if layer.broker {
 			keys = synonyms
@@ -95,9 +100,7 @@ func resolve[T any](l layers, kafkas T, parse func(key, text string) (T, bool), 
 			if value, ok := parse(key, strings.TrimSpace(text)); ok {
 				return Setting[T]{value, layer.source, known}
 			}
-			if known = false; layer.unparsed != nil {
-				layer.unparsed(key, text)
-			}
+			known, r.unparsed = false, append(r.unparsed, statefile.Property{Key: key, Value: text})
 		}
 	}
 	return Setting[T]{kafkas, FromDefault, known}
