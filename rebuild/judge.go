@@ -78,7 +78,7 @@ func (run *partitionRun) spare(plan *Plan, s *scan) {
 		return
 	}
 	if plan.Damage != nil {
-		plan.Notes = append(plan.Notes, fmt.Sprintf("its indexes are sound, but the log is damaged at position %d: run sanity-check", plan.Damage.Position))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the log is damaged or preallocated at position %d, so not all entries could be checked: run kafsck status", plan.Damage.Position))
 	}
 	plan.Err, plan.Damage = nil, nil
 }

@@ -34,6 +34,9 @@ type Options struct {
 	// OnlyDamaged writes only the files that are missing or wrong. A sound
 	// index may differ from a rebuilt one.
 	OnlyDamaged bool
+	// Fit doesn't refuse a segment whose entries exceed MaxIndexSize, as after that was
+	// lowered. A closed segment keeps them all, and the active one gets a larger interval.
+	Fit bool
 	// InPlace replaces the indexes next to the log; OutDir writes into
 	// OutDir/<partition>/ instead.
 	InPlace bool

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -18,7 +19,11 @@ import (
 type scan struct {
 	segment logdir.Segment
 	source  *source
-	result  *logsegment.Result
+	// The settings of the run, unless they were fitted.
+	interval     int64
+	maxIndexSize int
+	fitted       bool
+	result       *logsegment.Result
 	// before is the producer state at the end, if the scan followed the
 	// producers.
 	before *logsegment.Before
@@ -61,29 +66,41 @@ func (run *partitionRun) scans(segments []logdir.Segment) iter.Seq[*scan] {
 // finished and the producers before it are at hand, it also builds the
 // transaction index.
 func (run *partitionRun) scan(segment logdir.Segment, inTurn bool) *scan {
-	s := &scan{segment: segment}
+	s := &scan{segment: segment, interval: run.settings.Interval, maxIndexSize: run.settings.MaxIndexSize}
 	if s.source, s.err = openSource(run.ctx, segment.Log, run.o); s.err != nil {
 		return s
 	}
-	o, base := run.recoveryOptions(segment), segment.BaseOffset
+	if run.build(s, inTurn); s.err == nil && run.o.Fit && s.result.Full() {
+		if run.partition.Next(segment.BaseOffset) < 0 { // a start sets the active indexes to that size
+			s.interval = logsegment.FittingInterval(s.source.size, int64(s.maxIndexSize))
+		} else {
+			s.maxIndexSize = math.MaxInt32
+		}
+		s.before, s.fitted = nil, true
+		run.build(s, inTurn)
+	}
+	return s
+}
+
+func (run *partitionRun) build(s *scan, inTurn bool) {
+	o, base := run.recoveryOptions(s), s.segment.BaseOffset
 	if inTurn && !run.o.Version.Before(0, 11) && (run.carries(base) || run.isCheap(base)) {
 		if s.before, s.err = run.beforeSegment(base); s.err != nil {
-			return s
+			return
 		}
 		o.Producers = s.before.State
 	}
 	s.result, s.err = logsegment.Segment(s.source, s.source.size, o)
-	return s
 }
 
-func (run *partitionRun) recoveryOptions(segment logdir.Segment) logsegment.Options {
-	path := segment.Log.Path
+func (run *partitionRun) recoveryOptions(s *scan) logsegment.Options {
+	path := s.segment.Log.Path
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute // as in Kafka's messages
 	}
 	return logsegment.Options{
-		File: path, BaseOffset: segment.BaseOffset, Version: run.o.Version, Rule: run.o.Rule,
-		Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize,
+		File: path, BaseOffset: s.segment.BaseOffset, Version: run.o.Version, Rule: run.o.Rule,
+		Interval: s.interval, MaxIndexSize: s.maxIndexSize,
 	}
 }
 
@@ -105,6 +122,9 @@ func (run *partitionRun) finish(s *scan) {
 	run.spare(plan, s)
 	run.suggest(plan)
 	plan.Settings = run.settings
+	if s.fitted && slices.ContainsFunc(plan.Files, func(x Index) bool { return x.Damaged }) {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("indexed every %d bytes, but segment.index.bytes is too small for a broker to recover this segment: raise it after the start", s.interval))
+	}
 	if plan.Err == nil || len(plan.Files) > 0 {
 		plan.Err = errors.Join(plan.Err, run.write(w))
 	}
@@ -144,7 +164,7 @@ func (run *partitionRun) plan(plan *Plan, s *scan) error {
 		}
 	}
 	if result.Failure != nil {
-		prefix, err := logsegment.Segment(s.source, result.ValidBytes, run.recoveryOptions(s.segment))
+		prefix, err := logsegment.Segment(s.source, result.ValidBytes, run.recoveryOptions(s))
 		if err != nil {
 			return err
 		}

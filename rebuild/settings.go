@@ -40,9 +40,6 @@ func (run *partitionRun) doubt() string {
 	return ""
 }
 
-// mostSampled is how many segments are asked for their interval.
-const mostSampled = 8
-
 // suggest looks for another interval than the default, once an index has other
 // entries than the default gives.
 func (run *partitionRun) suggest(plan *Plan) {
@@ -55,30 +52,7 @@ func (run *partitionRun) suggest(plan *Plan) {
 	if run.sampled = true; run.doubt() != "" {
 		plan.Notes = append(plan.Notes, run.doubt())
 	}
-	all := indexcheck.NoSpacing
-	segments := run.partition.Segments
-	for _, segment := range segments[max(0, len(segments)-mostSampled):] {
-		all = all.With(spacingOf(segment))
-	}
-	if interval, ok := all.Suggest(run.settings.Interval); ok && interval != run.settings.Interval {
+	if interval, ok := indexcheck.OtherInterval(run.partition, run.settings.Interval); ok {
 		run.settings.Suggested = &interval
 	}
-}
-
-// spacingOf ignores files that can't be read: a suggestion is only a hint.
-func spacingOf(segment logdir.Segment) indexcheck.Spacing {
-	if segment.Log == nil || segment.Index == nil {
-		return indexcheck.NoSpacing
-	}
-	index, indexSize, err := segment.Index.Open()
-	if err != nil {
-		return indexcheck.NoSpacing
-	}
-	defer index.Close()
-	log, logSize, err := segment.Log.Open()
-	if err != nil {
-		return indexcheck.NoSpacing
-	}
-	defer log.Close()
-	return indexcheck.SampleSpacing(index, indexSize, log, logSize, segment.BaseOffset)
 }

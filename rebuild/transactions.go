@@ -46,7 +46,7 @@ func (run *partitionRun) transactions(plan *Plan, s *scan) (*indexfile.TxnBuilde
 		before.State.SetEndOffset(s.result.NextOffset)
 		return new(indexfile.TxnBuilder), nil
 	}
-	o := run.recoveryOptions(s.segment)
+	o := run.recoveryOptions(s)
 	o.Producers = before.State
 	again, err := logsegment.Segment(s.source, s.source.size, o)
 	if err != nil {

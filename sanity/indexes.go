@@ -2,6 +2,7 @@ package sanity
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -178,15 +179,22 @@ func (x *indexes) lastTime(s *segmentCheck) {
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.times.File)
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(s.log.maxTimestamp).UTC().Format(time.RFC3339)
 	f.Broker = "until the broker rolls the segment or rebuilds the index, retention and lookups by time take the segment for older than it is"
-	if s.next >= 0 && x.times.Overdue() && !s.partition.env.live {
+	closed := s.next >= 0 || !s.partition.growing() && x.times.Last() >= 0
+	if closed && x.times.Overdue() && !s.partition.env.live {
 		f.Severity = finding.Warning // it was cut
+		if last := x.times.Last(); last >= 0 {
+			f.Detail.EntryTimestamp = &last
+		}
 	}
 	s.partition.report.add(f)
 }
 
 // missingIndexes reports indexes that a log should have but doesn't.
 func (p *partitionCheck) missingIndexes(segment *logdir.Segment, s *segmentCheck) {
-	if p.single || s.size == 0 {
+	inTheWay := func(i logdir.Issue) bool {
+		return i.Kind == logdir.NotAFile && logdir.SiblingPath(i.Path, logdir.KindLog) == segment.Log.Path
+	}
+	if p.single || s.size == 0 || slices.ContainsFunc(p.p.Issues, inTheWay) {
 		return
 	}
 	front := strings.TrimSuffix(segment.Log.Name, ".log")

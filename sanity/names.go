@@ -18,7 +18,13 @@ func (p *partitionCheck) names() {
 	p.directoryName()
 	p.snapshotNames()
 	for _, issue := range p.p.Issues {
-		p.report.issue(issue, p.env.live)
+		if issue.Kind != logdir.NotAFile || !p.opens(issue.Path) {
+			p.report.issue(issue, p.env.live)
+			continue
+		}
+		f := finding.At(finding.FileName, issue.Path)
+		f.Severity, f.Message, f.Broker = finding.Error, issue.Err.Error(), "the broker fails when it opens this index"
+		each(f)
 	}
 	for i := range p.p.Leftovers {
 		e := &p.p.Leftovers[i]
@@ -57,6 +63,12 @@ func (p *partitionCheck) names() {
 			each(f)
 		}
 	}
+}
+
+// opens reports whether path has the name of an index of one of the logs.
+func (p *partitionCheck) opens(path string) bool {
+	name := logdir.ParseName(baseName(path))
+	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.Next(name.BaseOffset-1) == name.BaseOffset
 }
 
 // directoryName reports what the directory's name shows.

@@ -60,7 +60,10 @@ func (p *partitionCheck) loadFails(plan *startup.Plan) {
 	}
 	for _, f := range p.report.findings {
 		switch {
-		case f.File != fails.File:
+		case !plan.FailsAt(f):
+		case f.Severity == finding.Error && f.File != fails.File:
+			f.Broker = broker
+			return
 		case f.Severity == finding.Error:
 			return
 		case f.Severity == finding.Warning && f.Position == fails.Position:

@@ -14,8 +14,12 @@ import (
 // answers adds what sanity-check, recovery and status say about the target.
 func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 	report, err := b.findings(ctx, t)
-	if err == nil && t.Partition != nil { // recovery assumes another stop than the check does
-		report, err = status.Read(ctx, b.store, status.Options{Depth: status.Quick, Forecast: true})
+	forecast := report
+	if err == nil && t.Partition != nil { // recovery assumes another stop than status does
+		if report, err = b.options.Diagnose(ctx, b.store, status.Options{}); err != nil {
+			return err
+		}
+		forecast, err = status.Read(ctx, b.store, status.Options{Depth: status.Quick, Forecast: true})
 	}
 	if err != nil {
 		return err
@@ -24,7 +28,7 @@ func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 		b.result.LeftOut = append(b.result.LeftOut, Omission{What: recoveryName + ", what a broker does on its next start", Why: "a single file has no start"})
 		return nil
 	}
-	if err := b.recovery(report.Forecast(ctx)); err != nil || t.Dir == nil {
+	if err := b.recovery(forecast.Forecast(ctx)); err != nil {
 		return err
 	}
 	l := b.lines(statusName, "whether the data is safe and the broker may start, for kafsck status")

@@ -13,6 +13,9 @@ import (
 // indexed returns the evidence from a segment's indexes for offsets after the
 // end of its log. Only an index that is otherwise sound is evidence.
 func (a *account) indexed(s *logdir.Segment, end End) []finding.Claim {
+	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
+		return nil
+	}
 	var claims []finding.Claim
 	claim := func(e *logdir.Entry, offset int64) {
 		claims = append(claims, finding.Claim{File: e.Path, Says: fmt.Sprintf("an entry for offset %d", offset), LastOffset: offset})

@@ -24,6 +24,8 @@ type Screen struct {
 	Offsets *indexfile.OffsetReader
 	Times   *indexfile.TimeReader
 	Txns    *indexfile.TxnReader
+
+	largest int64 // timestamp of the batches that .index entries were held against
 }
 
 // screenReach is how many bytes of the log the screen walks to find the batch
@@ -33,12 +35,12 @@ const screenReach = 1 << 20
 // Passes reports whether nothing looks wrong.
 func (s *Screen) Passes() bool {
 	return (s.Offsets == nil || ends(s, &s.Offsets.Reader, s.offsetFits)) &&
-		(s.Times == nil || ends(s, &s.Times.Reader, s.timeFits)) &&
+		(s.Times == nil || ends(s, &s.Times.Reader, s.timeFits) && !s.timesCut()) &&
 		(s.Txns == nil || ends(s, &s.Txns.Reader, s.txnFits))
 }
 
 // ends checks the size of an index, and its first and last entry.
-func ends[E any](s *Screen, r *indexfile.Reader[E], fits func(E) bool) bool {
+func ends[E comparable](s *Screen, r *indexfile.Reader[E], fits func(E) bool) bool {
 	if r.Remainder() != 0 || r.Slots() == 0 {
 		return r.Remainder() == 0
 	}
@@ -49,7 +51,11 @@ func ends[E any](s *Screen, r *indexfile.Reader[E], fits func(E) bool) bool {
 		}
 	}
 	for _, slot := range slices.Compact([]int{0, r.Slots() - 1}) {
-		if e, err := r.Entry(slot); err != nil || !fits(e) {
+		e, err := r.Entry(slot)
+		if err != nil || !fits(e) {
+			return false
+		}
+		if before, err := r.Entry(max(slot-1, 0)); slot > 0 && (err != nil || before == e) {
 			return false
 		}
 	}
@@ -58,10 +64,18 @@ func ends[E any](s *Screen, r *indexfile.Reader[E], fits func(E) bool) bool {
 
 func (s *Screen) offsetFits(e indexfile.OffsetEntry) bool {
 	return e.Position > 0 && e.RelativeOffset >= 0 && s.batchFits(int64(e.Position), e.Offset, func(b *recordbatch.Batch) bool {
+		s.largest = max(s.largest, b.MaxTimestamp)
 		wrapper := b.IsLegacy() && b.Codec() != recordbatch.CodecNone
 		thinned := !b.IsLegacy() && b.Count <= b.LastOffsetDelta
 		return wrapper || (&Batch{First: b.Offset, Last: b.LastOffset(), Loose: thinned}).names(e.Offset)
 	})
+}
+
+// timesCut reports whether the .timeindex ends before the .index. A broker adds entries
+// to both together.
+func (s *Screen) timesCut() bool {
+	last, err := s.Times.Entry(s.Times.Slots() - 1)
+	return err == nil && last.Timestamp > 0 && last.Timestamp < s.largest
 }
 
 func (s *Screen) timeFits(e indexfile.TimeEntry) bool {

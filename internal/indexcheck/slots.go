@@ -2,6 +2,7 @@ package indexcheck
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -317,6 +318,11 @@ func (s *slots) shape(end *End) (all []finding.Finding) {
 		if s.Kind == indexfile.Txn {
 			f.Broker = "the broker ignores the last bytes: read_committed consumers may get the records of an aborted transaction"
 		}
+		all = append(all, f)
+	}
+	if l.FileBytes > math.MaxInt32 && s.Kind != indexfile.Txn {
+		f := finding.At(codes[s.Kind].size, s.File)
+		f.Message, f.Broker = fmt.Sprintf("the file has %d bytes, more than a broker can map", l.FileBytes), "lookups in the segment fail"
 		all = append(all, f)
 	}
 	if l.Preallocated() && s.Kind != indexfile.Txn {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -80,4 +81,36 @@ func SampleSpacing(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize,
 		low = 0
 	}
 	return Spacing{low, high}
+}
+
+// mostSampled is how many segments are asked for their interval.
+const mostSampled = 8
+
+// OtherInterval returns the interval that the intact indexes of a partition suggest, if
+// the usual one doesn't fit them.
+func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
+	all := NoSpacing
+	for _, segment := range p.Segments[max(0, len(p.Segments)-mostSampled):] {
+		all = all.With(spacingOf(segment))
+	}
+	interval, ok := all.Suggest(usual)
+	return interval, ok && interval != usual
+}
+
+// spacingOf ignores files that can't be read: a suggestion is only a hint.
+func spacingOf(segment logdir.Segment) Spacing {
+	if segment.Log == nil || segment.Index == nil {
+		return NoSpacing
+	}
+	index, indexSize, err := segment.Index.Open()
+	if err != nil {
+		return NoSpacing
+	}
+	defer index.Close()
+	log, logSize, err := segment.Log.Open()
+	if err != nil {
+		return NoSpacing
+	}
+	defer log.Close()
+	return SampleSpacing(index, indexSize, log, logSize, segment.BaseOffset)
 }

@@ -198,7 +198,7 @@ func (d *draft) derive(ctx context.Context, names []string) error {
 		file := logdir.ParseName(name)
 		wanted[name], kinds[file.Kind], bases[file.BaseOffset] = true, true, bases[file.BaseOffset] || file.Kind.IsIndex()
 	}
-	o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Offset, indexfile.Time}, Snapshots: kinds[logdir.KindProducerSnapshot], Content: true, SkipOldHashes: true}
+	o := rebuild.Options{Kinds: []indexfile.Kind{indexfile.Offset, indexfile.Time}, Snapshots: kinds[logdir.KindProducerSnapshot], Fit: true, Content: true, SkipOldHashes: true}
 	if kinds[logdir.KindTxnIndex] {
 		o.Kinds = append(o.Kinds, indexfile.Txn)
 	}

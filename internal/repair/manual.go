@@ -115,6 +115,8 @@ func (p *partition) refine(d *Decision, r *replica, f *finding.Finding) {
 	case filepath.Base(f.File) == logdir.KindLeaderEpochCheckpoint.String() && p.tiered():
 		d.Choices = nil
 		d.recommend(status.Restore, advice.Do("restore the file from a replica, a backup or the newest remote segment: the log lacks the remote epochs"))
+	case f.Code == finding.FileName && logdir.ParseName(filepath.Base(f.File)).Kind.IsIndex():
+		d.recommend(status.Repair, advice.MoveAway(f.File))
 	case f.Code == finding.FileLeftover:
 		d.Choices = nil
 		d.recommend(status.Save, p.salvage(r))

@@ -1,16 +1,15 @@
 package repair
 
 import (
-	"path/filepath"
-	"slices"
-
-	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
+	"path/filepath"
+	"slices"
 )
 
 var indexKinds = []logdir.Kind{logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex}
@@ -108,7 +107,7 @@ func (r *replica) overfull(f *finding.Finding) (interval int64, ok bool) {
 	if f.Code != finding.LoadFails || log == nil || file.Kind != logdir.KindOffsetIndex && file.Kind != logdir.KindTimeIndex {
 		return 0, false
 	}
-	return log.Size / max(1, r.config.MaxIndexSize.Value/indexfile.TimeEntrySize-2), true
+	return logsegment.FittingInterval(log.Size, r.config.MaxIndexSize.Value), true
 }
 
 // canDerive reports whether a file can be rebuilt although the log stays as it is. Near

@@ -89,8 +89,8 @@ func (w *writer) add(c *candidate) error {
 }
 
 // rolls reports whether a batch begins a new segment. As in a broker, that
-// happens if it doesn't fit below segment.bytes, or its offset doesn't fit into
-// 31 bits; and also if the source has a segment that begins here.
+// happens if it doesn't fit below segment.bytes, an index is full, or its offset doesn't
+// fit into 31 bits; and also if the source has a segment that begins here.
 func (w *writer) rolls(c *candidate) bool {
 	s := w.segment
 	if s == nil {
@@ -100,7 +100,7 @@ func (w *writer) rolls(c *candidate) bool {
 		return true
 	}
 	base, ok := w.sourceBase(c)
-	return s.Batches > 0 && (s.Bytes > w.rollAt-c.batch.Size || ok && base > w.base)
+	return s.Batches > 0 && (s.Bytes > w.rollAt-c.batch.Size || s.recovery.Fills(int(w.config.MaxIndexSize.Value)) || ok && base > w.base)
 }
 
 // baseFor returns the base offset of the segment that begins with a batch: that

@@ -15,6 +15,8 @@ func IsProblem(f *finding.Finding) bool {
 	switch f.Code {
 	case finding.PartitionDelete, finding.PartitionStray, finding.SnapshotMissing, finding.OwnerMismatch:
 		return true
+	case finding.TimeIndexLastEntryMissing: // retention believes its last entry
+		return f.Severity > finding.Info && f.Detail.EntryTimestamp != nil
 	}
 	return f.Severity == finding.Error && !f.Code.Unchecked()
 }
@@ -108,7 +110,7 @@ func (p *Problem) amount(x *startup.Loss) {
 
 // failsAt reports whether a finding is an error of the file at which the load fails.
 func (r *Replica) failsAt(f *finding.Finding) bool {
-	return r.Plan != nil && !r.Plan.Loads && f.File == r.Plan.Failure.File && f.Severity == finding.Error && f.Code != finding.RecordsMissing && IsProblem(f)
+	return r.Plan != nil && r.Plan.FailsAt(f) && f.Severity == finding.Error && f.Code != finding.RecordsMissing && IsProblem(f)
 }
 
 // firstLoss returns where the start begins to remove records, or nil. An incomplete batch

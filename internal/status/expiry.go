@@ -41,6 +41,17 @@ func (s *Report) expiry(r *Replica) {
 	r.Expires = &f
 }
 
+// misdated makes an error of a cut .timeindex by which the segment is already too old.
+func (s *Report) misdated(p *Problem) {
+	if p.Code != finding.TimeIndexLastEntryMissing || p.Harmless {
+		return
+	}
+	c := s.store.Config(p.Replica.Partition)
+	if c.Cleanup.Value.Delete && (retention.Limits{Ms: c.RetentionMs.Value}).Expired(*p.Finding.Detail.EntryTimestamp, s.options.Now) {
+		p.Severity, p.Lost = finding.Error, true
+	}
+}
+
 // emptied reports whether retention deletes every segment that has batches. For most logs
 // the newest one settles that. The check reports files that can't be read.
 func (r *Replica) emptied(limits retention.Limits, now time.Time) bool {

@@ -98,7 +98,7 @@ func (s *Report) fateOf(ctx context.Context, r *Replica) *Fate {
 	if r.Partition == nil {
 		return f
 	}
-	config := s.store.Config(r.Partition)
+	config := s.store.LoadConfig(r.Partition)
 	f.Interval, f.MaxIndexSize = config.IndexInterval, config.MaxIndexSize
 	if r.Dir.Refusal != nil {
 		f.Plan = startup.Untouched(r.Partition, r.Plan.Options, r.Dir.Refusal)

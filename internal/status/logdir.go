@@ -159,6 +159,7 @@ func (s *Report) add(r *Replica) {
 	r.Dir.Replicas = append(r.Dir.Replicas, r)
 	s.replicas[r.key()] = append(s.replicas[r.key()], r)
 	for _, p := range r.Problems() {
+		s.misdated(p)
 		// An incomplete last batch is what a crash leaves. Only a full check calls it damage.
 		if !p.Harmless || !isTail(p.Code) || s.options.Depth == Full {
 			s.Add(p)

@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // Problem is the worst problem of a partition, or one problem of a log dir itself.
@@ -75,6 +76,9 @@ func NewProblem(f *finding.Finding) *Problem {
 func (r *Replica) NewProblem(f *finding.Finding) *Problem {
 	p := NewProblem(f)
 	p.Partition, p.Path, p.Dir, p.Replica, p.Copies = filepath.Base(r.Path), r.Path, r.Dir, r, r.Copies
+	if r.Name.Canonical && r.Name.Marker == logdir.NoMarker { // the path may be "." or a link
+		p.Partition = r.Name.String()
+	}
 	return p
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -129,6 +130,11 @@ func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
 	}
 	if r.ReadBytes = r.LogBytes; !r.Full() {
 		r.ReadBytes = min(r.LogBytes, s.FS().Counts().Bytes)
+	}
+	for _, p := range s.Unparsed() {
+		if !strings.Contains(p.Value, "${") { // else a config provider has the value
+			r.Hold(Later, fmt.Sprintf("the broker refuses %s=%s in %s", p.Key, p.Value, s.ConfigPath()))
+		}
 	}
 	r.Decide()
 	return r, nil

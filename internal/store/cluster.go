@@ -145,7 +145,7 @@ func (s *Store) Evidence(p *logdir.Partition) *evidence.Dir { return s.DirEviden
 // Start returns the options with which the broker loads a partition at its next start. A
 // partition that is alone is loaded as after an unclean stop.
 func (s *Store) Start(p *logdir.Partition) startup.Options {
-	config := s.Config(p)
+	config := s.LoadConfig(p)
 	o := startup.Options{Version: s.Evidence(p).Broker.Release, Tiered: config.Remote.Value, Interval: config.IndexInterval.Value, MaxIndexSize: int(config.MaxIndexSize.Value)}
 	if p.Dir.IsMetadata() {
 		return o // always opened as after an unclean stop

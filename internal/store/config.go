@@ -99,7 +99,14 @@ func (c TopicConfig) Policy() evidence.Policy {
 }
 
 // Config returns the settings of a partition.
-func (s *Store) Config(p *logdir.Partition) TopicConfig {
+func (s *Store) Config(p *logdir.Partition) TopicConfig { return s.config(p, nil) }
+
+// LoadConfig returns the settings with which a start loads a partition.
+func (s *Store) LoadConfig(p *logdir.Partition) TopicConfig {
+	return s.config(p, s.whileLoading(&s.Evidence(p).Broker))
+}
+
+func (s *Store) config(p *logdir.Partition, loading *configs) TopicConfig {
 	var c TopicConfig
 	l := layers{{source: FromFlag, seen: true, values: s.options.Typed.values()}}
 	if !p.Dir.IsMetadata() { // which has no topic, and ignores the broker's log.* settings
@@ -109,7 +116,7 @@ func (s *Store) Config(p *logdir.Partition) TopicConfig {
 			c.Topic = metadata.Topic(p.Dir.Topic, p.TopicID().Value)
 		}
 		static := s.static(d)
-		l, c.BrokerKnown = slices.Concat(l, dynamic(metadata, c.Topic, d.Node()), static), static[len(static)-1].seen
+		l, c.BrokerKnown = slices.Concat(l, dynamic(metadata, c.Topic, d.Node(), loading), static), static[len(static)-1].seen
 	}
 	c.resolve(l)
 	if p.Dir.IsMetadata() { // only its checkpoints make segments go

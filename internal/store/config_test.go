@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -123,6 +124,27 @@ func TestLinkLeadsToThePartitionsSettings(t *testing.T) {
 	for _, path := range []string{link, link + "/"} {
 		if c, s := configOf(t, path, Options{}); c.IndexInterval.Value != 64 || !s.Start(s.Targets()[0].Partition).Clean {
 			t.Errorf("%s: %+v", path, c)
+		}
+	}
+}
+
+// Kafka 4.4.0 rebuilds an index at its start with a dynamic interval only if a snapshot has it.
+func TestAStartKnowsOnlyTheBrokerSettingsInItsSnapshot(t *testing.T) {
+	path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "__consumer_offsets-0")
+	interval := func(value string) configs {
+		return configs{{Type: "broker"}: {"log.index.interval.bytes": value}}
+	}
+	for _, c := range []struct {
+		release  kafkaversion.Version
+		snapshot configs
+		want     int64
+	}{{kafkaversion.Version{4, 4}, nil, 4096}, {kafkaversion.Version{4, 1}, interval("700"), 700}, {kafkaversion.Version{4, 0}, interval("700"), 4096}} {
+		_, s := configOf(t, path, Options{Version: c.release})
+		p := s.Targets()[0].Partition
+		metadata := s.Cluster(p.LogDir())
+		metadata.Configs, metadata.BrokerConfigs = interval("900"), c.snapshot
+		if start, later := s.Start(p).Interval, s.Config(p).IndexInterval.Value; start != c.want || later != 900 {
+			t.Errorf("%+v: %d at the start, then %d", c, start, later)
 		}
 	}
 }

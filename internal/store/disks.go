@@ -25,6 +25,20 @@ func (s *Store) target(path string, configured bool) (*logdir.Target, error) {
 	return t, err
 }
 
+// meansBroker reports whether the targets ask for the configured log dirs too. For
+// partitions, files and copies of these log dirs, the configuration only gives settings.
+func (s *Store) meansBroker(configured []string) bool {
+	copied := func(d *logdir.Dir) bool {
+		return !among(configured, d.Path) && slices.ContainsFunc(configured, func(path string) bool {
+			o := s.fs.Dir(path)
+			return o.Node() == d.Node() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool {
+				return ref.Dir.Marker == logdir.NoMarker && o.Has(ref.Dir.Topic, ref.Dir.Partition)
+			})
+		})
+	}
+	return len(s.targets) == 0 || len(s.failed) > 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil && !copied(t.Dir) })
+}
+
 // addBlankDisks makes log dirs of the paths that could not be opened because nothing is
 // there: those of the configuration, and empty directories beside other log dirs. If none
 // of the configuration's exists but the user named others, its disks are mounted elsewhere.

@@ -29,7 +29,7 @@ func (s *Store) Notes() (notes []string) {
 		}
 	}
 	if s.properties != nil {
-		for _, p := range new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, broker: true}}) {
+		for _, p := range s.Unparsed() {
 			notes = append(notes, fmt.Sprintf("%s: %s=%s is no value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {

@@ -71,8 +71,7 @@ func (s *Store) open(paths []string) error {
 	for _, path := range all {
 		s.add(path, among(configured, path))
 	}
-	// For partitions and files, the configuration only gives the settings.
-	if len(s.targets) == 0 || len(s.failed) > 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil }) {
+	if s.meansBroker(configured) {
 		for _, dir := range configured {
 			if !among(all, dir) {
 				all = append(all, dir)

@@ -22,6 +22,14 @@ func (s *Store) Properties() *statefile.ServerProperties { return s.properties }
 // ConfigPath returns Options.Config.
 func (s *Store) ConfigPath() string { return s.options.Config }
 
+// Unparsed returns the settings in that file whose values kafsck can't read.
+func (s *Store) Unparsed() []statefile.Property {
+	if s.properties == nil {
+		return nil
+	}
+	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, broker: true}})
+}
+
 // readProperties takes a pipe too, such as the output of kubectl.
 func (s *Store) readProperties() error {
 	path := s.options.Config

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -43,8 +44,27 @@ func (t *Typed) values() map[string]string {
 	return values
 }
 
+// configs are dynamic settings.
+type configs = map[cluster.Resource]map[string]string
+
+// whileLoading returns the dynamic broker settings that a KRaft node knows while it loads
+// its logs: none, or since 4.1 those in its newest snapshot
+// (DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot). nil means unknown.
+func (s *Store) whileLoading(b *evidence.Broker) *configs {
+	if b.Release.Before(4, 1) {
+		return new(configs)
+	}
+	for _, d := range b.Dirs {
+		if own, _ := s.Copy(d); own != nil { // its check reports the error
+			return &own.BrokerConfigs
+		}
+	}
+	return nil
+}
+
 // dynamic returns the settings in the metadata log. A damaged log may lack their last change.
-func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32) layers {
+// loading, if not nil, replaces those of the brokers.
+func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
 	if metadata == nil {
 		return l
@@ -52,9 +72,10 @@ func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32) layer
 	if topic != nil {
 		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Whole
 	}
+	brokers := *cmp.Or(loading, &metadata.Configs)
 	return append(l,
-		layer{FromBroker, metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
-		layer{FromCluster, metadata.Configs[cluster.Resource{Type: "broker"}], true, true})
+		layer{FromBroker, brokers[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
+		layer{FromCluster, brokers[cluster.Resource{Type: "broker"}], true, true})
 }
 
 // static returns the settings that the broker of a log dir is started with.

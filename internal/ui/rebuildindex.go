@@ -167,6 +167,8 @@ func (v *rebuildView) outcome(plan *rebuild.Plan) {
 		if errors.Is(plan.Err, rebuild.ErrDamaged) {
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 			v.Note("note: --damaged prefix indexes the part before the damage")
+		} else if errors.Is(plan.Err, rebuild.ErrFull) && !v.options.Fit {
+			v.Note("note: segment.index.bytes is too small for this segment; --only-damaged rebuilds a damaged index nevertheless")
 		}
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated it: the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
@@ -218,6 +220,8 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 			paths = []string{logdir.Parent(v.partition)}
 		}
 		return advice.Do("check again before the broker starts", advice.Kafsck("status").Paths(paths...))
+	case v.needed == 0 && len(o.Kinds) > 0:
+		return advice.Do("nothing: no index of these kinds is damaged")
 	case v.needed == 0:
 		return advice.Do("nothing: no index is damaged")
 	case v.Packed:

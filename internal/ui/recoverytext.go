@@ -45,6 +45,8 @@ func (r recoveryView) text() {
 	for _, d := range r.Dirs {
 		if d.Judged {
 			r.p.Line("%s: %s, %s", text.Quote(d.Path), text.Count(d.Listed(), "partition"), recoveryStop(d))
+		} else if d.Clean {
+			r.p.Wrap("", "  ", "this assumes a crash, but the broker stopped cleanly: for its next start, give the log dir "+d.Path)
 		}
 		for _, line := range recoveryObjections(d) {
 			r.p.Line("  %s", text.Quote(line))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -201,10 +203,13 @@ func (v statusView) problems(most int) {
 	}
 }
 
+// indexStakes are what depends on each kind of index.
+var indexStakes = map[logdir.Kind]string{logdir.KindTimeIndex: "retention", logdir.KindTxnIndex: "isolation"}
+
 func statusStake(x *status.ProblemObject) string {
 	switch {
 	case x.Code.Area() == finding.AreaIndex && x.Bytes < 0: // its offsets may be garbage
-		return "lookups"
+		return cmp.Or(indexStakes[logdir.ParseName(filepath.Base(x.File)).Kind], "lookups")
 	case x.Records > 0:
 		return text.Count(x.Records, "record")
 	case x.Severity == finding.Error.String() && x.Partition != nil && x.Action != status.Start:

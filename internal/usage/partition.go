@@ -85,6 +85,9 @@ func (s *scan) log(p *logdir.Partition) (l log, err error) {
 			l.segments[n-1].end = p.Segments[i].BaseOffset
 		}
 		g, err := newSegment(&p.Segments[i])
+		if err == nil && s.options.Propose && l.limits.Expired(g.largest, l.now) {
+			err = g.confirmTime()
+		}
 		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
 			continue
 		}
@@ -95,7 +98,7 @@ func (s *scan) log(p *logdir.Partition) (l log, err error) {
 	}
 	l.cleaned, _ = p.Checkpointed(logdir.KindCleanerOffsets)
 	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
-		l.segments[n-1].size, err = retention.ActiveSize(l.segments[n-1].Segment)
+		l.segments[n-1].size, _, err = retention.Tail(l.segments[n-1].Segment)
 	}
 	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
 	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {

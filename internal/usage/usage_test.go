@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -143,5 +144,17 @@ func TestUnknownIsNeverDelete(t *testing.T) {
 	}
 	if deleting == 0 {
 		t.Error("nothing is ever due")
+	}
+}
+
+func TestAWrongTimeIndexMakesNothingDue(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "usage", "a/after"), "a/after/d1")
+	_, want, err := scanDir(t, dir, Options{}).Free(1 << 40)
+	indexes, _ := filepath.Glob(filepath.Join(dir, "*", "*.timeindex"))
+	for _, index := range indexes {
+		err = errors.Join(err, os.WriteFile(index, []byte{7: 1, 11: 0}, 0o644))
+	}
+	if _, got, failed := scanDir(t, dir, Options{}).Free(1 << 40); got > want || err != nil || failed != nil {
+		t.Errorf("%d bytes can be freed, but %d with sound indexes (%v, %v)", got, want, err, failed)
 	}
 }

@@ -99,6 +99,17 @@ type Recovery struct {
 	lastIndexed  int64
 }
 
+// Fills reports whether the indexes so far fill files of this size, so that a broker rolls
+// the segment (LogSegment.shouldRoll).
+func (s *Recovery) Fills(maxIndexSize int) bool {
+	return s.result.Offset.Entries() >= maxIndexSize/indexfile.OffsetEntrySize || s.result.Time.Entries() >= maxIndexSize/indexfile.TimeEntrySize-1
+}
+
+// FittingInterval returns an interval with which the indexes of a log surely fit.
+func FittingInterval(logSize, maxIndexSize int64) int64 {
+	return logSize / max(1, maxIndexSize/indexfile.TimeEntrySize-2)
+}
+
 // Start starts the recovery of a segment.
 func Start(o Options) *Recovery {
 	s := &Recovery{options: o, result: Result{Largest: Timestamp{-1, o.BaseOffset}, NextOffset: o.BaseOffset}}

@@ -60,18 +60,8 @@ func Largest(s *logdir.Segment) (int64, error) {
 	if largest >= 0 || err != nil {
 		return largest, err
 	}
-	f, size, err := s.Log.Open()
-	if err != nil {
+	if _, largest, err = walk(s, 0); err != nil {
 		return -1, err
-	}
-	defer f.Close()
-	for b, err := range recordbatch.Headers(f, size, 0) {
-		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
-			break
-		} else if err != nil {
-			return -1, fmt.Errorf("%s: %w", s.Log.Path, err)
-		}
-		largest = max(largest, b.MaxTimestamp)
 	}
 	if largest < 0 {
 		return s.Log.ModTime.UnixMilli(), nil
@@ -104,22 +94,26 @@ func lastIndexed(e *logdir.Entry) (int64, error) {
 	return entry.Timestamp, err
 }
 
-// ActiveSize returns the bytes of batches in the newest segment. With log.preallocate
-// its file has zeros after them, until the broker rolls it or stops cleanly.
-func ActiveSize(s *logdir.Segment) (int64, error) {
+// Tail returns where the batches of a segment end, and the largest timestamp of the last
+// ones. With log.preallocate the newest file has zeros after them, until the broker rolls
+// it or stops cleanly.
+func Tail(s *logdir.Segment) (end, largest int64, err error) { return walk(s, math.MaxInt64) }
+
+// walk reads the headers from about an offset on, up to the first damage.
+func walk(s *logdir.Segment, from int64) (end, largest int64, err error) {
 	f, size, err := s.Log.Open()
 	if err != nil {
-		return 0, err
+		return 0, -1, err
 	}
 	defer f.Close()
-	end := s.Position(f, size, math.MaxInt64)
+	end, largest = s.Position(f, size, from), -1
 	for b, err := range recordbatch.Headers(f, size, end) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
 			break
 		} else if err != nil {
-			return 0, fmt.Errorf("%s: %w", s.Log.Path, err)
+			return 0, -1, fmt.Errorf("%s: %w", s.Log.Path, err)
 		}
-		end = b.EndPosition()
+		end, largest = b.EndPosition(), max(largest, b.MaxTimestamp)
 	}
-	return end, nil
+	return end, largest, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // Failure is an exception that a broker does not catch, and its cause.
@@ -26,6 +27,16 @@ func (f *Failure) Unwrap() error { return f.KafkaError }
 
 // SimpleClass returns the class of the exception without its package.
 func (f *Failure) SimpleClass() string { return f.Class[strings.LastIndexByte(f.Class, '.')+1:] }
+
+// FailsAt reports whether a finding is about the file at which the load fails. A wrong
+// entry of an .index counts for its log: a clean start reads from there.
+func (p *Plan) FailsAt(f *finding.Finding) bool {
+	if p.Loads {
+		return false
+	}
+	misleads := p.Options.Clean && f.Code == finding.IndexPositionNotABatch
+	return f.File == p.Failure.File || misleads && f.File == logdir.SiblingPath(p.Failure.File, logdir.KindOffsetIndex)
+}
 
 // at adds the file and position to an exception. The file may have been renamed
 // since the start began. If the exception already has a file, or is nil or

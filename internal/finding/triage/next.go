@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -52,7 +53,9 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.
 	special := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
 	}
-	switch {
+	switch _, guessed := suggested(s, p); {
+	case len(paths) == 1 && guessed:
+		step.Reason += " (interval as in the intact ones)"
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
 		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
@@ -78,10 +81,13 @@ func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 	return step
 }
 
-// borrowed returns as flags the settings that come from another log dir or a digest. A
-// command that gets only the partition would not find them.
+// borrowed returns as flags the settings that come from another log dir, a digest or the
+// intact indexes. A command that gets only the partition would not find them.
 func borrowed(s *store.Store, path string) (flags advice.Command) {
 	p, d := placeOf(s, path)
+	if interval, ok := suggested(s, p); ok {
+		return flags.Flag("--interval", text.Int(interval))
+	}
 	own, _ := s.Copy(d) // the check has reported its errors
 	if c := s.Cluster(d); p == nil || c == nil || c == own || c.Named {
 		return nil
@@ -95,6 +101,17 @@ func borrowed(s *store.Store, path string) (flags advice.Command) {
 	add("--interval", config.IndexInterval)
 	add("--max-index-size", config.MaxIndexSize)
 	return flags
+}
+
+// suggested returns the interval of the intact indexes, if nothing says what the topic's is.
+func suggested(s *store.Store, p *logdir.Partition) (int64, bool) {
+	if p == nil || p.Dir.IsMetadata() {
+		return 0, false
+	}
+	if c := s.Config(p); c.Topic != nil || c.IndexInterval.Source != store.FromDefault {
+		return 0, false
+	}
+	return indexcheck.OtherInterval(p, store.DefaultIndexInterval)
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics"
@@ -21,6 +21,8 @@ type Result struct {
 	ClusterID  *string
 	NodeID     *int32
 	Checkpoint *Checkpoint // from which the image starts; nil if it starts empty
+	// BrokerConfigs are the dynamic configs of brokers as the checkpoint has them.
+	BrokerConfigs map[Resource]map[string]string
 	// LastOffset is that of the last record read, −1 for none, with its epoch and
 	// timestamp. The files don't show whether a quorum had committed it.
 	LastOffset    int64
@@ -137,6 +139,12 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 		l.result.LastOffset, l.result.LastEpoch, l.result.LastTimestamp = begin.EndOffset-1, begin.Epoch, begin.Timestamp
 		log.state.image, log.from = begin.state.image, begin.EndOffset
 		l.result.IntactOffset = begin.EndOffset - 1
+		l.result.BrokerConfigs = make(map[Resource]map[string]string)
+		for resource, values := range l.result.Configs {
+			if resource.Type == "broker" {
+				l.result.BrokerConfigs[resource] = maps.Clone(values)
+			}
+		}
 	}
 	if l.brief {
 		errs = append(errs, log.election(ctx, source.Logs))

@@ -1,0 +1,158 @@
+//go:build unix
+
+package cmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+// verdict is the last object of status.
+type verdict struct {
+	Start, Command string
+	Problems       int
+}
+
+func verdictOn(t *testing.T, args ...string) (v verdict) {
+	t.Helper()
+	var out, notes bytes.Buffer
+	Run(t.Context(), append([]string{"status", "-f", "json"}, args...), Streams{Out: &out, Err: &notes})
+	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &v); err != nil {
+		t.Fatal(err, &notes)
+	}
+	return v
+}
+
+func mustDo(t *testing.T, command string) {
+	t.Helper()
+	var out bytes.Buffer
+	if code := Run(t.Context(), strings.Fields(command)[1:], Streams{Out: &out, Err: &out}); code != 0 {
+		t.Fatalf("%s: exit %d:\n%s", command, code, &out)
+	}
+}
+
+// mendsIndex expects that status advises one rebuild, after which the broker may start.
+func mendsIndex(t *testing.T, what string, args ...string) string {
+	t.Helper()
+	v := verdictOn(t, args...)
+	if v.Start == "yes" || !strings.HasPrefix(v.Command, "kafsck rebuild-index") {
+		t.Fatalf("%s: %+v", what, v)
+	}
+	mustDo(t, v.Command)
+	if after := verdictOn(t, args...); after.Problems > 0 {
+		t.Fatalf("%s: after %s: %+v", what, v.Command, after)
+	}
+	return v.Command
+}
+
+func putFile(t *testing.T, path string, content []byte) {
+	t.Helper()
+	if err := os.WriteFile(path, content, 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Whatever a wrong index does to a start, the advice is to rebuild it.
+func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
+	dir := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
+	active := filepath.Join(dir, "00000000000000001800.index")
+	sound, err := os.ReadFile(active)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, depth := range []string{"--full", "--quick"} {
+		for bit := range 32 {
+			data := slices.Clone(sound)
+			data[len(data)-1-bit/8] ^= 1 << (bit % 8)
+			putFile(t, active, data)
+			mendsIndex(t, fmt.Sprint(depth, " bit ", bit), depth, dir)
+		}
+		putFile(t, active, slices.Concat(sound, sound[len(sound)-8:]))
+		mendsIndex(t, depth+" the last entry twice", depth, dir)
+		for name, size := range map[string]int64{"0450.timeindex": 12, "1800.timeindex": 12, "0900.index": 3 << 30} {
+			if err := os.Truncate(filepath.Join(dir, "0000000000000000"+name), size); err != nil {
+				t.Fatal(err)
+			}
+			mendsIndex(t, depth+" "+name, depth, dir)
+		}
+	}
+}
+
+// withoutMetadata returns a log dir whose topics' own settings are unknown.
+func withoutMetadata(t *testing.T) string {
+	t.Helper()
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	putFile(t, filepath.Join(dir, "meta.properties"), []byte("version=0\nbroker.id=1\n"))
+	if err := os.RemoveAll(filepath.Join(dir, "__cluster_metadata-0")); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestAdviceUsesTheIntervalOfTheIntactIndexes(t *testing.T) {
+	index := filepath.Join(withoutMetadata(t), "full-index-0", "00000000000000000008.index")
+	want, _ := os.ReadFile(index)
+	putFile(t, index, []byte("corrupt"))
+	command := mendsIndex(t, "no metadata", filepath.Dir(index))
+	if got, err := os.ReadFile(index); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%s gives %x, the broker wrote %x (%v)", command, got, want, err)
+	}
+}
+
+func TestAdviceEndsAfterTheIndexSizeWasLowered(t *testing.T) {
+	dir, config := withoutMetadata(t), filepath.Join(t.TempDir(), "server.properties")
+	partition := filepath.Join(dir, "many-0")
+	putFile(t, config, []byte("log.index.size.max.bytes=60\nlog.dirs="+dir))
+	for _, name := range []string{"00000000000000001800.timeindex", "00000000000000001800.index", "00000000000000000450.index"} {
+		putFile(t, filepath.Join(partition, name), []byte("corrupt"))
+	}
+	mendsIndex(t, "a clean stop", "--config", config, partition)
+	putFile(t, filepath.Join(partition, "00000000000000000900.index"), []byte("corrupt"))
+	mustDo(t, "kafsck repair --config "+config+" "+partition+" --apply --keep-in "+filepath.Join(t.TempDir(), "kept"))
+
+	// A recovery needs smaller segments.
+	out := filepath.Join(t.TempDir(), "out")
+	mustDo(t, "kafsck salvage --config "+config+" "+partition+" --out-dir "+out)
+	mustDo(t, "kafsck recovery --max-index-size 60 "+filepath.Join(out, "many-0"))
+}
+
+func TestAForeignIndexBesideAnEmptyLogProvesNoLoss(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	partition := filepath.Join(dir, "many-0")
+	foreign, _ := os.ReadFile(filepath.Join(partition, "00000000000000000000.index"))
+	putFile(t, filepath.Join(partition, "00000000000000002250.log"), nil)
+	putFile(t, filepath.Join(partition, "00000000000000002250.index"), foreign)
+	mendsIndex(t, "an empty log", partition)
+}
+
+func TestADirectoryInPlaceOfAnIndexIsMovedAway(t *testing.T) {
+	partition := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
+	index := filepath.Join(partition, "00000000000000001800.index")
+	if err := errors.Join(os.Remove(index), os.Mkdir(index, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if v := verdictOn(t, partition); v.Start == "yes" || !strings.Contains(v.Command, "mv "+index) {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestConfigOfTheOriginalOnlyGivesSettingsToACopy(t *testing.T) {
+	original, dir := fixture.Copy(t, "kafka-4.4.0/closed"), fixture.Copy(t, "kafka-4.4.0/closed")
+	config := filepath.Join(t.TempDir(), "server.properties")
+	for interval, want := range map[string]string{"700": "yes", "${env:INTERVAL}": "yes", "700 # bytes": "later"} {
+		putFile(t, config, []byte("log.dirs="+original+"\nlog.index.interval.bytes="+interval))
+		if v := verdictOn(t, "--config", config, dir); v.Start != want || v.Problems > 0 {
+			t.Errorf("interval %s: %+v", interval, v)
+		}
+	}
+}
