@@ -48,7 +48,7 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 	for i, s := range start.Snapshots {
 		state.Restore(s.Producers, s.Offset)
 		x := &w.plan.Files[i]
-		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, fmt.Sprintf("%020d.snapshot", s.Offset)), state); err != nil {
+		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, logdir.FileName(s.Offset, logdir.KindProducerSnapshot)), state); err != nil {
 			return err
 		}
 		if run.o.OnlyDamaged && !x.Identical {

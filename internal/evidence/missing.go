@@ -98,7 +98,7 @@ func (a *account) logAt(base int64) string {
 			return s.Log.Path
 		}
 	}
-	return filepath.Join(a.p.Path, fmt.Sprintf("%020d%s", base, logdir.KindLog))
+	return filepath.Join(a.p.Path, logdir.FileName(base, logdir.KindLog))
 }
 
 // tail finishes the gap at the end of the log, for which only other files are

@@ -1,6 +1,7 @@
 package indexcheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -129,15 +130,7 @@ func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key
 	for i := range s.order {
 		s.order[i] = int32(i)
 	}
-	slices.SortStableFunc(s.order, func(a, b int32) int {
-		switch ka, kb := keys[a], keys[b]; {
-		case ka < kb:
-			return -1
-		case ka > kb:
-			return 1
-		}
-		return 0
-	})
+	slices.SortStableFunc(s.order, func(a, b int32) int { return cmp.Compare(keys[a], keys[b]) })
 	return nil
 }
 

@@ -29,6 +29,9 @@ const (
 	backupTime     = "20060102T150405.000000000Z"
 )
 
+// FileName returns the name that a broker gives the file of a base offset.
+func FileName(base int64, kind Kind) string { return fmt.Sprintf("%020d%s", base, kind) }
+
 // BackupName returns the name under which rebuild-index keeps the old file.
 func BackupName(name string, at time.Time) string {
 	return name + backupMark + at.UTC().Format(backupTime)

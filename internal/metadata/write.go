@@ -3,7 +3,6 @@ package metadata
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"path"
 	"path/filepath"
@@ -112,7 +111,7 @@ func (w *logWriter) add(offset int64, batches []byte) (err error) {
 		w.file, err = nil, w.file.Close()
 	}
 	if w.file == nil && err == nil {
-		w.file, err = w.set.Create(path.Join(Directory, fmt.Sprintf("%020d.log", offset)))
+		w.file, err = w.set.Create(path.Join(Directory, logdir.FileName(offset, logdir.KindLog)))
 	}
 	if err == nil {
 		_, err = w.file.Write(batches)

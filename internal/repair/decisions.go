@@ -193,7 +193,7 @@ func (p *partition) fetch(changed []*replica) *Decision {
 			if !slices.Contains(nodes, from.Node) {
 				nodes = append(nodes, from.Node)
 			}
-			segment := RemoteSegment{from.Node, path.Join(filepath.ToSlash(from.Path), fileName(piece.Segment.Base, logdir.KindLog)), piece.Segment.Size}
+			segment := RemoteSegment{from.Node, path.Join(filepath.ToSlash(from.Path), logdir.FileName(piece.Segment.Base, logdir.KindLog)), piece.Segment.Size}
 			if !slices.Contains(d.Fetch, segment) {
 				d.Fetch = append(d.Fetch, segment)
 			}

@@ -134,10 +134,10 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 	r, t := d.r, d.r.target
 	bases := slices.Clone(t.Removes)
 	for _, base := range t.Removes {
-		err = cmp.Or(err, d.remove(fileName(base, logdir.KindLog)))
+		err = cmp.Or(err, d.remove(logdir.FileName(base, logdir.KindLog)))
 	}
 	for _, s := range t.Writes {
-		name := fileName(s.Base, logdir.KindLog)
+		name := logdir.FileName(s.Base, logdir.KindLog)
 		if d.changed[name] = true; err == nil {
 			err = d.dir.Write(name, func(w io.Writer) error { return d.p.writeSegment(ctx, w, s, r.markers) })
 		}
@@ -147,7 +147,7 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 		}
 		// Without a snapshot, a broker forgets the producers after a clean stop.
 		if len(r.listing.Snapshots) == 0 || r.listing.Snapshots[0].File.BaseOffset > r.Limit {
-			stale = append(stale, fileName(s.End(), logdir.KindProducerSnapshot))
+			stale = append(stale, logdir.FileName(s.End(), logdir.KindProducerSnapshot))
 		}
 	}
 	for _, s := range r.listing.Segments {
@@ -157,7 +157,7 @@ func (d *draft) writeLogs(ctx context.Context) (stale []string, err error) {
 	}
 	for _, base := range bases {
 		for _, kind := range indexKinds {
-			stale = append(stale, fileName(base, kind))
+			stale = append(stale, logdir.FileName(base, kind))
 		}
 	}
 	for _, e := range r.listing.Leftovers {

@@ -272,7 +272,7 @@ func (p *partition) rewrite(r *replica) {
 	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()}
 	var from []string
 	for _, s := range t.Writes {
-		step.Files = append(step.Files, fileName(s.Base, logdir.KindLog))
+		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
 		for _, piece := range s.Pieces {
 			if piece.From == nil {
 				continue
@@ -285,7 +285,7 @@ func (p *partition) rewrite(r *replica) {
 		}
 	}
 	for _, base := range t.Removes {
-		step.Files = append(step.Files, fileName(base, logdir.KindLog))
+		step.Files = append(step.Files, logdir.FileName(base, logdir.KindLog))
 	}
 	slices.Sort(step.Files)
 	step.Files = slices.Compact(step.Files)
@@ -306,8 +306,6 @@ func (p *partition) rewrite(r *replica) {
 	r.rewrites = true
 	p.addStep(r, step)
 }
-
-func fileName(base int64, kind logdir.Kind) string { return fmt.Sprintf("%020d%s", base, kind) }
 
 // offsetsText names offsets in a sentence. The last span may have an unknown end.
 func offsetsText(spans []inventory.Span) string {

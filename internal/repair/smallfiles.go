@@ -88,7 +88,7 @@ func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
 	file := logdir.ParseName(filepath.Base(f.File))
 	switch f.Code {
 	case finding.SnapshotMissing:
-		return fileName(r.target.End, logdir.KindProducerSnapshot), true
+		return logdir.FileName(r.target.End, logdir.KindProducerSnapshot), true
 	case finding.IndexMissing:
 		file.Kind = logdir.KindOffsetIndex
 	case finding.TimeIndexMissing:
@@ -96,7 +96,7 @@ func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
 	case finding.TxnIndexEntryMissing:
 		file.Kind = logdir.KindTxnIndex
 	}
-	return fileName(file.BaseOffset, file.Kind), file.HasOffset && file.Suffix == logdir.NoSuffix && (file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot)
+	return logdir.FileName(file.BaseOffset, file.Kind), file.HasOffset && file.Suffix == logdir.NoSuffix && (file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot)
 }
 
 // overfull reports whether the load fails at an index above segment.index.bytes, and

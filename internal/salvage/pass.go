@@ -118,18 +118,13 @@ func (p *pass) tailDamaged() (damaged bool) {
 	return damaged
 }
 
-// mostIdle is how many producers without a transaction a pass remembers.
-const mostIdle = 4096
-
 // accept replays a batch like a broker. Its error is why a broker would not load a log
 // with this batch, or would truncate the log before it.
 func (p *pass) accept(c *candidate) error {
 	if c.batch.IsLegacy() || !c.batch.IsTransactional() && !c.batch.IsControl() && !p.inTransaction() {
 		return nil // only transactions make a replay fail
 	}
-	if p.producers.Len() > mostIdle && !p.inTransaction() {
-		p.producers.Reset(c.first)
-	}
+	p.producers.ForgetIdle(c.first)
 	_, err := p.producers.Append(&c.batch)
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -128,7 +129,7 @@ func (w *writer) sourceBase(c *candidate) (base int64, ok bool) {
 }
 
 func (w *writer) open(base int64) error {
-	name := fmt.Sprintf("%020d.log", base)
+	name := logdir.FileName(base, logdir.KindLog)
 	file, err := w.set.Create(w.name + "/" + name)
 	if err != nil {
 		return err
@@ -191,7 +192,7 @@ func (w *writer) finishSegment() error {
 // rolls or stops. Without a snapshot, a broker that starts after a clean stop
 // would know no producers.
 func (w *writer) snapshot(offset int64) error {
-	return w.file(fmt.Sprintf("%020d.snapshot", offset), w.replayed.File())
+	return w.file(logdir.FileName(offset, logdir.KindProducerSnapshot), w.replayed.File())
 }
 
 // file writes a small file.

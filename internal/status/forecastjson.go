@@ -153,8 +153,8 @@ func (f *Fate) object(names Names) fateObject {
 		Forgotten:   forgottenObject{f.Forgotten.Producers, len(f.Forgotten.Transactions)},
 		AlreadyLost: lossObject{-1, names.Number(f.Missing), -1, number(names, f.First), number(names, f.Last), -1, -1},
 		AfterStart:  append([]AfterStart{}, f.After...), Copies: copiesObject(&f.Replica.Copies), Findings: objections(names, f.Findings...),
-		Interval:     settingObject{f.Interval.Value, orNull(f.Interval.Source)},
-		MaxIndexSize: settingObject{f.MaxIndexSize.Value, orNull(f.MaxIndexSize.Source)},
+		Interval:     settingObject{f.Interval.Value, jsonvalue.OrNull(f.Interval.Source)},
+		MaxIndexSize: settingObject{f.MaxIndexSize.Value, jsonvalue.OrNull(f.MaxIndexSize.Source)},
 		Exit:         ExitFor(false, f.Damage()),
 	}
 	o.IntactBehindDamage, o.BehindLogEnd = o.IntactAfterDamage, o.PastLogEnd

@@ -126,21 +126,21 @@ func ExitFor(unread, damage bool) int {
 // Screen returns the objects of a report, with or without the commands of its advice.
 func (s *Report) Screen(names Names, commands bool) *Screen {
 	screen := &Screen{Object: Object{
-		Type: "status", Paths: len(s.Dirs), BrokerID: jsonvalue.Offset(s.BrokerID), State: s.State, Start: s.Start, Reason: orNull(names.Text(s.Reason)),
+		Type: "status", Paths: len(s.Dirs), BrokerID: jsonvalue.Offset(s.BrokerID), State: s.State, Start: s.Start, Reason: jsonvalue.OrNull(names.Text(s.Reason)),
 		Partitions: s.Replicas, Count: len(s.Problems), Notes: s.Checked.Infos, BytesRead: s.ReadBytes, BytesTotal: s.LogBytes,
 		Exit: ExitFor(len(s.Unread) > 0, s.Failing()), Full: s.Full(), Live: s.Live, Clean: s.Clean, LastWrite: jsonvalue.Offset(s.LastWrite.Unix()),
 		LogDirs: []DirObject{}, Unseen: append([]int32{}, s.Unseen()...), Doubts: []Objection{}, Unchosen: s.Unchosen, Tiered: s.Tiered,
 	}}
 	screen.Expiring, screen.Strays = s.Cautions()
 	if commands {
-		screen.Command = orNull(s.Next.Line())
+		screen.Command = jsonvalue.OrNull(s.Next.Line())
 	}
 	for i := range s.Doubts {
 		screen.Doubts = append(screen.Doubts, objections(names, &s.Doubts[i])...)
 	}
 	for _, d := range s.Dirs {
 		meta := d.Says.Listing.Meta().Value
-		screen.LogDirs = append(screen.LogDirs, DirObject{names.Path(d.Path), jsonvalue.Offset(meta.ID()), meta.ClusterID, meta.DirectoryID, orNull(d.Says.Broker.Mode)})
+		screen.LogDirs = append(screen.LogDirs, DirObject{names.Path(d.Path), jsonvalue.Offset(meta.ID()), meta.ClusterID, meta.DirectoryID, jsonvalue.OrNull(d.Says.Broker.Mode)})
 		if slices.Index(d.Says.Broker.Dirs, d.Says.Listing) == 0 {
 			screen.Elsewhere += len(d.Says.Elsewhere())
 		}
@@ -155,7 +155,7 @@ func (s *Report) Screen(names Names, commands bool) *Screen {
 			o.Partition = new(names.Partition(p.Partition))
 		}
 		if commands {
-			o.Command = orNull(p.Step.Line())
+			o.Command = jsonvalue.OrNull(p.Step.Line())
 		}
 		screen.Problems = append(screen.Problems, o)
 	}
@@ -183,10 +183,3 @@ func copiesObject(c *evidence.Copies) CopiesObject {
 }
 
 func number(names Names, n int64) jsonvalue.Offset { return jsonvalue.Offset(names.Number(n)) }
-
-func orNull[S ~string](s S) *S {
-	if s == "" {
-		return nil
-	}
-	return &s
-}

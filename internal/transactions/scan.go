@@ -165,9 +165,8 @@ func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
 	}
 	again := newScan(r.scan.source)
 	again.onEnded = func(t txn) {
-		const mostIdle = 4096 // the first scan has all producers
-		if each(t); len(again.open) == 0 && again.state.Len() > mostIdle {
-			again.state.Reset(t.last + 1)
+		if each(t); len(again.open) == 0 {
+			again.state.ForgetIdle(t.last + 1) // the first scan has all producers
 		}
 	}
 	return again.partition.View(ctx, func(v *logdir.View) error {

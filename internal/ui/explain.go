@@ -3,6 +3,7 @@ package ui
 import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // ExplanationList writes one line for each code.
@@ -89,7 +90,7 @@ type explainStepJSON struct {
 func explanationObject(e *finding.Explanation) explanationJSON {
 	var steps []explainStepJSON
 	for _, s := range e.Next {
-		steps = append(steps, explainStepJSON{s.Do, emptyAsNull(s.Command)})
+		steps = append(steps, explainStepJSON{s.Do, jsonvalue.OrNull(s.Command)})
 	}
 	return explanationJSON{
 		"explanation", e.Code, e.Severity.String(), e.Code.Unchecked(),

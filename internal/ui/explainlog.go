@@ -8,6 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/advice/serverlog"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // Diagnosis writes the causes that a broker's log shows. source is "" for a pasted message.
@@ -132,8 +133,8 @@ func (p *Printer) causeRows(objectType, source string, causes []*serverlog.Cause
 			continue
 		}
 		p.Object(causeJSON{
-			objectType, c.Kind, emptyAsNull(string(c.Code)), c.Title, c.Why, emptyAsNull(source), c.Line, c.Count, c.Message,
-			emptyAsNull(c.LogDir), emptyAsNull(c.Partition), emptyAsNull(c.File), c.Restarted, emptyAsNull(c.Next().Line()),
+			objectType, c.Kind, jsonvalue.OrNull(string(c.Code)), c.Title, c.Why, jsonvalue.OrNull(source), c.Line, c.Count, c.Message,
+			jsonvalue.OrNull(c.LogDir), jsonvalue.OrNull(c.Partition), jsonvalue.OrNull(c.File), c.Restarted, jsonvalue.OrNull(c.Next().Line()),
 		})
 	}
 	if rows != nil {

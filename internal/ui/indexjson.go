@@ -99,20 +99,10 @@ func indexSummaryObject(r *index.Report) indexSummaryJSON {
 // indexTable writes one line for each file.
 func indexTable(p *Printer, summaries []indexSummaryJSON) {
 	rows := make([][]string, 0, len(summaries))
-	number := func(n *int64) string {
-		if n == nil {
-			return "-"
-		}
-		return strconv.FormatInt(*n, 10)
-	}
 	for _, o := range summaries {
-		warm := "-"
-		if o.WarmFirstSlot != nil {
-			warm = strconv.Itoa(*o.WarmFirstSlot)
-		}
 		rows = append(rows, []string{o.File, o.Kind, strconv.Itoa(o.Entries), strconv.FormatInt(o.UsedBytes, 10),
-			strconv.FormatInt(o.FileBytes, 10), strconv.FormatBool(o.Preallocated), warm, strconv.Itoa(o.Wrong), strconv.Itoa(o.Stale),
-			number(o.DistanceMin), number(o.DistanceMedian), number(o.DistanceMax), number(o.Interval)})
+			strconv.FormatInt(o.FileBytes, 10), strconv.FormatBool(o.Preallocated), cellOf(o.WarmFirstSlot), strconv.Itoa(o.Wrong), strconv.Itoa(o.Stale),
+			cellOf(o.DistanceMin), cellOf(o.DistanceMedian), cellOf(o.DistanceMax), cellOf(o.Interval)})
 	}
 	p.Table([]string{"file", "kind", "entries", "usedBytes", "fileBytes", "preallocated", "warmFirstSlot", "wrong", "stale",
 		"distanceMin", "distanceMedian", "distanceMax", "suggestedInterval"}, rows)

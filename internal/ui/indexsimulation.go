@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"strconv"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/index"
@@ -54,9 +53,8 @@ func (p *Printer) simulation(s *index.Simulation) (rows [][]string) {
 		case JSON:
 			p.Object(r)
 		case Table:
-			number := func(n int64) string { return strconv.FormatInt(n, 10) }
-			rows = append(rows, []string{r.File, number(r.Interval), number(r.Entries), number(r.IndexBytes), number(r.Rolls),
-				fmt.Sprintf("%.1f", r.ScanBytesMean), number(r.ScanBytesP99), number(r.ScanBytesMax), number(r.ScanBatchesMax),
+			rows = append(rows, []string{r.File, text.Int(r.Interval), text.Int(r.Entries), text.Int(r.IndexBytes), text.Int(r.Rolls),
+				fmt.Sprintf("%.1f", r.ScanBytesMean), text.Int(r.ScanBytesP99), text.Int(r.ScanBytesMax), text.Int(r.ScanBatchesMax),
 				fmt.Sprintf("%.2f", r.EntriesReadMean), string(r.Advice)})
 		default:
 			if i == 0 {

@@ -145,19 +145,13 @@ func lookupOffsetJSON(slot int, e indexfile.OffsetEntry) lookupOffsetEntryJSON {
 // lookupTable writes one line with the outcome and the costs.
 func lookupTable(p *Printer, path string, r *lookup.Result) {
 	o := lookupObject(r)
-	number := func(n *int64) string {
-		if n == nil {
-			return "-"
-		}
-		return strconv.FormatInt(*n, 10)
-	}
-	row := []string{path, "-", "-", "-", "-", number(o.StartPosition), strconv.Itoa(len(o.EntriesRead) + len(o.TimeEntriesRead)),
+	row := []string{path, "-", "-", "-", "-", cellOf(o.StartPosition), strconv.Itoa(len(o.EntriesRead) + len(o.TimeEntriesRead)),
 		strconv.Itoa(o.BatchesScanned), strconv.FormatInt(o.BytesScanned, 10), strconv.FormatInt(o.RecordsScanned, 10)}
 	if o.Segment != nil {
 		row[1] = strconv.FormatInt(o.Segment.BaseOffset, 10)
 	}
 	if o.Found != nil {
-		row[2], row[3], row[4] = number(o.Found.Offset), number(o.Found.Timestamp), number(&o.Found.BatchPosition)
+		row[2], row[3], row[4] = cellOf(o.Found.Offset), cellOf(o.Found.Timestamp), cellOf(&o.Found.BatchPosition)
 	}
 	p.Table([]string{"path", "segment", "offset", "timestamp", "batchPosition", "startPosition",
 		"entriesRead", "batchesScanned", "bytesScanned", "recordsScanned"}, [][]string{row})

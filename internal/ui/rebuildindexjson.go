@@ -3,6 +3,7 @@ package ui
 import (
 	"encoding/hex"
 
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
@@ -71,7 +72,7 @@ func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebu
 	o := rebuiltJSON{
 		Type: "rebuilt", File: x.File, Kind: rebuiltKind(x), Rule: "recover", Interval: s.Interval,
 		Version: s.Version.String(), Entries: x.Entries, Bytes: x.Bytes, SHA256: x.SHA256,
-		Written: emptyAsNull(x.Written), Backup: emptyAsNull(x.Backup), Identical: x.Identical,
+		Written: jsonvalue.OrNull(x.Written), Backup: jsonvalue.OrNull(x.Backup), Identical: x.Identical,
 		Log: plan.Log, LogBytes: plan.LogBytes, IndexedBytes: plan.LogBytes, Damaged: x.Damaged,
 		IntervalSource: s.IntervalSource, MaxIndexSize: s.MaxIndexSize, MaxIndexSizeSource: s.MaxIndexSizeSource, SuggestedInterval: s.Suggested,
 	}
@@ -85,7 +86,7 @@ func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebu
 		o.Before = &rebuiltBeforeJSON{Entries: b.Entries, Bytes: b.Bytes, SHA256: b.SHA256, Preallocated: b.Preallocated}
 	}
 	if d := x.Diff; d != nil {
-		o.Diff = &rebuiltDiffJSON{Added: d.Added, Removed: d.Removed, Changed: d.Changed, Old: hexOrNull(d.Old), New: hexOrNull(d.New)}
+		o.Diff = &rebuiltDiffJSON{Added: d.Added, Removed: d.Removed, Changed: d.Changed, Old: jsonvalue.OrNull(hex.EncodeToString(d.Old)), New: jsonvalue.OrNull(hex.EncodeToString(d.New))}
 		if d.Any() {
 			o.Diff.FirstSlot = &d.FirstSlot
 		}
@@ -110,18 +111,4 @@ func rebuildRefusedObject(plan *rebuild.Plan) rebuildRefusedJSON {
 		}
 	}
 	return o
-}
-
-func emptyAsNull(s string) *string {
-	if s == "" {
-		return nil
-	}
-	return &s
-}
-
-func hexOrNull(b []byte) *string {
-	if b == nil {
-		return nil
-	}
-	return emptyAsNull(hex.EncodeToString(b))
 }

@@ -105,7 +105,7 @@ func metadataDiffering(t *metadata.Topic, p *metadata.Partition) []string {
 		if !p.Written {
 			return nil
 		}
-		return []string{name, metadataNode(p.Leads()), "0", "comes back empty: no log dir here has it"}
+		return []string{name, clusterLeader(p.Leads()), "0", "comes back empty: no log dir here has it"}
 	}
 	leader := p.LeaderReplica()
 	var others []string
@@ -127,14 +127,7 @@ func metadataDiffering(t *metadata.Topic, p *metadata.Partition) []string {
 	if !leader.Loads {
 		end = "can't be loaded"
 	}
-	return []string{name, metadataNode(leader.Node), end, strings.Join(others, "; ")}
-}
-
-func metadataNode(node int32) string {
-	if node < 0 {
-		return "none"
-	}
-	return strconv.Itoa(int(node))
+	return []string{name, clusterLeader(leader.Node), end, strings.Join(others, "; ")}
 }
 
 // metadataLosses lists what can't be restored.
@@ -167,7 +160,7 @@ func metadataRows(p *metadata.Plan) [][]string {
 				ends = append(ends, fmt.Sprintf("%d:%d", r.Node, r.LogEnd))
 			}
 			rows = append(rows, []string{
-				t.Name + "-" + strconv.Itoa(int(s.Number)), metadataNode(s.Leads()), strconv.Itoa(int(s.LeaderEpoch)),
+				t.Name + "-" + strconv.Itoa(int(s.Number)), clusterLeader(s.Leads()), strconv.Itoa(int(s.LeaderEpoch)),
 				commaList(s.Replicas), commaList(s.InSync()), strings.Join(ends, " "),
 			})
 		}

@@ -312,7 +312,8 @@ func (r recoveryView) writeSections(sections []fateSection) {
 	}
 }
 
-func lossOffsets(first, last int64) string {
+// lossOffsets is ", offsets A to B", or "" if they are unknown.
+func lossOffsets[O ~int64](first, last O) string {
 	switch {
 	case first < 0:
 		return ""

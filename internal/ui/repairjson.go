@@ -71,14 +71,14 @@ func (p *Printer) repairJSON(a *repair.Applied, next advice.Step) {
 	for _, d := range a.Decisions {
 		choices := []repairChoiceJSON{}
 		for _, c := range p.repairChoices(d) {
-			choices = append(choices, repairChoiceJSON{c.Reason, emptyAsNull(c.Line())})
+			choices = append(choices, repairChoiceJSON{c.Reason, jsonvalue.OrNull(c.Line())})
 		}
-		p.Object(repairDecisionJSON{"repair-decision", d.Kind, d.Path, emptyAsNull(string(d.Code)), jsonvalue.Offset(d.Offsets), d.Stake, neverNull(d.Fetch), choices})
+		p.Object(repairDecisionJSON{"repair-decision", d.Kind, d.Path, jsonvalue.OrNull(string(d.Code)), jsonvalue.Offset(d.Offsets), d.Stake, neverNull(d.Fetch), choices})
 	}
 	p.Object(repairSummaryJSON{
-		Type: "repair-summary", Applied: a.KeepIn != "", KeepIn: emptyAsNull(a.KeepIn), Resumed: a.Resumed,
+		Type: "repair-summary", Applied: a.KeepIn != "", KeepIn: jsonvalue.OrNull(a.KeepIn), Resumed: a.Resumed,
 		Steps: len(a.Steps), Bytes: a.Bytes(), Losses: len(a.Losses), Decisions: len(a.Decisions),
-		UnseenBrokers: neverNull(a.Unseen), ReplicasKnown: !a.Unassigned, Command: emptyAsNull(next.Line()), Exit: p.Code(),
+		UnseenBrokers: neverNull(a.Unseen), ReplicasKnown: !a.Unassigned, Command: jsonvalue.OrNull(next.Line()), Exit: p.Code(),
 	})
 }
 

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -85,19 +84,19 @@ func (v *SalvageView) text(e salvage.Event) {
 				apart = "; to save these batches apart: --carve FILE"
 			}
 			v.Line("%s: left out: %s, position %d to %d%s: %s: %s%s", text.Quote(o.Partition), text.Quote(o.File), o.Position, o.EndPosition,
-				salvageOffsets(o.FirstOffset, o.LastOffset), o.Reason, text.Quote(o.Message), apart)
+				lossOffsets(o.FirstOffset, o.LastOffset), o.Reason, text.Quote(o.Message), apart)
 		}
 	case *salvage.Decision:
 		v.Line("%s: conflict%s: %s kept (epoch %d), %s left out (epoch %d), decided by %s", text.Quote(o.Partition),
-			salvageOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.Kept), o.KeptEpoch, text.Quote(o.Left), o.LeftEpoch, o.DecidedBy)
+			lossOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.Kept), o.KeptEpoch, text.Quote(o.Left), o.LeftEpoch, o.DecidedBy)
 	case *salvage.Gap:
-		v.Line("%s: lost%s", text.Quote(o.Partition), salvageOffsets(o.FirstOffset, o.LastOffset))
+		v.Line("%s: lost%s", text.Quote(o.Partition), lossOffsets(o.FirstOffset, o.LastOffset))
 	case *salvage.Salvaged:
 		if o.Moved {
-			v.Line("%s: moved%s: was at %s, position %d, after later offsets", text.Quote(o.Partition), salvageOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.File), o.Position)
+			v.Line("%s: moved%s: was at %s, position %d, after later offsets", text.Quote(o.Partition), lossOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.File), o.Position)
 		}
 	case *salvage.Healed:
-		v.Line("%s: healed%s: %s, position %d: %s: %s", text.Quote(o.Partition), salvageOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.File), o.Position, o.How, o.Detail)
+		v.Line("%s: healed%s: %s, position %d: %s: %s", text.Quote(o.Partition), lossOffsets(o.FirstOffset, o.LastOffset), text.Quote(o.File), o.Position, o.How, o.Detail)
 	case *salvage.Marked:
 		why := "a transaction index proves it"
 		if !o.Proved {
@@ -120,7 +119,7 @@ func salvageSample(s *string) string {
 
 func (v *SalvageView) summary(s *salvage.Summary) {
 	v.Line("%s: kept %s with %s, %s%s, in %s", text.Quote(s.Partition), text.Count(s.Batches, "batch"), text.Count(s.Records, "record"),
-		text.Size(s.Bytes), salvageOffsets(s.FirstOffset, s.LogEndOffset-1), text.Count(s.Segments, "segment"))
+		text.Size(s.Bytes), lossOffsets(s.FirstOffset, s.LogEndOffset-1), text.Count(s.Segments, "segment"))
 	if s.Directory != "" {
 		v.Line("  written to %s", text.Quote(s.Directory))
 	}
@@ -177,15 +176,4 @@ func salvageRow(s *salvage.Summary) []string {
 		s.Partition, text.Int(s.Segments), text.Int(s.Batches), text.Int(s.Records), text.Int(s.Bytes),
 		text.OrDash(s.FirstOffset), text.OrDash(s.LogEndOffset), text.Int(s.Left.Ranges), text.Int(s.LostOffsets), text.Int(s.Conflicts),
 	}
-}
-
-// salvageOffsets is ", offsets A to B", or "" if they are unknown.
-func salvageOffsets(first, last salvage.Offset) string {
-	switch {
-	case first < 0:
-		return ""
-	case last <= first:
-		return fmt.Sprintf(", offset %d", first)
-	}
-	return fmt.Sprintf(", offsets %d to %d", first, last)
 }

@@ -158,3 +158,12 @@ func (c CompletedTxn) String() string {
 	return fmt.Sprintf("CompletedTxn(producerId=%d, firstOffset=%d, lastOffset=%d, isAborted=%v)",
 		c.ProducerID, c.FirstOffset, c.LastOffset, c.Aborted)
 }
+
+// ForgetIdle resets a large state if no transaction is open. It bounds the memory of
+// readers that only follow transactions.
+func (s *State) ForgetIdle(offset int64) {
+	const mostIdle = 4096
+	if _, open := s.FirstUndecidedOffset(); !open && s.Len() > mostIdle {
+		s.Reset(offset)
+	}
+}

@@ -131,3 +131,11 @@ func escape(to []byte, c byte) int {
 	to[0], to[1], to[2], to[3], to[4], to[5] = '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&0xf]
 	return 6
 }
+
+// OrNull returns a text that is null if it is empty.
+func OrNull[S ~string](s S) *S {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
