@@ -42,7 +42,7 @@ func mustDo(t *testing.T, command string) {
 }
 
 // mendsIndex expects that status advises one rebuild, after which the broker may start.
-func mendsIndex(t *testing.T, what string, args ...string) string {
+func mendsIndex(t *testing.T, what string, args ...string) {
 	t.Helper()
 	v := verdictOn(t, args...)
 	if v.Start == "yes" || !strings.HasPrefix(v.Command, "kafsck rebuild-index") {
@@ -52,7 +52,6 @@ func mendsIndex(t *testing.T, what string, args ...string) string {
 	if after := verdictOn(t, args...); after.Problems > 0 {
 		t.Fatalf("%s: after %s: %+v", what, v.Command, after)
 	}
-	return v.Command
 }
 
 func putFile(t *testing.T, path string, content []byte) {
@@ -79,7 +78,7 @@ func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 		}
 		putFile(t, active, slices.Concat(sound, sound[len(sound)-8:]))
 		mendsIndex(t, depth+" the last entry twice", depth, dir)
-		for name, size := range map[string]int64{"0450.timeindex": 12, "1800.timeindex": 12, "0900.index": 3 << 30} {
+		for name, size := range map[string]int64{"0450.timeindex": 12, "1800.timeindex": 12, "0900.index": 3 << 30, "1800.index": 3 << 30} {
 			if err := os.Truncate(filepath.Join(dir, "0000000000000000"+name), size); err != nil {
 				t.Fatal(err)
 			}
@@ -102,10 +101,17 @@ func withoutMetadata(t *testing.T) string {
 func TestAdviceUsesTheIntervalOfTheIntactIndexes(t *testing.T) {
 	index := filepath.Join(withoutMetadata(t), "full-index-0", "00000000000000000008.index")
 	want, _ := os.ReadFile(index)
-	putFile(t, index, []byte("corrupt"))
-	command := mendsIndex(t, "no metadata", filepath.Dir(index))
-	if got, err := os.ReadFile(index); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("%s gives %x, the broker wrote %x (%v)", command, got, want, err)
+	for name, mend := range map[string]func(string){
+		"status": func(dir string) { mendsIndex(t, "no metadata", dir) },
+		"repair": func(dir string) {
+			mustDo(t, "kafsck repair "+dir+" --apply --keep-in "+filepath.Join(t.TempDir(), "kept"))
+		},
+	} {
+		putFile(t, index, []byte("corrupt"))
+		mend(filepath.Dir(index))
+		if got, err := os.ReadFile(index); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s gives %x, the broker wrote %x (%v)", name, got, want, err)
+		}
 	}
 }
 

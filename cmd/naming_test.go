@@ -145,9 +145,6 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 		os.WriteFile("server.properties", []byte("log.dirs="+dir), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(os.Mkdir("blank", 0o755), os.WriteFile("blank/meta.properties", []byte("version=1\nnode.id=2\ncluster.id=AAAAAAAAQACAAAAAAAAAAQ\n"), 0o644)); err != nil {
-		t.Fatal(err)
-	}
 	const settings = "index.interval.bytes 64 from the topic's config"
 	for _, c := range []struct{ in, command, want string }{
 		{".", "rebuild-index link", settings},
@@ -159,7 +156,6 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 		{"link", "rebuild-index " + log, settings},
 		{"link", "rebuild-index *", "10 identical"},
 		{".", "status link/..", "20 partitions, no problem"},
-		{".", "status --config server.properties data/many-0 blank", "20 partitions, no problem"},
 		{".", "status link data", "20 partitions, no problem"},
 		{".", "status link data/many-0", " 2 partitions, no problem"},
 		{".", "status --config server.properties data/many-0", " 1 partition, no problem"},

@@ -60,7 +60,7 @@ func (o *repairFlags) declare(f *flagSet) {
 	f.names(&o.AcceptLoss, "accept-loss", "give up the records of `PARTITION` that no given copy has; a name or a pattern")
 	f.names(&o.IgnoreLogStart, "ignore-log-start", "keep the records of `PARTITION` although its checkpointed log start is past them")
 	f.paths(&o.Prefer, "prefer", "where the copies of a partition differ, let the one in `DIR` win")
-	f.paths(&o.Fill, "fill", "fill the empty `LOGDIR` from the other replicas")
+	f.paths(&o.Fill, "fill", "fill the empty `LOGDIR` from the other replicas; with --config also a used one, in place of a lost disk")
 	transaction := certain(repair.ParseTransactionID)
 	listFlag(f, &o.Abort, "abort", "abort the transaction at `PARTITION:OFFSET`, whose marker is lost", "choice", atCommas, transaction)
 	listFlag(f, &o.Commit, "commit", "commit the transaction at `PARTITION:OFFSET`, whose marker is lost", "choice", atCommas, transaction)

@@ -26,6 +26,9 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 		return Settings{r.o.Version, r.o.Interval, store.FromFlag, r.o.MaxIndexSize, store.FromFlag, nil}
 	}
 	c := r.store.Config(p)
+	if r.o.Fit {
+		c = r.store.WriteConfig(p)
+	}
 	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"slices"
 
@@ -32,9 +33,11 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 	}
 	defer w.source.Close()
 	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{FSOptions: logdir.FSOptions{Reading: run.o.Reading}})
-	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, startup.Options{
-		Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart,
-	})
+	o := startup.Options{Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart}
+	if run.o.Fit {
+		o.MaxIndexSize = math.MaxInt32
+	}
+	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, o)
 	switch {
 	case err != nil:
 		return err

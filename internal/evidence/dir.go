@@ -38,7 +38,13 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	}
 	// After a reverted migration the metadata log remains, and nothing reads it.
 	if b := &d.Broker; b.Config == nil || !b.Config.UsesZooKeeper() {
-		if d.Cluster = s.Clusters.Of(d.Path, d.Meta); d.Cluster != nil && b.Mode == ZooKeeper {
+		d.Cluster = s.Clusters.Of(d.Path, d.Meta)
+		for _, o := range b.Dirs { // a new disk isn't registered yet
+			if d.Cluster == nil && b.Configured && o != listing && ofOneBroker(listing, o) {
+				d.Cluster = s.Clusters.Of(o.Path, new(o.Meta().Value))
+			}
+		}
+		if d.Cluster != nil && b.Mode == ZooKeeper {
 			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
 		}
 	}

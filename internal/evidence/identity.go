@@ -50,6 +50,9 @@ func (f *fit) nodeID() {
 	}
 }
 
+// Registered reports whether a broker has registered the directory as one of its log.dirs.
+func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
+
 // ownerOf returns the broker that has registered a directory id, or −1. Both may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {

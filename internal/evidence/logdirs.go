@@ -51,7 +51,7 @@ func (f *fit) twice() {
 // by. A copy of a disk shares partitions with it.
 func (f *fit) leftOut() {
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.names)
-	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Cluster != nil && f.Cluster.ownerOf(f.Listing.Meta().Value.DirectoryID) >= 0 {
+	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
 		return
 	}
 	configured := f.setup.brokerOf(f.Broker.Dirs[i])

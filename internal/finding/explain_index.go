@@ -30,7 +30,7 @@ var indexExplanations = []Explanation{
 	{
 		Code:     IndexSize,
 		Severity: Error,
-		Title:    "an .index ends in the middle of an entry",
+		Title:    "an .index has a wrong size",
 		Meaning:  "The file's length isn't a multiple of 8 bytes, so its last entry is incomplete. Or the file has 2 GiB or more, which a broker can't map.",
 		Cause:    "The file was truncated or copied incompletely.",
 		Broker:   brokerTrustsIndex + "The broker ignores the incomplete entry. " + brokerUnclean,

@@ -40,6 +40,7 @@ var startExplanations = []Explanation{
 		Next: []Step{
 			{Do: "mount the disk, and list it in log.dirs"},
 			{Do: "if the disk is lost, start all other brokers first, so that they lead its partitions"},
+			{Do: "or restore them onto another disk in log.dirs: kafsck repair with --config and --fill. They may need a second start to get a leader"},
 		},
 		Logged: []Message{
 			{"IOException", "Failed to create data directory"},

@@ -20,7 +20,7 @@ var timeIndexExplanations = []Explanation{
 	{
 		Code:     TimeIndexSize,
 		Severity: Error,
-		Title:    "a .timeindex ends in the middle of an entry",
+		Title:    "a .timeindex has a wrong size",
 		Meaning:  "The file's length isn't a multiple of 12 bytes, so its last entry is incomplete.",
 		Cause:    "The file was truncated or copied incompletely.",
 		Broker:   brokerTrustsTimes + "Brokers up to 2.2 rebuild it when they start. " + brokerUnclean,

@@ -53,10 +53,23 @@ func (fsys *FS) Distinct(paths []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
 		at, parent := fsys.identity(path), fsys.identity(Parent(path))
 		inGiven := parent != "" && parent != at && (given[parent] || given[fsys.identity(filepath.Dir(realPath(fsys.Actual(path))))])
-		again := at != "" && (seen[at] || inGiven && !fsys.isMount(path))
+		again := at != "" && (seen[at] || inGiven && !fsys.isMount(path) && !fsys.Foreign(path))
 		seen[at] = true
 		return again
 	})
+}
+
+// Foreign reports whether path is a directory with Kafka's files under a name that no
+// partition has. It is not read with the directory around it.
+func (fsys *FS) Foreign(path string) bool {
+	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.Actual(path)))); named {
+		return false
+	}
+	if _, named := ParsePartitionDir(baseName(path)); named {
+		return false
+	}
+	l, err := fsys.readDir(path)
+	return err == nil && kindOfDir(path, &l) != dirIsOther
 }
 
 // RepairJournal is the name of the journal in the directory of a repair.

@@ -14,6 +14,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
@@ -118,6 +119,9 @@ func (d *draft) remove(name string) error {
 func (d *draft) open(use func(*store.Store, *logdir.Partition) error) error {
 	c := &d.r.config
 	typed := store.Typed{IndexInterval: &c.IndexInterval.Value, MaxIndexSize: &c.MaxIndexSize.Value, Policy: c.Policy()}
+	if interval, ok := triage.Suggested(d.p.plan.store, d.r.listing); ok {
+		typed.IndexInterval = &interval
+	}
 	if d.p.cleanedTo() > 0 {
 		typed.Policy = evidence.PolicyCompact
 	}

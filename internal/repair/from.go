@@ -51,7 +51,7 @@ func (g *gathering) addFrom(ctx context.Context, path string) error {
 		}
 	}
 	if !used {
-		return fmt.Errorf("%s: has no partition with the name and topic id of one in the log dirs", path)
+		return fmt.Errorf("%s: has no partition with the name and topic id of one in the log dirs; those of a lost disk need --config and --fill", path)
 	}
 	return nil
 }

@@ -116,7 +116,12 @@ func (g *gathering) addLocal(seen *status.Replica) {
 // controller, and on a new disk the partitions of the one that it replaces.
 func (g *gathering) addAbsent(d *status.LogDir) {
 	metadata, broker, node := d.Says.Cluster, &d.Says.Broker, d.Says.Node()
-	if metadata == nil || !g.store.IsTarget(d.Says.Listing) || d.Says.Live || len(broker.Dirs) < len(cmp.Or(metadata.Brokers[node], new(cluster.Broker)).LogDirs) {
+	if metadata == nil || !g.store.IsTarget(d.Says.Listing) || d.Says.Live {
+		return
+	}
+	disks := slices.DeleteFunc(slices.Clone(broker.Dirs), g.isMetadataLogDir)
+	chosen := broker.Configured && g.fills(d.Path) // for the partitions of a disk that has left log.dirs
+	if !chosen && len(disks) < len(cmp.Or(metadata.Brokers[node], new(cluster.Broker)).LogDirs) {
 		return
 	}
 	add := func(topic string, number int32) {
@@ -130,7 +135,7 @@ func (g *gathering) addAbsent(d *status.LogDir) {
 	if broker.Role == evidence.RoleController && (len(broker.Dirs) == 1 || broker.Configured && logdir.Same(d.Path, broker.Config.MetadataLogDir)) {
 		add(logdir.MetadataTopic, 0)
 	}
-	if len(broker.Dirs) > 1 && !isEmpty(d.Says.Listing) {
+	if g.isMetadataLogDir(d.Says.Listing) || len(disks) > 1 && !isEmpty(d.Says.Listing) && !chosen {
 		return
 	}
 	for _, topic := range metadata.Topics {
@@ -140,6 +145,13 @@ func (g *gathering) addAbsent(d *status.LogDir) {
 			}
 		}
 	}
+}
+
+// isMetadataLogDir reports whether a directory is a metadata.log.dir outside of log.dirs.
+// A broker ignores the partitions there.
+func (plan *Plan) isMetadataLogDir(d *logdir.Dir) bool {
+	says := plan.store.DirEvidence(d)
+	return says.OnlyMetadata() && (says.Broker.Configured || len(says.Broker.Dirs) > 1 && !says.Registered() && !plan.fills(d.Path))
 }
 
 // addRemote adds the replicas in a digest to the partitions at hand.

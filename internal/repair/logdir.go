@@ -26,7 +26,7 @@ func (plan *Plan) planLogDir(d *status.LogDir) {
 		if f.Code == finding.OwnerMismatch || plan.stepAt(subject(d, f)) != nil || plan.decisionAt(subject(d, f), f.Code) != nil {
 			continue
 		}
-		if f.Code == finding.LogDirMissing && f.File == d.Path && plan.fills(d) {
+		if f.Code == finding.LogDirMissing && f.File == d.Path && plan.fillsFor(d) {
 			continue // the operator has decided
 		}
 		if step := plan.stepFor(d, f); step != nil {
@@ -42,6 +42,15 @@ func (plan *Plan) planLogDir(d *status.LogDir) {
 		}
 		plan.Decisions = append(plan.Decisions, decision)
 	}
+}
+
+// fillsFor reports whether the operator has said where the partitions go that a log dir
+// misses. The one with the metadata log reports those of a disk that has left log.dirs.
+func (plan *Plan) fillsFor(d *status.LogDir) bool {
+	b := &d.Says.Broker
+	return slices.ContainsFunc(b.Dirs, func(o *logdir.Dir) bool {
+		return plan.fills(o.Path) && !plan.isMetadataLogDir(o) && (o == d.Says.Listing || b.Configured && logdir.Same(d.Path, b.Config.MetadataLogDir))
+	})
 }
 
 // faultsOf returns the problems of a log dir itself, and the doubts about it.

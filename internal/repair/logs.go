@@ -196,7 +196,7 @@ func (p *partition) obstacle(changed []*replica) *Decision {
 				p.replicaOf(r.target.StaleSource).title(), offsetsText(r.target.Stale))})
 		case len(r.listing.Swapped()) > 0:
 			return p.refused(r, &refusal{CheckFailed, "the log cleaner was interrupted, and its .swap files would replace the repaired segments"})
-		case isEmpty(r.dir.Says.Listing) && !p.plan.fills(r.dir):
+		case isEmpty(r.dir.Says.Listing) && !p.plan.fills(r.dir.Path):
 			return p.plan.emptyLogDir(r)
 		}
 		mends = mends || r.target.Gains != nil || r.target.Dropped != nil || r.Damaged()

@@ -99,8 +99,8 @@ func (plan *Plan) mark(flag string, patterns []string, set func(*partition)) err
 }
 
 // fills reports whether the operator has said that a log dir is a new disk.
-func (plan *Plan) fills(d *status.LogDir) bool {
-	return slices.ContainsFunc(plan.options.Fill, func(dir string) bool { return logdir.Same(dir, d.Path) })
+func (plan *Plan) fills(path string) bool {
+	return slices.ContainsFunc(plan.options.Fill, func(dir string) bool { return logdir.Same(dir, path) })
 }
 
 func (plan *Plan) prefer(name string) error {

@@ -87,7 +87,7 @@ type replica struct {
 }
 
 func (plan *Plan) newReplica(listing *logdir.Partition, dir *status.LogDir) *replica {
-	r := &replica{handled: map[*finding.Finding]bool{}, dir: dir, listing: listing, config: plan.store.Config(listing)}
+	r := &replica{handled: map[*finding.Finding]bool{}, dir: dir, listing: listing, config: plan.store.WriteConfig(listing)}
 	r.Replica = &inventory.Replica{Topic: listing.Dir.Topic, Partition: listing.Dir.Partition, TopicID: listing.TopicID().Value, Path: listing.Path}
 	if r.Node, r.Backup = -1, dir == nil; r.Backup {
 		return r

@@ -1,6 +1,9 @@
 package repair
 
 import (
+	"path/filepath"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -8,8 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/inventory"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
-	"path/filepath"
-	"slices"
 )
 
 var indexKinds = []logdir.Kind{logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex}

@@ -24,7 +24,7 @@ func (p *partition) vanished() bool {
 // it makes the directories that a broker would.
 func (p *partition) planVanished() {
 	first := p.local()[0]
-	if !p.accepted && !p.plan.fills(first.dir) {
+	if !p.accepted && !p.plan.fills(first.dir.Path) {
 		d := &Decision{Kind: Vanished, Path: first.Path, Offsets: -1, brief: "mount its disk, or restore a backup",
 			Stake: fmt.Sprintf("%s is on no disk of %s: the start makes it again, empty", p.name, brokersText(p.assigned)),
 			next:  p.acceptLoss("if no disk or backup has the records, give them up")}

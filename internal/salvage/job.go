@@ -40,7 +40,7 @@ func (j *Job) configure(s *store.Store) (unread error) {
 		if p == nil {
 			continue
 		}
-		config := s.Config(p)
+		config := s.WriteConfig(p)
 		if !configured || j.config.Topic == nil && config.Topic != nil {
 			j.config, configured = config, true
 		}

@@ -105,10 +105,14 @@ func (w *writer) rolls(c *candidate) bool {
 }
 
 // baseFor returns the base offset of the segment that begins with a batch: that
-// of the source's segment if it fits, otherwise the first offset.
+// of the source's segment if it fits, otherwise the end of the log. A gap that
+// compaction left would pass for a loss between two segments.
 func (w *writer) baseFor(c *candidate) int64 {
 	if base, ok := w.sourceBase(c); ok {
 		return base
+	}
+	if w.start >= 0 && c.last-w.end <= math.MaxInt32 {
+		return w.end
 	}
 	return c.first
 }

@@ -176,9 +176,19 @@ func (s *Report) duplicate(r *Replica) {
 	if !r.Dir.Judged || r.Dir.Says.Live || r.Name.IsMetadata() || r.setAside() || r.Account.Fate != evidence.Stays {
 		return
 	}
-	at := place{r.Dir.Says.Broker.Dirs[0], r.Name.String(), r.Name.Marker}
+	broker := &r.Dir.Says.Broker
+	if broker.Configured && len(broker.Dirs) > 1 && r.Dir.Says.OnlyMetadata() {
+		s.Hold(Later, r.Path+" is in metadata.log.dir, where the broker looks for no partition")
+		return
+	}
+	at := place{broker.Dirs[0], r.Name.String(), r.Name.Marker}
 	other, twice := s.loaded[at]
 	if s.loaded[at] = r.Path; !twice {
+		for _, d := range broker.Dirs {
+			if ref, ok := d.Ref(r.Name.Topic, r.Name.Partition); ok && r.Name.Marker == logdir.NoMarker && d != r.Dir.Says.Listing && !s.store.IsTarget(d) {
+				s.Hold(No, r.Name.String()+" is also in "+ref.Path+": give all log dirs of the broker")
+			}
+		}
 		return
 	}
 	failure := startup.Duplicate(r.Partition, other)

@@ -106,6 +106,15 @@ func (s *Store) LoadConfig(p *logdir.Partition) TopicConfig {
 	return s.config(p, s.whileLoading(&s.Evidence(p).Broker))
 }
 
+// WriteConfig returns the settings for new files, which a start must accept too.
+func (s *Store) WriteConfig(p *logdir.Partition) TopicConfig {
+	c := s.Config(p)
+	if size := s.LoadConfig(p).MaxIndexSize; size.Value < c.MaxIndexSize.Value {
+		c.MaxIndexSize = size
+	}
+	return c
+}
+
 func (s *Store) config(p *logdir.Partition, loading *configs) TopicConfig {
 	var c TopicConfig
 	l := layers{{source: FromFlag, seen: true, values: s.options.Typed.values()}}

@@ -132,7 +132,7 @@ func TestLinkLeadsToThePartitionsSettings(t *testing.T) {
 func TestAStartKnowsOnlyTheBrokerSettingsInItsSnapshot(t *testing.T) {
 	path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "__consumer_offsets-0")
 	interval := func(value string) configs {
-		return configs{{Type: "broker"}: {"log.index.interval.bytes": value}}
+		return configs{{Type: "broker"}: {"log.index.interval.bytes": value, "log.index.size.max.bytes": value}}
 	}
 	for _, c := range []struct {
 		release  kafkaversion.Version
@@ -145,6 +145,9 @@ func TestAStartKnowsOnlyTheBrokerSettingsInItsSnapshot(t *testing.T) {
 		metadata.Configs, metadata.BrokerConfigs = interval("900"), c.snapshot
 		if start, later := s.Start(p).Interval, s.Config(p).IndexInterval.Value; start != c.want || later != 900 {
 			t.Errorf("%+v: %d at the start, then %d", c, start, later)
+		}
+		if size := s.WriteConfig(p).MaxIndexSize.Value; size != min(c.want, 900) {
+			t.Errorf("%+v: new indexes may have %d bytes", c, size)
 		}
 	}
 }

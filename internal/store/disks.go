@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -25,18 +26,24 @@ func (s *Store) target(path string, configured bool) (*logdir.Target, error) {
 	return t, err
 }
 
-// meansBroker reports whether the targets ask for the configured log dirs too. For
-// partitions, files and copies of these log dirs, the configuration only gives settings.
-func (s *Store) meansBroker(configured []string) bool {
-	copied := func(d *logdir.Dir) bool {
-		return !among(configured, d.Path) && slices.ContainsFunc(configured, func(path string) bool {
-			o := s.fs.Dir(path)
-			return o.Node() == d.Node() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool {
-				return ref.Dir.Marker == logdir.NoMarker && o.Has(ref.Dir.Topic, ref.Dir.Partition)
-			})
-		})
+// meansBroker reports whether the paths ask for all configured log dirs: one of them is a
+// disk of that broker. For partitions, files and copies, the configuration only gives
+// settings, or a repair of a copy would change the original.
+func (s *Store) meansBroker(paths, configured []string) bool {
+	if len(s.named) == 0 || slices.ContainsFunc(paths, func(path string) bool { return among(configured, path) }) {
+		return true
 	}
-	return len(s.targets) == 0 || len(s.failed) > 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil && !copied(t.Dir) })
+	// A disk that the configuration misses belongs to the same node, and shares no partition.
+	return slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
+		return t.Dir != nil && !slices.ContainsFunc(configured, func(path string) bool {
+			o := s.fs.Dir(path)
+			shared := func(ref logdir.PartitionRef) bool {
+				return ref.Dir.Marker == logdir.NoMarker && o.Has(ref.Dir.Topic, ref.Dir.Partition)
+			}
+			same := o.Node() >= 0 && o.Node() == t.Dir.Node() && evidence.ClusterID(o) == evidence.ClusterID(t.Dir)
+			return len(o.Partitions) > 0 && (!same || slices.ContainsFunc(t.Dir.Partitions, shared))
+		})
+	})
 }
 
 // addBlankDisks makes log dirs of the paths that could not be opened because nothing is

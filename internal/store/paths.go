@@ -71,7 +71,7 @@ func (s *Store) open(paths []string) error {
 	for _, path := range all {
 		s.add(path, among(configured, path))
 	}
-	if s.meansBroker(configured) {
+	if s.meansBroker(slices.Concat(s.named, all), configured) {
 		for _, dir := range configured {
 			if !among(all, dir) {
 				all = append(all, dir)
@@ -90,6 +90,10 @@ func (s *Store) open(paths []string) error {
 		s.respell()
 	}
 	if s.options.ConfigDirs {
+		// For a broker, a renamed partition is a part of the log dir around it.
+		s.targets = slices.DeleteFunc(slices.Clone(s.targets), func(t *logdir.Target) bool {
+			return t.Partition != nil && !t.Partition.HasName && t.LogDir() != nil && s.IsTarget(t.LogDir())
+		})
 		s.addBlankDisks()
 	}
 	return cmp.Or(s.choosesSomething(), s.readNamedMetadata())

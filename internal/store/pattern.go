@@ -54,7 +54,7 @@ func (s *Store) foldPatterns(paths []string) (folded []string) {
 	}
 	for _, path := range paths {
 		switch dir, name := logdir.Parent(path), filepath.Base(path); {
-		case whole[dir] && !packed.NamedArchive(name):
+		case whole[dir] && !packed.NamedArchive(name) && (s.options.ConfigDirs || !s.fs.Foreign(path)):
 			if !added[dir] {
 				added[dir], folded = true, append(folded, dir)
 			}

@@ -77,7 +77,7 @@ func (s *segment) makeIndexes() error {
 // slots, which a broker counts as entries.
 func (s *segment) read(f *file, use func(r *indexfile.OffsetReader, entries int) error) error {
 	if f.size > math.MaxInt32 {
-		return throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE")
+		return s.l.at(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, -1)
 	}
 	r, closeFile, err := s.l.open(f)
 	if err != nil {

@@ -53,7 +53,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.
 	special := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
 	}
-	switch _, guessed := suggested(s, p); {
+	switch _, guessed := Suggested(s, p); {
 	case len(paths) == 1 && guessed:
 		step.Reason += " (interval as in the intact ones)"
 	case len(paths) == 1:
@@ -85,7 +85,7 @@ func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 // intact indexes. A command that gets only the partition would not find them.
 func borrowed(s *store.Store, path string) (flags advice.Command) {
 	p, d := placeOf(s, path)
-	if interval, ok := suggested(s, p); ok {
+	if interval, ok := Suggested(s, p); ok {
 		return flags.Flag("--interval", text.Int(interval))
 	}
 	own, _ := s.Copy(d) // the check has reported its errors
@@ -97,14 +97,14 @@ func borrowed(s *store.Store, path string) (flags advice.Command) {
 			flags = flags.Flag(flag, text.Int(setting.Value))
 		}
 	}
-	config := s.Config(p)
+	config := s.WriteConfig(p)
 	add("--interval", config.IndexInterval)
 	add("--max-index-size", config.MaxIndexSize)
 	return flags
 }
 
-// suggested returns the interval of the intact indexes, if nothing says what the topic's is.
-func suggested(s *store.Store, p *logdir.Partition) (int64, bool) {
+// Suggested returns the interval of the intact indexes, if nothing says what the topic's is.
+func Suggested(s *store.Store, p *logdir.Partition) (int64, bool) {
 	if p == nil || p.Dir.IsMetadata() {
 		return 0, false
 	}
