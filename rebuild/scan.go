@@ -121,7 +121,9 @@ func (run *partitionRun) finish(s *scan) {
 	}
 	run.spare(plan, s)
 	run.suggest(plan)
-	plan.Settings = run.settings
+	if plan.Settings = run.settings; s.interval != run.settings.Interval {
+		plan.Settings.Fitted = s.interval
+	}
 	if s.fitted && slices.ContainsFunc(plan.Files, func(x Index) bool { return x.Damaged }) {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("indexed every %d bytes, but segment.index.bytes is too small for a broker to recover this segment: raise it after the start", s.interval))
 	}

@@ -19,17 +19,19 @@ type Settings struct {
 	// Suggested is the interval that intact indexes of the partition suggest,
 	// if Interval is only Kafka's default and doesn't fit them; else nil.
 	Suggested *int64
+	// Fitted is the interval that Options.Fit has used instead of Interval; else 0.
+	Fitted int64
 }
 
 func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	if r.store == nil {
-		return Settings{r.o.Version, r.o.Interval, store.FromFlag, r.o.MaxIndexSize, store.FromFlag, nil}
+		return Settings{r.o.Version, r.o.Interval, store.FromFlag, r.o.MaxIndexSize, store.FromFlag, nil, 0}
 	}
 	c := r.store.Config(p)
 	if r.o.Fit {
 		c = r.store.WriteConfig(p)
 	}
-	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil}
+	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil, 0}
 }
 
 // doubt returns why the metadata at hand may lack the settings of a topic, or "".

@@ -15,7 +15,7 @@ func (p *partitionCheck) quickIndexes() {
 		if segment.Log == nil || uncounted.screen(&segment) {
 			continue
 		}
-		x, err := CheckSegment(p.ctx, p.c.store, p.p, &segment)
+		x, err := CheckSegment(p.ctx, p.c.store, p.p, &segment, p.inner)
 		if err != nil {
 			return // interrupted
 		}

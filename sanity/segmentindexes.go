@@ -37,8 +37,8 @@ func CheckIndexes(ctx context.Context, p *logdir.Partition, segment *logdir.Segm
 }
 
 // CheckSegment is CheckIndexes for kafsck's own commands, with the settings of a store.
-func CheckSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment) (*Indexes, error) {
-	return checkSegment(ctx, s, p, segment, Options{})
+func CheckSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment, workers int) (*Indexes, error) {
+	return checkSegment(ctx, s, p, segment, Options{Workers: workers})
 }
 
 func checkSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segment *logdir.Segment, o Options) (*Indexes, error) {
@@ -54,7 +54,7 @@ func checkSegment(ctx context.Context, s *store.Store, p *logdir.Partition, segm
 // newIndexCheck returns a check for single segments of a partition.
 func newIndexCheck(ctx context.Context, s *store.Store, p *logdir.Partition, o Options) *partitionCheck {
 	check := newPartitionCheck(ctx, newChecker(s, o), p, environmentOf(p))
-	check.single, check.inner = true, s.Workers()
+	check.single, check.inner = true, o.Workers
 	return check
 }
 

@@ -16,7 +16,11 @@ func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 	report, err := b.findings(ctx, t)
 	forecast := report
 	if err == nil && t.Partition != nil { // recovery assumes another stop than status does
-		if report, err = b.options.Diagnose(ctx, b.store, status.Options{}); err != nil {
+		var o status.Options
+		if b.result.Findings.Errors > 0 {
+			o.Depth = status.Full
+		}
+		if report, err = b.options.Diagnose(ctx, b.store, o); err != nil {
 			return err
 		}
 		forecast, err = status.Read(ctx, b.store, status.Options{Depth: status.Quick, Forecast: true})

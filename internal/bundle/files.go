@@ -54,6 +54,9 @@ func (b *builder) list(t *logdir.Target) []item {
 		entries = append(entries, *t.File)
 	case t.Partition != nil:
 		partition(t.Partition)
+		if d := t.LogDir(); d != nil { // its status covers the log dir too
+			b.learn(d)
+		}
 	case t.Dir != nil:
 		entries = append(entries, t.Dir.Files()...)
 		b.learn(t.Dir)

@@ -62,7 +62,7 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		segment = segment.Only(e.File.Kind)
 	}
 	if j.view == nil || segment.Log == nil || segment.Log != j.log {
-		x, err := sanity.CheckSegment(r.ctx, r.store, p, &segment)
+		x, err := sanity.CheckSegment(r.ctx, r.store, p, &segment, r.Workers)
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func Reports(ctx context.Context, s *store.Store) iter.Seq2[*Report, error] {
 		visit(ctx, s, func(t *logdir.Target, v *logdir.View, segments []logdir.Segment) bool {
 			segments, err := indexed(t, segments)
 			for i := range segments {
-				x, err := sanity.CheckSegment(ctx, s, v.Partition, &segments[i])
+				x, err := sanity.CheckSegment(ctx, s, v.Partition, &segments[i], s.Workers())
 				if err != nil || !yieldReports(v, filesOf(&segments[i]), x, yield) {
 					return false
 				}

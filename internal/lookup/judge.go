@@ -35,7 +35,7 @@ func (l *lookup) judge() *sanity.Indexes {
 		listing = new(*listing)
 		listing.Segments = l.partition.Segments
 	}
-	x, err := sanity.CheckSegment(l.ctx, l.partition.store, listing, &segment)
+	x, err := sanity.CheckSegment(l.ctx, l.partition.store, listing, &segment, 1)
 	if err != nil {
 		return nil // the context has ended, which the next read reports
 	}

@@ -133,7 +133,7 @@ func Read(ctx context.Context, s *store.Store, o Options) (*Report, error) {
 	}
 	for _, p := range s.Unparsed() {
 		if !strings.Contains(p.Value, "${") { // else a config provider has the value
-			r.Hold(Later, fmt.Sprintf("the broker refuses %s=%s in %s", p.Key, p.Value, s.ConfigPath()))
+			r.Hold(Later, fmt.Sprintf("the broker refuses %s=%q in its configuration", p.Key, p.Value))
 		}
 	}
 	r.Decide()

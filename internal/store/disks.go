@@ -2,7 +2,9 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/evidence"
@@ -24,6 +26,40 @@ func (s *Store) target(path string, configured bool) (*logdir.Target, error) {
 		}
 	}
 	return t, err
+}
+
+// configuredDirs returns the log dirs of the configuration, if the run may open them.
+func (s *Store) configuredDirs() (dirs []string, err error) {
+	if s.properties == nil || !s.options.ConfigDirs && len(s.named) > 0 {
+		return nil, nil
+	}
+	for _, dir := range s.properties.Dirs() {
+		switch {
+		case filepath.IsAbs(dir):
+			dirs = append(dirs, dir)
+		case len(s.named) > 0:
+		case len(dir) > 1 && dir[1] == ':':
+			return nil, fmt.Errorf("%s: the log dir %q is on a drive of Windows: give its place here as a PATH", s.options.Config, dir)
+		default:
+			return nil, fmt.Errorf("%s: the log dir %q begins at the broker's working directory, which isn't known here: give it as a PATH", s.options.Config, dir)
+		}
+	}
+	return dirs, nil
+}
+
+// addConfigured opens the configured log dirs that aren't open yet. They replace their
+// partitions among the targets, which would pass for duplicates of themselves.
+func (s *Store) addConfigured(opened, configured []string) {
+	for _, dir := range configured {
+		if among(opened, dir) {
+			continue
+		}
+		opened = append(opened, dir)
+		s.targets = slices.DeleteFunc(s.targets, func(t *logdir.Target) bool {
+			return t.Partition != nil && t.LogDir() != nil && logdir.Same(t.LogDir().Path, dir)
+		})
+		s.add(dir, true)
+	}
 }
 
 // meansBroker reports whether the paths ask for all configured log dirs: one of them is a

@@ -43,17 +43,9 @@ func (s *Store) open(paths []string) error {
 	if err := s.readProperties(); err != nil {
 		return err
 	}
-	var configured []string
-	if s.properties != nil && (s.options.ConfigDirs || len(paths) == 0) {
-		for _, dir := range s.properties.Dirs() {
-			if filepath.IsAbs(dir) {
-				configured = append(configured, dir)
-			} else if len(s.named) == 0 && len(dir) > 1 && dir[1] == ':' {
-				return fmt.Errorf("%s: the log dir %q is on a drive of Windows: give its place here as a PATH", s.options.Config, dir)
-			} else if len(s.named) == 0 {
-				return fmt.Errorf("%s: the log dir %q begins at the broker's working directory, which isn't known here: give it as a PATH", s.options.Config, dir)
-			}
-		}
+	configured, err := s.configuredDirs()
+	if err != nil {
+		return err
 	}
 	var all []string
 	for _, path := range s.named {
@@ -72,16 +64,7 @@ func (s *Store) open(paths []string) error {
 		s.add(path, among(configured, path))
 	}
 	if s.meansBroker(slices.Concat(s.named, all), configured) {
-		for _, dir := range configured {
-			if !among(all, dir) {
-				all = append(all, dir)
-				// A partition must not pass for a duplicate of itself.
-				s.targets = slices.DeleteFunc(s.targets, func(t *logdir.Target) bool {
-					return t.Partition != nil && t.LogDir() != nil && logdir.Same(t.LogDir().Path, dir)
-				})
-				s.add(dir, true)
-			}
-		}
+		s.addConfigured(all, configured)
 	}
 	if !s.options.Repeats && len(s.targets) > 1 {
 		s.Dirs() // the first spelling of each counts, however many workers ask later

@@ -41,7 +41,7 @@ type Options struct {
 	BelowLogDirs bool
 
 	// Config is the path of a broker's server.properties. Its log dirs are opened if no
-	// path is given, and with ConfigDirs beside other log dirs too. ConfigDirs also takes
+	// path is given, and with ConfigDirs if one of them is given. ConfigDirs also takes
 	// disks that are empty or missing for log dirs.
 	Config     string
 	ConfigDirs bool

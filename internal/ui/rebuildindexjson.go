@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/hex"
 
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -70,7 +71,7 @@ type rebuildExceptionJSON struct {
 func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebuiltJSON {
 	s := &plan.Settings
 	o := rebuiltJSON{
-		Type: "rebuilt", File: x.File, Kind: rebuiltKind(x), Rule: "recover", Interval: s.Interval,
+		Type: "rebuilt", File: x.File, Kind: rebuiltKind(x), Rule: "recover", Interval: cmp.Or(s.Fitted, s.Interval),
 		Version: s.Version.String(), Entries: x.Entries, Bytes: x.Bytes, SHA256: x.SHA256,
 		Written: jsonvalue.OrNull(x.Written), Backup: jsonvalue.OrNull(x.Backup), Identical: x.Identical,
 		Log: plan.Log, LogBytes: plan.LogBytes, IndexedBytes: plan.LogBytes, Damaged: x.Damaged,
