@@ -46,6 +46,7 @@ var trials = []struct {
 	{"checkpoint", checkpointTrial, []string{"for log-start-offset-checkpoint: while the broker is stopped, correct"}},
 	{"checkpoints away", checkpointsAwayTrial, []string{"for recovery-point-, replication- and cleaner-offset-checkpoint"}},
 	{"fetched anew", refetchTrial, []string{"if another broker leads the partition", "if the disk is lost", "if the disk is new, format it"}},
+	{"lost disk", lostDiskTrial, []string{"or restore them onto another disk"}},
 	{"controller", controllerTrial, []string{"if a majority of the controllers runs without this node"}},
 	{"go on", goOnTrial, []string{"if there is no intact copy, let the consumers continue", "let the consumers continue after"}},
 	{"owner", ownerTrial, []string{"give the files to the broker's user"}},

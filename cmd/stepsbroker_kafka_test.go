@@ -363,3 +363,30 @@ func ownerTrial(t *testing.T, _ *oracle.Client, logDir string) {
 	}
 	same(t, "owner", uint32(owner), info.Sys().(*syscall.Stat_t).Uid)
 }
+
+// The partitions of a disk that has left log.dirs are served from the one that was filled.
+func lostDiskTrial(t *testing.T, k *oracle.Client, _ string) {
+	one, other, properties := twoDirs(t)
+	want, ok := stays(t, k, one, properties)
+	if !ok || want[0] == 0 {
+		t.Fatal(want, ok)
+	}
+	properties["log.dirs"] = one
+	config := filepath.Join(t.TempDir(), "server.properties")
+	if err := os.WriteFile(config, []byte("log.dirs="+one+"\nmetadata.log.dir="+properties["metadata.log.dir"]), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	works(t, "repair", "--config", config, "--from", other, "--fill", one, "--apply", "--keep-in", t.TempDir())
+	// A partition was moving between the two disks.
+	moving, _ := filepath.Glob(filepath.Join(one, "*-future"))
+	for _, future := range moving {
+		if said, _, _ := run(t, "status", "--config", config); !bytes.Contains(said, []byte("mv "+future)) {
+			t.Fatalf("%s", said)
+		}
+		move(t, future, filepath.Join(t.TempDir(), "away"))
+	}
+	k.BrokerCheck(one, oracle.BrokerOpts{Properties: properties, Topics: []string{"none"}}) // it tells the controller the new directories
+	if got, ok := stays(t, k, one, properties); !ok || got[0] != want[0] || got[1] != want[1] {
+		t.Errorf("%v (%v), before the loss %v", got, ok, want)
+	}
+}

@@ -124,24 +124,28 @@ func (g *gathering) addAbsent(d *status.LogDir) {
 	if !chosen && len(disks) < len(cmp.Or(metadata.Brokers[node], new(cluster.Broker)).LogDirs) {
 		return
 	}
-	add := func(topic string, number int32) {
+	// The unfinished target of a move doesn't replace a partition whose disk is lost.
+	add := func(topic string, number int32, diskLost bool) {
 		name := logdir.PartitionDir{Topic: topic, Partition: number, Canonical: true}
-		known := slices.ContainsFunc(g.named[name.String()], func(p *partition) bool { return p.where(func(r *replica) bool { return r.Node == node }) != nil })
+		known := slices.ContainsFunc(g.named[name.String()], func(p *partition) bool {
+			return p.where(func(r *replica) bool { return r.Node == node && (!diskLost || !r.future()) }) != nil
+		})
 		if !known && !broker.Has(topic, number) && g.store.Filter().Match(name) {
 			copies := d.Says.Copies(topic, statefile.ZeroUUID, number)
 			g.addLocal(&status.Replica{Path: filepath.Join(d.Path, name.String()), Dir: d, Name: name, Account: new(evidence.Account), Copies: copies})
 		}
 	}
 	if broker.Role == evidence.RoleController && (len(broker.Dirs) == 1 || broker.Configured && logdir.Same(d.Path, broker.Config.MetadataLogDir)) {
-		add(logdir.MetadataTopic, 0)
+		add(logdir.MetadataTopic, 0, false)
 	}
 	if g.isMetadataLogDir(d.Says.Listing) || len(disks) > 1 && !isEmpty(d.Says.Listing) && !chosen {
 		return
 	}
+	lost := d.Says.Elsewhere()
 	for _, topic := range metadata.Topics {
 		for number, p := range topic.Partitions {
 			if slices.Contains(p.Replicas, node) {
-				add(topic.Name, number)
+				add(topic.Name, number, slices.ContainsFunc(lost, func(id statefile.UUID) bool { return slices.Contains(p.Directories, id) }))
 			}
 		}
 	}

@@ -125,6 +125,7 @@ func (s *Report) addPartition(u *sanity.Surveyed) {
 		s.Tiered++
 	}
 	s.duplicate(r)
+	r.moveOntoItself()
 	s.expiry(r)
 	s.add(r)
 }
@@ -200,6 +201,19 @@ func (s *Report) duplicate(r *Replica) {
 		f.Message, f.Broker = failure.Message, "the broker does not start"
 		r.Findings = append(r.Findings, &f)
 	}
+}
+
+// moveOntoItself finds the target of a move in the log dir that has the partition too.
+// The start renames it onto the other one (LogManager.recoverAbandonedFutureLogs).
+func (r *Replica) moveOntoItself() {
+	says := r.Dir.Says
+	if r.Name.Marker != logdir.Future || says.Live || r.Account.Topic == nil || r.Account.Fate != evidence.Stays ||
+		!says.Registered() || !says.Listing.Has(r.Name.Topic, r.Name.Partition) {
+		return
+	}
+	f := finding.At(finding.PartitionDuplicate, r.Path)
+	f.Message, f.Broker = "it is moving to the log dir that already has "+r.Name.String(), "the broker stops with DirectoryNotEmptyException"
+	r.Findings = append(r.Findings, &f)
 }
 
 // setAside reports whether the broker loads the directory, but never serves it.
