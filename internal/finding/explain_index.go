@@ -5,7 +5,7 @@ package finding
 var (
 	stepIndexEntries = Step{"see the entries, and what each one points to", "kafsck index FILE"}
 	stepRebuildDry   = Step{"see what a rebuilt index would look like; this writes nothing", "kafsck rebuild-index DIR"}
-	stepRebuild      = Step{"while the broker is stopped, replace it; kafsck keeps the old file as a backup", "kafsck rebuild-index --in-place DIR"}
+	stepRebuild      = Step{"while the broker is stopped, replace it; kafsck keeps the old file as a backup", "kafsck rebuild-index --only-damaged --in-place DIR"}
 	stepLookup       = Step{"see whether a lookup fails because of it", "kafsck lookup DIR --offset OFFSET --verify"}
 )
 
@@ -119,7 +119,7 @@ var indexExplanations = []Explanation{
 		Broker:   "In the newest segment of a broker that is running or was killed, this is harmless. In an older segment, and in any segment after a clean stop, the broker takes the zeros for entries: lookups go wrong or scan from the segment's start, retention may see the year 1970 in a time index (KAFKA-10207), and the next append fails because the file looks full (KAFKA-19200).",
 		Legal:    "On a newest segment, if there is no .kafka_cleanshutdown or it is the metadata log's. The marker doesn't prove that the file was trimmed: the machine may have failed just after the broker wrote the marker. The next start trusts the file as it is.",
 		Rule:     "with --kafka-version, in an older segment or after a clean stop: warning before 2.0, which rebuilds it; error before 0.9",
-		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --in-place DIR"}},
+		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, rebuild the index of that segment", "kafsck rebuild-index --kinds offset --in-place DIR/BASE.log"}},
 		Logged:   []Message{{"", "Attempt to append to a full index"}},
 	},
 	{

@@ -81,7 +81,7 @@ var timeIndexExplanations = []Explanation{
 		Broker:   "In the newest segment of a broker that is running or was killed, this is harmless: the broker trims the file when it rolls the segment, or rebuilds it. In an older segment, and in any segment after a clean stop (if the machine failed just after it), the broker reads time 0 from the last slot, and retention deletes the segment too early (KAFKA-10207).",
 		Legal:    "On a newest segment, if there is no .kafka_cleanshutdown or it is the metadata log's. Kafka's own sanity check reports it as corrupt, but it isn't.",
 		Rule:     "error in an older segment or after a clean stop; then warning with --kafka-version before 2.3, which rebuilds it",
-		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --in-place DIR"}},
+		Next:     []Step{{Do: "do nothing if this is the newest segment and there is no .kafka_cleanshutdown"}, {"otherwise: while the broker is stopped, replace it", "kafsck rebuild-index --only-damaged --in-place DIR"}},
 		Logged: []Message{
 			{"BufferOverflowException", "BufferOverflowException … TimeIndex"},
 			{"", "Attempt to append to a full time index"},
@@ -105,6 +105,6 @@ var timeIndexExplanations = []Explanation{
 		Cause:    "The broker writes this entry when it rolls or closes a segment; since 2.6, only if it has the largest timestamp in memory. In the active segment and after an unclean stop, the entry is missing.",
 		Broker:   "After a start, it takes the last entry for the segment's largest timestamp. Retention by time uses it, and lookups of later times skip this segment.",
 		Legal:    "In the newest segment, and in older segments that were closed without this entry. It is a warning if a closed segment lacks earlier entries too. For status, that is an error if retention would delete the segment now.",
-		Next:     []Step{stepRebuildDry},
+		Next:     []Step{stepRebuildDry, stepRebuild},
 	},
 }
