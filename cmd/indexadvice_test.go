@@ -61,6 +61,15 @@ func putFile(t *testing.T, path string, content []byte) {
 	}
 }
 
+func contentOf(t *testing.T, path string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
 // Whatever a wrong index does to a start, the advice is to rebuild it.
 func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 	dir := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
@@ -98,19 +107,32 @@ func withoutMetadata(t *testing.T) string {
 	return dir
 }
 
+// Where a setting can't be seen, all advisers take the interval from the intact indexes.
 func TestAdviceUsesTheIntervalOfTheIntactIndexes(t *testing.T) {
-	index := filepath.Join(withoutMetadata(t), "full-index-0", "00000000000000000008.index")
-	want, _ := os.ReadFile(index)
-	for name, mend := range map[string]func(string){
-		"status": func(dir string) { mendsIndex(t, "no metadata", dir) },
-		"repair": func(dir string) {
-			mustDo(t, "kafsck repair "+dir+" --apply --keep-in "+filepath.Join(t.TempDir(), "kept"))
-		},
+	zooKeeper, kraft, config := withoutMetadata(t), fixture.Copy(t, "kafka-4.4.0/closed"), filepath.Join(t.TempDir(), "server.properties")
+	putFile(t, config, []byte("log.index.interval.bytes=2000\nlog.dirs="+zooKeeper))
+	segments, _ := filepath.Glob(kraft + "/many-0/0*") // for a topic without an interval of its own
+	for _, path := range segments {
+		putFile(t, filepath.Join(kraft, "eight-0", filepath.Base(path)), contentOf(t, path))
+	}
+	mustDo(t, "kafsck rebuild-index --in-place --interval 1024 "+kraft+"/eight-0")
+	for what, c := range map[string]struct{ index, flags string }{
+		"the topic's, in ZooKeeper":         {zooKeeper + "/full-index-0/00000000000000000008.index", ""},
+		"the topic's, beside the broker's":  {zooKeeper + "/full-index-0/00000000000000000008.index", " --config " + config},
+		"the broker's, in a file not given": {kraft + "/eight-0/00000000000000000450.index", ""},
 	} {
-		putFile(t, index, []byte("corrupt"))
-		mend(filepath.Dir(index))
-		if got, err := os.ReadFile(index); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%s gives %x, the broker wrote %x (%v)", name, got, want, err)
+		want := contentOf(t, c.index)
+		args := filepath.Dir(c.index) + c.flags
+		for _, adviser := range []string{"status", "sanity-check", "rebuild-index", "repair"} {
+			putFile(t, c.index, []byte("corrupt"))
+			if adviser == "repair" {
+				mustDo(t, "kafsck repair "+args+" --apply --keep-in "+filepath.Join(t.TempDir(), "kept"))
+			} else {
+				mustDo(t, nextCommand(t, strings.Fields(adviser+" "+args)...))
+			}
+			if got := contentOf(t, c.index); !bytes.Equal(got, want) {
+				t.Errorf("%s: %s gives %x, want %x", what, adviser, got, want)
+			}
 		}
 	}
 }

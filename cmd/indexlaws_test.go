@@ -54,11 +54,7 @@ func indexesIn(t *testing.T, dir string) map[string][]byte {
 	paths, _ := filepath.Glob(filepath.Join(dir, "[a-z]*", "*index"))
 	indexes := map[string][]byte{}
 	for _, path := range paths {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(data) > 0 {
+		if data := contentOf(t, path); len(data) > 0 {
 			indexes[path] = data
 		}
 	}
@@ -102,8 +98,9 @@ func faultsIn(t *testing.T, dir string) map[string][]finding.Code {
 	return faults
 }
 
-// screenOf returns the text of a command, which must fit 24 rows of 100 columns.
-func screenOf(t *testing.T, args ...string) string {
+// nextCommand returns the command that a run recommends, or "". Its text must fit 24 rows
+// of 100 columns.
+func nextCommand(t *testing.T, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	Run(t.Context(), args, Streams{Out: &out, Err: &out})
@@ -114,28 +111,27 @@ func screenOf(t *testing.T, args ...string) string {
 	if rows > 24 {
 		t.Errorf("%v needs %d rows:\n%s", args, rows, &out)
 	}
-	return out.String()
+	if _, command, ok := strings.Cut(out.String(), "\nnext: kafsck "); ok {
+		return "kafsck " + command
+	}
+	return ""
 }
 
 // adviceOn returns the command that changes files among those that an adviser prints, or "".
 func adviceOn(t *testing.T, adviser, partition string, codes []finding.Code) string {
 	t.Helper()
-	if adviser == "explain" {
-		if codes == nil {
-			return ""
-		}
-		about, _ := finding.Explain(codes[0])
-		i := slices.IndexFunc(about.Next, func(s finding.Step) bool { return strings.Contains(s.Command, "--in-place") })
-		if i < 0 {
-			return ""
-		}
-		return strings.ReplaceAll(about.Next[i].Command, "DIR", partition)
+	if adviser != "explain" {
+		return nextCommand(t, adviser, partition)
 	}
-	_, command, _ := strings.Cut(screenOf(t, adviser, partition), "\nnext: kafsck ")
-	if command == "" {
-		return ""
+	for _, code := range codes[:min(1, len(codes))] {
+		about, _ := finding.Explain(code)
+		for _, step := range about.Next {
+			if strings.Contains(step.Command, "--in-place") {
+				return strings.ReplaceAll(step.Command, "DIR", partition)
+			}
+		}
 	}
-	return "kafsck " + command
+	return ""
 }
 
 // Whoever advises on a faulty index: no other file is blamed, and one command replaces

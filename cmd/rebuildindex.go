@@ -79,7 +79,7 @@ consumers; without any snapshot, the broker forgets open transactions.`,
 				o.Rule = rebuild.Append
 			}
 			o.Snapshots, o.Prefix, o.SkipOldHashes = slices.Contains(kinds, "snapshot"), damaged == "prefix", r.format != ui.JSON
-			o.Fit = o.OnlyDamaged
+			o.Fit, o.Config = o.OnlyDamaged, r.Config
 			all = all || o.OnlyDamaged || r.Filter.ChoosesPartitions()
 			repeated, typed = r.typedExcept("only-damaged", "out-dir"), r.paths
 			return nil

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
-	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -17,7 +16,7 @@ type Settings struct {
 	MaxIndexSize       int // segment.index.bytes
 	MaxIndexSizeSource Source
 	// Suggested is the interval that intact indexes of the partition suggest,
-	// if Interval is only Kafka's default and doesn't fit them; else nil.
+	// if Interval is only a guess and doesn't fit them; else nil.
 	Suggested *int64
 	// Fitted is the interval that Options.Fit has used instead of Interval; else 0.
 	Fitted int64
@@ -37,6 +36,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 // doubt returns why the metadata at hand may lack the settings of a topic, or "".
 func (run *partitionRun) doubt() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
+	case run.settings.IntervalSource == store.FromTopic:
 	case c != nil && !c.Whole:
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
@@ -45,19 +45,19 @@ func (run *partitionRun) doubt() string {
 	return ""
 }
 
-// suggest looks for another interval than the default, once an index has other
-// entries than the default gives.
+// suggest looks for a better interval, once an index has other entries than a
+// guessed one gives.
 func (run *partitionRun) suggest(plan *Plan) {
 	differs := func(x Index) bool {
 		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset
 	}
-	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource != store.FromDefault || !slices.ContainsFunc(plan.Files, differs) {
+	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
 	if run.sampled = true; run.doubt() != "" {
 		plan.Notes = append(plan.Notes, run.doubt())
 	}
-	if interval, ok := indexcheck.OtherInterval(run.partition, run.settings.Interval); ok {
+	if interval, ok := run.store.SuggestedInterval(run.partition); ok {
 		run.settings.Suggested = &interval
 	}
 }

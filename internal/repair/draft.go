@@ -14,7 +14,6 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/finding/triage"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/repair/inventory"
@@ -119,7 +118,7 @@ func (d *draft) remove(name string) error {
 func (d *draft) open(use func(*store.Store, *logdir.Partition) error) error {
 	c := &d.r.config
 	typed := store.Typed{IndexInterval: &c.IndexInterval.Value, MaxIndexSize: &c.MaxIndexSize.Value, Policy: c.Policy()}
-	if interval, ok := triage.Suggested(d.p.plan.store, d.r.listing); ok {
+	if interval, ok := d.p.plan.store.SuggestedInterval(d.r.listing); ok {
 		typed.IndexInterval = &interval
 	}
 	if d.p.cleanedTo() > 0 {

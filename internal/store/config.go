@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/evidence"
+	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -113,6 +114,19 @@ func (s *Store) WriteConfig(p *logdir.Partition) TopicConfig {
 		c.MaxIndexSize = size
 	}
 	return c
+}
+
+// SuggestedInterval returns the interval of the partition's intact indexes, if that of
+// Config is only a guess and doesn't fit them.
+func (s *Store) SuggestedInterval(p *logdir.Partition) (int64, bool) {
+	if p == nil || p.Dir.IsMetadata() {
+		return 0, false
+	}
+	c := s.Config(p)
+	if c.IndexInterval.Known || c.Topic != nil && c.IndexInterval.Source != FromDefault {
+		return 0, false
+	}
+	return indexcheck.OtherInterval(p, c.IndexInterval.Value)
 }
 
 func (s *Store) config(p *logdir.Partition, loading *configs) TopicConfig {

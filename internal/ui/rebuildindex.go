@@ -74,7 +74,11 @@ func (v *rebuildView) plan(plan *rebuild.Plan) {
 	v.segments++
 	if v.settings = plan.Settings; v.settings.Suggested != nil && !v.suggested && v.Format == Text {
 		v.head()
-		v.Wrap("  ", "  ", fmt.Sprintf("the intact indexes suggest another interval: add --interval %d, or --config FILE", *v.settings.Suggested))
+		hint := "the intact indexes suggest another interval: add --interval " + text.Int(*v.settings.Suggested)
+		if v.options.Config == "" {
+			hint += ", or --config FILE"
+		}
+		v.Wrap("  ", "  ", hint)
 		v.suggested = true
 	}
 	for i := range plan.Files {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -53,7 +52,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.
 	special := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
 	}
-	switch _, guessed := Suggested(s, p); {
+	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
 		step.Reason += " (interval as in the intact ones)"
 	case len(paths) == 1:
@@ -85,7 +84,7 @@ func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 // intact indexes. A command that gets only the partition would not find them.
 func borrowed(s *store.Store, path string) (flags advice.Command) {
 	p, d := placeOf(s, path)
-	if interval, ok := Suggested(s, p); ok {
+	if interval, ok := s.SuggestedInterval(p); ok {
 		return flags.Flag("--interval", text.Int(interval))
 	}
 	own, _ := s.Copy(d) // the check has reported its errors
@@ -101,17 +100,6 @@ func borrowed(s *store.Store, path string) (flags advice.Command) {
 	add("--interval", config.IndexInterval)
 	add("--max-index-size", config.MaxIndexSize)
 	return flags
-}
-
-// Suggested returns the interval of the intact indexes, if nothing says what the topic's is.
-func Suggested(s *store.Store, p *logdir.Partition) (int64, bool) {
-	if p == nil || p.Dir.IsMetadata() {
-		return 0, false
-	}
-	if c := s.Config(p); c.Topic != nil || c.IndexInterval.Source != store.FromDefault {
-		return 0, false
-	}
-	return indexcheck.OtherInterval(p, store.DefaultIndexInterval)
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.
