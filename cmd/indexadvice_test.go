@@ -184,3 +184,24 @@ func TestConfigOfTheOriginalOnlyGivesSettingsToACopy(t *testing.T) {
 		}
 	}
 }
+
+// What a crash leaves at the end of the newest log doesn't stop the rebuild of its index.
+func TestAnIndexIsRebuiltBesideTheTailOfACrash(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	partition := filepath.Join(dir, "many-0")
+	log, index := filepath.Join(partition, "00000000000000001800.log"), filepath.Join(partition, "00000000000000001800.index")
+	whole, want := contentOf(t, log), contentOf(t, index)
+	if err := os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")); err != nil {
+		t.Fatal(err)
+	}
+	for what, tail := range map[string][]byte{"zeros": make([]byte, 5000), "a part of a batch": whole[:100]} {
+		putFile(t, log, slices.Concat(whole, tail))
+		for _, adviser := range []string{"sanity-check", "rebuild-index --only-damaged"} {
+			putFile(t, index, []byte("corrupt"))
+			mustDo(t, nextCommand(t, append(strings.Fields(adviser), partition)...)+" --verify")
+			if got := contentOf(t, index); !bytes.Equal(got, want) {
+				t.Errorf("%s: %s gives %x, want %x", what, adviser, got, want)
+			}
+		}
+	}
+}

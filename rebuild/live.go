@@ -9,24 +9,24 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// isInUse reports whether the log of a dry run ends at a position where the
-// running broker is writing, or has preallocated bytes.
-func (run *partitionRun) isInUse(s *scan, position int64) bool {
-	if !run.live {
-		return false
+// excuse marks an early end of a log that is no damage: a running broker is
+// writing there, or a crash has left a tail that the next start cuts off.
+func (run *partitionRun) excuse(s *scan, d *Damage) {
+	crashed := run.o.OnlyDamaged && run.partition.Next(s.segment.BaseOffset) < 0 && !run.partition.LogDir().Clean()
+	if !run.live && !crashed {
+		return
 	}
-	o := recordbatch.Options{File: s.segment.Log.Path, From: position, Base: s.segment.BaseOffset}
+	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
 	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
-		if err == nil {
-			return true // written since
+		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
+			f := finding.FromCorrupt(damage)
+			d.InUse = run.live && run.partition.Excuse(&f)
+			d.Tail = !run.live && f.Code.IsTail()
+		} else {
+			d.InUse = run.live && err == nil // written since
 		}
-		damage, ok := errors.AsType[*recordbatch.CorruptError](err)
-		if !ok {
-			return false
-		}
-		return run.partition.Excuse(new(finding.FromCorrupt(damage)))
+		return
 	}
-	return false
 }
 
 // goesOn handles a log that changed while it was read. In a dry run with a

@@ -52,6 +52,10 @@ type Damage struct {
 	// the bytes. This is no reason to refuse the segment. It occurs only in a
 	// dry run.
 	InUse bool
+	// Tail means that a crash has left an incomplete batch or zeros at the end of
+	// the newest segment. This is no reason to refuse it. It occurs only with
+	// Options.OnlyDamaged.
+	Tail bool
 }
 
 // String describes the damage.

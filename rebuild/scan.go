@@ -159,9 +159,9 @@ func (run *partitionRun) plan(plan *Plan, s *scan) error {
 	result = s.result
 	if result.Failure != nil || result.Truncated() > 0 {
 		plan.Damage = damageOf(result)
-		plan.Damage.InUse = run.isInUse(s, result.ValidBytes)
+		run.excuse(s, plan.Damage)
 		run.damagedFrom, run.before = s.segment.BaseOffset, nil
-		if !run.o.Prefix && !plan.Damage.InUse {
+		if !run.o.Prefix && !plan.Damage.InUse && !plan.Damage.Tail {
 			return fmt.Errorf("%s: %w: %v", plan.Log, ErrDamaged, plan.Damage)
 		}
 	}

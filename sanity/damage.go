@@ -26,7 +26,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	// any magic above 1 before there was v2.
 	keeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.c.reads.before(0, 11)
 	switch {
-	case f.Code == finding.LogTornTail || f.Code == finding.LogZeroTail:
+	case f.Code.IsTail():
 		s.tail(&f)
 	case s.next < 0 && p.env.live && p.p.Excuse(&f):
 		// The zeros were preallocated, and the broker was writing over them.

@@ -233,7 +233,7 @@ func (p *partitionCheck) consequences() {
 		switch {
 		case batches > 0:
 			c.finding.Broker = fmt.Sprintf("recovery truncates the log here: %d batches, %d records after it are lost; until then, consumers stop here", batches, records)
-		case c.finding.Code == finding.LogTornTail || c.finding.Code == finding.LogZeroTail:
+		case c.finding.Code.IsTail():
 			c.finding.Broker = "recovery truncates the log here; no intact batch follows"
 		default:
 			c.finding.Broker = "recovery truncates the log here; no intact batch follows; until then, consumers stop here"

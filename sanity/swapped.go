@@ -27,7 +27,7 @@ func (p *partitionCheck) swapped() {
 			if f.Severity == finding.Info {
 				continue
 			}
-			if f.Severity == finding.Warning && (f.Code == finding.LogTornTail || f.Code == finding.LogZeroTail) && newest > q.last {
+			if f.Severity == finding.Warning && f.Code.IsTail() && newest > q.last {
 				f.Severity = finding.Error // it won't be the newest
 			}
 			if f.Broker != "" && !f.Code.Unchecked() {

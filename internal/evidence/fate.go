@@ -115,7 +115,7 @@ func (d *Dir) knowsTopics() bool {
 		// The only controller truncates a damaged end, and goes on with what is before it.
 		only := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
 		return only && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset && filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() &&
-			slices.Contains([]finding.Code{finding.LogTornTail, finding.LogZeroTail}, c.Damage[0].Code)
+			c.Damage[0].Code.IsTail()
 	}
 	own := c.NodeID != nil && *c.NodeID == d.Node()
 	return !own || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil

@@ -46,5 +46,9 @@ func (c Code) Severity() Severity {
 // the run then ends with exit code 1, not 3.
 func (c Code) Unchecked() bool { return entries[c].area == AreaUnchecked }
 
+// IsTail reports whether the code is for what a crash leaves at the end of a log: an
+// incomplete batch, or zeros.
+func (c Code) IsTail() bool { return c == LogTornTail || c == LogZeroTail }
+
 // Area returns the subject of the code. The next steps depend on it.
 func (c Code) Area() Area { return entries[c].area }

@@ -53,20 +53,18 @@ func (w *watcher) judge(f *finding.Finding) {
 		return
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
-	if name.Kind != KindLog || name.Suffix != NoSuffix || !name.HasOffset || dir == w.free && !isTail(f.Code) {
+	if name.Kind != KindLog || name.Suffix != NoSuffix || !name.HasOffset || dir == w.free && !f.Code.IsTail() {
 		return
 	}
 	switch {
 	case w.fs.Packed(f.File) || !w.fs.running(Parent(dir)):
 		w.free = dir
-	case isTail(f.Code) && w.isNewest(f.File):
+	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity, f.Broker = finding.Info, MidWrite
 	default:
 		w.passed(f)
 	}
 }
-
-func isTail(c finding.Code) bool { return c == finding.LogTornTail || c == finding.LogZeroTail }
 
 // isNewest reports whether a log belongs to the newest segment of its directory.
 func (w *watcher) isNewest(log string) bool {
@@ -99,7 +97,7 @@ func (w *watcher) isSound(f *finding.Finding) bool {
 	if err != nil {
 		// The log no longer exists. A torn tail in it was harmless: brokers trim a
 		// segment when they roll.
-		return errors.Is(err, fs.ErrNotExist) && isTail(f.Code)
+		return errors.Is(err, fs.ErrNotExist) && f.Code.IsTail()
 	}
 	defer func() { _ = r.Close() }()
 	if size <= f.Position {
@@ -126,7 +124,7 @@ func (w *watcher) isSoundBetween(r Opened, size, from int64, f *finding.Finding)
 	for batch, err := range recordbatch.NewScanner(r, size, recordbatch.Options{File: f.File, From: from}).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			found := finding.FromCorrupt(damage)
-			return isTail(found.Code) && found.Position > f.Position && w.isNewest(f.File)
+			return found.Code.IsTail() && found.Position > f.Position && w.isNewest(f.File)
 		}
 		if err != nil {
 			return false

@@ -168,8 +168,7 @@ func (s *survey) read(ctx context.Context, log *segmentLog) error {
 		s.missing = append(s.missing, inventory.Span{First: segment.End, Last: log.next - 1})
 		closed := s.listing.LogDir().Clean() && s.checkpointed(logdir.KindRecoveryPoints) == segment.End
 		s.TailDamaged = log.next < 0 && !closed && !last.Healed && s.foundIn(log.Path, func(f *finding.Finding) bool {
-			return f.Position >= position && f.Severity == finding.Error &&
-				f.Code != finding.LogTornTail && f.Code != finding.LogZeroTail && f.Code != finding.RecordsMissing
+			return f.Position >= position && f.Severity == finding.Error && !f.Code.IsTail() && f.Code != finding.RecordsMissing
 		})
 	}
 	// A .txnindex may be the only trace of a marker in a gap: restore that before the

@@ -121,14 +121,10 @@ func (r *Replica) firstLoss() *startup.Decision {
 	if i < 0 {
 		return nil
 	}
-	if lost := &r.Plan.Lost; lost.IntactRecords == 0 && (lost.Records == 0 || isTail(startup.Code(r.Plan.Decisions[i].Reason))) {
+	if lost := &r.Plan.Lost; lost.IntactRecords == 0 && (lost.Records == 0 || startup.Code(r.Plan.Decisions[i].Reason).IsTail()) {
 		return nil
 	}
 	return &r.Plan.Decisions[i]
-}
-
-func isTail(code finding.Code) bool {
-	return code == finding.LogTornTail || code == finding.LogZeroTail
 }
 
 // found returns the problem for a finding, with its effect on the start.

@@ -176,6 +176,8 @@ func (v *rebuildView) outcome(plan *rebuild.Plan) {
 		}
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated it: the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
+	case d != nil && d.Tail:
+		v.Note("note: %s: the last %s are no complete batch, as after a crash: they are not indexed", plan.Log, text.Count(d.Left, "byte"))
 	case d != nil:
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
