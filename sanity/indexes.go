@@ -180,10 +180,10 @@ func (x *indexes) lastTime(s *segmentCheck) {
 	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(s.log.maxTimestamp).UTC().Format(time.RFC3339)
 	f.Broker = "until the broker rolls the segment or rebuilds the index, retention and lookups by time take the segment for older than it is"
 	closed := s.next >= 0 || !s.partition.growing() && x.times.Last() >= 0
-	if closed && x.times.Overdue() && !s.partition.env.live {
+	if closed && !s.partition.env.live {
 		f.Severity = finding.Warning // it was cut
 		if last := x.times.Last(); last >= 0 {
-			f.Detail.EntryTimestamp = &last
+			f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(s.log.maxTimestamp)
 		}
 	}
 	s.partition.report.add(f)

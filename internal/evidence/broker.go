@@ -184,7 +184,7 @@ func (c *Cluster) voterIDs() (ids []int32) {
 func (d *Dir) OnlyMetadata() bool {
 	b := &d.Broker
 	if b.Configured && b.Mode == KRaft {
-		return slices.Equal(b.Config.Roles(), []string{"controller"}) || !slices.ContainsFunc(b.Config.LogDirs, func(path string) bool { return isAt(d.Listing, path) })
+		return b.Config.OnlyController() || !slices.ContainsFunc(b.Config.LogDirs, func(path string) bool { return isAt(d.Listing, path) })
 	}
 	return len(d.Listing.Partitions) == 1 && d.Listing.Has(logdir.MetadataTopic, 0) && !used(d.Listing) && d.Cluster != nil && len(d.Cluster.Brokers) > 0
 }

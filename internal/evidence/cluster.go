@@ -23,6 +23,7 @@ type Cluster struct {
 	Damage []finding.Finding
 
 	names map[string]*cluster.Topic
+	short bool // other files of the copy prove later records
 }
 
 // Clusters are the available copies of metadata logs: those of several nodes,
@@ -90,11 +91,18 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
+	a := &account{Account: &Account{End: c.LastOffset + 1, Epochs: p.SoundEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
+	a.missing()
+	c.short = len(a.Missing) > 0
 	for _, t := range c.Topics {
 		c.names[t.Name] = t
 	}
 	return c, err
 }
+
+// Current reports whether the copy has no damage, and no other file shows that it was
+// longer. Otherwise it may lack the last change of a setting.
+func (c *Cluster) Current() bool { return c.Whole && !c.short }
 
 // Topic returns the topic with the id or, if the id is zero, with the name. It
 // returns nil if the cluster has no such topic.

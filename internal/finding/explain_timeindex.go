@@ -104,7 +104,7 @@ var timeIndexExplanations = []Explanation{
 		Meaning:  "The log has a larger timestamp than the last entry.",
 		Cause:    "The broker writes this entry when it rolls or closes a segment; since 2.6, only if it has the largest timestamp in memory. In the active segment and after an unclean stop, the entry is missing.",
 		Broker:   "After a start, it takes the last entry for the segment's largest timestamp. Retention by time uses it, and lookups of later times skip this segment.",
-		Legal:    "In the newest segment, and in older segments that were closed without this entry. It is a warning if a closed segment lacks earlier entries too. For status, that is an error if retention would delete the segment now.",
+		Legal:    "In the newest segment of a broker that is running or was killed. In a closed segment it is a warning. For status, that is an error if retention would delete the segment now, before its time.",
 		Next:     []Step{stepRebuildDry, stepRebuild},
 	},
 }

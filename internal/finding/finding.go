@@ -45,6 +45,7 @@ type Detail struct {
 	LastSlot        int64   `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
 	Line            int     `json:"line,omitempty"`            // of a text file, from 1
 	LogStart        *int64  `json:"logStart,omitempty"`        // offset at which a metadata log begins
+	LogTimestamp    *int64  `json:"logTimestamp,omitempty"`    // the largest one of a segment
 	LostBatches     *int64  `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
 	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
 	Partition       *int32  `json:"partition,omitempty"`       // number, with Topic

@@ -2,6 +2,7 @@ package indexcheck
 
 import (
 	"io"
+	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -25,7 +26,7 @@ type Screen struct {
 	Times   *indexfile.TimeReader
 	Txns    *indexfile.TxnReader
 
-	largest int64 // timestamp of the batches that .index entries were held against
+	largest int64 // timestamp of the batches that were looked at
 }
 
 // screenReach is how many bytes of the log the screen walks to find the batch
@@ -71,11 +72,23 @@ func (s *Screen) offsetFits(e indexfile.OffsetEntry) bool {
 	})
 }
 
-// timesCut reports whether the .timeindex ends before the .index. A broker adds entries
-// to both together.
+// timesCut reports whether the .timeindex ends too early. A broker adds entries to it and
+// to the .index together, and a last one when it closes the segment.
 func (s *Screen) timesCut() bool {
 	last, err := s.Times.Entry(s.Times.Slots() - 1)
-	return err == nil && last.Timestamp > 0 && last.Timestamp < s.largest
+	if err != nil || last.Timestamp <= 0 {
+		return false
+	}
+	if s.Next >= 0 || !s.Growing {
+		from := s.positionBefore(math.MaxInt64)
+		for b, err := range recordbatch.Headers(s.Log, s.LogSize, from) {
+			if err != nil || b.Position-from > screenReach {
+				break
+			}
+			s.largest = max(s.largest, b.MaxTimestamp)
+		}
+	}
+	return last.Timestamp < s.largest
 }
 
 func (s *Screen) timeFits(e indexfile.TimeEntry) bool {

@@ -126,16 +126,16 @@ func (x *Times) End(end *End) []finding.Finding {
 			x.states[i] = notRising
 		}
 	}
-	x.forgiveTail(end, x.Overdue())
+	x.forgiveTail(end, x.overdue())
 	all := x.report(end, x.describe)
 	x.consequences(all, x.astray, x.tell)
 	x.zeroTail(all)
 	return all
 }
 
-// Overdue reports, after End, whether more than a closing entry is missing. A broker adds
+// overdue reports whether more than a closing entry is missing. A broker adds
 // entries of both kinds together.
-func (x *Times) Overdue() bool { return x.due >= 0 && Due(x.end-x.due, x.whole.Interval, x.batch) }
+func (x *Times) overdue() bool { return x.due >= 0 && Due(x.end-x.due, x.whole.Interval, x.batch) }
 
 // Last returns the timestamp of the last right entry, −1 if there is none.
 func (x *Times) Last() int64 {

@@ -38,6 +38,11 @@ func (s *ServerProperties) Dirs() []string {
 // Roles returns process.roles; there are none with ZooKeeper.
 func (s *ServerProperties) Roles() []string { return s.list("process.roles") }
 
+// OnlyController reports whether the node is a controller and no broker.
+func (s *ServerProperties) OnlyController() bool {
+	return slices.Equal(s.Roles(), []string{"controller"})
+}
+
 // UsesZooKeeper reports whether the broker gets its metadata from ZooKeeper.
 func (s *ServerProperties) UsesZooKeeper() bool {
 	return s.Settings["process.roles"] == "" && s.Settings["zookeeper.connect"] != ""

@@ -2,10 +2,12 @@ package status
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -41,13 +43,14 @@ func (s *Report) expiry(r *Replica) {
 	r.Expires = &f
 }
 
-// misdated makes an error of a cut .timeindex by which the segment is already too old.
+// misdated makes an error of a cut .timeindex by which a segment is too old before its time.
 func (s *Report) misdated(p *Problem) {
 	if p.Code != finding.TimeIndexLastEntryMissing || p.Harmless {
 		return
 	}
-	c := s.store.Config(p.Replica.Partition)
-	if c.Cleanup.Value.Delete && (retention.Limits{Ms: c.RetentionMs.Value}).Expired(*p.Finding.Detail.EntryTimestamp, s.options.Now) {
+	c, detail := s.store.Config(p.Replica.Partition), &p.Finding.Detail
+	limits := retention.Limits{Ms: c.RetentionMs.Value}
+	if c.Cleanup.Value.Delete && limits.Expired(*detail.EntryTimestamp, s.options.Now) && !limits.Expired(*detail.LogTimestamp, s.options.Now) {
 		p.Severity, p.Lost = finding.Error, true
 	}
 }
@@ -62,6 +65,9 @@ func (r *Replica) emptied(limits retention.Limits, now time.Time) bool {
 			continue
 		}
 		largest, err := retention.Largest(&s)
+		if err == nil && limits.Expired(largest, now) && r.recovers(&s, end.Next) {
+			largest, err = retention.Newest(&s)
+		}
 		if err != nil || len(segments) == 0 && limits.Bytes != 0 && !limits.Expired(largest, now) {
 			return false
 		}
@@ -69,6 +75,16 @@ func (r *Replica) emptied(limits retention.Limits, now time.Time) bool {
 	}
 	slices.Reverse(segments)
 	return retention.Due(segments, limits, now) == len(segments)
+}
+
+// recovers reports whether the start rebuilds the indexes of a segment that ends at next.
+func (r *Replica) recovers(s *logdir.Segment, next int64) bool {
+	if r.Plan == nil { // after a crash, and without any damage
+		flushed, _ := r.Partition.Checkpointed(logdir.KindRecoveryPoints)
+		return next > flushed || r.Partition.Next(s.BaseOffset) < 0
+	}
+	d := r.decisionAbout(filepath.Clean(s.Log.Path))
+	return d != nil && d.Action != startup.Keep
 }
 
 // Amount is a number of partition directories, and of the offsets in them.

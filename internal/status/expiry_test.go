@@ -1,28 +1,71 @@
 package status
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 )
 
-// Kafka 4.4.0 deletes a segment by the last entry that its .timeindex has left.
-func TestACutTimeIndexFailsOnceItsSegmentLooksTooOld(t *testing.T) {
-	dir := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
-	if err := os.Truncate(filepath.Join(dir, "00000000000000000000.timeindex"), 12); err != nil {
+// cutTimeIndex leaves the first entries of a time index, and returns the moment just after
+// which retention deletes the segment because of that.
+func cutTimeIndex(t *testing.T, path string, entries int) time.Time {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
 		t.Fatal(err)
 	}
-	for year, want := range map[int]When{2020: Later, 2040: No} {
-		r, err := Read(t.Context(), storetest.Open(t, dir), Options{Now: time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)})
+	data = data[:entries*indexfile.TimeEntrySize]
+	if err := os.WriteFile(path, data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return time.UnixMilli(int64(binary.BigEndian.Uint64(data[len(data)-indexfile.TimeEntrySize:]))).Add(store.DefaultRetention)
+}
+
+// Kafka 4.4.0 deletes a segment by the last entry that its .timeindex has left, even if
+// only the closing one is gone.
+func TestACutTimeIndexFailsWhileItsSegmentLooksTooOld(t *testing.T) {
+	for _, name := range []string{"many-0/00000000000000000000.timeindex", "many-0/00000000000000001800.timeindex", "time-disorder-0/00000000000000000000.timeindex"} {
+		path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), name)
+		for entries := len(fixture.ReadFile(t, "kafka-4.4.0/closed/"+name))/indexfile.TimeEntrySize - 1; entries > 0; entries-- {
+			due := cutTimeIndex(t, path, entries)
+			for after, want := range map[time.Duration]When{0: Later, time.Millisecond: No, 10 * 365 * 24 * time.Hour: Later} {
+				for _, depth := range []Depth{Full, Quick} {
+					if depth == Quick && strings.HasPrefix(name, "time-disorder") {
+						continue // its largest time isn't near the end
+					}
+					r, err := Read(t.Context(), storetest.Open(t, filepath.Dir(path)), Options{Depth: depth, Now: due.Add(after)})
+					if err != nil {
+						t.Fatal(err)
+					}
+					if r.Start != want || r.Failing() != (want == No) {
+						t.Errorf("%s with %d entries, depth %d, %v after it is due: %s: %s", name, entries, depth, after, r.Start, r.Reason)
+					}
+				}
+			}
+		}
+	}
+}
+
+// A recovery completes the time index before retention reads it.
+func TestRetentionSeesTheRecoveredTimeIndex(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	due := cutTimeIndex(t, filepath.Join(dir, "many-0", "00000000000000001800.timeindex"), 1)
+	for _, o := range []Options{{}, {Unclean: true}, {Unclean: true, Forecast: true}, {Unclean: true, Depth: Quick}} {
+		o.Now = due.Add(time.Millisecond)
+		r, err := Read(t.Context(), storetest.Open(t, filepath.Join(dir, "many-0")), o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Start != want || r.Failing() != (want == No) {
-			t.Errorf("in %d: %s: %s", year, r.Start, r.Reason)
+		if expiring, _ := r.Cautions(); (expiring.Partitions == 0) != o.Unclean {
+			t.Errorf("%+v: %+v expires", o, expiring)
 		}
 	}
 }

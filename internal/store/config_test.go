@@ -85,9 +85,10 @@ func TestPropertiesMustFit(t *testing.T) {
 		"node.id=1\nlog.retention.ms=-1":           {-1, FromConfig, true},
 		"node.id=1\nlog.retention.ms=${env:KEEP}":  {hour, FromConfig, false},
 		"node.id=1" + dirs("/nowhere/sample-logs"): {hour, FromConfig, false},
-		"":                        {hour, FromConfig, false},
-		"node.id=2" + dirs(dir):   {week, FromDefault, false},
-		"node.id=1" + dirs(other): {week, FromDefault, false},
+		"":                                     {hour, FromConfig, false},
+		"process.roles=controller" + dirs(dir): {week, FromDefault, false},
+		"node.id=2" + dirs(dir):                {week, FromDefault, false},
+		"node.id=1" + dirs(other):              {week, FromDefault, false},
 	} {
 		file := write(t, filepath.Join(t.TempDir(), "server.properties"), "log.retention.hours=1\n"+properties)
 		if got, _ := configOf(t, filepath.Join(dir, "many-0"), Options{Config: file}); got.RetentionMs != want {

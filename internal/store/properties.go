@@ -96,6 +96,9 @@ func (s *Store) compare(d *logdir.Dir) fit {
 	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
 		return fit{false, fmt.Sprintf("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)}
 	}
+	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
+		return fit{false, fmt.Sprintf("it is a controller's, and %s has a broker's partitions", d.Path)}
+	}
 	if s.configured(d) {
 		return fit{counts: true}
 	}

@@ -62,15 +62,15 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 	return nil
 }
 
-// dynamic returns the settings in the metadata log. A damaged log may lack their last change.
-// loading, if not nil, replaces those of the brokers.
+// dynamic returns the settings in the metadata log. loading, if not nil, replaces those
+// of the brokers.
 func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
 	if metadata == nil {
 		return l
 	}
 	if topic != nil {
-		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Whole
+		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
 	}
 	brokers := *cmp.Or(loading, &metadata.Configs)
 	return append(l,

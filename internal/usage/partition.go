@@ -1,16 +1,18 @@
 package usage
 
 import (
+	"context"
 	"errors"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
 // partition measures a partition directory.
-func (s *scan) partition(p *logdir.Partition) {
+func (s *scan) partition(ctx context.Context, p *logdir.Partition) {
 	u := &Partition{
 		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
 		topic: p.Dir.Topic, number: p.Dir.Partition, why: shares{},
@@ -22,12 +24,12 @@ func (s *scan) partition(p *logdir.Partition) {
 	s.report.Bytes += u.Bytes
 	s.report.Segments += u.Segments
 	s.report.Partitions = append(s.report.Partitions, u)
-	s.fail(s.explain(u, p, sizes))
+	s.fail(s.explain(ctx, u, p, sizes))
 }
 
 // explain divides the bytes of a partition by the reason why they are there. sizes
 // are those of its files by name.
-func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64) error {
+func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, sizes map[string]int64) error {
 	whole := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.Dir.Marker]
 	for i := range p.Leftovers {
 		reason := Leftover
@@ -38,7 +40,7 @@ func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64
 		}
 		u.why.add(reason, sizes[p.Leftovers[i].Name])
 	}
-	l, err := s.log(p)
+	l, err := s.log(ctx, p)
 	u.Settings = l.shown()
 	var reasons []Reason
 	if whole == "" {
@@ -69,12 +71,12 @@ func (s *scan) explain(u *Partition, p *logdir.Partition, sizes map[string]int64
 
 // log reads everything that decides about the segments of a partition. If something
 // can't be read, the result has the segments before it.
-func (s *scan) log(p *logdir.Partition) (l log, err error) {
+func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) {
 	config, zooKeeper := s.store.Config(p), p.LogDir().Meta().Value.BrokerID != nil
 	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, unstable: endOfLog}
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
-	} else if l.unknown && (metadata == nil || !metadata.Whole) {
+	} else if l.unknown && (metadata == nil || !metadata.Current()) {
 		s.report.NoMetadata = true
 	}
 	for i := range p.Segments {
@@ -86,7 +88,7 @@ func (s *scan) log(p *logdir.Partition) (l log, err error) {
 		}
 		g, err := newSegment(&p.Segments[i])
 		if err == nil && s.options.Propose && l.limits.Expired(g.largest, l.now) {
-			err = g.confirmTime()
+			g.largest, err = retention.Newest(g.Segment) // a damaged index must not get records deleted
 		}
 		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
 			continue
@@ -98,13 +100,35 @@ func (s *scan) log(p *logdir.Partition) (l log, err error) {
 	}
 	l.cleaned, _ = p.Checkpointed(logdir.KindCleanerOffsets)
 	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
-		l.segments[n-1].size, _, err = retention.Tail(l.segments[n-1].Segment)
+		l.segments[n-1].size, err = retention.Size(l.segments[n-1].Segment)
+	}
+	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !p.Running() {
+		err = s.afterStart(ctx, p, &l)
 	}
 	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
 	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {
 		l.unstable, err = firstUnstable(p)
 	}
 	return l, p.FS().Listed(p.Path, err)
+}
+
+// afterStart takes away the bytes that the next start cuts off: retention.bytes applies to
+// the rest.
+func (s *scan) afterStart(ctx context.Context, p *logdir.Partition, l *log) error {
+	plan, err := startup.Partition(ctx, p, s.store.Start(p))
+	if err != nil || !plan.Loads {
+		l.limits.Bytes = -1
+		return err
+	}
+	sizes := make(map[int64]int64, len(plan.Segments))
+	for _, g := range plan.Segments {
+		sizes[g.BaseOffset] = g.Size
+	}
+	for i := range l.segments {
+		g := &l.segments[i]
+		g.size = min(g.size, sizes[g.BaseOffset])
+	}
+	return nil
 }
 
 // growth returns how many bytes were written to the log per day, judging by the

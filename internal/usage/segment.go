@@ -34,15 +34,6 @@ func newSegment(s *logdir.Segment) (segment, error) {
 	return g, err
 }
 
-// confirmTime holds the .timeindex against the log: a damaged one must not get records
-// deleted.
-func (g *segment) confirmTime() error {
-	if _, last, err := retention.Tail(g.Segment); err != nil || last <= g.largest {
-		return err
-	}
-	return headers(g.Log, g.size, func(b *recordbatch.Batch) { g.largest = max(g.largest, b.MaxTimestamp) })
-}
-
 // headers visits the batches that begin before a position, up to the first damage.
 // The error is a read error.
 func headers(log *logdir.Entry, before int64, visit func(*recordbatch.Batch)) error {

@@ -43,7 +43,7 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			break
 		}
 		if s.fail(err); err == nil {
-			s.partition(p)
+			s.partition(ctx, p)
 		}
 	}
 	for _, t := range from.Targets() {

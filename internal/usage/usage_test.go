@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // captured is when the broker of testdata/states/usage was stopped.
@@ -156,5 +157,44 @@ func TestAWrongTimeIndexMakesNothingDue(t *testing.T) {
 	}
 	if _, got, failed := scanDir(t, dir, Options{}).Free(1 << 40); got > want || err != nil || failed != nil {
 		t.Errorf("%d bytes can be freed, but %d with sound indexes (%v, %v)", got, want, err, failed)
+	}
+}
+
+// Kafka 4.4.0 kept all that its recovery had left of sized-0: retention.bytes counts after
+// the start.
+func TestWhatAStartCutsOffMakesNothingDue(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
+	partition := filepath.Join(dir, "sized-0")
+	if list, _, err := scanDir(t, partition, Options{}).Free(1 << 40); len(list) == 0 || err != nil {
+		t.Fatal("nothing is due without damage", err)
+	}
+	log := filepath.Join(partition, "00000000000000000140.log")
+	data, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[100]++
+	if err := errors.Join(os.WriteFile(log, data, 0o644), os.Remove(filepath.Join(dir, ".kafka_cleanshutdown")),
+		os.Remove(filepath.Join(dir, logdir.KindRecoveryPoints.String()))); err != nil {
+		t.Fatal(err)
+	}
+	if list, _, err := scanDir(t, partition, Options{}).Free(1 << 40); len(list) > 0 || err != nil {
+		t.Errorf("%+v, %v", list, err)
+	}
+}
+
+// The lost end of a metadata log may have raised a retention.
+func TestAMetadataLogThatLostRecordsMakesNothingDue(t *testing.T) {
+	dir := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
+	log := &storetest.Open(t, filepath.Join(dir, "__cluster_metadata-0")).Targets()[0].Partition.Logs()[0]
+	var last int64
+	if err := headers(log, endOfLog, func(b *recordbatch.Batch) { last = b.Position }); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Truncate(log.Path, last); err != nil {
+		t.Fatal(err)
+	}
+	if list, _, err := scanDir(t, dir, Options{}).Free(1 << 40); len(list) > 0 || err != nil {
+		t.Errorf("%+v, %v", list, err)
 	}
 }

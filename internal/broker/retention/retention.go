@@ -56,48 +56,63 @@ func Due(segments []Segment, l Limits, now time.Time) int {
 // (LogSegment.largestTimestamp): that of the last entry of its time index, else the
 // largest one of its batches, else that of the file.
 func Largest(s *logdir.Segment) (int64, error) {
-	largest, err := lastIndexed(s.TimeIndex)
-	if largest >= 0 || err != nil {
-		return largest, err
+	last, err := lastIndexed(s.TimeIndex)
+	if last.Timestamp >= 0 || err != nil {
+		return last.Timestamp, err
 	}
-	if _, largest, err = walk(s, 0); err != nil {
-		return -1, err
-	}
-	if largest < 0 {
-		return s.Log.ModTime.UnixMilli(), nil
-	}
-	return largest, nil
+	return Newest(s)
 }
 
-// lastIndexed returns the time of the last entry of a .timeindex, −1 if it has none.
-func lastIndexed(e *logdir.Entry) (int64, error) {
+// Newest is Largest with a complete time index, as after a recovery. It also reads the
+// batches from the last entry on, which the index lacks after a crash or a cut.
+func Newest(s *logdir.Segment) (int64, error) {
+	last, err := lastIndexed(s.TimeIndex)
+	if err != nil {
+		return -1, err
+	}
+	if last.Timestamp < 0 {
+		last = none
+	}
+	_, largest, err := walk(s, last.Offset)
+	if largest = max(largest, last.Timestamp); largest < 0 && err == nil {
+		return s.Log.ModTime.UnixMilli(), nil
+	}
+	return largest, err
+}
+
+var none = indexfile.TimeEntry{Timestamp: -1}
+
+// lastIndexed returns the last entry of a .timeindex, or none.
+func lastIndexed(e *logdir.Entry) (indexfile.TimeEntry, error) {
 	if e == nil {
-		return -1, nil
+		return none, nil
 	}
 	f, size, err := e.Open()
 	if err != nil {
-		return -1, err
+		return none, err
 	}
 	defer f.Close()
 	r := indexfile.NewTimeReader(f, size, e.File.BaseOffset)
 	if r.Slots() == 0 {
-		return -1, nil
+		return none, nil
 	}
 	entry, err := r.Entry(r.Slots() - 1)
 	if err == nil && entry.Timestamp == 0 && entry.RelativeOffset == 0 { // preallocated
 		var layout indexfile.Layout
 		if layout, err = r.Layout(); err != nil || layout.Entries == 0 {
-			return -1, err
+			return none, err
 		}
 		entry, err = r.Entry(layout.Entries - 1)
 	}
-	return entry.Timestamp, err
+	return entry, err
 }
 
-// Tail returns where the batches of a segment end, and the largest timestamp of the last
-// ones. With log.preallocate the newest file has zeros after them, until the broker rolls
-// it or stops cleanly.
-func Tail(s *logdir.Segment) (end, largest int64, err error) { return walk(s, math.MaxInt64) }
+// Size returns where the batches of a segment end. With log.preallocate the newest file
+// has zeros after them, until the broker rolls it or stops cleanly.
+func Size(s *logdir.Segment) (int64, error) {
+	end, _, err := walk(s, math.MaxInt64)
+	return end, err
+}
 
 // walk reads the headers from about an offset on, up to the first damage.
 func walk(s *logdir.Segment, from int64) (end, largest int64, err error) {
