@@ -43,7 +43,11 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 				return err
 			}
 		case run.partition.Next(plan.BaseOffset) < 0: // a start sets the active indexes to that size
-			x.Damaged = x.Before.Entries*x.Kind.EntrySize() > run.settings.MaxIndexSize
+			used := int64(x.Before.Entries * x.Kind.EntrySize())
+			if run.store.Start(run.partition).Clean { // zeros count as entries then
+				used = x.Before.Bytes
+			}
+			x.Damaged = used > int64(run.settings.MaxIndexSize)
 		}
 	}
 	return nil

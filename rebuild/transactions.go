@@ -91,9 +91,10 @@ func (run *partitionRun) beforeSegment(base int64) (*logsegment.Before, error) {
 
 // carries reports whether the producers after the last segment read are those
 // before the one with this base offset. A broker drops snapshots up to the log
-// start: at the segment that contains it, it knows no producers.
+// start: at the segment that contains it, it knows no producers. If it recovers
+// only a damaged segment, it believes the snapshot before that.
 func (run *partitionRun) carries(base int64) bool {
-	if run.before == nil || base <= run.logStart {
+	if run.before == nil || base <= run.logStart || run.o.OnlyDamaged && run.snapshotBetween(base-1, base) {
 		return false
 	}
 	next := run.partition.Next(run.before.State.EndOffset() - 1)
@@ -115,7 +116,8 @@ func (run *partitionRun) note(plan *Plan, before *logsegment.Before, result *log
 		return fmt.Errorf("%w: a broker does not get through the segments before: %w", ErrUnknownTransactions, before.Thrown)
 	case run.damagedFrom >= 0 && before.Start <= run.damagedFrom: // the snapshot between them is corrupt
 		return fmt.Errorf("%w: segment %020d before it could not be read to its end", ErrUnknownTransactions, run.damagedFrom)
-	case before.Snapshot == nil && before.Start > 0:
+	case before.Snapshot == nil && before.Start > 0 && !run.notedStart:
+		run.notedStart = true
 		plan.Notes = append(plan.Notes, fmt.Sprintf(
 			"the open transactions at offset %d, where the log begins, are unknown (no earlier segment, no producer snapshot): a transaction with earlier data isn't in the index, as after a broker's own recovery",
 			before.Start))

@@ -93,7 +93,7 @@ func (x *indexes) end(s *segmentCheck) {
 	p := s.partition
 	t := &p.trust
 	end := indexcheck.End{
-		Size: s.size, LastOffset: p.last, Damaged: t.here.any(damaged), Compacted: t.partition.any(thinned),
+		Size: s.size, LastOffset: p.last, Next: s.next, Damaged: t.here.any(damaged), Compacted: t.partition.any(thinned),
 		Newest: s.next < 0, Growing: p.growing(),
 		Displaced: t.segment != 0, Excused: s.astray,
 	}

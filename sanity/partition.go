@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
@@ -40,6 +41,7 @@ type partitionCheck struct {
 	epochs    epochCheck
 	producers producers
 
+	logStart    func() int64 // in the checkpoint, or 0
 	askedPolicy bool
 	walking     bool // logs were read
 	seeded      bool // the transactions that were open before them are known
@@ -75,6 +77,10 @@ type pendingGap struct {
 func newPartitionCheck(ctx context.Context, c *checker, p *logdir.Partition, env environment) *partitionCheck {
 	check := &partitionCheck{ctx: ctx, c: c, p: p, env: env, report: &report{}, last: -1, endOffset: -1, inner: 1}
 	check.epochs.last = -1
+	check.logStart = sync.OnceValue(func() int64 {
+		start, _ := p.Checkpointed(logdir.KindLogStarts)
+		return start
+	})
 	return check
 }
 

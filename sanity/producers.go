@@ -25,6 +25,8 @@ const mostProducers = 1 << 16
 type producer struct {
 	lastOffset  int64 // of its last data batch; −1 if there is none since the epoch rose
 	firstOffset int64 // of the open transaction; −1 if there is none
+	firstKept   int64 // of its first batch that was read and isn't below the log start; −1 if there is none
+	lastMarker  int64 // −1 if there is none
 	firstFile   string
 	position    int64 // of the batch that began the transaction
 	lastSeq     int32
@@ -80,7 +82,7 @@ func (p *producers) add(id int64) *producer {
 	if p.byID == nil {
 		p.byID = map[int64]*producer{}
 	}
-	v := &producer{lastOffset: -1, firstOffset: -1, lastSeq: -1, coordinator: -1, id: id}
+	v := &producer{lastOffset: -1, firstOffset: -1, lastMarker: -1, lastSeq: -1, coordinator: -1, id: id}
 	v.place = p.quiet.PushBack(v)
 	p.byID[id] = v
 	return v
@@ -88,7 +90,7 @@ func (p *producers) add(id int64) *producer {
 
 // begin records that a transaction of v begins with the batch cur of a file.
 func (p *producers) begin(v *producer, cur *fact, file string) {
-	v.firstOffset, v.firstFile, v.position = cur.base, file, cur.position
+	v.firstOffset, v.firstKept, v.firstFile, v.position = cur.base, -1, file, cur.position
 	p.quiet.Remove(v.place)
 	v.place = p.open.PushBack(v)
 }
@@ -196,6 +198,9 @@ func (p *producers) batch(s *segmentCheck, cur *fact) {
 	if cur.transactional && v.firstOffset < 0 {
 		p.begin(v, cur, s.file)
 	}
+	if cur.transactional && v.firstKept < 0 && cur.last >= s.partition.logStart() {
+		v.firstKept = cur.base
+	}
 }
 
 // sequence compares the first sequence of cur with the previous one.
@@ -220,19 +225,28 @@ func (v *producer) sequence(s *segmentCheck, cur *fact) {
 
 // marker ends a transaction.
 func (p *producers) marker(s *segmentCheck, cur *fact, v *producer) {
-	first := v.firstOffset
+	first, after := v.firstOffset, v.lastMarker
 	p.end(v)
-	v.coordinator = cur.coordinator
+	v.coordinator, v.lastMarker = cur.coordinator, cur.base
 	if cur.marker != recordbatch.ControlAbort {
 		return
 	}
-	stable := p.earliestOpen()
-	if stable < 0 {
-		stable = cur.base + 1
-	}
 	// The log's evidence is certain if it was read from its first record on, or
 	// if the state before is known, and if nothing was removed from it.
-	doubts := s.partition.trust.partition
-	known := doubts == 0 || doubts == headless && s.partition.seeded
-	cur.aborted = &indexcheck.Abort{ProducerID: cur.producerID, FirstOffset: first, Stable: stable, Since: s.partition.firstOffset, Known: known}
+	log, start := s.partition, s.partition.logStart()
+	doubts := log.trust.partition
+	a := &indexcheck.Abort{
+		ProducerID: cur.producerID, FirstOffset: first, Stable: p.earliestOpen(), Since: max(log.firstOffset, start), After: after,
+		Known: doubts == 0 || doubts == headless && log.seeded,
+	}
+	// A recovery forgets what is below the log start, and the cleaner what it has removed.
+	if first >= 0 && (first < start || doubts.any(thinned) && first < log.firstOffset) {
+		a.FirstOffset, a.Known = v.firstKept, false
+	}
+	if a.Stable < 0 {
+		a.Stable = cur.base + 1
+	} else if a.Stable < start {
+		a.Stable = -1
+	}
+	cur.aborted = a
 }

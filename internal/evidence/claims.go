@@ -46,9 +46,10 @@ func (a *account) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool)
 		}
 		if end.Position == 0 {
 			ask(nil, 0)
-			return
+		} else {
+			a.open(s.Log, ask)
 		}
-		if a.open(s.Log, ask); ok && a.closedAt(end.Next) {
+		if ok && s.Log != nil && a.endsAt(s, end) {
 			first, err := entries.Entry(0)
 			ok = err == nil && int64(first.Position) < end.Position
 		}
@@ -56,9 +57,27 @@ func (a *account) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool)
 	return offset, ok
 }
 
+// endsAt reports whether other files agree with the end of a segment's log. That
+// outweighs an .index without an entry in the log, which may be another segment's.
+func (a *account) endsAt(s *logdir.Segment, end End) bool {
+	if end.Position > 0 && a.closedAt(end.Next) {
+		return true
+	}
+	cleaned := a.p.Next(s.BaseOffset) >= 0 && a.p.Cleaned()
+	if s.TimeIndex == nil || !cleaned && (end.Position == 0 || !a.rolledAt(end.Next)) {
+		return false
+	}
+	// A broker adds entries to both indexes together.
+	agrees := s.TimeIndex.Size == 0 && end.Position == 0
+	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
+		offset, ok := indexcheck.LastTimedOffset(indexfile.NewTimeReader(r, size, s.BaseOffset))
+		agrees = ok && offset < end.Next
+	})
+	return agrees
+}
+
 // closedAt reports whether the broker stopped cleanly with the log ending at
-// this offset. That outweighs an index without an entry in the log, which may
-// be that of another segment.
+// this offset.
 func (a *account) closedAt(next int64) bool {
 	flushed, ok := a.p.Checkpointed(logdir.KindRecoveryPoints)
 	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()

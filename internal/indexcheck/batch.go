@@ -19,10 +19,11 @@ type Batch struct {
 // Abort describes an aborted transaction, as the log shows it at its marker.
 type Abort struct {
 	ProducerID  int64
-	FirstOffset int64 // of the transaction; −1 if no record of it is in the log
-	Stable      int64 // last stable offset after the marker
-	Since       int64 // offset from which on the log was read
-	Known       bool  // both are certain: the log was read from its first record on
+	FirstOffset int64 // of the transaction; −1 if consumers can get no record of it
+	Stable      int64 // last stable offset after the marker; −1 if a recovery may find another
+	Since       int64 // offset from which on the log was read, and isn't deleted
+	After       int64 // offset of the producer's previous marker, −1 if there is none
+	Known       bool  // FirstOffset and Stable are certain: the log was read from its first record on
 }
 
 // names reports whether an .index of any Kafka release may have offset for this
@@ -35,6 +36,7 @@ func (b *Batch) names(offset int64) bool {
 type End struct {
 	Size       int64 // of the log, in bytes
 	LastOffset int64 // of the partition up to here; −1 if there is none
+	Next       int64 // base offset of the next segment, unless this one is the newest
 	Damaged    bool  // the end of the log is unknown
 	Compacted  bool  // compaction removed records
 	Newest     bool  // the segment is the newest one

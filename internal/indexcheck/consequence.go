@@ -114,6 +114,16 @@ func (x *Offsets) astray(slot int) (low, high int64) {
 	return max(low, x.base), min(high, x.whole.LastOffset)
 }
 
+// beforeLog returns the offsets whose lookup ends at an entry with a negative
+// position. LogSegment.findOffsetByTimestamp takes that as it is.
+func (x *Offsets) beforeLog(slot int) (low, high int64) {
+	if x.entries[slot].position >= 0 {
+		return 0, -1
+	}
+	low, high = x.landing(slot, x.key)
+	return max(low, x.base), min(high, x.whole.LastOffset)
+}
+
 func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
 	if harmful {
@@ -121,6 +131,9 @@ func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
 			f.Offset, f.LastOffset = h.low, h.high
 		}
+	}
+	if _, negative := x.worstHarm(int(f.Slot), int(f.LastSlot()), x.beforeLog); negative && !harmful {
+		f.Broker, harmful = "lookups by time fail with IllegalArgumentException; fetches find the right records", true
 	}
 	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
 		lost := fmt.Sprintf("after a clean stop, the broker takes %d for the end of the log", x.base)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Verdict is what the log shows about an entry.
@@ -318,10 +319,15 @@ func (s *slots) shape(end *End) (all []finding.Finding) {
 		f.Message, f.Broker = fmt.Sprintf("the file has %d bytes, more than a broker can map", l.FileBytes), "lookups in the segment fail"
 		all = append(all, f)
 	}
-	if l.Preallocated() && s.Kind != indexfile.Txn {
+	if l.Preallocated() && s.Kind == indexfile.Txn { // no broker preallocates it
+		f := s.at(finding.TxnIndexMismatch, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
+		f.Detail.Count, f.Message = 0, text.Count(l.Entries, "entry")+", then zeros"
+		f.Broker = "the broker takes the zeros for entries; unless the segment begins at offset 0, the next start recovers it"
+		all = append(all, f)
+	} else if l.Preallocated() {
 		f := s.at(codes[s.Kind].preallocated, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
 		f.Detail.Count = 0
-		f.Message = fmt.Sprintf("%d entries, then zeros for %d more", l.Entries, l.Tail.Slots)
+		f.Message = fmt.Sprintf("%s, then zeros for %d more", text.Count(l.Entries, "entry"), l.Tail.Slots)
 		f.Broker = preallocated(s.Kind, end)
 		all = append(all, f)
 	}

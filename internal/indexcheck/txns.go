@@ -64,7 +64,7 @@ func (x *Txns) Batch(b *Batch) {
 		case b.Abort != nil && e.LastOffset == b.First:
 			found, e.marker = true, b.Abort
 			x.states[slot] = e.meet(b)
-		case b.Incomplete && e.LastOffset >= x.base:
+		case b.Incomplete && e.LastOffset >= x.base && (e.LastOffset < b.First || b.Suspect || b.Doubtful || b.Loose && b.First == b.Last):
 			x.states[slot] = unchecked // compaction or damage removed the marker
 		default:
 			x.states[slot] = mismatch
@@ -81,9 +81,9 @@ func (e *txnEntry) meet(b *Batch) state {
 	// begins later, the entry may have an earlier offset.
 	certain := m.Known || !b.Incomplete && e.FirstOffset >= m.Since
 	switch {
-	case e.ProducerID != m.ProducerID, impossibleTxn(e.TxnEntry),
+	case e.ProducerID != m.ProducerID, impossibleTxn(e.TxnEntry), e.FirstOffset <= m.After,
 		m.FirstOffset >= 0 && certain && e.FirstOffset != m.FirstOffset,
-		m.FirstOffset >= 0 && m.Known && e.LastStableOffset != m.Stable:
+		m.FirstOffset >= 0 && m.Known && m.Stable >= 0 && e.LastStableOffset != m.Stable:
 		return mismatch
 	}
 	return right
@@ -126,7 +126,8 @@ func (x *Txns) Damage(int64, int64) {}
 func (x *Txns) End(end *End) []finding.Finding {
 	for slot, ok := x.head(); ok; slot, ok = x.head() {
 		x.next++
-		if end.Damaged || end.Compacted && x.entries[slot].LastOffset >= x.base {
+		// Only a closed segment can have lost its last markers to the cleaner.
+		if marker := x.entries[slot].LastOffset; end.Damaged || end.Compacted && !end.Newest && x.base <= marker && marker < end.Next {
 			continue
 		}
 		x.states[slot] = mismatch
@@ -202,6 +203,8 @@ func (x *Txns) why(slot int) string {
 		return fmt.Sprintf("there is no abort marker at offset %d", e.LastOffset)
 	case e.ProducerID != m.ProducerID:
 		return fmt.Sprintf("the entry is for producer %d, but the abort marker at offset %d is from producer %d", e.ProducerID, e.LastOffset, m.ProducerID)
+	case e.FirstOffset <= m.After:
+		return fmt.Sprintf("first offset %d, but the producer's previous transaction ends at %d", e.FirstOffset, m.After)
 	case e.FirstOffset != m.FirstOffset:
 		return fmt.Sprintf("first offset %d, but the transaction that ends at %d begins at %d", e.FirstOffset, e.LastOffset, m.FirstOffset)
 	}

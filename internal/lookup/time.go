@@ -43,7 +43,7 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 	if _, err := l.use(s); err != nil {
 		return c, err
 	}
-	from := int64(0)
+	from, indexed := int64(0), false
 	if x := l.times(); x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
 		switch {
@@ -52,7 +52,7 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 		case !l.holds(e):
 			l.blame()
 		default:
-			c.Timestamp, c.Source = e.Timestamp, FromTimeIndex
+			c.Timestamp, c.Source, indexed = e.Timestamp, FromTimeIndex, true
 			if e.Timestamp >= target {
 				return c, nil
 			}
@@ -66,6 +66,9 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 		}
 		return c.Timestamp < target, nil
 	})
+	if listing := l.partition.listing; indexed && c.Timestamp >= target && (listing.Next(s.BaseOffset) >= 0 || listing.LogDir().Clean()) {
+		l.blame() // a broker goes by the last entry of a closed segment, and skips it
+	}
 	if c.Timestamp >= 0 && l.times().state == IndexMissing {
 		l.missing(indexfile.Time)
 	}

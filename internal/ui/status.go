@@ -281,7 +281,9 @@ func (v statusView) fine() (line string) {
 	default:
 		line = text.Number(fine) + " other partitions have no problem"
 	}
-	if v.Notes > 0 {
+	if v.Warnings > 0 && fine == v.Partitions {
+		line += fmt.Sprintf(" (%s: kafsck sanity-check)", text.Count(v.Warnings, "warning"))
+	} else if v.Notes > 0 {
 		line += fmt.Sprintf(" (%s: kafsck sanity-check --notes)", text.Count(v.Notes, "note"))
 	}
 	return line
