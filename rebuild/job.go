@@ -86,6 +86,7 @@ func partitionJob(p *logdir.Partition, filter *logdir.Filter) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	p = p.AfterSwaps()
 	return &Job{Partition: p, Segments: filter.Segments(p.Segments), LogStart: start}, p.Unread()
 }
 

@@ -15,10 +15,9 @@ import (
 // partition, and marks the damaged ones. It skips those that are the same as
 // the new ones.
 func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
-	existing := [...]**logdir.Entry{indexfile.Offset: &segment.Index, indexfile.Time: &segment.TimeIndex, indexfile.Txn: &segment.TxnIndex}
 	for i := range plan.Files {
 		if x := &plan.Files[i]; x.Identical {
-			*existing[x.Kind] = nil
+			*indexOf(&segment, x.Kind) = nil
 		}
 	}
 	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {

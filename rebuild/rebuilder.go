@@ -133,7 +133,7 @@ func (run *partitionRun) prepare() (err error) {
 // isIndex reports whether this package writes files with this name.
 func isIndex(name string) bool {
 	n := logdir.ParseName(name)
-	return (n.Kind.IsIndex() || n.Kind == logdir.KindProducerSnapshot) && n.Suffix == logdir.NoSuffix
+	return (n.Kind.IsIndex() || n.Kind == logdir.KindProducerSnapshot) && (n.Suffix == logdir.NoSuffix || n.Suffix == logdir.Swap)
 }
 
 // openOutDir opens the partition's directory below OutDir.

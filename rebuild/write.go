@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"strings"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -18,12 +17,22 @@ import (
 // add adds an index to the plan.
 func (plan *Plan) add(segment logdir.Segment, kind indexfile.Kind, content []byte) {
 	sum := sha256.Sum256(content)
-	name := strings.TrimSuffix(segment.Log.Name, ".log") + kind.Suffix()
+	name := logdir.Sibling(segment.Log.Name, indexKinds[kind])
+	if old := *indexOf(&segment, kind); old != nil && old.File.Suffix == logdir.Swap { // its log is in place already
+		name = old.Name
+	}
 	plan.Files = append(plan.Files, Index{
 		File: filepath.Join(filepath.Dir(segment.Log.Path), name), Kind: kind,
 		Entries: len(content) / kind.EntrySize(), Bytes: int64(len(content)),
 		SHA256: hex.EncodeToString(sum[:]), content: content,
 	})
+}
+
+var indexKinds = [...]logdir.Kind{indexfile.Offset: logdir.KindOffsetIndex, indexfile.Time: logdir.KindTimeIndex, indexfile.Txn: logdir.KindTxnIndex}
+
+// indexOf returns the field of a segment for its index of a kind.
+func indexOf(s *logdir.Segment, kind indexfile.Kind) **logdir.Entry {
+	return [...]**logdir.Entry{indexfile.Offset: &s.Index, indexfile.Time: &s.TimeIndex, indexfile.Txn: &s.TxnIndex}[kind]
 }
 
 // segment is a segment whose indexes are written but don't have their final

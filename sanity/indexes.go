@@ -3,7 +3,6 @@ package sanity
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -194,17 +193,16 @@ func (p *partitionCheck) missingIndexes(segment *logdir.Segment, s *segmentCheck
 	inTheWay := func(i logdir.Issue) bool {
 		return i.Kind == logdir.NotAFile && logdir.SiblingPath(i.Path, logdir.KindLog) == segment.Log.Path
 	}
-	if p.single || s.size == 0 || slices.ContainsFunc(p.p.Issues, inTheWay) {
+	if p.single || s.size == 0 || segment.Log.File.Suffix == logdir.Swap || slices.ContainsFunc(p.p.Issues, inTheWay) {
 		return
 	}
-	front := strings.TrimSuffix(segment.Log.Name, ".log")
-	if segment.Index == nil && !p.hasLeftover(front+".index.swap") && s.log.batches > 0 {
+	if segment.Index == nil && s.log.batches > 0 {
 		f := finding.At(finding.IndexMissing, logdir.SiblingPath(segment.Log.Path, logdir.KindOffsetIndex))
 		f.Message = "the log has " + text(s.size) + " bytes, but no offset index"
 		f.Broker = "the next start recovers the whole segment to rebuild it; brokers before 2.3 may use an empty one"
 		p.report.add(f)
 	}
-	if segment.TimeIndex != nil || s.log.maxTimestamp < 0 || p.hasLeftover(front+".timeindex.swap") {
+	if segment.TimeIndex != nil || s.log.maxTimestamp < 0 {
 		return
 	}
 	if !s.log.v2 && !p.anyTimeIndex() {
@@ -214,15 +212,6 @@ func (p *partitionCheck) missingIndexes(segment *logdir.Segment, s *segmentCheck
 	f.Message = "the log has timestamps, but no time index"
 	f.Broker = "stays empty after a clean stop: lookups by time read the whole segment, and retention uses the file's modification time"
 	p.report.add(f)
-}
-
-func (p *partitionCheck) hasLeftover(name string) bool {
-	for i := range p.p.Leftovers {
-		if p.p.Leftovers[i].Name == name {
-			return true
-		}
-	}
-	return false
 }
 
 func (p *partitionCheck) anyTimeIndex() bool {

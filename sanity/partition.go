@@ -117,19 +117,23 @@ func (p *partitionCheck) found(fold *folder, first, last int64) {
 // all checks the whole directory.
 func (p *partitionCheck) all() {
 	p.smallFiles()
-	chosen := p.c.store.Filter().Segments(p.p.Segments)
-	p.logs(chosen)
-	if p.ctx.Err() == nil {
-		p.swapped()
-	}
-	if p.ctx.Err() != nil {
-		p.interrupted()
+	if p.segments(); p.ctx.Err() != nil {
 		return
 	}
-	p.finish() // counts the batches of the logs, so the checkpoints come later
 	p.kraftCheckpoints()
 	p.metadataStart()
 	p.start()
+}
+
+// segments checks the chosen segments. It counts their batches, so the checkpoints come later.
+func (p *partitionCheck) segments() {
+	p.afterSwaps(func() {
+		if p.logs(p.c.store.Filter().Segments(p.p.Segments)); p.ctx.Err() != nil {
+			p.interrupted()
+		} else {
+			p.finish()
+		}
+	})
 }
 
 // looksCompacted reports whether something other than the logs shows that the

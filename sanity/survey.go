@@ -68,7 +68,7 @@ func (o Survey) Run(ctx context.Context, s *store.Store, visit func(*Surveyed) e
 // quick is the check of Survey.Quick. The model reads the logs that a start recovers.
 func (p *partitionCheck) quick() {
 	p.smallFiles()
-	p.quickIndexes()
+	p.afterSwaps(p.quickIndexes)
 	if n := len(p.p.Checkpoints); n > 0 {
 		p.kraftCheckpoint(&p.p.Checkpoints[n-1])
 	}

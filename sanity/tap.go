@@ -26,9 +26,7 @@ func TapLogs(ctx context.Context, s *store.Store, p *logdir.Partition, one *logd
 		if check.single = one != nil; check.single {
 			check.loneLog(&logdir.Segment{BaseOffset: one.File.BaseOffset, Log: one})
 		} else {
-			check.logs(s.Filter().Segments(v.Segments))
-			check.swapped()
-			check.finish()
+			check.segments()
 		}
 		if found = check.report.sorted(); !check.report.alarms() {
 			return nil

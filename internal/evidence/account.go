@@ -117,6 +117,7 @@ type account struct {
 // Partition returns the account of a partition. The error is about files that
 // could not be read; the account is still based on the others.
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
+	p = p.AfterSwaps()
 	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known}
 	var errs []error
 	a.ID = p.TopicID().Value

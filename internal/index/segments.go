@@ -26,7 +26,7 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 				more = read(t, v, []logdir.Segment{v.SegmentOf(t.File).In(v.Partition)})
 				return nil
 			}
-			more = read(t, v, s.Filter().Segments(v.Segments))
+			more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
 			return v.Unread()
 		})
 		err = cmp.Or(unlisted, err)

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 )
 
 // Partition returns the listing of the directory that contains the file. For files that
@@ -113,8 +112,7 @@ func (fsys *FS) oneDir(path string, list func() *Dir) *Dir {
 func (p *Partition) SegmentOf(e *Entry) Segment {
 	s := Segment{BaseOffset: e.File.BaseOffset}
 	if e.File.Suffix == NoSuffix && e.File.HasOffset {
-		i, found := slices.BinarySearchFunc(p.Segments, s.BaseOffset, func(s Segment, base int64) int { return cmp.Compare(s.BaseOffset, base) })
-		if found {
+		if i, found := p.find(s.BaseOffset); found {
 			s = p.Segments[i]
 		}
 	}

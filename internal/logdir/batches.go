@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"slices"
 	"sort"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -14,38 +13,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Logs returns the logs as the broker's next start leaves them, by base offset: complete
-// .swap files replace the segments that they cover (LogLoader.load).
-func (v *View) Logs() []Entry { return v.logs() }
+// Loaded returns Partition.AfterSwaps, which it determines once.
+func (v *View) Loaded() *Partition { return v.loaded() }
 
-func (v *View) afterSwaps() []Entry {
-	logs, swaps := v.Partition.Logs(), v.Swapped()
-	for i := range swaps {
-		base, end := swaps[i].File.BaseOffset, endOffset(&swaps[i])
-		logs = slices.DeleteFunc(logs, func(e Entry) bool {
-			return e.File.BaseOffset == base || e.File.BaseOffset > base && e.File.BaseOffset < end
-		})
-	}
-	logs = append(logs, swaps...)
-	slices.SortFunc(logs, byOffset)
-	return logs
-}
-
-// endOffset returns the offset after the last intact batch of a log. Its errors come
-// again when it is read.
-func endOffset(log *Entry) (end int64) {
-	f, size, err := log.Open()
-	if err != nil {
-		return 0
-	}
-	defer f.Close()
-	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {
-		if err == nil {
-			end = b.LastOffset() + 1
-		}
-	}
-	return end
-}
+// Logs returns the logs as the broker's next start leaves them, by base offset.
+func (v *View) Logs() []Entry { return v.Loaded().Logs() }
 
 // ScanOptions choose what View.Batches reads.
 type ScanOptions struct {

@@ -3,7 +3,6 @@ package logdir
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"sort"
 	"time"
@@ -102,27 +101,6 @@ func (p *Partition) Unread() error { return joined(p.UnreadIssues()) }
 // UnreadIssues returns the issues that Unread joins.
 func (p *Partition) UnreadIssues() []Issue {
 	return unread(p.Issues, p.Running)
-}
-
-// Swapped returns the logs that replace others at the broker's next start, by
-// offset. These are the .log.swap files, except those of an unfinished cleaning,
-// which has a .cleaned file of the same or a lower offset
-// (LogLoader.removeTempFilesAndCollectSwapFiles).
-func (p *Partition) Swapped() []Entry {
-	var swaps []Entry
-	unfinished := int64(math.MaxInt64)
-	for _, e := range p.Leftovers {
-		switch n := &e.File; {
-		case !n.HasOffset:
-		case n.Suffix == Cleaned:
-			unfinished = min(unfinished, n.BaseOffset)
-		case n.Suffix == Swap && n.Kind == KindLog:
-			swaps = append(swaps, e)
-		}
-	}
-	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.File.BaseOffset >= unfinished })
-	slices.SortFunc(swaps, byOffset)
-	return swaps
 }
 
 func byName(a, b Entry) int { return cmp.Compare(a.Name, b.Name) }
@@ -237,6 +215,11 @@ func Logs(segments []Segment) []Entry {
 		}
 	}
 	return logs
+}
+
+// find returns where the segment with a base offset is, or belongs.
+func (p *Partition) find(base int64) (int, bool) {
+	return slices.BinarySearchFunc(p.Segments, base, func(s Segment, base int64) int { return cmp.Compare(s.BaseOffset, base) })
 }
 
 // Next returns the base offset of the first segment with a log after base, −1 if

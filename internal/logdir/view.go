@@ -18,7 +18,7 @@ type View struct {
 	Live bool
 
 	ctx     context.Context
-	logs    func() []Entry
+	loaded  func() *Partition
 	doubted atomic.Bool
 }
 
@@ -64,7 +64,7 @@ func always() bool { return true }
 
 func newView(ctx context.Context, p *Partition, live bool) *View {
 	v := &View{Partition: p, Live: live, ctx: ctx}
-	v.logs = sync.OnceValue(v.afterSwaps)
+	v.loaded = sync.OnceValue(p.AfterSwaps)
 	return v
 }
 

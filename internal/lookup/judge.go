@@ -31,7 +31,7 @@ func (l *lookup) judge() *sanity.Indexes {
 		segment.TimeIndex = l.open.segment.TimeIndex
 	}
 	listing := l.partition.listing
-	if segment.Log.File.Suffix == logdir.Swap { // it doesn't overlap what it replaces
+	if segment.Log.File.Suffix == logdir.Swap { // even if it was named, it doesn't overlap what it replaces
 		listing = new(*listing)
 		listing.Segments = l.partition.Segments
 	}

@@ -38,6 +38,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	switch {
 	case in.Dir != nil:
 		chosen := s.Filter().Select(in.Dir.Partitions)
+		if served := slices.DeleteFunc(slices.Clone(chosen), func(ref logdir.PartitionRef) bool { return ref.Dir.Marker != logdir.NoMarker }); len(served) > 0 {
+			chosen = served
+		}
 		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !s.FS().Packed(in.Path) {
 			return nil, nil, fmt.Errorf("%s: is a log directory; lookup needs one partition of it: name it, or use --topic and --partition", in.Path)
 		}
@@ -82,9 +85,8 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		p.Path, p.Segments = named.Path, []logdir.Segment{withIndexes(v.Partition, named)}
 	} else {
 		p.Unread = errors.Join(v.Unread(), p.Unread)
-		for _, log := range v.Logs() {
-			p.Segments = append(p.Segments, withIndexes(v.Partition, &log))
-		}
+		p.listing = v.Loaded()
+		p.Segments = slices.DeleteFunc(slices.Clone(p.listing.Segments), func(s logdir.Segment) bool { return s.Log == nil })
 	}
 	if len(p.Segments) == 0 {
 		return nil, errors.Join(p.Unread, fmt.Errorf("%s: no .log in it", v.Path))

@@ -206,6 +206,7 @@ func (d *draft) derive(ctx context.Context, names []string) error {
 		o.Kinds = append(o.Kinds, indexfile.Txn)
 	}
 	return d.open(func(s *store.Store, listing *logdir.Partition) error {
+		listing = listing.AfterSwaps()
 		segments := slices.DeleteFunc(slices.Clone(listing.Segments), func(s logdir.Segment) bool { return !bases[s.BaseOffset] })
 		// Without the log start, the indexes also know the transactions that began before it.
 		for plan, err := range rebuild.ForStore(s, o).Partition(ctx, listing, segments, 0) {

@@ -97,6 +97,9 @@ func (r *replica) derivedFile(f *finding.Finding) (name string, ok bool) {
 	case finding.TxnIndexEntryMissing:
 		file.Kind = logdir.KindTxnIndex
 	}
+	if file.Suffix == logdir.Swap && file.Kind.IsIndex() {
+		return filepath.Base(f.File), true
+	}
 	return logdir.FileName(file.BaseOffset, file.Kind), file.HasOffset && file.Suffix == logdir.NoSuffix && (file.Kind.IsIndex() || file.Kind == logdir.KindProducerSnapshot)
 }
 

@@ -208,7 +208,7 @@ func (r *Replica) mends(f *finding.Finding) bool {
 	if area == finding.AreaIndex {
 		// Nothing says how the broker of a copied partition was stopped.
 		copied := r.Dir.Says.Meta == nil && r.Dir.Says.Listing.RecoveryPoints == nil && !r.Dir.Says.Clean
-		return d.Action != startup.Keep && !copied
+		return d.Rebuilds() && !copied
 	}
 	return d.Action == startup.Split && f.Code == finding.OffsetOverflow || d.Action != startup.Split && d.SizeAfter < d.SizeBefore && d.SizeAfter <= f.Position
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
-	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -84,7 +83,7 @@ func (r *Replica) recovers(s *logdir.Segment, next int64) bool {
 		return next > flushed || r.Partition.Next(s.BaseOffset) < 0
 	}
 	d := r.decisionAbout(filepath.Clean(s.Log.Path))
-	return d != nil && d.Action != startup.Keep
+	return d != nil && d.Rebuilds()
 }
 
 // Amount is a number of partition directories, and of the offsets in them.

@@ -127,7 +127,7 @@ func read(ctx context.Context, from source, ended bool) (*Report, error) {
 		for _, log := range from.logs(v) {
 			s.end = max(s.end, log.File.BaseOffset)
 		}
-		if shared = !v.Live && len(v.Swapped()) == 0; shared {
+		if shared = !v.Live; shared {
 			found, err = sanity.TapLogs(ctx, from.store, v.Partition, from.one, s.chunk)
 		} else {
 			s.all(v, math.MaxInt64)

@@ -113,6 +113,9 @@ type Decision struct {
 	Lost         Loss
 }
 
+// Rebuilds reports whether the old indexes of a log are surely gone after the start.
+func (d *Decision) Rebuilds() bool { return d.Action != Keep && d.Action != Rename }
+
 // Segment is a segment of the loaded log.
 type Segment struct {
 	BaseOffset int64 `json:"baseOffset"`

@@ -1,0 +1,76 @@
+package logdir
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// completeSwaps returns the .swap files that the broker's next start puts in place, by
+// offset. Those of an unfinished cleaning have a .cleaned file of the same or a lower
+// offset (LogLoader.removeTempFilesAndCollectSwapFiles).
+func (p *Partition) completeSwaps() []Entry {
+	var swaps []Entry
+	unfinished := int64(math.MaxInt64)
+	for _, e := range p.Leftovers {
+		switch n := &e.File; {
+		case !n.HasOffset:
+		case n.Suffix == Cleaned:
+			unfinished = min(unfinished, n.BaseOffset)
+		case n.Suffix == Swap && (n.Kind == KindLog || n.Kind.IsIndex()):
+			swaps = append(swaps, e)
+		}
+	}
+	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.File.BaseOffset >= unfinished })
+	slices.SortFunc(swaps, byOffset)
+	return swaps
+}
+
+// Swapped returns the logs that replace others at the broker's next start, by offset.
+func (p *Partition) Swapped() []Entry {
+	return slices.DeleteFunc(p.completeSwaps(), func(e Entry) bool { return e.File.Kind != KindLog })
+}
+
+// AfterSwaps returns the partition as the broker's next start leaves it (LogLoader.load):
+// complete .swap files are in its segments, and the segments and snapshots that they
+// cover are not. Leftovers stay as they were listed.
+func (p *Partition) AfterSwaps() *Partition {
+	swaps := p.completeSwaps()
+	if len(swaps) == 0 {
+		return p
+	}
+	after := *p
+	after.Segments, after.Snapshots = slices.Clone(p.Segments), slices.Clone(p.Snapshots)
+	for _, log := range p.Swapped() {
+		base, end := log.File.BaseOffset, endOffset(&log)
+		after.Segments = slices.DeleteFunc(after.Segments, func(s Segment) bool { return s.BaseOffset == base || base < s.BaseOffset && s.BaseOffset < end })
+		after.Snapshots = slices.DeleteFunc(after.Snapshots, func(e Entry) bool { return base <= e.File.BaseOffset && e.File.BaseOffset < end })
+	}
+	for i := range swaps {
+		base := swaps[i].File.BaseOffset
+		at, found := after.find(base)
+		if !found {
+			after.Segments = slices.Insert(after.Segments, at, Segment{BaseOffset: base})
+		}
+		*after.Segments[at].file(swaps[i].File.Kind) = &swaps[i]
+	}
+	after.attachSnapshots()
+	return &after
+}
+
+// endOffset returns the offset after the last intact batch of a log. Its errors come
+// again when it is read.
+func endOffset(log *Entry) (end int64) {
+	f, size, err := log.Open()
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {
+		if err == nil {
+			end = b.LastOffset() + 1
+		}
+	}
+	return end
+}
