@@ -237,8 +237,7 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 		}
 	}
 	var undecided []salvage.Undecided
-	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses,
-		func(u *salvage.Undecided) salvage.Outcome { return p.outcome(ctx, u) })
+	r.markers, undecided, err = salvage.LostMarkers(ctx, p.splice(ctx, r.target.Pieces), lost, witnesses, p.outcome)
 	// Those without a choice come first: their outcomes may free an offset.
 	slices.SortStableFunc(undecided, func(a, b salvage.Undecided) int { return cmp.Compare(a.Chosen, b.Chosen) })
 	for _, u := range undecided {
@@ -250,14 +249,14 @@ func (p *partition) rehearse(ctx context.Context, r *replica) error {
 }
 
 // outcome returns how a transaction ended according to the operator or its coordinator, or "".
-func (p *partition) outcome(ctx context.Context, u *salvage.Undecided) salvage.Outcome {
+func (p *partition) outcome(u *salvage.Undecided) salvage.Outcome {
 	switch id := (TransactionID{p.name.String(), u.FirstOffset}); {
 	case slices.Contains(p.plan.options.Abort, id):
 		return salvage.Abort
 	case slices.Contains(p.plan.options.Commit, id):
 		return salvage.Commit
 	}
-	switch committed, known := p.endings(ctx).Of(u.ProducerID, u.ProducerEpoch); {
+	switch committed, known := p.plan.store.Endings(p.cluster).Of(u.ProducerID, u.ProducerEpoch); {
 	case !known || u.Offset < 0:
 		return ""
 	case committed:

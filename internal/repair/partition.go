@@ -15,7 +15,6 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // partition is all copies of one partition, and what the plan does with them.
@@ -186,21 +185,6 @@ func (p *partition) replicaOf(c *merge.Copy) *replica {
 // local returns the replicas in the log dirs.
 func (p *partition) local() []*replica {
 	return p.where(func(r *replica) bool { return r.dir != nil })
-}
-
-// endings returns what the transaction coordinators of the partition's cluster know. A plan
-// replays their logs once.
-func (p *partition) endings(ctx context.Context) txnstate.Endings {
-	if p.plan.endings[p.cluster] == nil {
-		var dirs []*logdir.Target
-		for _, d := range p.plan.store.Dirs() {
-			if evidence.ClusterID(d) == p.cluster {
-				dirs = append(dirs, &logdir.Target{Path: d.Path, Dir: d})
-			}
-		}
-		p.plan.endings[p.cluster] = txnstate.ReadEndings(ctx, dirs)
-	}
-	return p.plan.endings[p.cluster]
 }
 
 // tiered reports whether remote storage has the beginning of the log.

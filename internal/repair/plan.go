@@ -12,7 +12,6 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // Plan is what a repair does, and what it leaves to the operator.
@@ -32,9 +31,8 @@ type Plan struct {
 	options    Options
 	partitions []*partition
 	contents   contents
-	endings    map[string]txnstate.Endings // by cluster
-	full       bool                        // every log was checked
-	leavesDirs bool                        // only partitions were chosen, and their log dirs have problems too
+	full       bool // every log was checked
+	leavesDirs bool // only partitions were chosen, and their log dirs have problems too
 	// anyMayLead is set if the controllers' log changes, and with it who was in sync.
 	anyMayLead bool
 }
@@ -149,7 +147,6 @@ func (plan *Plan) read(ctx context.Context, reading status.Options) (err error) 
 	if plan.report, err = status.Read(ctx, plan.store, reading); err != nil {
 		return err
 	}
-	plan.endings = make(map[string]txnstate.Endings)
 	plan.full = reading.Depth == status.Full || plan.report.Full()
 	if err := plan.gather(ctx); err != nil {
 		return err

@@ -11,22 +11,24 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
 // knowledge is what the store has read about clusters and log dirs.
 type knowledge struct {
 	clusters func() (evidence.Clusters, error)
 
-	mutex  sync.Mutex
-	copies map[string]func() (*evidence.Cluster, error) // by the path of the log dir
-	dirs   map[*logdir.Dir]func() *evidence.Dir
-	fits   map[*logdir.Dir]func() fit
+	mutex   sync.Mutex
+	copies  map[string]func() (*evidence.Cluster, error) // by the path of the log dir
+	dirs    map[*logdir.Dir]func() *evidence.Dir
+	fits    map[*logdir.Dir]func() fit
+	endings map[string]func() txnstate.Endings // by cluster id
 }
 
 func (s *Store) newKnowledge() *knowledge {
 	return &knowledge{
 		clusters: sync.OnceValues(s.replayAll), copies: map[string]func() (*evidence.Cluster, error){},
-		dirs: map[*logdir.Dir]func() *evidence.Dir{}, fits: map[*logdir.Dir]func() fit{},
+		dirs: map[*logdir.Dir]func() *evidence.Dir{}, fits: map[*logdir.Dir]func() fit{}, endings: map[string]func() txnstate.Endings{},
 	}
 }
 
@@ -119,6 +121,20 @@ func (s *Store) readNamedMetadata() error {
 
 // Cluster returns the newest metadata of a log dir's cluster, nil if none is at hand.
 func (s *Store) Cluster(d *logdir.Dir) *evidence.Cluster { return s.DirEvidence(d).Cluster }
+
+// Endings returns what the transaction coordinators in the log dirs of a cluster know.
+func (s *Store) Endings(cluster string) txnstate.Endings {
+	k := s.known.Load()
+	return first(k, k.endings, cluster, sync.OnceValue(func() txnstate.Endings {
+		var dirs []*logdir.Target
+		for _, d := range s.Dirs() {
+			if evidence.ClusterID(d) == cluster {
+				dirs = append(dirs, &logdir.Target{Path: d.Path, Dir: d})
+			}
+		}
+		return txnstate.ReadEndings(s.ctx, dirs)
+	}))()
+}
 
 // DirEvidence returns a log dir together with what its cluster knows. nil stands for the
 // surroundings of a partition that is alone.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/text"
@@ -68,12 +69,28 @@ func (s *scan) finish() *Report {
 		if r.BlockedBy == nil && r.LastStableOffset < r.LogEndOffset {
 			r.BlockedBy = &t.ProducerID
 		}
-		if step := r.Abort(t); !step.IsZero() {
+		t.Decided = s.decided(t)
+		if step := r.End(t); len(step.Commands) > 0 {
 			t.Abort = new(step.Line())
 		}
 	}
 	r.Open, r.Ghosts, r.Producers = int64(len(r.OpenList)), int64(len(r.GhostList)), int64(s.state.Len())
 	return r
+}
+
+// decided asks the coordinators about an open transaction. A running broker may have
+// ended it since the log was read.
+func (s *scan) decided(t *Transaction) *State {
+	if s.partition.LogDir() == nil || s.one != nil || s.partition.Running() {
+		return nil
+	}
+	switch committed, known := s.store.Endings(evidence.ClusterID(s.partition.LogDir())).Of(t.ProducerID, t.ProducerEpoch); {
+	case !known:
+		return nil
+	case committed:
+		return new(Committed)
+	}
+	return new(Aborted)
 }
 
 // believed compares the transactions that are open for the broker with the log.
@@ -115,15 +132,23 @@ func (s *scan) ghost(e statefile.ProducerEntry) {
 	})
 }
 
-// Abort returns the step that ends an open transaction in a running cluster: the tool
+// End returns the step that ends an open transaction in a running cluster: the tool
 // finds the producer and its epochs by the first offset. It is the zero step if the
 // directory is not that of a topic's partition.
-func (r *Report) Abort(t *Transaction) advice.Step {
+func (r *Report) End(t *Transaction) advice.Step {
 	dir := r.scan.partition.Dir
 	if logdir.CheckTopic(dir.Topic) != nil || dir.Marker == logdir.Delete {
 		return advice.Step{}
 	}
-	return advice.Do("if its producer is gone, abort it", advice.Run("kafka-transactions.sh", "--bootstrap-server", "HOST:PORT", "abort").
+	reason := "if its producer is gone, abort it"
+	switch {
+	case t.Decided == nil:
+	case *t.Decided == Committed:
+		return advice.Do("let a replica of " + r.Partition + " that has the marker lead: an abort would hide committed records")
+	default:
+		reason = "abort it, as its coordinator did"
+	}
+	return advice.Do(reason, advice.Run("kafka-transactions.sh", "--bootstrap-server", "HOST:PORT", "abort").
 		Flag("--topic", dir.Topic).Flag("--partition", text.Int(dir.Partition)).Flag("--start-offset", text.Int(t.FirstOffset)))
 }
 

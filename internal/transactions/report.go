@@ -31,8 +31,11 @@ type Transaction struct {
 	// FromSnapshot is the snapshot that contains the transaction if the log
 	// doesn't, because it began earlier.
 	FromSnapshot *string `json:"fromSnapshot"`
-	// Abort is the command that ends an open transaction.
+	// Abort is the command that ends an open transaction, unless it is Decided as committed.
 	Abort *string `json:"abort"`
+	// Decided is how an open transaction ended according to its coordinator's log: this
+	// replica lacks the marker. It is null if that log isn't at hand, or shows no end.
+	Decided *State `json:"decided"`
 }
 
 // Ghost is a transaction that the broker considers open because of a producer

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/transactions"
 )
@@ -20,6 +21,7 @@ type TransactionsView struct{ All, Producers bool }
 func (p *Printer) Transactions(ctx context.Context, reports iter.Seq2[*transactions.Report, error], view TransactionsView) {
 	var rows [][]string
 	var calm []transactions.Summary
+	var steps []advice.Step
 	for r, err := range reports {
 		if p.Failed(err); r == nil {
 			continue
@@ -32,6 +34,9 @@ func (p *Printer) Transactions(ctx context.Context, reports iter.Seq2[*transacti
 				text.Int(r.Open), text.Int(r.Committed), text.Int(r.Aborted), text.Int(r.Ghosts)})
 		case r.Open+r.Ghosts+r.Forgotten > 0, r.Damaged, view.All && r.Committed+r.Aborted > 0, view.Producers && r.Producers > 0:
 			p.transactionsText(ctx, r, view)
+			if step := p.transactionsStep(r); !step.IsZero() {
+				steps = append(steps, step)
+			}
 		default:
 			calm = append(calm, r.Summary)
 		}
@@ -52,6 +57,12 @@ func (p *Printer) Transactions(ctx context.Context, reports iter.Seq2[*transacti
 			committed, aborted = committed+s.Committed, aborted+s.Aborted
 		}
 		p.Line("%s without an open transaction: %s committed, %s aborted", text.Count(len(calm), "partition"), text.Number(committed), text.Number(aborted))
+	}
+	if len(steps) > 1 {
+		p.Line("%s need a step; this is the first. Name a partition to see its own.", text.Count(len(steps), "partition"))
+	}
+	if len(steps) > 0 {
+		p.Next(steps[0])
 	}
 }
 
@@ -103,12 +114,17 @@ func (p *Printer) transactionsText(ctx context.Context, r *transactions.Report, 
 	if r.Damaged {
 		p.transactionsRemark("the log is damaged: a transaction whose marker is lost looks open, to a broker too")
 	}
+}
+
+// transactionsStep returns what to do about a partition, or the zero step.
+func (p *Printer) transactionsStep(r *transactions.Report) advice.Step {
 	switch {
 	case r.Ghosts > 0 && !p.Packed:
-		p.Next(r.RemoveGhosts())
+		return r.RemoveGhosts()
 	case r.Open > 0:
-		p.Next(r.Abort(r.OpenList[0]))
+		return r.End(r.OpenList[0])
 	}
+	return advice.Step{}
 }
 
 func (p *Printer) transactionsRemark(format string, args ...any) {
@@ -125,6 +141,9 @@ func (p *Printer) transactionLine(t *transactions.Transaction) {
 	}
 	p.transactionsRemark("%s: producer %d epoch %d, offsets %d to %d, %s%s", t.State, t.ProducerID, t.ProducerEpoch,
 		t.FirstOffset, t.LastOffset, text.Count(t.Records, "record"), began)
+	if t.Decided != nil {
+		p.transactionsRemark("its coordinator has %s it, but this replica lacks the marker", *t.Decided)
+	}
 }
 
 func (p *Printer) producerLine(s *transactions.Producer) {
