@@ -145,7 +145,7 @@ func (c *command) openAndRun(ctx context.Context, r *request, p *ui.Printer) (er
 	}
 	defer func() { p.Failed(s.Close()) }()
 	p.Paths, p.Packed = s.Named(), len(s.Archives()) > 0
-	switch b, err := bundleAmong(s); {
+	switch b, err := bundleAmong(s, c.bundle != nil); {
 	case err != nil:
 		return err
 	case b != nil:

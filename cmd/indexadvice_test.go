@@ -4,6 +4,7 @@ package cmd
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // verdict is the last object of status.
@@ -204,4 +207,46 @@ func TestAnIndexIsRebuiltBesideTheTailOfACrash(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A real consumer missed committed records because of the first of these entries.
+func TestCompactionExcusesNoImpossibleAbort(t *testing.T) {
+	const dir = "a/after-compaction/d1"
+	partition := filepath.Join(fixture.State(t, "groups", dir), dir, "__consumer_offsets-0")
+	for what, c := range map[string]struct {
+		base               string
+		first, last, extra int64
+	}{
+		"a marker in a later segment":    {"000", 82, 500, 0},
+		"a marker in a batch of data":    {"000", 80, 82, 0},
+		"a start before the last marker": {"150", 86, 175, 0},
+		"zeros after the entries":        {"150", 174, 175, indexfile.TxnEntrySize},
+	} {
+		entry := []byte{0, 0}
+		for _, field := range []int64{6, c.first, c.last, c.last + 1} {
+			entry = binary.BigEndian.AppendUint64(entry, uint64(field))
+		}
+		index := filepath.Join(partition, "00000000000000000"+c.base+".txnindex")
+		putFile(t, index, append(entry, make([]byte, c.extra)...))
+		if faults := faultsIn(t, partition); !slices.Equal(faults[index], []finding.Code{finding.TxnIndexMismatch}) {
+			t.Errorf("%s: %v", what, faults)
+		}
+		mustDo(t, nextCommand(t, "sanity-check", partition))
+	}
+}
+
+// Kafka 4.4.0 doesn't start if zeros make the active index larger than segment.index.bytes.
+func TestAdviceEndsForAnOversizedIndex(t *testing.T) {
+	partition := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
+	if err := os.Truncate(filepath.Join(partition, "00000000000000001800.index"), 20<<20); err != nil {
+		t.Fatal(err)
+	}
+	mendsIndex(t, "20 MiB", partition)
+}
+
+func TestAForeignIndexProvesNoLossAgainstTheTimeIndex(t *testing.T) {
+	const dir = "a/after/d1"
+	partition := filepath.Join(fixture.State(t, "usage", dir), dir, "keyed-0")
+	putFile(t, filepath.Join(partition, "00000000000000000231.index"), contentOf(t, filepath.Join(partition, "00000000000000000588.index")))
+	mendsIndex(t, "a segment that the cleaner emptied", partition)
 }

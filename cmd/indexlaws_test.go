@@ -18,6 +18,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // indexFault returns another content for an index, or nil for no file. other is an index
@@ -51,9 +52,12 @@ var indexFaults = map[string]indexFault{
 // indexesIn returns the indexes of the topics in a log dir that have entries.
 func indexesIn(t *testing.T, dir string) map[string][]byte {
 	t.Helper()
-	paths, _ := filepath.Glob(filepath.Join(dir, "[a-z]*", "*index"))
+	paths, _ := filepath.Glob(filepath.Join(dir, "*", "*index"))
 	indexes := map[string][]byte{}
 	for _, path := range paths {
+		if strings.Contains(path, logdir.MetadataTopic) { // preallocated, and rebuilt at every start
+			continue
+		}
 		if data := contentOf(t, path); len(data) > 0 {
 			indexes[path] = data
 		}
@@ -137,6 +141,16 @@ func adviceOn(t *testing.T, adviser, partition string, codes []finding.Code) str
 // Whoever advises on a faulty index: no other file is blamed, and one command replaces
 // that index and no other.
 func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
+	for state, dir := range map[string]string{"deleterecords": "a/stopped/d1", "groups": "a/after-compaction/d1"} {
+		t.Run(state, func(t *testing.T) {
+			dir := filepath.Join(fixture.State(t, state, dir), dir)
+			t.Chdir(filepath.Dir(dir))
+			if err := os.Rename(dir, "data"); err != nil {
+				t.Fatal(err)
+			}
+			followIndexAdvice(t)
+		})
+	}
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"__cluster_metadata-0", "meta.properties", ".kafka_cleanshutdown", "recovery-point-offset-checkpoint",
 		"cleaner-offset-checkpoint", "many-0", "compacted-0", "full-index-0", "txn-0", "time-disorder-0"} {
@@ -146,9 +160,14 @@ func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
 	}
 	// Sound indexes that differ from rebuilt ones, as after a change of the setting.
 	mustDo(t, "kafsck rebuild-index --in-place --interval 300 data/many-0 data/txn-0 data/full-index-0")
+	followIndexAdvice(t)
+}
+
+// followIndexAdvice spoils one index of the log dir "data" after the other.
+func followIndexAdvice(t *testing.T) {
 	sound, others := indexesIn(t, "data"), faultsIn(t, "data")
 
-	advisers, seeds, mended := []string{"status", "sanity-check", "rebuild-index", "explain"}, 80, 0
+	advisers, seeds, mended := []string{"status", "sanity-check", "rebuild-index", "explain"}, 60, 0
 	for seed := range seeds {
 		victim, fault := spoilIndex(t, rand.New(rand.NewPCG(uint64(seed), 27)), "data")
 		adviser, partition := advisers[seed%len(advisers)], filepath.Dir(victim)

@@ -50,7 +50,14 @@ func harm(t *testing.T, random *rand.Rand, partition string) {
 	files, _ := filepath.Glob(filepath.Join(partition, "*"))
 	path := files[random.IntN(len(files))]
 	data, err := os.ReadFile(path)
-	switch how := random.IntN(6); {
+	switch how := random.IntN(8); {
+	case how == 6:
+		segments, _ := filepath.Glob(filepath.Join(partition, "0*[gx]")) // logs and indexes
+		for _, file := range segments {
+			err = errors.Join(err, os.Remove(file))
+		}
+	case how == 7:
+		err = os.WriteFile(filepath.Join(partition, logdir.KindPartitionMetadata.String()), []byte("version: 0\ntopic_id: AAECAwQFBgcICQoLDA0ODw"), 0o644)
 	case how == 0:
 		err = os.Remove(path)
 	case how == 1 || len(data) == 0:
@@ -72,9 +79,9 @@ func harm(t *testing.T, random *rand.Rand, partition string) {
 // A partition gets the same findings whether it is named by itself, by its log dir, by a
 // shell pattern or in an archive.
 func TestFindingsDoNotDependOnTheName(t *testing.T) {
-	names := []string{"many-0", "compacted-0", "full-index-0"}
+	names := []string{"many-0", "compacted-0", "full-index-0", "__consumer_offsets-1", "__consumer_offsets-0"}
 	found := 0
-	for seed := range uint64(24) {
+	for seed := range uint64(32) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		dir := filepath.Join(t.TempDir(), "data")
 		files := append([]string{"__cluster_metadata-0", "meta.properties", "cleaner-offset-checkpoint", ".kafka_cleanshutdown"}[seed%2:3+seed/2%2], names...)
@@ -83,15 +90,15 @@ func TestFindingsDoNotDependOnTheName(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		name := names[seed%3]
+		name := names[seed/4%4]
 		for range 1 + random.IntN(3) {
 			harm(t, random, filepath.Join(dir, name))
 		}
 		archive := filepath.Join(t.TempDir(), "data.tar")
 		tarOf(t, archive, dir)
-		pattern, _ := filepath.Glob(filepath.Join(dir, "[a-z]*-0"))
+		pattern, _ := filepath.Glob(filepath.Join(dir, "*[a-z]-[01]"))
 		everything, _ := filepath.Glob(filepath.Join(dir, "[^.]*"))
-		some, _ := filepath.Glob(filepath.Join(dir, "[a-z]*"))
+		some := slices.DeleteFunc(slices.Clone(everything), func(path string) bool { return strings.Contains(path, logdir.MetadataTopic) })
 		inside, _ := filepath.Glob(filepath.Join(dir, name, "*"))
 		link := filepath.Join(t.TempDir(), "link")
 		if err := os.Symlink(dir, link); err != nil {
@@ -104,9 +111,9 @@ func TestFindingsDoNotDependOnTheName(t *testing.T) {
 				"by itself":               saidAbout(t, name, dir, command, filepath.Join(dir, name)),
 				"by a pattern":            saidAbout(t, name, dir, append([]string{command}, pattern...)...),
 				"by DIR/*":                saidAbout(t, name, dir, append([]string{command}, everything...)...),
-				"by DIR/[a-z]*":           saidAbout(t, name, dir, append([]string{command}, some...)...),
+				"by some of DIR/*":        saidAbout(t, name, dir, append([]string{command}, some...)...),
 				"by all its files":        saidAbout(t, name, dir, append([]string{command}, inside...)...),
-				"beside another spelling": saidAbout(t, name, dir, command, filepath.Join(dir, name), filepath.Join(link, names[(seed+1)%3])),
+				"beside another spelling": saidAbout(t, name, dir, command, filepath.Join(dir, name), filepath.Join(link, names[(seed/4+1)%4])),
 				"in an archive":           saidAbout(t, name, archive, command, archive),
 			} {
 				if !slices.Equal(got, want) {

@@ -67,8 +67,14 @@ func (p *pathRules) checkOpened(s *store.Store) error {
 	return nil
 }
 
-// bundleAmong opens the first archive that is a bundle, or returns nil.
-func bundleAmong(s *store.Store) (*bundle.Opened, error) {
+// bundleAmong opens the first archive that is a bundle, or returns nil. With unpacked, the
+// directory of one counts too.
+func bundleAmong(s *store.Store, unpacked bool) (*bundle.Opened, error) {
+	if named := s.Named(); unpacked && len(named) == 1 {
+		if b, err := bundle.OpenTop(named[0]); err == nil { // else it is an ordinary directory
+			return b, nil
+		}
+	}
 	for _, a := range s.Archives() {
 		if !a.Unpacked.Archive {
 			continue

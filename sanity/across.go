@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 
@@ -83,8 +84,11 @@ func (a *across) topic(r *unitResult) {
 	}
 	first, ok := a.topics[k]
 	if !ok {
-		a.topics[k] = seenTopic{p.topicID, p.p.Metadata.Path}
-		return
+		first = seenTopic{p.topicID, p.p.Metadata.Path}
+		if d := p.p.LogDir(); d != nil && !p.c.store.Whole(d) {
+			first = cmp.Or(firstOfTopic(d, p.p.Dir.Topic), first)
+		}
+		a.topics[k] = first
 	}
 	if first.id == p.topicID {
 		return
@@ -96,6 +100,19 @@ func (a *across) topic(r *unitResult) {
 		f.Broker = "the broker starts, and refuses the partitions whose id isn't the one in ZooKeeper: that may be this one, or the others"
 	}
 	r.report.add(f)
+}
+
+// firstOfTopic returns the id that a check of the whole log dir meets first.
+func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
+	for _, ref := range d.Partitions {
+		if ref.Dir.Topic != topic || ref.Dir.Marker == logdir.Delete || ref.Dir.Marker == logdir.Stray {
+			continue
+		}
+		if p, err := ref.Open(); err == nil && p.TopicID().Value != statefile.ZeroUUID {
+			return seenTopic{p.TopicID().Value, p.Metadata.Path}
+		}
+	}
+	return seenTopic{}
 }
 
 // duplicate reports a partition that a broker has twice.

@@ -31,7 +31,12 @@ type Opened struct {
 // Open opens the bundle that was unpacked into a directory. The error is
 // fs.ErrNotExist if there is none.
 func Open(dir string) (*Opened, error) {
-	b := &Opened{dir: filepath.Join(dir, strings.TrimSuffix(topDir, "/"))}
+	return OpenTop(filepath.Join(dir, strings.TrimSuffix(topDir, "/")))
+}
+
+// OpenTop is Open for the directory that has the manifest.
+func OpenTop(dir string) (*Opened, error) {
+	b := &Opened{dir: dir}
 	f, size, err := readonly.Open(filepath.Join(b.dir, manifestName))
 	if err != nil {
 		return nil, err

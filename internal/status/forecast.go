@@ -104,7 +104,7 @@ func (s *Report) fateOf(ctx context.Context, r *Replica) *Fate {
 		f.Plan = startup.Untouched(r.Partition, r.Plan.Options, r.Dir.Refusal)
 	}
 	for _, x := range r.Findings {
-		beyondLoad := r.stopsAt(x) || x.Code.Area() == finding.AreaStart || x.Code == finding.OwnerMismatch || x.Code.IsTail() && r.remains(x)
+		beyondLoad := r.stopsAt(x) || x.Code.Area() == finding.AreaStart || x.Code == finding.OwnerMismatch || x.Code.IsTail() && r.Plan.Loads && r.remains(x)
 		if IsProblem(x) && beyondLoad && !r.failsAt(x) {
 			f.Findings = append(f.Findings, x)
 		}

@@ -29,7 +29,8 @@ func (g *siblings) add(name string) {
 // fill reports whether they are what a shell makes of DIR/* in a broker's directory.
 // Segment files alone may be a capture, whose other files aren't missing.
 func (g *siblings) fill(dir string) bool {
-	if brokers := g.partition && g.ofLogDir || g.log && g.ofPartition; !brokers {
+	_, named := logdir.ParsePartitionDir(filepath.Base(dir))
+	if brokers := g.partition && g.ofLogDir || g.ofPartition && (g.log || named && len(g.names) > 1); !brokers {
 		return false
 	}
 	entries, err := os.ReadDir(dir)

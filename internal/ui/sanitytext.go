@@ -59,6 +59,9 @@ func (r *sanityText) end(result *triage.Result) {
 	verdict, totals := sanityVerdict(result, r.p.Code())
 	r.p.Lines(r.wrap("", verdict+"; "+totals)...)
 	r.p.Next(r.next(r.findings))
+	if r.store != nil && r.p.Packed && r.p.Code() == ExitDamage {
+		r.p.Note(onlyUnpacked)
+	}
 }
 
 // wrap breaks a line only on a terminal: in a pipe, grep must get a whole finding.

@@ -24,11 +24,14 @@ const statusRows = 23
 // Status shows a report: on one screen, unless all problems are asked for.
 func (p *Printer) Status(r *status.Report, all bool) {
 	p.unread(r)
-	next := r.Next
-	if p.Packed {
-		next = advice.Step{}
+	if !p.Packed {
+		p.Screen(r.Screen(status.Verbatim, true), r.Next, all)
+		return
 	}
-	p.Screen(r.Screen(status.Verbatim, !p.Packed), next, all)
+	p.Screen(r.Screen(status.Verbatim, false), advice.Step{}, all)
+	if len(r.Problems) > 0 && !p.JSON() {
+		p.Note(onlyUnpacked)
+	}
 }
 
 // unread reports the files that could not be read. Opened has reported the paths.

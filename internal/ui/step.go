@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// onlyUnpacked says why there is no next step for an archive.
+const onlyUnpacked = "note: no command changes an archive: for the next step, run kafsck on the broker's own files"
+
 // Next writes the next step: its reason, then its commands after "next: ". A step
 // without commands has its reason there. The zero Step writes nothing.
 func (p *Printer) Next(s advice.Step) {
