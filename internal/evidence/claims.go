@@ -64,14 +64,14 @@ func (a *account) endsAt(s *logdir.Segment, end End) bool {
 		return true
 	}
 	cleaned := a.p.Next(s.BaseOffset) >= 0 && a.p.Cleaned()
-	if s.TimeIndex == nil || !cleaned && (end.Position == 0 || !a.rolledAt(end.Next)) {
-		return false
-	}
-	// A broker adds entries to both indexes together.
-	agrees := s.TimeIndex.Size == 0 && end.Position == 0
+	plausible := cleaned || end.Position > 0 && a.rolledAt(end.Next)
+	// A broker adds entries to both indexes together, and trims them together.
+	agrees := plausible && s.TimeIndex != nil && s.TimeIndex.Size == 0 && end.Position == 0
 	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
-		offset, ok := indexcheck.LastTimedOffset(indexfile.NewTimeReader(r, size, s.BaseOffset))
-		agrees = ok && offset < end.Next
+		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		offset, ok := indexcheck.LastTimedOffset(times)
+		untrimmed, _ := times.IsZero(times.Slots() - 1)
+		agrees = plausible && ok && offset < end.Next || untrimmed && !a.p.LogDir().Clean() && a.p.Next(s.BaseOffset) < 0
 	})
 	return agrees
 }

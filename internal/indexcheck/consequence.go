@@ -133,7 +133,7 @@ func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
 		}
 	}
 	if _, negative := x.worstHarm(int(f.Slot), int(f.LastSlot()), x.beforeLog); negative && !harmful {
-		f.Broker, harmful = "lookups by time fail with IllegalArgumentException; fetches find the right records", true
+		f.Broker, harmful = "fetches find the right records; a lookup by time that uses it throws IllegalArgumentException", true
 	}
 	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
 		lost := fmt.Sprintf("after a clean stop, the broker takes %d for the end of the log", x.base)
