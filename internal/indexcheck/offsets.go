@@ -271,6 +271,16 @@ func (x *Offsets) Gap() (position, length int64) {
 // fewer than two entries.
 func (x *Offsets) Interval() (low, high int64) {
 	high = -1
+	for step := range x.steps {
+		if low = max(low, step.Low); high < 0 || step.High < high {
+			high = step.High
+		}
+	}
+	return low, high
+}
+
+// steps yields the intervals that fit each two adjacent right entries.
+func (x *Offsets) steps(yield func(Spacing) bool) {
 	before := -1
 	for i, s := range x.states {
 		if s != right && s != later {
@@ -278,16 +288,16 @@ func (x *Offsets) Interval() (low, high int64) {
 		}
 		if e := &x.entries[i]; before >= 0 {
 			distance := int64(e.position) - int64(x.entries[before].position)
-			if high < 0 || distance-1 < high {
-				high = distance - 1
-			}
+			step := Spacing{High: distance - 1}
 			if e.sizeBefore > 0 {
-				low = max(low, distance-int64(e.sizeBefore))
+				step.Low = distance - int64(e.sizeBefore)
+			}
+			if !yield(step) {
+				return
 			}
 		}
 		before = i
 	}
-	return low, high
 }
 
 // batchOf returns the offsets of the batch at an entry's position; false if none

@@ -45,7 +45,7 @@ func (s Spacing) Suggest(usual int64) (int64, bool) {
 	return s.High, true
 }
 
-// The part of a segment that SampleSpacing reads.
+// The part of a segment that sample reads.
 const (
 	sampledEntries  = 128
 	sampledLogBytes = 16 << 20
@@ -55,13 +55,13 @@ const (
 // distances may all come from restarts.
 const fewestEntries = 4
 
-// SampleSpacing returns the spacing of the first entries of an .index, if each
-// of them is that of one batch of the log. Appends of several batches, as by a
-// follower or the cleaner, hide the interval.
-func SampleSpacing(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) Spacing {
+// sample returns the first entries of an .index, if each of them is that of one
+// batch of the log, and else nil. Appends of several batches, as by a follower or
+// the cleaner, hide the interval.
+func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) *Offsets {
 	x, err := NewOffsets(indexfile.NewOffsetReader(index, min(indexSize, sampledEntries*indexfile.OffsetEntrySize), base))
 	if err != nil {
-		return NoSpacing
+		return nil
 	}
 	for b, err := range recordbatch.Headers(log, min(logSize, sampledLogBytes), 0) {
 		if _, more := x.head(); err != nil || !more {
@@ -74,13 +74,9 @@ func SampleSpacing(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize,
 		x.Batch(&batch)
 	}
 	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == later }) {
-		return NoSpacing
+		return nil
 	}
-	low, high := x.Interval()
-	if x.Count().Right < fewestEntries {
-		low = 0
-	}
-	return Spacing{low, high}
+	return x
 }
 
 // mostSampled is how many segments are asked for their interval.
@@ -89,28 +85,47 @@ const mostSampled = 8
 // OtherInterval returns the interval that the intact indexes of a partition suggest, if
 // the usual one doesn't fit them.
 func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
-	all := NoSpacing
+	all, fitting, longer := NoSpacing, 0, 0
 	for _, segment := range p.Segments[max(0, len(p.Segments)-mostSampled):] {
-		all = all.With(spacingOf(segment))
+		x := sampleOf(segment)
+		if x == nil {
+			continue
+		}
+		low, high := x.Interval()
+		if x.Count().Right < fewestEntries {
+			low = 0
+		}
+		all = all.With(Spacing{low, high})
+		for step := range x.steps {
+			if step.Low > usual {
+				longer++
+			} else {
+				fitting++
+			}
+		}
+	}
+	// No distance is too short for the usual interval, and restarts explain the few long ones.
+	if all.High >= usual && longer <= fitting {
+		return usual, false
 	}
 	interval, ok := all.Suggest(usual)
 	return interval, ok && interval != usual
 }
 
-// spacingOf ignores files that can't be read: a suggestion is only a hint.
-func spacingOf(segment logdir.Segment) Spacing {
+// sampleOf ignores files that can't be read: a suggestion is only a hint.
+func sampleOf(segment logdir.Segment) *Offsets {
 	if segment.Log == nil || segment.Index == nil {
-		return NoSpacing
+		return nil
 	}
 	index, indexSize, err := segment.Index.Open()
 	if err != nil {
-		return NoSpacing
+		return nil
 	}
 	defer index.Close()
 	log, logSize, err := segment.Log.Open()
 	if err != nil {
-		return NoSpacing
+		return nil
 	}
 	defer log.Close()
-	return SampleSpacing(index, indexSize, log, logSize, segment.BaseOffset)
+	return sample(index, indexSize, log, logSize, segment.BaseOffset)
 }
