@@ -34,7 +34,10 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
 		}
 		known.Path = filepath.Join(d.Path, name.String())
 		a := &account{Account: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
-		a.tail(nil, -1)
+		// The checkpoints of a replica that is being added may be from before it was moved away.
+		if t := known.Topic; t == nil || !slices.Contains(t.Partitions[n].Adding, d.Node()) || slices.Contains(t.Partitions[n].ISR, d.Node()) {
+			a.tail(nil, -1)
+		}
 		absent = append(absent, &known)
 	}
 	for topic, n := range d.Assigned() {

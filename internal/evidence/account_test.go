@@ -1,9 +1,11 @@
 package evidence_test
 
 import (
+	"encoding/binary"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -162,5 +164,38 @@ func TestOwner(t *testing.T) {
 		if (f != nil) != c.denied || f != nil && (f.Code != finding.OwnerMismatch || f.Severity != finding.Error) {
 			t.Errorf("%+v: %+v", c, f)
 		}
+	}
+}
+
+// Only a rising timestamp gets a time entry, so a short .timeindex doesn't speak against
+// the .index of a log that was cut.
+func TestACutCompactedLogIsALossWhateverItsTimeIndex(t *testing.T) {
+	dir := many(t)
+	mark(t, dir, "cleaner-offset-checkpoint", 1800)
+	base := filepath.Join(dir, "many-0", "00000000000000000450")
+	log := fixture.ReadFile(t, "kafka-4.4.0/closed/many-0/00000000000000000450.log")
+	first := 12 + binary.BigEndian.Uint32(log[8:])
+	write(t, base+".log", log[:first])
+	write(t, base+".timeindex", append(slices.Clone(log[35:43]), 0, 0, 0, 0))
+	if a := accountOf(t, dir); len(a.Missing) != 1 {
+		t.Errorf("%+v", a.Missing)
+	}
+}
+
+// A broker keeps the checkpointed offsets of a replica that was moved away for a while.
+func TestAReplicaThatIsBeingAddedHasLostNothing(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	if err := os.RemoveAll(filepath.Join(dir, "many-0")); err != nil {
+		t.Fatal(err)
+	}
+	s := storetest.Open(t, dir)
+	d := s.DirEvidence(s.Dirs()[0])
+	lost := func() bool { return len(d.Absent(logdir.Filter{})[0].Missing) > 0 }
+	if !lost() {
+		t.Fatal("a replica in sync has lost nothing")
+	}
+	p := d.Cluster.Topic("many", statefile.ZeroUUID).Partitions[0]
+	if p.Adding, p.ISR = []int32{d.Node()}, []int32{7}; lost() {
+		t.Error("a replica that is being added has lost records")
 	}
 }

@@ -63,15 +63,14 @@ func (a *account) endsAt(s *logdir.Segment, end End) bool {
 	if end.Position > 0 && a.closedAt(end.Next) {
 		return true
 	}
-	cleaned := a.p.Next(s.BaseOffset) >= 0 && a.p.Cleaned()
-	plausible := cleaned || end.Position > 0 && a.rolledAt(end.Next)
-	// A broker adds entries to both indexes together, and trims them together.
-	agrees := plausible && s.TimeIndex != nil && s.TimeIndex.Size == 0 && end.Position == 0
+	// A broker gives both indexes their first entry together, and trims them together.
+	newest := a.p.Next(s.BaseOffset) < 0
+	agrees := !newest && a.p.Cleaned() && end.Position == 0 && s.TimeIndex != nil && s.TimeIndex.Size == 0
 	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
-		agrees = plausible && ok && offset < end.Next || untrimmed && !a.p.LogDir().Clean() && a.p.Next(s.BaseOffset) < 0
+		agrees = ok && offset < end.Next && a.rolledAt(end.Next) || untrimmed && newest && !a.p.LogDir().Clean()
 	})
 	return agrees
 }
