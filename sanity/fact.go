@@ -29,6 +29,7 @@ type fact struct {
 	transactional  bool
 	control        bool
 	hasMarker      bool
+	begins         bool // it is the first batch of a transaction
 	filler         bool // it takes the last offset of an accepted loss
 	thinned        bool // fewer records than offsets: the batch was compacted
 	lastDisproved  bool // the header's last offset can't be trusted

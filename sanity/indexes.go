@@ -74,6 +74,7 @@ func (x *indexes) batch(s *segmentCheck, cur *fact) {
 		x.times.Batch(&b)
 	}
 	if x.txns != nil {
+		b.Begins, b.ProducerID = cur.begins, cur.producerID
 		x.txns.Batch(&b)
 	}
 }
@@ -172,7 +173,7 @@ func (x *indexes) sparse(s *segmentCheck) {
 // lastTime reports a .timeindex that lacks the largest timestamp.
 func (x *indexes) lastTime(s *segmentCheck) {
 	l := &x.times.Layout
-	if s.log.maxTimestamp <= x.times.Last() || x.times.Count().Wrong > 0 || s.partition.trust.segment.any(damaged) || !s.log.v2 || l.Preallocated() || l.Remainder != 0 {
+	if s.log.maxTimestamp <= x.times.Last() || x.times.Count().Wrong+x.times.Count().Unchecked > 0 || s.partition.trust.segment.any(damaged) || !s.log.v2 || l.Preallocated() || l.Remainder != 0 {
 		return
 	}
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.times.File)

@@ -41,18 +41,19 @@ type partitionCheck struct {
 	epochs    epochCheck
 	producers producers
 
-	logStart    func() int64 // in the checkpoint, or 0
-	askedPolicy bool
-	walking     bool // logs were read
-	seeded      bool // the transactions that were open before them are known
-	firstOffset int64
-	waiting     []logdir.Entry // snapshots not checked yet, by number
-	cuts        []cut
-	gaps        []pendingGap
-	topicID     statefile.UUID
-	endOffset   int64 // offset after the last batch, −1 unknown
-	inner       int   // cores for one log
-	single      bool  // only one file is checked, not the directory around it
+	logStart     func() int64 // in the checkpoint, or 0
+	askedPolicy  bool
+	mayBeThinned bool // there is a gap, and the policy is unknown
+	walking      bool // logs were read
+	seeded       bool // the transactions that were open before them are known
+	firstOffset  int64
+	waiting      []logdir.Entry // snapshots not checked yet, by number
+	cuts         []cut
+	gaps         []pendingGap
+	topicID      statefile.UUID
+	endOffset    int64 // offset after the last batch, −1 unknown
+	inner        int   // cores for one log
+	single       bool  // only one file is checked, not the directory around it
 
 	crashed bool // the start is one after a crash, without a recovery point
 	plan    *startup.Plan
@@ -151,8 +152,11 @@ func (p *partitionCheck) looksCompacted() bool {
 // lacksOffsets asks the topic's settings whether the cleaner may have removed offsets that
 // no batch has. Logs without a gap are checked in full, and need no metadata.
 func (p *partitionCheck) lacksOffsets() {
-	if !p.askedPolicy && !p.trust.partition.any(thinned) && p.c.store.Config(p.p).Policy() == evidence.PolicyCompact {
-		p.trust.partition |= thinned
+	if !p.askedPolicy && !p.trust.partition.any(thinned) {
+		policy := p.c.store.Config(p.p).Policy()
+		if p.mayBeThinned = policy == evidence.PolicyUnknown; policy == evidence.PolicyCompact {
+			p.trust.partition |= thinned
+		}
 	}
 	p.askedPolicy = true
 }

@@ -197,6 +197,7 @@ func (p *producers) batch(s *segmentCheck, cur *fact) {
 	p.odd = p.odd || !cur.transactional && v.firstOffset >= 0
 	if cur.transactional && v.firstOffset < 0 {
 		p.begin(v, cur, s.file)
+		cur.begins = true
 	}
 	if cur.transactional && v.firstKept < 0 && cur.last >= s.partition.logStart() {
 		v.firstKept = cur.base
@@ -242,6 +243,9 @@ func (p *producers) marker(s *segmentCheck, cur *fact, v *producer) {
 	// A recovery forgets what is below the log start, and the cleaner what it has removed.
 	if first >= 0 && (first < start || doubts.any(thinned) && first < log.firstOffset) {
 		a.FirstOffset, a.Known = v.firstKept, false
+	}
+	if log.mayBeThinned {
+		a.Known, a.Since = false, max(a.Since, a.FirstOffset)
 	}
 	if a.Stable < 0 {
 		a.Stable = cur.base + 1

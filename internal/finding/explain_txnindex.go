@@ -41,7 +41,7 @@ var txnIndexExplanations = []Explanation{
 		Meaning:  "There is no abort marker of this producer at the entry's last offset, or the transaction began at another offset, or the last stable offset is impossible.",
 		Cause:    "A changed bit, an index of another segment, or a log that was changed without its index.",
 		Broker:   "Consumers that read committed data skip the transactions in this index. If an entry is wrong, they miss committed records or get aborted ones.",
-		Legal:    "kafsck compares the first offset and the last stable offset only if the log still has the start of the transaction. It accepts an entry whose marker was removed by compaction.",
+		Legal:    "kafsck compares the first offset and the last stable offset only if the log still has the start of the transaction. It accepts an entry whose marker was removed by compaction. A follower may write the start of the next transaction of another producer as the last stable offset. That is a warning if it hides a later entry from some fetches.",
 		Next:     []Step{stepIndexEntries, {"see the transactions in the log", "kafsck transactions DIR"}, stepRebuildDry, stepRebuild},
 		Logged:   []Message{{"CorruptIndexException", "Last offset of aborted transaction"}},
 	},

@@ -14,6 +14,8 @@ type Batch struct {
 	AfterGap      bool   // bytes directly before it could not be read or trusted
 	Incomplete    bool   // records or markers may be missing in the log up to here
 	Abort         *Abort // of an abort marker
+	Begins        bool   // it is the first batch of a transaction
+	ProducerID    int64
 }
 
 // Abort describes an aborted transaction, as the log shows it at its marker.

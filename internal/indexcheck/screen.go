@@ -98,7 +98,11 @@ func (s *Screen) timeFits(e indexfile.TimeEntry) bool {
 }
 
 func (s *Screen) txnFits(e indexfile.TxnEntry) bool {
-	if e.Version != indexfile.TxnVersion || impossibleTxn(e) || e.LastOffset < s.Txns.BaseOffset() {
+	if e.Version != indexfile.TxnVersion || e.FirstOffset >= e.LastOffset || e.LastOffset < s.Txns.BaseOffset() {
+		return false
+	}
+	begins := func(b *recordbatch.Batch) bool { return b.Offset >= e.LastStableOffset }
+	if ahead := e.LastStableOffset > e.LastOffset+1; ahead && !s.batchFits(s.positionBefore(e.LastStableOffset), e.LastStableOffset, begins) {
 		return false
 	}
 	return s.batchFits(s.positionBefore(e.LastOffset), e.LastOffset, func(b *recordbatch.Batch) bool {

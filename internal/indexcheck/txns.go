@@ -21,6 +21,7 @@ type Txns struct {
 
 	base    int64
 	entries []txnEntry
+	ahead   map[int64][]int  // by producer: slots whose last stable offset the log has yet to confirm
 	missing *finding.Finding // markers without an entry
 	late    *finding.Finding // those after the last entry
 }
@@ -55,6 +56,9 @@ func NewTxns(file string, r *indexfile.TxnReader) (*Txns, error) {
 
 // Batch handles the next intact batch.
 func (x *Txns) Batch(b *Batch) {
+	if b.Begins && len(x.ahead) > 0 {
+		x.confirmAhead(b)
+	}
 	found := false // the entry of the marker; others may repeat it
 	for slot, ok := x.head(); ok && x.entries[slot].LastOffset <= b.Last; slot, ok = x.head() {
 		x.next++
@@ -63,7 +67,9 @@ func (x *Txns) Batch(b *Batch) {
 		switch {
 		case b.Abort != nil && e.LastOffset == b.First:
 			found, e.marker = true, b.Abort
-			x.states[slot] = e.meet(b)
+			if x.states[slot] = e.meet(b); x.states[slot] == right && e.isAhead() {
+				x.awaitAhead(slot)
+			}
 		case b.Incomplete && e.LastOffset >= x.base && (e.LastOffset < b.First || b.Suspect || b.Doubtful || b.Loose && b.First == b.Last):
 			x.states[slot] = unchecked // compaction or damage removed the marker
 		default:
@@ -81,17 +87,12 @@ func (e *txnEntry) meet(b *Batch) state {
 	// begins later, the entry may have an earlier offset.
 	certain := m.Known || !b.Incomplete && e.FirstOffset >= m.Since
 	switch {
-	case e.ProducerID != m.ProducerID, impossibleTxn(e.TxnEntry), e.FirstOffset <= m.After,
+	case e.ProducerID != m.ProducerID, e.FirstOffset >= e.LastOffset, e.FirstOffset <= m.After,
 		m.FirstOffset >= 0 && certain && e.FirstOffset != m.FirstOffset,
-		m.FirstOffset >= 0 && m.Known && m.Stable >= 0 && e.LastStableOffset != m.Stable:
+		m.FirstOffset >= 0 && m.Known && m.Stable >= 0 && e.stable() != m.Stable:
 		return mismatch
 	}
 	return right
-}
-
-// impossibleTxn reports whether the offsets of an entry contradict each other.
-func impossibleTxn(e indexfile.TxnEntry) bool {
-	return e.FirstOffset >= e.LastOffset || e.LastStableOffset > e.LastOffset+1
 }
 
 // noEntry reports an abort marker without an entry. The marker of a transaction
@@ -132,8 +133,9 @@ func (x *Txns) End(end *End) []finding.Finding {
 		}
 		x.states[slot] = mismatch
 	}
+	x.endAhead(end)
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
-		return x.entries[b].LastOffset <= x.entries[a].LastOffset || x.entries[b].LastStableOffset < x.entries[a].LastStableOffset
+		return x.entries[b].LastOffset <= x.entries[a].LastOffset || x.entries[b].stable() < x.entries[a].stable()
 	})
 	for i := range x.entries {
 		if x.entries[i].Version != indexfile.TxnVersion && i < len(x.states) {
@@ -141,6 +143,7 @@ func (x *Txns) End(end *End) []finding.Finding {
 		}
 	}
 	all := x.report(end, func(f *finding.Finding, slot int) { x.describe(f, slot) })
+	all = append(all, x.hiding()...)
 	if x.missing != nil {
 		all = append(all, *x.missing)
 	}
@@ -205,7 +208,7 @@ func (x *Txns) why(slot int) string {
 		return fmt.Sprintf("the entry is for producer %d, but the abort marker at offset %d is from producer %d", e.ProducerID, e.LastOffset, m.ProducerID)
 	case e.FirstOffset <= m.After:
 		return fmt.Sprintf("first offset %d, but the producer's previous transaction ends at %d", e.FirstOffset, m.After)
-	case e.FirstOffset != m.FirstOffset:
+	case e.FirstOffset != m.FirstOffset && !e.isAhead():
 		return fmt.Sprintf("first offset %d, but the transaction that ends at %d begins at %d", e.FirstOffset, e.LastOffset, m.FirstOffset)
 	}
 	return fmt.Sprintf("last stable offset %d, but after the marker at %[3]d it is %[2]d", e.LastStableOffset, e.marker.Stable, e.LastOffset)

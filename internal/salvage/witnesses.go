@@ -92,7 +92,7 @@ func (w *witnesses) read(file *logdir.Entry, t *testimony) bool {
 	index := indexfile.NewTxnReader(f, size, t.first)
 	for e, err := range index.Entries() {
 		if err != nil || e.LastOffset <= t.lastAbort || e.LastOffset > t.last || e.LastOffset-t.first > math.MaxInt32 ||
-			e.FirstOffset < 0 || e.FirstOffset > e.LastOffset || e.LastStableOffset <= 0 && e.LastOffset == 0 || e.LastStableOffset > e.LastOffset+1 {
+			e.FirstOffset < 0 || e.FirstOffset > e.LastOffset || e.LastStableOffset <= 0 && e.LastOffset == 0 || e.LastStableOffset-1 > t.last || e.LastStableOffset-t.first > math.MaxInt32 {
 			return false
 		}
 		t.lastAbort = e.LastOffset

@@ -144,7 +144,7 @@ func (r *Report) End(t *Transaction) advice.Step {
 	switch {
 	case t.Decided == nil:
 	case *t.Decided == Committed:
-		return advice.Do("let a replica of " + r.Partition + " that has the marker lead: an abort would hide committed records")
+		return advice.Do("let a replica of " + r.Partition + " that has the marker lead. If none has it, only an abort frees consumers, but it hides committed records")
 	default:
 		reason = "abort it, as its coordinator did"
 	}

@@ -1,0 +1,80 @@
+package indexcheck
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// A follower appends all batches of a fetch before it indexes their aborts
+// (UnifiedLog.append). If no transaction is open at a marker, its last stable
+// offset is then where another producer begins one later in that fetch
+// (ProducerStateManager.lastStableOffset). Such an entry is ahead.
+
+func (e *txnEntry) isAhead() bool { return e.LastStableOffset > e.LastOffset+1 }
+
+// stable returns the last stable offset that a leader would have written.
+func (e *txnEntry) stable() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
+
+func (x *Txns) awaitAhead(slot int) {
+	if x.ahead == nil {
+		x.ahead = map[int64][]int{}
+	}
+	producer := x.entries[slot].ProducerID
+	x.states[slot], x.ahead[producer] = unchecked, append(x.ahead[producer], slot)
+}
+
+// confirmAhead judges the entries that wait for the transaction that b begins.
+func (x *Txns) confirmAhead(b *Batch) {
+	for producer, slots := range x.ahead {
+		if producer == b.ProducerID {
+			continue
+		}
+		for _, slot := range slots {
+			switch stable := x.entries[slot].LastStableOffset; {
+			case stable == b.First:
+				x.states[slot] = right
+			case !b.Incomplete || stable > b.First:
+				x.states[slot] = mismatch
+			}
+		}
+		delete(x.ahead, producer)
+	}
+}
+
+// endAhead judges the entries that no transaction followed. A fetch goes into
+// one segment.
+func (x *Txns) endAhead(end *End) {
+	for _, slots := range x.ahead {
+		for _, slot := range slots {
+			stable := x.entries[slot].LastStableOffset
+			if removed := end.Compacted && (stable <= end.LastOffset || !end.Newest && stable < end.Next); !removed && !end.Damaged {
+				x.states[slot] = mismatch
+			}
+		}
+	}
+}
+
+// hiding reports the first entry that is ahead of a later aborted transaction.
+// TransactionIndex.collectAbortedTxns stops there for a fetch that ends before
+// its last stable offset.
+func (x *Txns) hiding() (all []finding.Finding) {
+	earliest := int64(math.MaxInt64)
+	for slot, s := range slices.Backward(x.states) {
+		e := &x.entries[slot]
+		if s.wrong() {
+			continue
+		}
+		if e.isAhead() && earliest < e.LastStableOffset {
+			f := x.at(finding.TxnIndexMismatch, slot, slot)
+			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1
+			f.Message = fmt.Sprintf("last stable offset %d, as a follower writes it, but an aborted transaction begins at %d", e.LastStableOffset, earliest)
+			f.Broker = "if this replica serves a fetch that ends between the two, read_committed consumers get aborted records"
+			all = []finding.Finding{f}
+		}
+		earliest = min(earliest, e.FirstOffset)
+	}
+	return all
+}
