@@ -67,7 +67,7 @@ func (x *Txns) hiding() (all []finding.Finding) {
 		if s.wrong() {
 			continue
 		}
-		if e.isAhead() && earliest < e.LastStableOffset {
+		if e.marker != nil && e.isAhead() && earliest < e.LastStableOffset {
 			f := x.at(finding.TxnIndexMismatch, slot, slot)
 			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1
 			f.Message = fmt.Sprintf("last stable offset %d, as a follower writes it, but an aborted transaction begins at %d", e.LastStableOffset, earliest)
