@@ -30,14 +30,14 @@ var trials = []struct {
 	steps []string
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
-	{"index", indexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
+	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
 	{"restored", restoredTrial, []string{
 		"if the log dir has partitions, restore meta.properties", "set metadata.log.dir to the log dir", "if you don't need them, move the directory out",
 		"to keep the records, set log.retention.ms=-1", "if the log begins at offset 0",
 	}},
 	{"bad snapshot", badSnapshotTrial, []string{"do nothing: the broker deletes"}},
-	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment"}},
+	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment", "kafsck rebuild-index --kinds offset --in-place DIR/BASE.log"}},
 	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, start the broker"}},
 	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move it out"}},
 	{"topic id", partitionMetadataTrial, []string{"while the broker is stopped, copy the file from another"}},
@@ -207,7 +207,7 @@ func indexTrial(t *testing.T, k *oracle.Client, logDir string) {
 	if cmp.Equal(want, found()) {
 		t.Error("the damage does no harm")
 	}
-	works(t, "rebuild-index", "--in-place", dir)
+	works(t, "rebuild-index", "--only-damaged", "--in-place", dir)
 	same(t, "batches found", want, found())
 }
 
@@ -248,7 +248,8 @@ func badSnapshotTrial(t *testing.T, k *oracle.Client, logDir string) {
 	same(t, "producers", want, l.Producers)
 }
 
-// The start truncates preallocated indexes, and no record is lost.
+// The start truncates preallocated indexes, and no record is lost. A closed one is
+// rebuilt without its zeros.
 func preallocatedTrial(t *testing.T, k *oracle.Client, logDir string) {
 	dir := filepath.Join(logDir, "many-0")
 	change(t, filepath.Join(dir, "00000000000000001800.index"), func(b []byte) []byte { return append(b, make([]byte, 80000)...) })
@@ -256,4 +257,8 @@ func preallocatedTrial(t *testing.T, k *oracle.Client, logDir string) {
 	if !l.Loaded || l.LogEndOffset != 2250 {
 		t.Errorf("%+v", l)
 	}
+	closed := filepath.Join(dir, "00000000000000000450.index")
+	brokers := change(t, closed, func(b []byte) []byte { return append(b, make([]byte, 80000)...) })
+	works(t, "rebuild-index", "--kinds", "offset", "--in-place", filepath.Join(dir, "00000000000000000450.log"))
+	same(t, "the closed index", brokers, change(t, closed, bytes.Clone))
 }
