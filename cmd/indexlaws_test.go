@@ -19,6 +19,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // indexFault returns another content for an index, or nil for no file. other is an index
@@ -40,13 +41,7 @@ var indexFaults = map[string]indexFault{
 		own[r.IntN(len(own))] ^= 1 << r.IntN(8)
 		return own
 	},
-	"garbage": func(r *rand.Rand, _, _ []byte) []byte {
-		garbage := make([]byte, 1+r.IntN(2000))
-		for i := range garbage {
-			garbage[i] = byte(r.Uint32())
-		}
-		return garbage
-	},
+	"garbage": func(r *rand.Rand, _, _ []byte) []byte { return batchtest.Noise(r.Uint64(), 1+r.IntN(2000)) },
 }
 
 // indexesIn returns the indexes of the topics in a log dir that have entries.

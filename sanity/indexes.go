@@ -173,7 +173,10 @@ func (x *indexes) sparse(s *segmentCheck) {
 // lastTime reports a .timeindex that lacks the largest timestamp.
 func (x *indexes) lastTime(s *segmentCheck) {
 	l := &x.times.Layout
-	if s.log.maxTimestamp <= x.times.Last() || x.times.Count().Wrong+x.times.Count().Unchecked > 0 || s.partition.trust.segment.any(damaged) || !s.log.v2 || l.Preallocated() || l.Remainder != 0 {
+	if s.log.maxTimestamp <= x.times.Last() || s.partition.trust.segment.any(damaged) || !s.log.v2 || l.Preallocated() || l.Remainder != 0 {
+		return
+	}
+	if count := x.times.Count(); count.Wrong > 0 || count.Unchecked > 0 {
 		return
 	}
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.times.File)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -13,7 +14,7 @@ import (
 // offset is then where another producer begins one later in that fetch
 // (ProducerStateManager.lastStableOffset). Such an entry is ahead.
 
-func (e *txnEntry) isAhead() bool { return e.LastStableOffset > e.LastOffset+1 }
+func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 
 // stable returns the last stable offset that a leader would have written.
 func (e *txnEntry) stable() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
@@ -67,7 +68,7 @@ func (x *Txns) hiding() (all []finding.Finding) {
 		if s.wrong() {
 			continue
 		}
-		if e.marker != nil && e.isAhead() && earliest < e.LastStableOffset {
+		if e.marker != nil && isAhead(e.TxnEntry) && earliest < e.LastStableOffset {
 			f := x.at(finding.TxnIndexMismatch, slot, slot)
 			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1
 			f.Message = fmt.Sprintf("last stable offset %d, as a follower writes it, but an aborted transaction begins at %d", e.LastStableOffset, earliest)

@@ -102,7 +102,7 @@ func (s *Screen) txnFits(e indexfile.TxnEntry) bool {
 		return false
 	}
 	begins := func(b *recordbatch.Batch) bool { return b.Offset >= e.LastStableOffset }
-	if ahead := e.LastStableOffset > e.LastOffset+1; ahead && !s.batchFits(s.positionBefore(e.LastStableOffset), e.LastStableOffset, begins) {
+	if isAhead(e) && !s.batchFits(s.positionBefore(e.LastStableOffset), e.LastStableOffset, begins) {
 		return false
 	}
 	return s.batchFits(s.positionBefore(e.LastOffset), e.LastOffset, func(b *recordbatch.Batch) bool {

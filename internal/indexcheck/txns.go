@@ -67,7 +67,7 @@ func (x *Txns) Batch(b *Batch) {
 		switch {
 		case b.Abort != nil && e.LastOffset == b.First:
 			found, e.marker = true, b.Abort
-			if x.states[slot] = e.meet(b); x.states[slot] == right && e.isAhead() {
+			if x.states[slot] = e.meet(b); x.states[slot] == right && isAhead(e.TxnEntry) {
 				x.awaitAhead(slot)
 			}
 		case b.Incomplete && e.LastOffset >= x.base && (e.LastOffset < b.First || b.Suspect || b.Doubtful || b.Loose && b.First == b.Last):
@@ -208,7 +208,7 @@ func (x *Txns) why(slot int) string {
 		return fmt.Sprintf("the entry is for producer %d, but the abort marker at offset %d is from producer %d", e.ProducerID, e.LastOffset, m.ProducerID)
 	case e.FirstOffset <= m.After:
 		return fmt.Sprintf("first offset %d, but the producer's previous transaction ends at %d", e.FirstOffset, m.After)
-	case e.FirstOffset != m.FirstOffset && !e.isAhead():
+	case e.FirstOffset != m.FirstOffset && !isAhead(e.TxnEntry):
 		return fmt.Sprintf("first offset %d, but the transaction that ends at %d begins at %d", e.FirstOffset, e.LastOffset, m.FirstOffset)
 	}
 	return fmt.Sprintf("last stable offset %d, but after the marker at %[3]d it is %[2]d", e.LastStableOffset, e.marker.Stable, e.LastOffset)

@@ -60,7 +60,7 @@ func Largest(s *logdir.Segment) (int64, error) {
 	if last.Timestamp >= 0 || err != nil {
 		return last.Timestamp, err
 	}
-	return Newest(s)
+	return largestFrom(s, none)
 }
 
 // Newest is Largest with a complete time index, as after a recovery. It also reads the
@@ -73,6 +73,12 @@ func Newest(s *logdir.Segment) (int64, error) {
 	if last.Timestamp < 0 {
 		last = none
 	}
+	return largestFrom(s, last)
+}
+
+// largestFrom returns the largest time of an entry and of the batches from it on, else that
+// of the file.
+func largestFrom(s *logdir.Segment, last indexfile.TimeEntry) (int64, error) {
 	_, largest, err := walk(s, last.Offset)
 	if largest = max(largest, last.Timestamp); largest < 0 && err == nil {
 		return s.Log.ModTime.UnixMilli(), nil
