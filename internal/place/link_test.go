@@ -6,6 +6,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -13,78 +16,111 @@ import (
 	"github.com/kafsck/kafsck/internal/place/placetest"
 )
 
-// swapping repeatedly exchanges a directory and a symbolic link, until it is
-// stopped.
-func swapping(t *testing.T, dir, to string) (stop func()) {
-	t.Helper()
-	link, aside := dir+".link", dir+".aside"
-	if err := os.Symlink(to, link); err != nil {
-		t.Fatal(err)
-	}
-	end, ended := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		for {
-			_ = os.Rename(dir, aside)
-			_ = os.Rename(link, dir)
-			_ = os.Rename(dir, link)
-			_ = os.Rename(aside, dir)
-			select {
-			case <-end:
-				return
-			default:
-			}
-		}
-	}()
-	return func() { close(end); <-ended }
+// detour is a directory on the way to an output directory, and a symbolic link into
+// a log directory that can take its place.
+type detour struct {
+	way, logs string
 }
 
-// If a parent directory is exchanged for a link into a log directory at any time,
-// that log directory stays unchanged.
-func TestNoLinkLeadsIntoALogDir(t *testing.T) {
+// newDetour also checks, when the test ends, that the log directory is unchanged.
+func newDetour(t *testing.T) detour {
+	t.Helper()
 	base := t.TempDir()
-	logs := filepath.Join(base, "logs")
-	write(t, filepath.Join(logs, "meta.properties"), "version=1\n")
-	write(t, filepath.Join(logs, "out", "mine"), "")
-	if err := os.Remove(filepath.Join(logs, "out", "mine")); err != nil {
-		t.Fatal(err)
-	}
-	before, err := fixture.HashTree(logs)
+	d := detour{filepath.Join(base, "way"), filepath.Join(base, "logs")}
+	write(t, filepath.Join(d.logs, "meta.properties"), "version=1\n")
+	err := errors.Join(os.Mkdir(filepath.Join(d.logs, "out"), 0o755), os.MkdirAll(filepath.Join(d.way, "out"), 0o755), os.Symlink(d.logs, d.way+".link"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	done, refused := 0, 0
-	for done < 10 || refused < 10 {
-		if done+refused > 500 {
-			t.Fatalf("%d done, %d refused: the exchange hits nothing", done, refused)
-		}
-		way := filepath.Join(base, "way")
-		if err := os.MkdirAll(filepath.Join(way, "out"), 0o755); err != nil {
+	before, err := fixture.HashTree(d.logs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		after, err := fixture.HashTree(d.logs)
+		if err != nil {
 			t.Fatal(err)
 		}
-		stop := swapping(t, way, logs)
-		d, err := place.Open(filepath.Join(way, "out"), place.Options{System: (&placetest.Faults{}).System})
-		if err == nil {
-			err = errors.Join(work(d), d.Close())
+		for _, difference := range fixture.DiffTrees(before, after) {
+			t.Error("in the log directory:", difference)
 		}
-		stop()
-		if err == nil {
-			done++
-		} else {
-			refused++
-		}
-		for _, name := range []string{"way", "way.link", "way.aside"} {
-			if err := os.RemoveAll(filepath.Join(base, name)); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	after, err := fixture.HashTree(logs)
+	})
+	return d
+}
+
+// exchange puts the link in the place of the directory.
+func (d detour) exchange() error {
+	return errors.Join(os.Rename(d.way, d.way+".aside"), os.Rename(d.way+".link", d.way))
+}
+
+func (d detour) restore() error {
+	return errors.Join(os.Rename(d.way, d.way+".link"), os.Rename(d.way+".aside", d.way))
+}
+
+// write runs work in the output directory.
+func (d detour) write(faults *placetest.Faults) error {
+	dir, err := place.Open(filepath.Join(d.way, "out"), place.Options{System: faults.System})
 	if err != nil {
+		return err
+	}
+	return errors.Join(work(dir), dir.Close())
+}
+
+// If a parent directory is exchanged for a link into a log directory before any
+// operation, the files still go to the directory that was checked.
+func TestNoLinkLeadsIntoALogDir(t *testing.T) {
+	early := newDetour(t)
+	if err := early.exchange(); err != nil {
 		t.Fatal(err)
 	}
-	for _, difference := range fixture.DiffTrees(before, after) {
-		t.Error("in the log directory:", difference)
+	if err := early.write(&placetest.Faults{}); !errors.Is(err, place.ErrRefused) {
+		t.Errorf("exchanged before the start: %v", err)
+	}
+
+	plain, counted := newDetour(t), &placetest.Faults{}
+	if err := plain.write(counted); err != nil || counted.Operations() == 0 {
+		t.Fatalf("%d operations: %v", counted.Operations(), err)
+	}
+	want := names(t, plain.way)
+	for at := range counted.Operations() {
+		d, faults := newDetour(t), &placetest.Faults{}
+		exchange := sync.OnceValue(d.exchange)
+		faults.Before = func(string, string) {
+			if faults.Operations() < at {
+				return
+			}
+			if err := exchange(); err != nil {
+				t.Error(err)
+			}
+		}
+		if err := d.write(faults); err != nil {
+			t.Fatalf("exchanged after %d operations: %v", at, err)
+		}
+		if got := names(t, d.way+".aside"); !slices.Equal(got, want) {
+			t.Errorf("exchanged after %d operations: %q, want %q", at, got, want)
+		}
+	}
+}
+
+// No hook reaches the moments in which Open resolves its path, so a race tries them.
+// The scheduler decides who wins: only the log directory is judged.
+func TestNoRacingLinkLeadsIntoALogDir(t *testing.T) {
+	for range 100 {
+		d := newDetour(t)
+		var ended atomic.Bool
+		var racer sync.WaitGroup
+		racing := make(chan struct{})
+		racer.Go(func() {
+			close(racing)
+			for !ended.Load() {
+				// A rename fails if Open has made the missing directory again.
+				_, _ = d.exchange(), d.restore()
+			}
+		})
+		<-racing
+		_ = d.write(&placetest.Faults{})
+		ended.Store(true)
+		racer.Wait()
 	}
 }
 
