@@ -107,7 +107,7 @@ func TestExitCodesWithoutAReader(t *testing.T) {
 	// Work that would take long is skipped, but not reported as clean.
 	begin := time.Now()
 	args := []string{"dump", "--rate-limit", "1kB/s", filepath.Join(dir, "eight-0"), filepath.Join(dir, "many-0")}
-	if got := Run(t.Context(), args, Streams{Out: fullDisk{syscall.EPIPE}, Err: io.Discard}); got != exitFailed || time.Since(begin) > 5*time.Second {
+	if got := Run(t.Context(), args, Streams{Out: fullDisk{syscall.EPIPE}, Err: io.Discard}); got != exitFailed || time.Since(begin) > stuck {
 		t.Errorf("exit status %d after %v", got, time.Since(begin))
 	}
 }

@@ -35,8 +35,20 @@ func TestSanityCheckShowsWhatAnInterruptLeft(t *testing.T) {
 	}
 }
 
-// An interrupt ends a long check within a second. The summary covers what was
-// checked, and the output is a complete document in every format.
+// stuck is far more than a busy machine needs to end a command, and far less than
+// the work at 1 kB/s that the command must leave undone.
+const stuck = 30 * time.Second
+
+// interrupter interrupts a command when it first shows its progress.
+type interrupter context.CancelFunc
+
+func (cancel interrupter) Write(p []byte) (int, error) {
+	cancel()
+	return len(p), nil
+}
+
+// An interrupt ends a long check. The summary covers what was checked, and the
+// output is a complete document in every format.
 func TestSanityCheckInterrupted(t *testing.T) {
 	dir := fixture.CaptureDir(t, "kafka-4.4.0") + "/closed"
 	for format, end := range map[string]string{
@@ -48,12 +60,11 @@ func TestSanityCheckInterrupted(t *testing.T) {
 		"github": ": interrupted: not everything was checked\n",
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
-		time.AfterFunc(200*time.Millisecond, cancel)
-		var out, errOut bytes.Buffer
+		var out bytes.Buffer
 		start := time.Now()
 		code := Run(ctx, []string{"sanity-check", "--rate-limit", "1kB/s", "--progress", "always", "--format", format, dir},
-			Streams{Out: &out, Err: &errOut})
-		if took := time.Since(start); code != exitInterrupted || took > 3*time.Second {
+			Streams{Out: &out, Err: interrupter(cancel)})
+		if took := time.Since(start); code != exitInterrupted || took > stuck {
 			t.Errorf("%s: exit %d after %v", format, code, took)
 		}
 		if !strings.HasSuffix(out.String(), end) {

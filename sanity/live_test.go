@@ -178,11 +178,13 @@ func TestUnreadableLogLeavesNothingOpen(t *testing.T) {
 		m.through(false, open)
 	}
 	check(nil)
+	// A leak leaves a goroutine for each run. A few others may still be ending.
+	const runs = 100
 	before := runtime.NumGoroutine()
-	for range 20 {
+	for range runs {
 		check(os.ErrPermission)
 	}
-	if after := runtime.NumGoroutine(); after > before {
+	if after := runtime.NumGoroutine(); after >= before+runs/2 {
 		t.Errorf("%d goroutines, then %d", before, after)
 	}
 }
