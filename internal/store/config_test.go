@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/kafkaversion"
@@ -98,6 +99,27 @@ func TestPropertiesMustFit(t *testing.T) {
 	for _, content := range []string{"", "KAFKA_NODE_ID=1\n", "bootstrap.servers=a:1\n", "version=1\nnode.id=1\ncluster.id=x\n", "\x00\x00\x01"} {
 		if _, err := Open(t.Context(), []string{dir}, Options{Config: write(t, filepath.Join(t.TempDir(), "x"), content)}); err == nil {
 			t.Errorf("%q passes for a broker's configuration", content)
+		}
+	}
+}
+
+// Utils.loadProps of Kafka 2.8.2, 3.9.1 and 4.4.0 reads a byte order mark as a part of
+// the first key. A copy may have got its mark later, so that key is in doubt.
+func TestByteOrderMarkHidesTheFirstKey(t *testing.T) {
+	dir := fixture.Copy(t, "kafka-4.4.0/closed")
+	lines := []string{"log.retention.hours=1", "node.id=1", "log.dirs=" + filepath.ToSlash(dir), "# log.retention.ms=1", ""}
+	for first := range lines {
+		for _, mark := range []string{"", "\ufeff"} {
+			content := mark + strings.Join(slices.Concat(lines[first:], lines[:first]), "\r\n")
+			file := write(t, filepath.Join(t.TempDir(), "server.properties"), content)
+			got, s := configOf(t, filepath.Join(dir, "many-0"), Options{Config: file})
+			hidden := mark != "" && first == 0
+			if want := (Setting[int64]{3_600_000, FromConfig, !hidden}); got.RetentionMs != want {
+				t.Errorf("%q: %+v, want %+v", content, got.RetentionMs, want)
+			}
+			if why := s.Misfit(s.Targets()[0].LogDir()); strings.Contains(why, "ignores log.retention.hours") != hidden {
+				t.Errorf("%q: the note is %q", content, why)
+			}
 		}
 	}
 }

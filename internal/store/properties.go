@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -41,9 +42,15 @@ func (s *Store) readProperties() error {
 		return err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(text.Decode(f), statefile.MaxTextSize+1))
+	in := bufio.NewReader(f)
+	head, _ := in.Peek(len(byteOrderMark))
+	marked := string(head) == byteOrderMark
+	data, err := io.ReadAll(io.LimitReader(text.Decode(in), statefile.MaxTextSize+1))
 	if err != nil {
 		return err
+	}
+	if marked {
+		s.ignoredKey = firstLogSetting(data)
 	}
 	properties, err := statefile.ReadServerProperties(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
@@ -58,10 +65,26 @@ func (s *Store) readProperties() error {
 	return fmt.Errorf("%s: not the server.properties of a broker: it has neither log.dirs, nor process.roles, nor zookeeper.connect", path)
 }
 
+// byteOrderMark is, to Kafka, a part of the first key.
+const byteOrderMark = "\ufeff"
+
+// firstLogSetting returns the key on the first line if topics inherit its value, or "".
+func firstLogSetting(data []byte) string {
+	properties, _ := statefile.ParseProperties(data) // ReadServerProperties reports the fault
+	if len(properties) == 0 {
+		return ""
+	}
+	first := properties[0]
+	if first.Line > 1 || !strings.HasPrefix(first.Key, "log.") || strings.HasPrefix(first.Key, "log.dir") {
+		return ""
+	}
+	return first.Key
+}
+
 // fit is how well the properties suit a log dir.
 type fit struct {
 	counts bool   // their values are used
-	doubt  string // why they may be another broker's; "" if they aren't
+	doubt  string // why the broker may have other values; "" if it hasn't
 }
 
 // Misfit returns why the properties are not known to be those of the log dir's broker,
@@ -82,7 +105,13 @@ func (s *Store) fit(d *logdir.Dir) fit {
 		return fit{}
 	}
 	k := s.known.Load()
-	return first(k, k.fits, d, sync.OnceValue(func() fit { return s.compare(d) }))()
+	return first(k, k.fits, d, sync.OnceValue(func() fit {
+		f := s.compare(d)
+		if f.doubt == "" && s.ignoredKey != "" {
+			f.doubt = "a broker ignores " + s.ignoredKey + " after a byte order mark"
+		}
+		return f
+	}))()
 }
 
 // compare allows for a disk that is mounted elsewhere. An equal node id alone proves

@@ -70,6 +70,7 @@ type Store struct {
 	archives []Archive
 
 	properties *statefile.ServerProperties
+	ignoredKey string // a setting of the properties that Kafka wouldn't see
 	known      atomic.Pointer[knowledge]
 	learned    evidence.Clusters
 }
