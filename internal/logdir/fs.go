@@ -161,6 +161,8 @@ type File struct {
 	fs     *FS
 	path   string
 	held   bool // a view closes it
+
+	endOffset atomic.Int64 // of a .log.swap; 0 until it was read
 }
 
 // ReadAt implements io.ReaderAt.

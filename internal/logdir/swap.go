@@ -67,10 +67,14 @@ func endOffset(log *Entry) (end int64) {
 		return 0
 	}
 	defer f.Close()
+	if known := f.endOffset.Load(); known != 0 { // the readers of a view share f
+		return known
+	}
 	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {
 		if err == nil {
 			end = b.LastOffset() + 1
 		}
 	}
+	f.endOffset.Store(end)
 	return end
 }

@@ -108,7 +108,7 @@ func (s *source) logs(v *logdir.View) []logdir.Entry {
 		return []logdir.Entry{*s.one}
 	}
 	chosen := s.store.Filter().Chosen(v.Partition)
-	return slices.DeleteFunc(slices.Clone(v.Logs()), func(e logdir.Entry) bool { return !chosen(e) })
+	return slices.DeleteFunc(v.Logs(), func(e logdir.Entry) bool { return !chosen(e) })
 }
 
 // read models the start and scans the log in one view. If the log went on in between, a
