@@ -67,8 +67,7 @@ func (a *across) see(r *unitResult) {
 // topic compares the topic's id with that of the partitions seen before.
 func (a *across) topic(r *unitResult) {
 	p := r.partition
-	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil ||
-		p.env.marker == logdir.Delete || p.env.marker == logdir.Stray {
+	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil || p.env.marker.SetAside() {
 		return
 	}
 	if p.account != nil && p.account.Topic != nil && p.account.Topic.Name == p.p.Dir.Topic {
@@ -105,7 +104,7 @@ func (a *across) topic(r *unitResult) {
 // firstOfTopic returns the id that a check of the whole log dir meets first.
 func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 	for _, ref := range d.Partitions {
-		if ref.Dir.Topic != topic || ref.Dir.Marker == logdir.Delete || ref.Dir.Marker == logdir.Stray {
+		if ref.Dir.Topic != topic || ref.Dir.Marker.SetAside() {
 			continue
 		}
 		if p, err := ref.Open(); err == nil && p.TopicID().Value != statefile.ZeroUUID {

@@ -36,8 +36,7 @@ func (p *partitionCheck) evidence() {
 // startPastEnd compares the checkpointed log start with the end of the log. Package
 // evidence compares the other checkpoints.
 func (p *partitionCheck) startPastEnd() {
-	m := p.env.marker
-	if p.endOffset < 0 || p.trust.partition.any(damaged) || m == logdir.Delete || m == logdir.Stray || p.env.live {
+	if p.endOffset < 0 || p.trust.partition.any(damaged) || p.env.marker.SetAside() || p.env.live {
 		return
 	}
 	offset, ok := p.p.Checkpointed(logdir.KindLogStarts)

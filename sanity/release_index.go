@@ -65,7 +65,7 @@ func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 	env := s.partition.env
 	// After an unclean stop the newest segment is always recovered. Partitions
 	// that are being deleted don't matter.
-	recovered := env.live || s.next < 0 && !env.closedCleanly || env.marker == logdir.Delete || env.marker == logdir.Stray
+	recovered := env.live || s.next < 0 && !env.closedCleanly || env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failing, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated

@@ -170,7 +170,7 @@ func (p *partitionCheck) growing() bool {
 	// The metadata log isn't trimmed at a clean stop, and doesn't need it. The
 	// same is true for partitions that are being deleted, and for strays.
 	topic, marker := p.p.Dir.Topic, p.p.Dir.Marker
-	return p.env.live || !p.env.closedCleanly || topic == logdir.MetadataTopic || marker == logdir.Delete || marker == logdir.Stray
+	return p.env.live || !p.env.closedCleanly || topic == logdir.MetadataTopic || marker.SetAside()
 }
 
 func text(n int64) string { return strconv.FormatInt(n, 10) }

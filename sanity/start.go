@@ -13,7 +13,7 @@ import (
 // start checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) start() {
-	judged := p.c.onDisk && !p.env.live && p.env.marker != logdir.Delete && p.env.marker != logdir.Stray && (p.walking || p.c.survey.Quick)
+	judged := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.walking || p.c.survey.Quick)
 	if !judged && !p.c.surveying {
 		return
 	}

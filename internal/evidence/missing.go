@@ -14,7 +14,7 @@ import (
 
 // missing finds the offsets that existed and are gone.
 func (a *account) missing() {
-	if m := a.p.Dir.Marker; m == logdir.Delete || m == logdir.Stray {
+	if a.p.Dir.Marker.SetAside() {
 		return
 	}
 	if a.p.Dir.IsMetadata() {

@@ -246,7 +246,7 @@ func (p *partition) takesPart(r *replica) bool {
 	unusable := r.found(func(f *finding.Finding) bool {
 		return f.Code == finding.IOError || f.Code == finding.TopicIDMismatch || f.Code == finding.PartitionDuplicate || f.Code == finding.PartitionStray && p.assigned == nil
 	})
-	inUse := p.name.Marker != logdir.Delete && p.name.Marker != logdir.Stray && !r.reverted()
+	inUse := !p.name.Marker.SetAside() && !r.reverted()
 	return inUse && !unusable && !r.dir.Says.Live && r.seen.Err == nil && r.listing.LogDir() != nil
 }
 

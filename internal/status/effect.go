@@ -72,7 +72,7 @@ func (r *Replica) planned() (all []*Problem) {
 		add(startup.Code(f.Reason), f.File, f.Error()).Stops = true
 	}
 	// The model may have met a batch that a running broker was writing. Findings were confirmed.
-	if r.setAside() || r.Dir.Says.Live && !slices.ContainsFunc(r.Findings, r.remains) {
+	if r.Name.Marker.SetAside() || r.Dir.Says.Live && !slices.ContainsFunc(r.Findings, r.remains) {
 		return all
 	}
 	if d := r.firstLoss(); d != nil {
@@ -198,7 +198,7 @@ func (r *Replica) mends(f *finding.Finding) bool {
 		return true // deleted; the broker replays the log from an earlier one
 	case area != finding.AreaLog && area != finding.AreaIndex, r.Plan == nil, r.Dir.Says.Live:
 		return false
-	case r.setAside():
+	case r.Name.Marker.SetAside():
 		return true
 	}
 	d := r.decisionAbout(filepath.Clean(logdir.SiblingPath(f.File, logdir.KindLog)))

@@ -121,7 +121,7 @@ func (s *Report) addPartition(u *sanity.Surveyed) {
 			}
 		}
 	}
-	if !r.setAside() && s.store.Bounds(p).Tiered() {
+	if !r.Name.Marker.SetAside() && s.store.Bounds(p).Tiered() {
 		s.Tiered++
 	}
 	s.duplicate(r)
@@ -174,7 +174,7 @@ func (r *Replica) existed() bool { return r.Partition != nil || r.Err != nil || 
 // duplicate finds a second directory of one partition, which stops the broker. A running
 // one has it for a moment at the end of a move.
 func (s *Report) duplicate(r *Replica) {
-	if !r.Dir.Judged || r.Dir.Says.Live || r.Name.IsMetadata() || r.setAside() || r.Account.Fate != evidence.Stays {
+	if !r.Dir.Judged || r.Dir.Says.Live || r.Name.IsMetadata() || r.Name.Marker.SetAside() || r.Account.Fate != evidence.Stays {
 		return
 	}
 	broker := &r.Dir.Says.Broker
@@ -214,9 +214,4 @@ func (r *Replica) moveOntoItself() {
 	f := finding.At(finding.PartitionDuplicate, r.Path)
 	f.Message, f.Broker = "it is moving to the log dir that already has "+r.Name.String(), "the broker stops with DirectoryNotEmptyException"
 	r.Findings = append(r.Findings, &f)
-}
-
-// setAside reports whether the broker loads the directory, but never serves it.
-func (r *Replica) setAside() bool {
-	return r.Name.Marker == logdir.Delete || r.Name.Marker == logdir.Stray
 }

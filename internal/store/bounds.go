@@ -31,7 +31,7 @@ func (b Bounds) RemoteNote() string {
 // to its first segment, unless the topic is tiered (LogLoader.load).
 func (s *Store) Bounds(p *logdir.Partition) Bounds {
 	start, listed := p.Checkpointed(logdir.KindLogStarts)
-	if p.Dir.Marker == logdir.Delete || p.Dir.Marker == logdir.Stray {
+	if p.Dir.Marker.SetAside() {
 		start, listed = 0, false // the entry belongs to another directory of that name
 	}
 	start = max(start, 0)
