@@ -17,7 +17,7 @@ import (
 func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 	for i := range plan.Files {
 		if x := &plan.Files[i]; x.Identical {
-			*indexOf(&segment, x.Kind) = nil
+			*segment.File(indexKinds[x.Kind]) = nil
 		}
 	}
 	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {

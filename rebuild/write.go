@@ -18,7 +18,7 @@ import (
 func (plan *Plan) add(segment logdir.Segment, kind indexfile.Kind, content []byte) {
 	sum := sha256.Sum256(content)
 	name := logdir.Sibling(segment.Log.Name, indexKinds[kind])
-	if old := *indexOf(&segment, kind); old != nil && old.File.Suffix == logdir.Swap { // its log is in place already
+	if old := *segment.File(indexKinds[kind]); old != nil && old.File.Suffix == logdir.Swap { // its log is in place already
 		name = old.Name
 	}
 	plan.Files = append(plan.Files, Index{
@@ -29,11 +29,6 @@ func (plan *Plan) add(segment logdir.Segment, kind indexfile.Kind, content []byt
 }
 
 var indexKinds = [...]logdir.Kind{indexfile.Offset: logdir.KindOffsetIndex, indexfile.Time: logdir.KindTimeIndex, indexfile.Txn: logdir.KindTxnIndex}
-
-// indexOf returns the field of a segment for its index of a kind.
-func indexOf(s *logdir.Segment, kind indexfile.Kind) **logdir.Entry {
-	return [...]**logdir.Entry{indexfile.Offset: &s.Index, indexfile.Time: &s.TimeIndex, indexfile.Txn: &s.TxnIndex}[kind]
-}
 
 // segment is a segment whose indexes are written but don't have their final
 // names yet.

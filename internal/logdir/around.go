@@ -116,7 +116,7 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 			s = p.Segments[i]
 		}
 	}
-	if slot := s.file(e.File.Kind); slot != nil {
+	if slot := s.File(e.File.Kind); slot != nil {
 		*slot = e // if two names have the same offset, use the one that was asked for
 	}
 	return s
@@ -125,8 +125,8 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 // Only returns the segment with its log, its snapshot, and just one of its indexes.
 func (s Segment) Only(kind Kind) Segment {
 	one := Segment{BaseOffset: s.BaseOffset, Log: s.Log, Snapshot: s.Snapshot}
-	if slot := one.file(kind); slot != nil {
-		*slot = *s.file(kind)
+	if slot := one.File(kind); slot != nil {
+		*slot = *s.File(kind)
 	}
 	return one
 }

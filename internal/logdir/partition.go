@@ -32,8 +32,8 @@ func (s *Segment) ModTime() time.Time {
 	return latest
 }
 
-// file returns where the entry of a kind is stored, or nil.
-func (s *Segment) file(kind Kind) **Entry {
+// File returns where the entry of a kind is stored, or nil.
+func (s *Segment) File(kind Kind) **Entry {
 	switch kind {
 	case KindLog:
 		return &s.Log
@@ -161,7 +161,7 @@ func (p *Partition) sort(e *Entry, segments map[int64]*Segment) {
 			s = &Segment{BaseOffset: n.BaseOffset}
 			segments[n.BaseOffset] = s
 		}
-		p.place(e, s.file(n.Kind))
+		p.place(e, s.File(n.Kind))
 	}
 }
 

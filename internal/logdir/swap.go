@@ -53,7 +53,7 @@ func (p *Partition) AfterSwaps() *Partition {
 		if !found {
 			after.Segments = slices.Insert(after.Segments, at, Segment{BaseOffset: base})
 		}
-		*after.Segments[at].file(swaps[i].File.Kind) = &swaps[i]
+		*after.Segments[at].File(swaps[i].File.Kind) = &swaps[i]
 	}
 	after.attachSnapshots()
 	return &after
