@@ -17,6 +17,8 @@ type Step struct {
 	Commands []Command
 	// Stopped is set if the broker must be stopped first.
 	Stopped bool
+	// ReadOnly is set if the step takes the place of one that would change read-only files.
+	ReadOnly bool
 }
 
 // Command is a program and its arguments.

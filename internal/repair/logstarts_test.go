@@ -11,14 +11,14 @@ import (
 
 func TestLogStarts(t *testing.T) {
 	file := func(c *testCluster, node int) string {
-		return filepath.Join(c.dirs[node], logdir.KindLogStarts.String())
+		return filepath.Join(c.Dirs[node], logdir.KindLogStarts.String())
 	}
 	set := func(c *testCluster, node int, content string) {
-		c.ok(os.WriteFile(file(c, node), []byte(content), 0o600))
+		c.Must(os.WriteFile(file(c, node), []byte(content), 0o600))
 	}
 	has := func(c *testCluster, node int, want string) {
-		if c.Helper(); string(c.read(file(c, node))) != want {
-			c.Errorf("broker %d has %q, want %q", node, c.read(file(c, node)), want)
+		if c.Helper(); string(c.Read(file(c, node))) != want {
+			c.Errorf("broker %d has %q, want %q", node, c.Read(file(c, node)), want)
 		}
 	}
 	t.Run("legible lines stay", func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestLogStarts(t *testing.T) {
 	t.Run("deleted offsets aren't missing", func(t *testing.T) {
 		c := newCluster(t, "ab|cd|ef", "ab|cd|ef")
 		set(c, 1, "0\n1\nt 0 5\n")
-		c.zero(0, 2)
+		c.Zero(0, 2)
 		if got := describe(c.apply(unasked).Plan); !strings.Contains(got, "set the log start to 5") {
 			t.Errorf("no step names the new start: %s", got)
 		}
@@ -40,7 +40,7 @@ func TestLogStarts(t *testing.T) {
 		c := newCluster(t, "abc", "abc")
 		set(c, 1, "0\n1\nt 0 900\n")
 		c.asks(unasked, LogStart)
-		c.zero(0, 1)
+		c.Zero(0, 1)
 		c.apply(unasked)
 		has(c, 1, "0\n1\nt 0 900\n")
 		c.gives(Options{IgnoreLogStart: []string{"t-0"}}, "abc", "abc")

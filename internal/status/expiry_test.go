@@ -1,4 +1,4 @@
-package status
+package status_test
 
 import (
 	"encoding/binary"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/status"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 )
@@ -36,16 +38,16 @@ func TestACutTimeIndexFailsWhileItsSegmentLooksTooOld(t *testing.T) {
 		path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), name)
 		for entries := len(fixture.ReadFile(t, "kafka-4.4.0/closed/"+name))/indexfile.TimeEntrySize - 1; entries > 0; entries-- {
 			due := cutTimeIndex(t, path, entries)
-			for after, want := range map[time.Duration]When{0: Later, time.Millisecond: No, 10 * 365 * 24 * time.Hour: Later} {
-				for _, depth := range []Depth{Full, Quick} {
-					if depth == Quick && strings.HasPrefix(name, "time-disorder") {
+			for after, want := range map[time.Duration]facts.When{0: facts.Later, time.Millisecond: facts.No, 10 * 365 * 24 * time.Hour: facts.Later} {
+				for _, depth := range []facts.Depth{facts.Full, facts.Quick} {
+					if depth == facts.Quick && strings.HasPrefix(name, "time-disorder") {
 						continue // its largest time isn't near the end
 					}
-					r, err := Read(t.Context(), storetest.Open(t, filepath.Dir(path)), Options{Depth: depth, Now: due.Add(after)})
+					r, err := status.Read(t.Context(), storetest.Open(t, filepath.Dir(path)), unasked, facts.Options{Depth: depth, Now: due.Add(after)})
 					if err != nil {
 						t.Fatal(err)
 					}
-					if r.Start != want || r.Failing() != (want == No) {
+					if r.Start != want || r.Failing() != (want == facts.No) {
 						t.Errorf("%s with %d entries, depth %d, %v after it is due: %s: %s", name, entries, depth, after, r.Start, r.Reason)
 					}
 				}
@@ -58,9 +60,9 @@ func TestACutTimeIndexFailsWhileItsSegmentLooksTooOld(t *testing.T) {
 func TestRetentionSeesTheRecoveredTimeIndex(t *testing.T) {
 	dir := fixture.Copy(t, "kafka-4.4.0/closed")
 	due := cutTimeIndex(t, filepath.Join(dir, "many-0", "00000000000000001800.timeindex"), 1)
-	for _, o := range []Options{{}, {Unclean: true}, {Unclean: true, Forecast: true}, {Unclean: true, Depth: Quick}} {
+	for _, o := range []facts.Options{{}, {Unclean: true}, {Unclean: true, Forecast: true}, {Unclean: true, Depth: facts.Quick}} {
 		o.Now = due.Add(time.Millisecond)
-		r, err := Read(t.Context(), storetest.Open(t, filepath.Join(dir, "many-0")), o)
+		r, err := facts.Read(t.Context(), storetest.Open(t, filepath.Join(dir, "many-0")), o)
 		if err != nil {
 			t.Fatal(err)
 		}

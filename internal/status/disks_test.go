@@ -1,6 +1,6 @@
 //go:build unix
 
-package repair
+package status_test
 
 import (
 	"errors"
@@ -12,8 +12,11 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/status"
@@ -24,24 +27,24 @@ import (
 
 // oddDisk is a cluster whose first log dir is on a disk of its own.
 type oddDisk struct {
-	*testCluster
+	*drawn.Cluster
 	readOnly bool
 	size     int64
 }
 
-func onFullDisk(c *testCluster) *oddDisk {
-	d := &oddDisk{testCluster: c}
+func onFullDisk(c *drawn.Cluster) *oddDisk {
+	d := &oddDisk{Cluster: c}
 	d.size = d.used()
 	return d
 }
 
-func onReadOnlyDisk(c *testCluster) *oddDisk {
-	return &oddDisk{testCluster: c, readOnly: true, size: 1 << 40}
+func onReadOnlyDisk(c *drawn.Cluster) *oddDisk {
+	return &oddDisk{Cluster: c, readOnly: true, size: 1 << 40}
 }
 
 func (d *oddDisk) used() (bytes int64) {
-	tree, err := place.Scan(d.dirs[0])
-	d.ok(err)
+	tree, err := place.Scan(d.Dirs[0])
+	d.Must(err)
 	for _, n := range tree {
 		bytes += (n.Size + 4095) / 4096 * 4096
 	}
@@ -49,27 +52,27 @@ func (d *oddDisk) used() (bytes int64) {
 }
 
 func (d *oddDisk) space(path string) (logdir.Space, error) {
-	if _, below := place.Below(d.dirs[0], path); below {
+	if _, below := place.Below(d.Dirs[0], path); below {
 		return logdir.Space{ID: "odd", Size: d.size, Free: d.size - d.used(), Block: 4096, ReadOnly: d.readOnly}, nil
 	}
 	return logdir.Space{ID: "other", Size: 1 << 40, Free: 1 << 40, Block: 4096}, nil
 }
 
-func (d *oddDisk) open() *store.Store {
-	return storetest.With(d.T, store.Options{FSOptions: logdir.FSOptions{Space: d.space}}, d.dirs...)
+func (d *oddDisk) Open() *store.Store {
+	return storetest.With(d.T, store.Options{FSOptions: logdir.FSOptions{Space: d.space}}, d.Dirs...)
 }
 
 // advice returns the answers of status and of repair.
-func (d *oddDisk) advice(o Options) (*status.Report, *Plan) {
-	report, err := o.Diagnose(d.Context(), d.open(), status.Options{})
-	d.ok(err)
-	plan, err := Read(d.Context(), d.open(), o)
-	d.ok(err)
+func (d *oddDisk) advice(o repair.Options) (*status.Report, *repair.Plan) {
+	report, err := status.Read(d.Context(), d.Open(), o, facts.Options{})
+	d.Must(err)
+	plan, err := repair.Read(d.Context(), d.Open(), o)
+	d.Must(err)
 	return report, plan
 }
 
-func (d *oddDisk) apply(o Options) (*Applied, error) {
-	return Apply(d.Context(), d.open(), o, d.TempDir(), journal.Options{Space: d.space, Fault: func(operation, _ string) error {
+func (d *oddDisk) apply(o repair.Options) (*repair.Applied, error) {
+	return repair.Apply(d.Context(), d.Open(), o, d.TempDir(), journal.Options{Space: d.space, Fault: func(operation, _ string) error {
 		if operation == "link" {
 			return syscall.EXDEV
 		}
@@ -77,18 +80,18 @@ func (d *oddDisk) apply(o Options) (*Applied, error) {
 	}})
 }
 
-func ledByAnother(c *testCluster) (o Options) {
+func ledByAnother(c *drawn.Cluster) (o repair.Options) {
 	var err error
 	o.Leaders, err = described.Read(strings.NewReader("Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1\n"))
-	c.ok(err)
+	c.Must(err)
 	return o
 }
 
 func TestARepairThatMakesRoomComesFirst(t *testing.T) {
-	c := newCluster(t, strings.Repeat("a", 400)+"|b")
-	c.zero(0, 1)
+	c := drawn.New(t, strings.Repeat("a", 400)+"|b")
+	c.Zero(0, 1)
 	points := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 401})
-	c.ok(os.WriteFile(filepath.Join(c.dirs[0], "recovery-point-offset-checkpoint"), points, 0o600))
+	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], "recovery-point-offset-checkpoint"), points, 0o600))
 	d, o := onFullDisk(c), ledByAnother(c)
 	if report, _ := d.advice(unasked); report.Question == nil {
 		t.Errorf("without --leaders, status doesn't ask who leads: %+v", report.Next)
@@ -100,17 +103,17 @@ func TestARepairThatMakesRoomComesFirst(t *testing.T) {
 		}
 	}
 	applied, err := d.apply(o)
-	if c.ok(err); len(applied.Steps) != 1 || len(applied.Decisions) > 0 {
-		t.Error(describe(applied.Plan))
+	if c.Must(err); len(applied.Steps) != 1 || len(applied.Decisions) > 0 {
+		t.Error(applied.Steps, applied.Decisions)
 	}
-	if report, _ := d.advice(o); report.Start != status.Yes {
+	if report, _ := d.advice(o); report.Start != facts.Yes {
 		t.Error(report.Reason)
 	}
 }
 
 func TestRoomComesBeforeARepairThatNeedsIt(t *testing.T) {
-	c := newCluster(t, "abc|d", "abc|d")
-	c.zero(0, 1)
+	c := drawn.New(t, "abc|d", "abc|d")
+	c.Zero(0, 1)
 	d := onFullDisk(c)
 	report, plan := d.advice(unasked)
 	for _, next := range []advice.Step{report.Next, plan.Next()} {
@@ -124,14 +127,14 @@ func TestRoomComesBeforeARepairThatNeedsIt(t *testing.T) {
 }
 
 func TestOnlyReplicasThatOthersLeadAreOfferedForRoom(t *testing.T) {
-	c := newCluster(t, "abc|d")
+	c := drawn.New(t, "abc|d")
 	d := onFullDisk(c)
-	moves := func(s advice.Step) bool { return strings.Contains(s.Line(), "mv "+c.replica(0)) }
+	moves := func(s advice.Step) bool { return strings.Contains(s.Line(), "mv "+c.Replica(0)) }
 	offline, err := described.Read(strings.NewReader("Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0\n"))
-	c.ok(err)
-	var nobodyLeads Options
+	c.Must(err)
+	var nobodyLeads repair.Options
 	nobodyLeads.Leaders = offline
-	for i, o := range []Options{ledByAnother(c), nobodyLeads, unasked} {
+	for i, o := range []repair.Options{ledByAnother(c), nobodyLeads, unasked} {
 		if _, plan := d.advice(o); slices.ContainsFunc(plan.Decisions[0].Choices, moves) != (i == 0) {
 			t.Errorf("case %d: %+v", i, plan.Decisions[0].Choices)
 		}
@@ -140,11 +143,13 @@ func TestOnlyReplicasThatOthersLeadAreOfferedForRoom(t *testing.T) {
 
 // All commands name one remedy, and none prints a command that writes there.
 func TestReadOnlyLogDir(t *testing.T) {
-	ofIndex := func(c *testCluster) { c.ok(os.WriteFile(c.files(0, "*.index")[0], []byte("garbage!garbage!"), 0o600)) }
-	ofLog := func(c *testCluster) { c.zero(0, 1) }
+	ofIndex := func(c *drawn.Cluster) {
+		c.Must(os.WriteFile(c.Files(0, "*.index")[0], []byte("garbage!garbage!"), 0o600))
+	}
+	ofLog := func(c *drawn.Cluster) { c.Zero(0, 1) }
 	for name, x := range map[string]struct {
 		replicas int
-		harm     func(*testCluster)
+		harm     func(*drawn.Cluster)
 		want     advice.Step
 	}{
 		"an index":   {1, ofIndex, advice.RebuildIndexElsewhere()},
@@ -152,7 +157,7 @@ func TestReadOnlyLogDir(t *testing.T) {
 		"a decision": {1, ofLog, advice.MakeWritable()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, slices.Repeat([]string{"abcdefghijklmnop|q"}, x.replicas)...)
+			c := drawn.New(t, slices.Repeat([]string{"abcdefghijklmnop|q"}, x.replicas)...)
 			x.harm(c)
 			d := onReadOnlyDisk(c)
 			report, plan := d.advice(unasked)
@@ -182,14 +187,14 @@ func TestReadOnlyLogDir(t *testing.T) {
 }
 
 func TestAReadOnlyLogDirSuppliesBatches(t *testing.T) {
-	c := newCluster(t, "abc|d", "abc|d")
-	c.zero(1, 1)
+	c := drawn.New(t, "abc|d", "abc|d")
+	c.Zero(1, 1)
 	d := onReadOnlyDisk(c)
 	if report, plan := d.advice(unasked); !report.Next.Repairs() || !plan.Next().Repairs() {
 		t.Errorf("status: %+v; repair: %+v", report.Next, plan.Next())
 	}
 	_, err := d.apply(unasked)
-	if c.ok(err); c.picture(1) != "abcd" {
-		t.Error(c.picture(1))
+	if c.Must(err); c.Picture(1) != "abcd" {
+		t.Error(c.Picture(1))
 	}
 }

@@ -1,0 +1,180 @@
+// Package drawn makes small clusters from pictures of their logs, such as "abc|d", for tests.
+package drawn
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"unicode"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/recordbatch"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// Cluster is ZooKeeper brokers that have crashed, each with a replica of t-0.
+type Cluster struct {
+	*testing.T
+	Root string
+	Dirs []string
+}
+
+// New makes one broker for each picture.
+func New(t *testing.T, pictures ...string) *Cluster {
+	c := &Cluster{T: t, Root: t.TempDir()}
+	for _, picture := range pictures {
+		// The cleaner has come to the end of the last segment with a gap.
+		var cleaned []batchtest.TopicPartitionOffset
+		if gap := strings.LastIndex(picture, "."); gap >= 0 {
+			offset := Partition(picture[:gap+strings.Index(picture[gap:], "|")]).NextOffset()
+			cleaned = append(cleaned, batchtest.TopicPartitionOffset{Topic: "t", Offset: offset})
+		}
+		c.Add(Partition(picture), cleaned...)
+	}
+	return c
+}
+
+// Partition makes t-0 from a picture. A character is a batch of one offset: a
+// small letter is a record with that value, a capital one is in a transaction, + commits
+// and - aborts, and a dot is a record that compaction removed. A bar begins a segment, and
+// a slash a leader epoch. All letters have one key; a digit is its own key.
+func Partition(picture string) *batchtest.Partition {
+	p := &batchtest.Partition{Topic: "t", TopicID: [16]byte{7}, Segments: []*batchtest.Segment{batchtest.NewSegment(0)}}
+	var offset int64
+	var epoch, sequence int32
+	for _, char := range picture {
+		key := "key"
+		if unicode.IsDigit(char) {
+			key = string(char)
+		}
+		b := batchtest.NewBatch(offset, 1<<42+1000*offset, batchtest.KV(key, strings.Repeat(string(char), 500)))
+		switch {
+		case char == '|':
+			p.Segments = append(p.Segments, batchtest.NewSegment(offset))
+			continue
+		case char == '/':
+			epoch++
+			continue
+		case char == '.':
+			offset++
+			continue
+		case char == '+' || char == '-':
+			b = batchtest.Marker(offset, 1<<42+1000*offset, 5, 0, char == '+', 0)
+		case unicode.IsUpper(char):
+			b = b.WithProducer(5, 0, sequence).WithAttributes(batchtest.AttrTransactional)
+			sequence++
+		}
+		p.Segments[len(p.Segments)-1].Add(b.WithEpoch(epoch))
+		offset++
+	}
+	return p
+}
+
+// Add adds a broker with this replica, and with the offsets that its cleaner has reached.
+func (c *Cluster) Add(p *batchtest.Partition, cleaned ...batchtest.TopicPartitionOffset) {
+	node := len(c.Dirs)
+	d := batchtest.LogDir{Partitions: []*batchtest.Partition{p}, Files: map[string][]byte{
+		"meta.properties":           fmt.Appendf(nil, "version=0\nbroker.id=%d\n", node),
+		"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(cleaned...),
+	}}
+	c.Dirs = append(c.Dirs, filepath.Join(c.Root, strconv.Itoa(node)))
+	c.Must(d.Write(c.Dirs[node]))
+}
+
+// Must ends the test if there is an error.
+func (c *Cluster) Must(err error) {
+	if c.Helper(); err != nil {
+		c.Fatal(err)
+	}
+}
+
+// Replica returns the path of a broker's t-0.
+func (c *Cluster) Replica(node int) string { return filepath.Join(c.Dirs[node], "t-0") }
+
+// Files returns the paths in a replica that match a pattern.
+func (c *Cluster) Files(node int, pattern string) []string {
+	names, err := filepath.Glob(filepath.Join(c.Replica(node), pattern))
+	c.Must(err)
+	return names
+}
+
+// Read returns the content of a file.
+func (c *Cluster) Read(path string) []byte {
+	data, err := os.ReadFile(path)
+	c.Must(err)
+	return data
+}
+
+// Remove deletes the files of a replica that match a pattern.
+func (c *Cluster) Remove(node int, pattern string) {
+	for _, name := range c.Files(node, pattern) {
+		c.Must(os.Remove(name))
+	}
+}
+
+// Edit changes the bytes of the batch at an offset.
+func (c *Cluster) Edit(node int, offset int64, change func([]byte)) {
+	for _, name := range c.Files(node, "*.log") {
+		data := c.Read(name)
+		for b, err := range recordbatch.NewScanner(bytes.NewReader(bytes.Clone(data)), int64(len(data)), recordbatch.Options{}).Batches() {
+			if err == nil && b.BaseOffset() == offset {
+				change(data[b.Position:b.EndPosition()])
+				c.Must(os.WriteFile(name, data, 0o600))
+			}
+		}
+	}
+}
+
+// Zero overwrites the batch at an offset with zeros.
+func (c *Cluster) Zero(node int, offset int64) { c.Edit(node, offset, func(b []byte) { clear(b) }) }
+
+// Log returns the bytes of all segments.
+func (c *Cluster) Log(node int) string {
+	var all []byte
+	for _, name := range c.Files(node, "*.log") {
+		all = append(all, c.Read(name)...)
+	}
+	return string(all)
+}
+
+// Picture draws a replica without its segments and epochs. _ is an empty batch, ! damage.
+func (c *Cluster) Picture(node int) string {
+	var drawn []byte
+	for _, name := range c.Files(node, "*.log") {
+		data := c.Read(name)
+		for b, err := range recordbatch.NewScanner(bytes.NewReader(data), int64(len(data)), recordbatch.Options{}).Batches() {
+			if err != nil {
+				drawn = append(drawn, '!')
+				continue
+			}
+			char := byte('_')
+			for r := range new(recordbatch.Decoder).Records(b) {
+				if char = r.Value[0]; b.IsControl() {
+					char = "-+"[r.Key[3]]
+				}
+			}
+			drawn = append(append(drawn, strings.Repeat(".", max(0, int(b.BaseOffset())-len(drawn)))...), char)
+		}
+	}
+	return string(drawn)
+}
+
+// Open returns a store of all log dirs.
+func (c *Cluster) Open() *store.Store {
+	s, err := store.Open(c.Context(), c.Dirs, store.Options{})
+	c.Must(err)
+	c.Cleanup(func() { c.Must(s.Close()) })
+	return s
+}
+
+// Hashes returns the hash of each file.
+func (c *Cluster) Hashes() map[string]string {
+	tree, err := fixture.HashTree(c.Root)
+	c.Must(err)
+	return tree
+}
