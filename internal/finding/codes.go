@@ -9,22 +9,23 @@ var Codes = func() []Code {
 	return all
 }()
 
-// entry is what the table of explanations has for a code.
-type entry struct {
-	*Explanation
-	area Area
-}
-
-var entries = func() map[Code]entry {
-	m := make(map[Code]entry)
-	for i := range chapters {
-		c := &chapters[i]
-		for j := range c.Explanations {
-			m[c.Explanations[j].Code] = entry{&c.Explanations[j], c.Area}
+var entries = func() map[Code]*Explanation {
+	m := make(map[Code]*Explanation)
+	for _, c := range chapters {
+		for i := range c.Explanations {
+			m[c.Explanations[i].Code] = &c.Explanations[i]
 		}
 	}
 	return m
 }()
+
+// row returns the row of the code. An unknown code has no class and no effect.
+func (c Code) row() *Explanation {
+	if e, known := entries[c]; known {
+		return e
+	}
+	return &Explanation{Code: c, Severity: Error}
+}
 
 // ParseCode returns the code with this name; false if there is none.
 func ParseCode(name string) (Code, bool) {
@@ -35,20 +36,15 @@ func ParseCode(name string) (Code, bool) {
 
 // Severity returns the usual severity of findings with this code. Circumstances
 // may change it.
-func (c Code) Severity() Severity {
-	if e, ok := entries[c]; ok {
-		return e.Severity
-	}
-	return Error
-}
+func (c Code) Severity() Severity { return c.row().Severity }
 
 // Unchecked reports whether a finding with this code means "could not check":
 // the run then ends with exit code 1, not 3.
-func (c Code) Unchecked() bool { return entries[c].area == AreaUnchecked }
+func (c Code) Unchecked() bool { return c.row().area == AreaUnchecked }
 
 // IsTail reports whether the code is for what a crash leaves at the end of a log: an
 // incomplete batch, or zeros.
 func (c Code) IsTail() bool { return c == LogTornTail || c == LogZeroTail }
 
 // Area returns the subject of the code. The next steps depend on it.
-func (c Code) Area() Area { return entries[c].area }
+func (c Code) Area() Area { return c.row().area }

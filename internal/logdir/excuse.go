@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -13,10 +12,6 @@ import (
 
 // MidWrite explains an incomplete end by a running broker.
 const MidWrite = "a broker is running: it may be writing to the end of the file, or has preallocated it"
-
-// framing are the codes for bytes that are no intact batch. A log that is written
-// or truncated while it is read may look like that.
-var framing = []finding.Code{finding.LogTornTail, finding.LogZeroTail, finding.LogZeroHole, finding.LogGarbage, finding.BatchBadSize, finding.BatchBadMagic, finding.BatchCRCMismatch}
 
 // watcher lowers findings about logs to info if a running broker explains them.
 type watcher struct {
@@ -49,7 +44,7 @@ func (p *Partition) Await(ctx context.Context, is func() bool) bool {
 // incomplete end, or zeros up to the end, of the newest segment. It also lowers it
 // if the damage is gone when the log is read again.
 func (w *watcher) judge(f *finding.Finding) {
-	if f.Severity == finding.Info || f.Detail.Record != nil || !slices.Contains(framing, f.Code) {
+	if f.Severity == finding.Info || f.Detail.Record != nil || f.Code.Class() != finding.BrokenBytes {
 		return
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))

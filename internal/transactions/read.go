@@ -35,15 +35,15 @@ type Report struct {
 // a warning elsewhere, but a marker may be in it.
 func (r *Report) Faulty() bool {
 	return len(r.GhostList)+len(r.Refused) > 0 || slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
-		return f.Severity != finding.Info && slices.Contains(logDamage, f.Code)
+		return f.Severity != finding.Info && damagesLog(f.Code)
 	})
 }
 
+func damagesLog(code finding.Code) bool {
+	return code.Class() == finding.BrokenBytes || code == finding.OffsetNotIncreasing || code == finding.OffsetBelowBase
+}
+
 var (
-	logDamage = []finding.Code{
-		finding.LogTornTail, finding.LogZeroTail, finding.LogZeroHole, finding.LogGarbage,
-		finding.BatchBadSize, finding.BatchBadMagic, finding.BatchCRCMismatch, finding.OffsetNotIncreasing, finding.OffsetBelowBase,
-	}
 	stateDamage = []finding.Code{
 		finding.TxnIndexSize, finding.TxnIndexVersion, finding.TxnIndexNotIncreasing, finding.TxnIndexMismatch,
 		finding.TxnIndexEntryMissing, finding.ControlMalformed, finding.SnapshotMismatch, finding.SnapshotCRCMismatch,
@@ -155,7 +155,7 @@ func read(ctx context.Context, from source, ended bool) (*Report, error) {
 		if from.preallocated(f.Code, f.File) {
 			continue
 		}
-		if slices.Contains(logDamage, f.Code) || slices.Contains(stateDamage, f.Code) || f.Code.Unchecked() {
+		if damagesLog(f.Code) || slices.Contains(stateDamage, f.Code) || f.Code.Unchecked() {
 			s.report.Findings = append(s.report.Findings, *f)
 		}
 		if f.Code.Unchecked() && f.Position < 0 && logdir.ParseName(filepath.Base(f.File)).Kind == logdir.KindLog {
