@@ -49,6 +49,8 @@ type Detail struct {
 	LogTimestamp    *int64  `json:"logTimestamp,omitempty"`    // the largest one of a segment
 	LostBatches     *int64  `json:"lostBatches,omitempty"`     // intact ones that a recovery would cut off
 	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
+	// NegativeEpoch means that a leader-epoch-checkpoint is only malformed by a number below 0.
+	NegativeEpoch bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
 	// finding. It is only set if a later entry does more harm, and so determines Offset.
 	OffsetOfFirstEntry *int64 `json:"-"`

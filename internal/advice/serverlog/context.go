@@ -15,9 +15,9 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &lastWords && exceptionName.Match(e.text):
 		return nil // the text has the cause, and kafsck doesn't know it
-	case r.Title == coordinatorFails && has(e.text, "DumpLogSegments"):
+	case r.about == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // the tool uses the coordinator's decoder
-	case r.Title == openOnWindows && hasAny(e.text, loadingLogs...):
+	case r.about == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart
 	case r.Kind != OnDisk:
 		return cmp.Or(narrowFailure(r, e), r)
@@ -30,7 +30,7 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case owner == nil:
 		return cmp.Or(narrowFailure(r, e), r)
-	case r.Title == diskFull:
+	case r.about == diskFull:
 		return &otherDiskFull
 	}
 	return owner

@@ -29,6 +29,8 @@ type Reason struct {
 	// next step tells them apart.
 	Possible []Possibility
 
+	// about is set if the rest of an entry can change what the message means.
+	about subject
 	// general means that the message says what failed, and the exception below it says why.
 	general bool
 	// fallback means that the message only shows which part of Kafka failed. Every other reason says more.
@@ -38,6 +40,18 @@ type Reason struct {
 	next        func(*Place) advice.Step // nil: check the log dir, unless the reason isn't there
 	logged      []finding.Message
 }
+
+// subject names a reason that inContext may correct.
+type subject uint8
+
+const (
+	_ subject = iota
+	diskFull
+	openOnWindows
+	coordinatorFails
+	operationFailed // on any file of a log dir
+	writeFailed     // of a checkpoint
+)
 
 // Possibility is one of several causes of a message.
 type Possibility struct {

@@ -2,16 +2,12 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-const (
-	diskFull      = "the disk is full"
-	openOnWindows = "Windows can't rename or delete an open file"
-)
-
 // fileReasons are about files that the broker can't use, whatever is in them.
 var fileReasons = []Reason{
 	{
 		Kind:  OnDisk,
-		Title: diskFull,
+		Title: "the disk is full",
+		about: diskFull,
 		Why:   "It has no free bytes or inodes, so the broker takes the log dir offline. Grow the volume, or free space. Don't delete segments by hand.",
 		next:  onLogDirs("see what fills the disk, and what you can delete", "usage"),
 		logged: []finding.Message{
@@ -87,7 +83,8 @@ var fileReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: openOnWindows,
+		Title: "Windows can't rename or delete an open file",
+		about: openOnWindows,
 		Why:   "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it; seldom a virus scanner or a second broker has. The records are intact. Run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system. Until then, set log.retention.ms=-1 and log.cleaner.enable=false, and delete no topic.",
 		logged: []finding.Message{
 			{Exception: "FileSystemException", Text: "being used by another process"},

@@ -2,16 +2,8 @@ package serverlog
 
 import (
 	"regexp"
-	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
-)
-
-const (
-	operationFailed = "an operation on a file of the log dir failed"
-	renameFailed    = "the broker can't rename or delete a file"
-	writeFailed     = "the broker can't write a checkpoint"
-	wentOffline     = "a log dir went offline"
 )
 
 var failuresOfLogDir = []Possibility{
@@ -24,7 +16,8 @@ var failuresOfLogDir = []Possibility{
 var offlineReasons = []Reason{
 	{
 		Kind:     OnDisk,
-		Title:    operationFailed,
+		Title:    "an operation on a file of the log dir failed",
+		about:    operationFailed,
 		Why:      "The exception below this line says why. Give kafsck explain the whole entry.",
 		Possible: failuresOfLogDir,
 		general:  true,
@@ -73,7 +66,8 @@ var offlineReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: writeFailed,
+		Title: "the broker can't write a checkpoint",
+		about: writeFailed,
 		Why:   "It writes these files every few seconds, so they often show first that a log dir fails. " + findTheException,
 		Possible: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
@@ -103,7 +97,8 @@ var offlineReasons = []Reason{
 	},
 	{
 		Kind:     Echo,
-		Title:    wentOffline,
+		Title:    "a log dir went offline",
+		about:    operationFailed,
 		Why:      "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the start.",
 		Possible: failuresOfLogDir,
 		logged: []finding.Message{
@@ -168,7 +163,8 @@ var offlineReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: renameFailed,
+		Title: "the broker can't rename or delete a file",
+		about: operationFailed,
 		Why:   "The exception below this line says why. Give kafsck explain the whole entry.",
 		Possible: []Possibility{
 			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
@@ -210,9 +206,9 @@ var (
 // It returns nil if the entry doesn't narrow them down.
 func narrowFailure(r *Reason, e *entry) *Reason {
 	switch {
-	case !slices.Contains([]string{operationFailed, renameFailed, writeFailed, wentOffline}, r.Title):
+	case r.about != operationFailed && r.about != writeFailed:
 		return nil
-	case windowsPath.Match(e.text) && r.Title == writeFailed:
+	case windowsPath.Match(e.text) && r.about == writeFailed:
 		return &checkpointOnWindows
 	case windowsPath.Match(e.text):
 		return onWindows.like(r)

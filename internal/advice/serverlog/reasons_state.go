@@ -2,8 +2,6 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-const coordinatorFails = "a coordinator can't load its partition"
-
 // stateReasons are about what a broker derives from its logs: producers, leader epochs, groups and transactions.
 var stateReasons = []Reason{
 	{
@@ -58,7 +56,8 @@ var stateReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: coordinatorFails,
+		Title: "a coordinator can't load its partition",
+		about: coordinatorFails,
 		Why:   "The groups or transactions of that partition don't work on this broker. The exception below this line says why.",
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},

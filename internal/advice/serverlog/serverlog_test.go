@@ -95,7 +95,7 @@ func TestNoHeaderHidesItsException(t *testing.T) {
 			continue
 		}
 		log := fmt.Sprintf("ERROR %s\njava.io.IOException: No space left on device\n", p.parts)
-		if got := diagnose(t, log); got.Title != diskFull && got.Reason != &otherDiskFull {
+		if got := diagnose(t, log); got.about != diskFull && got.Reason != &otherDiskFull {
 			t.Errorf("%s: %s", log, got.Title)
 		}
 	}
@@ -131,7 +131,7 @@ func TestWrappingChangesNoCause(t *testing.T) {
 }
 
 func TestConsoleWrapsWithinAWord(t *testing.T) {
-	if got := diagnose(t, "ERROR java.io.IOException: No space le\nft on device\n"); got.Title != diskFull {
+	if got := diagnose(t, "ERROR java.io.IOException: No space le\nft on device\n"); got.about != diskFull {
 		t.Error(got.Title)
 	}
 }
