@@ -14,7 +14,7 @@ func settings(text string) map[string]string {
 	return values
 }
 
-// The test of internal/usage with a real broker has these kinds too.
+// The test of internal/inspect/usage with a real broker has these kinds too.
 func TestDynamicRetention(t *testing.T) {
 	applied, refusable, ignored := Setting[int64]{5, FromCluster, true}, Setting[int64]{5, FromCluster, false}, Setting[int64]{-1, FromConfig, true}
 	for _, c := range []struct {
