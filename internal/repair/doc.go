@@ -1,5 +1,5 @@
 // Package repair makes one plan for all problems of a cluster's log dirs, and carries it
-// out. Packages status and survey find the problems; what to do about them is decided only here.
+// out. Packages facts and survey find the problems; what to do about them is decided only here.
 //
 // The plan has steps, which lose no intact record, and decisions, which stay with the
 // operator. The steps are in the order log dir, metadata, topic ids, logs, and what is

@@ -1,5 +1,5 @@
 // Package survey compares the copies of each partition, and adds what only that shows to the
-// report of package status. It finds facts; what to do about them is for package repair.
+// report of package facts. It finds facts; what to do about them is for package repair.
 //
 // A partition goes this way:
 //
