@@ -75,9 +75,9 @@ func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, depth := range []string{"--full", "--quick"} {
-		for bit := range 32 {
+		for _, bit := range fixture.Seeds(32) {
 			data := slices.Clone(sound)
-			data[len(data)-1-bit/8] ^= 1 << (bit % 8)
+			data[len(data)-1-int(bit/8)] ^= 1 << (bit % 8)
 			putFile(t, active, data)
 			mendsIndex(t, fmt.Sprint(depth, " bit ", bit), depth, dir)
 		}

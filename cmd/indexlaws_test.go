@@ -162,7 +162,7 @@ func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
 func followIndexAdvice(t *testing.T) {
 	sound, others := indexesIn(t, "data"), faultsIn(t, "data")
 
-	advisers, seeds, mended := []string{"status", "sanity-check", "rebuild-index", "explain"}, 60, 0
+	advisers, seeds, mended := []string{"status", "sanity-check", "rebuild-index", "explain"}, fixture.Share(60), 0
 	for seed := range seeds {
 		victim, fault := spoilIndex(t, rand.New(rand.NewPCG(uint64(seed), 27)), "data")
 		adviser, partition := advisers[seed%len(advisers)], filepath.Dir(victim)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +37,8 @@ func TestAnArchiveIsADirectory(t *testing.T) {
 		}
 		return all
 	}
-	for seed, packer := range packers {
+	for _, packer := range fixture.Sample(packers) {
+		seed := slices.Index(packers, packer)
 		t.Run(packer, func(t *testing.T) {
 			dir := t.TempDir()
 			for _, name := range []string{"meta.properties", "eight-0", "txn-0"} {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -82,7 +83,7 @@ const noise = 200
 
 func TestTenTimesTheInputCostsTenTimesTheReading(t *testing.T) {
 	const most = 13
-	for _, g := range growths {
+	for _, g := range fixture.Sample(growths) {
 		t.Run(g.title, func(t *testing.T) {
 			tenth, _ := counter(t, input{g.shape, g.small / 10})
 			whole, _ := counter(t, input{g.shape, g.small})

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/store"
@@ -40,7 +41,12 @@ var kinds = []kind{
 }
 
 func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {
-	for i, k := range kinds {
+	eachDayOf(t, kinds, days, test)
+}
+
+func eachDayOf(t *testing.T, some []kind, days uint64, test func(*operator, kind)) {
+	for _, k := range some {
+		i := slices.Index(kinds, k)
 		for seed := range chaos.Days(t, days) {
 			t.Run(fmt.Sprint(k.name, "/", seed), func(t *testing.T) { test(newOperator(t, uint64(i)<<32|seed, k.Shape), k) })
 		}
@@ -145,7 +151,7 @@ func (o *operator) mayAsk(d decision, apart, stays bool) bool {
 // After a kill or a full disk at any write, a broker would lose nothing more than before,
 // and the next run goes on to the same result, or back.
 func TestRepairSurvivesFaults(t *testing.T) {
-	eachDay(t, 1, func(o *operator, _ kind) {
+	eachDayOf(t, fixture.Sample(kinds), 1, func(o *operator, _ kind) {
 		o.Hurt()
 		before, served := o.state(), o.served()
 		writes, err := o.applyUntil(0, false)

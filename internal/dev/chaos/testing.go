@@ -4,13 +4,15 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// Days returns how many seeds a test tries: KAFSCK_DAYS, or else usual.
+// Days returns how many seeds a test tries: KAFSCK_DAYS, or else the fixture.Share of usual.
 func Days(tb testing.TB, usual uint64) uint64 {
 	text := os.Getenv("KAFSCK_DAYS")
 	if text == "" {
-		return usual
+		return fixture.Share(usual)
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // samples returns logs, each named by its first cause as summary prints it.
@@ -54,7 +56,7 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 		"docker":   func(l string) string { return fmt.Sprintf(`{"log":%s,"stream":"stdout"}`, asJSON(l+"\n")) },
 		"journal":  func(l string) string { return fmt.Sprintf(`{"PRIORITY":"6","MESSAGE":%s}`, asJSON(l)) },
 	}
-	for _, sample := range samples(t) {
+	for _, sample := range fixture.Sample(samples(t)) {
 		for name, carry := range carriers {
 			var log strings.Builder
 			for line := range strings.Lines(string(sample.Data)) {
@@ -78,7 +80,7 @@ func TestNoMessageHidesAnother(t *testing.T) {
 }
 
 func TestNoSurvivedErrorHidesTheFatalOne(t *testing.T) {
-	for _, p := range patterns() {
+	for _, p := range fixture.Sample(patterns()) {
 		for _, fatal := range []string{"No space left on device", "com.example.OddException"} {
 			log := fmt.Sprintf("[2024-05-02 10:00:00,000] ERROR %s\n[2024-05-09 10:00:00,000] ERROR Encountered fatal fault: %s\n", p.parts, fatal)
 			if got := diagnose(t, log); got.Line != 2 {

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -99,9 +100,13 @@ func TestFullDisk(t *testing.T) {
 		for _, killed := range []string{"repair, then resumed", "repair, then undone", "undo"} {
 			t.Run(fmt.Sprintf("inodes=%v/%s", ofInodes, killed), func(t *testing.T) {
 				d := newFullDay(t, ofInodes)
+				stride := 4
+				if fixture.Whole() {
+					stride = 1
+				}
 				at := 1
 				for d.survivesKill(at, killed) {
-					at++
+					at += stride
 				}
 				if at < 20 {
 					t.Errorf("only %d writes", at)
