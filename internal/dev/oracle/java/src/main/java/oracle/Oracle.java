@@ -30,7 +30,7 @@ public final class Oracle {
         "records", List.of("file"), "recover", List.of("dir", "base"), "load", List.of("dir"), "load-earlier", List.of("dir"),
         "lookup", List.of("dir", "base"), "indexes", List.of("dir", "base"), "snapshot", List.of("file"),
         "consume", List.of("bootstrap"), "generate", List.of("seed", "outDir"), "version", List.of());
-    private static final List<String> FLAGS = List.of("batchesOnly", "clean");
+    private static final List<String> FLAGS = List.of("batchesOnly", "clean", "elr", "unclean");
 
     private Oracle() { }
 
@@ -43,7 +43,7 @@ public final class Oracle {
         Capture cap = new Capture();
         cap.install();
         if (args.length == 0) {
-            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | version  (see README.md)");
+            STDOUT.println("usage: serve | broker | records | recover | load | lookup | indexes | snapshot | dump | consume | generate | elections | version  (see README.md)");
             STDOUT.flush();
             System.exit(2);
         }
@@ -165,6 +165,7 @@ public final class Oracle {
             case "dump": return DumpCmd.run(q, cap);
             case "consume": return ConsumeCmd.run(q);
             case "generate": return GenerateCmd.run(q);
+            case "elections": return ElectionsCmd.run(q);
             case "version": return version();
             default: throw new IllegalArgumentException("unknown cmd: " + q.str("cmd"));
         }
@@ -212,7 +213,7 @@ public final class Oracle {
             m.put("args", List.of(a).subList(1, a.length));
             return m;
         }
-        List<String> names = POSITIONAL.get(a[0]);
+        List<String> names = a[0].equals("elections") ? List.of() : POSITIONAL.get(a[0]);
         if (names == null) throw new IllegalArgumentException("unknown command: " + a[0]);
         int pos = 0;
         for (int i = 1; i < a.length; i++) {
