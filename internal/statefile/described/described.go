@@ -19,6 +19,8 @@ type Cluster struct {
 	Topics map[string]*Topic
 	// Saved is when its file was written, or zero. The output itself has no time.
 	Saved time.Time
+	// HasSummaries means that some topic has the line with its id and its settings.
+	HasSummaries bool
 }
 
 // Topic is a topic of which the output has the summary, or at least one partition.
@@ -44,6 +46,9 @@ type Partition struct {
 	Adding, Removing []int32
 	// ELR and LastKnownELR are the eligible leader replicas of KIP-966.
 	ELR, LastKnownELR []int32
+	// ELRUnknown means that the line lacks one of these two lists, or has N/A for it. Tools
+	// before 3.8 print neither, whatever the cluster keeps.
+	ELRUnknown bool
 	// Offline and Observers are printed by Confluent Platform only.
 	Offline, Observers []int32
 }

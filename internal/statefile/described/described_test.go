@@ -61,7 +61,7 @@ func TestOtherReleases(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := mustRead(t, output)
-			want := &Partition{Topic: "a", Number: 7, Leader: NoLeader, Replicas: []int32{1, 2}, ISR: []int32{2}}
+			want := &Partition{Topic: "a", Number: 7, Leader: NoLeader, Replicas: []int32{1, 2}, ISR: []int32{2}, ELRUnknown: true}
 			if diff := cmp.Diff(want, c.Partition("a", 7)); diff != "" {
 				t.Error(diff)
 			}

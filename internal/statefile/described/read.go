@@ -104,6 +104,7 @@ func (c *Cluster) add(r row) error {
 	if r.isPartition() {
 		return t.addPartition(r)
 	}
+	c.HasSummaries = true
 	return t.summarize(r)
 }
 
@@ -167,6 +168,7 @@ func (p *Partition) fill(r row) (err error) {
 			return err
 		}
 	}
+	p.ELRUnknown = !r.lists(labelELR) || !r.lists(labelLastKnownELR)
 	if p.Leader != NoLeader && !slices.Contains(p.Replicas, p.Leader) {
 		return fmt.Errorf("the leader %d isn't one of the replicas", p.Leader)
 	}

@@ -117,6 +117,9 @@ func (r row) brokers(l label) (ids []int32, err error) {
 	return ids, nil
 }
 
+// lists reports whether the row has a list of brokers, which may be empty.
+func (r row) lists(l label) bool { return r.has(l) && r.word(l) != "N/A" }
+
 // configs returns the settings. Commas separate them, but also the items of one value, as
 // in "cleanup.policy=compact,delete,segment.bytes=1024".
 func (r row) configs() map[string]string {

@@ -1,0 +1,94 @@
+// Package election says who may lead a partition. It doesn't forecast who will: every replica may
+// lead, unless there is proof that it can't before it has caught up.
+//
+// The tests hold each rule against Kafka's own controller, in every state and every future.
+package election
+
+import "slices"
+
+// NoLeader is the leader of an offline partition.
+const NoLeader int32 = -1
+
+// State is a partition as the controller has it. To prove anything about a broker, it must be
+// newer than that broker's stop. A nil State is unknown, and proves nothing.
+type State struct {
+	Leader        int32
+	Replicas, ISR []int32
+	// ELR are the eligible leader replicas of KIP-966. LastKnownELR is the last leader of an
+	// offline partition, which is elected once no eligible replica is left.
+	ELR, LastKnownELR []int32
+	// ELRUnknown means that the source doesn't show these two lists.
+	ELRUnknown bool
+	// Unclean means that unclean.leader.election.enable is on, or may be.
+	Unclean bool
+}
+
+// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch
+// means that its .kafka_cleanshutdown has its last broker epoch. Without that it registers as
+// after a crash, and the controller takes it out of the ELR.
+//
+// Pass true unless the controller has fenced the broker, as it does within seconds. Until then it
+// may elect the dead broker, which makes that the last known leader.
+func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
+	switch {
+	case s == nil, s.Unclean:
+		return true
+	case slices.Contains(s.ISR, broker), slices.Contains(s.LastKnownELR, broker):
+		return true
+	case s.ELRUnknown && len(s.ISR) == 0: // it may be the last known leader
+		return true
+	}
+	return knowsEpoch && s.mayBeInELR(broker)
+}
+
+// mayBeInELR reports whether a broker outside the ISR is eligible, or may be.
+func (s *State) mayBeInELR(broker int32) bool {
+	if !s.ELRUnknown {
+		return slices.Contains(s.ELR, broker)
+	}
+	// Only a controller without an ELR keeps the last member in the ISR of an offline partition.
+	hasNoELR := s.Leader == NoLeader && len(s.ISR) > 0
+	return !hasNoELR
+}
+
+// Needs reports whether the partition may suffer if a stopped broker registers as after a crash.
+// It might then wait for another broker, or elect one that has fewer records.
+func (s *State) Needs(broker int32) bool {
+	switch {
+	case s == nil:
+		return true
+	case len(s.Replicas) == 1:
+		return false
+	case slices.Contains(s.ISR, broker): // its stop would make it eligible
+		return true
+	case !s.mayBeInELR(broker):
+		return false
+	case s.Unclean:
+		return true
+	case s.Leader != NoLeader:
+		return false
+	}
+	// As the only eligible replica and the last leader, it is elected either way.
+	alone := []int32{broker}
+	return !slices.Equal(s.ELR, alone) || !slices.Equal(s.LastKnownELR, alone)
+}
+
+// Eligible returns the brokers that must have every committed record, by Kafka's promise.
+func (s *State) Eligible() []int32 {
+	eligible := slices.Concat(s.ISR, s.ELR)
+	for _, broker := range s.LastKnownELR {
+		if !slices.Contains(eligible, broker) {
+			eligible = append(eligible, broker)
+		}
+	}
+	return eligible
+}
+
+// LastInSync returns the ISR. With KIP-966 the last replica leaves that when it stops; the result
+// is then Eligible.
+func (s *State) LastInSync() []int32 {
+	if len(s.ISR) > 0 {
+		return s.ISR
+	}
+	return s.Eligible()
+}

@@ -1,0 +1,14 @@
+package described
+
+import "strings"
+
+// UncleanElections returns the unclean.leader.election.enable of a topic, and whether its
+// summary names that setting. Kafka prints only those that somebody has set.
+func (t *Topic) UncleanElections() (enabled, named bool) {
+	value, named := t.Configs["unclean.leader.election.enable"]
+	return named && !strings.EqualFold(strings.TrimSpace(value), "false"), named
+}
+
+// LacksSettings reports whether the summary of a topic is missing, although the output has those
+// of others. Options such as --under-replicated-partitions print no summary at all.
+func (c *Cluster) LacksSettings(t *Topic) bool { return t.PartitionCount == 0 && c.HasSummaries }
