@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
@@ -35,7 +34,7 @@ func TestAReplicaAloneIsQuiet(t *testing.T) {
 func (o operator) requireNoWarning(path string) {
 	o.Helper()
 	isTrue := func(l line) bool {
-		return l.Severity == "info" || isLegal(l) || strings.Contains(l.Message, "as a follower writes it")
+		return l.Severity == "info" || isLegal(l) || l.Code == "txnindex-mismatch" && aged.HidesAnAbort(l.File)
 	}
 	o.complain([]string{path}, slices.DeleteFunc(o.on([]string{path}, "sanity-check").of("finding"), isTrue))
 }

@@ -49,7 +49,8 @@ func hardDay(t *testing.T, each aged.Copy, seed uint64) *day {
 	return d
 }
 
-// Whichever choices the operator takes, the advice ends, no damage stays, and no loss is invented.
+// Whichever choices the operator takes, the advice ends, no damage stays, no loss is invented,
+// and consumers get what the operator chose.
 func TestAnyChoice(t *testing.T) {
 	for seed := range chaos.Days(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: electionStates[seed%uint64(len(electionStates))]}

@@ -37,6 +37,8 @@ type Replica struct {
 	Path      string
 
 	cluster *Cluster
+	// restored is the backup that has replaced it, or nil.
+	restored *Log
 }
 
 // Lay writes a copy into a new temporary directory.
@@ -67,7 +69,7 @@ func Open(tb testing.TB, root string) *Cluster {
 		c.check(err)
 		for _, e := range entries {
 			if e.IsDir() && inUse.MatchString(e.Name()) && e.Name() != metadataDir {
-				c.Replicas[e.Name()] = append(c.Replicas[e.Name()], &Replica{int32(node), e.Name(), filepath.Join(dir, e.Name()), c})
+				c.Replicas[e.Name()] = append(c.Replicas[e.Name()], &Replica{Node: int32(node), Partition: e.Name(), Path: filepath.Join(dir, e.Name()), cluster: c})
 			}
 		}
 	}

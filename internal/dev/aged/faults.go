@@ -153,6 +153,7 @@ func (r *Replica) Restore() {
 	for _, dir := range []string{"data", "data2"} {
 		lay(c.tb, Elections, fmt.Sprintf("%s/b%d/%s/%s", early, r.Node, dir, r.Partition), r.Path)
 	}
+	r.restored = r.Load()
 }
 
 // Hurt causes one random fault. If no other replica is a witness, it is one that leaves a trace.

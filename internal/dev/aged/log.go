@@ -72,7 +72,10 @@ type epochStart struct {
 }
 
 // abort is an aborted transaction with records.
-type abort struct{ producer, first, marker int64 }
+type abort struct {
+	producer, first, marker int64
+	stable                  int64 // the last stable offset, in a .txnindex
+}
 
 // Load reads the replica like a starting broker (LogLoader).
 func (r *Replica) Load() *Log {
@@ -137,7 +140,7 @@ func readAborts(path string) (all []abort) {
 	const entrySize = 34
 	for data := raw.Read(path); len(data) >= entrySize; data = data[entrySize:] {
 		at := func(i int) int64 { return int64(binary.BigEndian.Uint64(data[2+8*i:])) }
-		all = append(all, abort{at(0), at(1), at(2)})
+		all = append(all, abort{at(0), at(1), at(2), at(3)})
 	}
 	return all
 }
@@ -233,7 +236,7 @@ func consume(batches []*batch, start int64) reading {
 			if b.commits() {
 				r.records = append(r.records, pending[b.ProducerID]...)
 			} else if open {
-				r.aborts = append(r.aborts, abort{b.ProducerID, first, b.Offset})
+				r.aborts = append(r.aborts, abort{producer: b.ProducerID, first: first, marker: b.Offset})
 			}
 			delete(pending, b.ProducerID)
 			delete(r.open, b.ProducerID)

@@ -93,16 +93,11 @@ func (o operator) planIsEmpty() {
 func (o operator) requireNoStep(dirs []string, plan answer) {
 	o.Helper()
 	steps := slices.DeleteFunc(plan.of("repair-step"), o.isStuck)
-	if len(steps) == 0 {
-		return
-	}
-	excused := map[string]bool{}
-	for _, f := range o.on(dirs, "sanity-check").of("finding") {
-		startMends := o.Crashed(f.File) && (f.Code == "txnindex-entry-missing" || f.Code == "log-zero-tail")
-		excused[f.File] = excused[f.File] || startMends || strings.Contains(f.Message, "as a follower writes it")
-	}
 	o.complain(dirs, slices.DeleteFunc(steps, func(s line) bool {
-		needless := func(file string) bool { return !excused[filepath.Join(s.Path, filepath.Base(file))] }
+		needless := func(name string) bool {
+			file := filepath.Join(s.Path, filepath.Base(name))
+			return !aged.HidesAnAbort(file) && !o.LeftUnfinished(file)
+		}
 		return s.RestoredOffsets == 0 && len(s.Files) > 0 && !slices.ContainsFunc(s.Files, needless)
 	}))
 }
