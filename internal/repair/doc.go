@@ -5,11 +5,11 @@
 // operator. The steps are in the order log dir, metadata, topic ids, logs, and what is
 // derived from logs. Each replica gets the first remedy that is enough:
 //
-//  1. nothing, if the start heals it;
+//  1. nothing, if the start heals it and keeps its records;
 //  2. files derived from its own log;
-//  3. it is moved away, if another replica is sure to lead;
-//  4. its holes are filled, where no cleaner has worked (package merge);
-//  5. it gets the compacted part of another copy as a whole (package merge);
+//  3. its holes are filled, where no cleaner has worked (package merge);
+//  4. it gets the compacted part of another copy as a whole (package merge);
+//  5. the broker fetches it again, if it can't be elected before it has (see refetch.go);
 //  6. a decision.
 //
 // A new log then goes this way:

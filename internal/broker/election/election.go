@@ -46,10 +46,12 @@ func (s *State) mayBeInELR(broker int32) bool {
 	if !s.ELRUnknown {
 		return slices.Contains(s.ELR, broker)
 	}
-	// Only a controller without an ELR keeps the last member in the ISR of an offline partition.
-	hasNoELR := s.Leader == NoLeader && len(s.ISR) > 0
-	return !hasNoELR
+	return !s.hasNoELR()
 }
+
+// hasNoELR reports whether the state shows that the controller keeps no ELR. Only such a one leaves
+// the last member in the ISR of an offline partition.
+func (s *State) hasNoELR() bool { return s.Leader == NoLeader && len(s.ISR) > 0 }
 
 // Needs reports whether the partition may suffer if a stopped broker registers as after a crash.
 // It might then wait for another broker, or elect one that has fewer records.
@@ -57,7 +59,7 @@ func (s *State) Needs(broker int32) bool {
 	switch {
 	case s == nil:
 		return true
-	case len(s.Replicas) == 1:
+	case len(s.Replicas) == 1, s.hasNoELR():
 		return false
 	case slices.Contains(s.ISR, broker): // its stop would make it eligible
 		return true

@@ -3,7 +3,9 @@ package evidence
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
 // Copies are the other replicas of a partition, according to the cluster's
@@ -32,16 +34,14 @@ func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 		return none
 	}
 	p := t.Partitions[partition]
-	c := Copies{Known: true, Leader: p.Leader, InSync: p.ISR}
-	// When the last replica stops, it leaves the in-sync replicas and is eligible
-	// (KIP-966).
-	for _, eligible := range [][]int32{p.ELR, p.LastKnownELR} {
-		if len(c.InSync) == 0 {
-			c.InSync = eligible
-		}
-	}
+	c := Copies{Known: true, Leader: p.Leader, InSync: Election(p).LastInSync()}
 	c.Others = slices.DeleteFunc(slices.Clone(p.Replicas), func(node int32) bool { return node == d.Node() })
 	return c
+}
+
+// Election returns what elections go by in a partition of the metadata, without its settings.
+func Election(p *cluster.Partition) *election.State {
+	return &election.State{Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, LastKnownELR: p.LastKnownELR}
 }
 
 // Node returns the id of the broker that the log dir belongs to, −1 if it is

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/chaos"
 )
 
 // These tests lay one fault on every replica of a broker, so that it meets each kind of topic,
@@ -86,8 +87,8 @@ func TestEveryNewestIndexIsRebuilt(t *testing.T) {
 	o.requireNamed(hurt, slices.DeleteFunc(problems, func(l line) bool { return !strings.HasPrefix(l.Command, "kafsck rebuild-index") }))
 }
 
-// With ZooKeeper any replica may lead, but one that retention has passed can only begin anew.
-func TestAReplicaBelowTheOthersStartIsMovedAway(t *testing.T) {
+// With ZooKeeper any replica may lead, also one that retention has passed.
+func TestAReplicaBelowTheOthersStartIsFilled(t *testing.T) {
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: "zk-clean"}.Lay(t)}
 	behind := o.Replica(2, "plain-0")
 	behind.Restore()
@@ -98,9 +99,14 @@ func TestAReplicaBelowTheOthersStartIsMovedAway(t *testing.T) {
 	for _, node := range []int32{1, 3} {
 		o.Replica(node, "plain-0").Expire(end + 1)
 	}
-	steps := o.on(o.Dirs(), "repair", "--topic", "plain").of("repair-step")
-	if len(steps) != 1 || steps[0].Kind != "move-away" || steps[0].Path != behind.Path {
-		t.Errorf("steps: %v", steps)
+	o.on(o.Dirs(), "repair", "--topic", "plain", "--apply", "--keep-in", t.TempDir())
+	if status := o.on(o.Dirs(), "status", "--topic", "plain").of("status")[0]; status.Start != "yes" {
+		t.Errorf("start? %s: %s", status.Start, status.Reason)
+	}
+	want := o.Replica(1, "plain-0").Load()
+	got := slices.DeleteFunc(behind.Load().Committed(), func(r aged.Record) bool { return r.Offset < want.Start })
+	if chaos.Digest(got) != chaos.Digest(want.Committed()) {
+		t.Errorf("it has %d of %d records", len(got), len(want.Committed()))
 	}
 }
 

@@ -1,6 +1,10 @@
 package survey
 
 import (
+	"cmp"
+	"maps"
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
@@ -42,6 +46,78 @@ func isBefore011(d *facts.LogDir) bool {
 	broker, files := &d.Says.Broker, d.Says.Listing
 	lacksLogStarts := files.RecoveryPoints != nil && files.LogStarts == nil
 	return broker.Release.Before(0, 11) || broker.Mode == evidence.ZooKeeper && lacksLogStarts
+}
+
+// knowsMetadataOf reports whether the metadata of a partition's cluster includes all that a node
+// has fetched: its copy is at hand, and has lost nothing.
+func (c *Cluster) knowsMetadataOf(p *Partition, node int32) bool {
+	copies, _ := c.Store.Clusters() // the report names those that can't be read
+	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool {
+		ofCluster := copied.ClusterID != nil && *copied.ClusterID == p.ClusterID
+		ofNode := copied.NodeID != nil && *copied.NodeID == node
+		return node >= 0 && ofCluster && ofNode && copied.Current()
+	})
+}
+
+// LeadsOnlyByEpoch reports whether another broker leads, and a replica may follow it only because
+// its broker would register with the epoch of its clean stop.
+func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
+	led := p.Described && p.RunningLeader >= 0
+	return led && r.Dir != nil && r.MayLead() && !p.sinceStopOf(r).MayLead(r.Node, false)
+}
+
+// MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
+func (p *Partition) MayElectUncleanly() bool {
+	return p.unclean || p.newest != nil && p.newest.Unclean
+}
+
+// NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a
+// crash, or "" if --leaders shows that none does. That registration holds for all partitions of
+// the broker, also for those on its other disks and those that this run doesn't read.
+func (c *Cluster) NeedingEpoch(d *facts.LogDir) string {
+	node := d.Says.Node()
+	for _, name := range c.partitionsOf(d) {
+		line := c.Leaders.Partition(name.Topic, name.Partition)
+		if line == nil || c.electionIn(line, d).Needs(node) {
+			return name.String()
+		}
+	}
+	return ""
+}
+
+// partitionsOf returns the partitions that any source gives to the broker of a log dir, in order.
+func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
+	node := d.Says.Node()
+	names := make(map[logdir.PartitionDir]bool)
+	add := func(topic string, number int32) {
+		names[logdir.PartitionDir{Topic: topic, Partition: number, Canonical: true}] = true
+	}
+	for _, disk := range d.Says.Broker.Dirs {
+		for _, ref := range disk.Partitions {
+			if !ref.Dir.IsMetadata() && !ref.Dir.Marker.SetAside() {
+				add(ref.Dir.Topic, ref.Dir.Partition)
+			}
+		}
+	}
+	if metadata := d.Says.Cluster; metadata != nil {
+		for _, topic := range metadata.Topics {
+			for number, state := range topic.Partitions {
+				if slices.Contains(state.Replicas, node) {
+					add(topic.Name, number)
+				}
+			}
+		}
+	}
+	for _, topic := range c.Leaders.Topics {
+		for number, line := range topic.Partitions {
+			if slices.Contains(line.Replicas, node) {
+				add(topic.Name, number)
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Keys(names), func(a, b logdir.PartitionDir) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
 }
 
 // knowsEpoch reports whether the marker of a log dir may have the broker's last epoch. One log dir

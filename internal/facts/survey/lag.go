@@ -11,7 +11,7 @@ import (
 func (p *Partition) settled(r *Replica) bool {
 	stoppedCleanly := func(o *Replica) bool { return o.Dir != nil && o.Dir.Clean && !o.Absent() }
 	finished := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.Behind(&o.Copy) == nil }
-	return !p.unclean && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, finished)
+	return !p.MayElectUncleanly() && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, finished)
 }
 
 // judged reports whether the partition is one of a topic, and has a verdict.

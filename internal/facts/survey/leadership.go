@@ -3,6 +3,8 @@ package survey
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/election"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
@@ -23,7 +25,9 @@ type Leadership struct {
 	// assignedAt is the epoch and the offset at which the newest metadata ends.
 	assignedAt  [2]int64
 	leaderEpoch int32 // −1 if unknown
-	unclean     bool  // unclean.leader.election.enable
+	unclean     bool  // some source has unclean.leader.election.enable=true
+	// newest is the controller's state by the newest source, which may still be stale; nil if unknown.
+	newest *election.State
 }
 
 // assign takes the assignment that a replica knows, if its metadata is the newest.
@@ -34,8 +38,11 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 		return
 	}
 	p.Assigned, p.Eligible, p.assignedAt = r.Assigned, r.Eligible, at
+	p.newest = nil // a digest has only the two lists
 	if r.Dir != nil {
-		p.leaderEpoch, p.unclean = r.Config.Topic.Partitions[r.Partition].LeaderEpoch, r.Config.UncleanElection.Value
+		state := r.Config.Topic.Partitions[r.Partition]
+		p.leaderEpoch = state.LeaderEpoch
+		p.newest = evidence.Election(state)
 	}
 }
 
@@ -43,9 +50,13 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 // use, and the answer of the running cluster.
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
+		p.unclean = p.unclean || r.Config.UncleanElection.Value
 		if r.Dir.Says.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
+	}
+	if p.newest != nil {
+		p.newest.Unclean = p.unclean
 	}
 	if p.cluster.Leaders != nil {
 		p.learnDescribed()
@@ -65,19 +76,43 @@ func (p *Partition) cast() {
 		return
 	}
 	current := p.Described || p.metadataIsCurrent()
+	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
 		eligible := slices.Contains(p.Eligible, r.Node)
+		// If all brokers died at once, the controller hasn't fenced them; see election.State.MayLead.
+		knowsEpoch := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
 		switch {
-		case r.Backup, r.Future(), p.RunningLeader >= 0:
+		case r.Backup, r.Future():
 			r.Role = verdict.Follower
-		case eligible && current:
+		case !p.sinceStopOf(r).MayLead(r.Node, knowsEpoch):
+			r.Role = verdict.Follower
+		case offline && eligible && current:
 			r.Role = verdict.InSync
-		case eligible, len(p.Eligible) == 0, p.unclean:
-			r.Role = verdict.Candidate
 		default:
-			r.Role = verdict.Follower
+			r.Role = verdict.Candidate
 		}
 	}
+}
+
+// sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,
+// or else nil. Older metadata proves nothing: the broker may have joined the ISR afterwards.
+func (p *Partition) sinceStopOf(r *Replica) *election.State {
+	c := p.cluster
+	switch {
+	case r.Node < 0:
+		return nil
+	case p.Described, c.knowsMetadataOf(p, p.RunningLeader):
+		return p.newest
+	}
+	// Whoever has led it since would know, and so would a majority of the controllers.
+	unknown := func(node int32) bool { return !c.knowsMetadataOf(p, node) }
+	otherUnknown := func(node int32) bool { return node != r.Node && unknown(node) }
+	voters := p.Local()[0].Dir.Says.Broker.Voters
+	knownVoters := slices.DeleteFunc(slices.Clone(voters), unknown)
+	if !slices.ContainsFunc(p.Assigned, otherUnknown) || 2*len(knownVoters) > len(voters) {
+		return p.newest
+	}
+	return nil
 }
 
 // metadataIsCurrent reports whether the metadata at hand is as new as the highest high

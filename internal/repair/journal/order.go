@@ -18,11 +18,12 @@ import (
 type phase int
 
 const (
-	phaseLogs       phase = iota // and what is derived from them
+	phaseEpoch      phase = iota // in the marker of a clean stop: with it, an emptied replica may be elected
+	phaseLogs                    // and what is derived from them
 	phaseLogStarts               // without them, deleted records come back
 	phaseMetadata                // the metadata log
 	phaseUnreadable              // topic ids and leader epochs that stop a broker
-	phaseLogDir                  // checkpoints, foreign directories, the marker of a clean stop
+	phaseLogDir                  // checkpoints, foreign directories, the removal of that marker
 )
 
 // turn orders the steps in one partition.
@@ -138,9 +139,11 @@ func (l location) log() location {
 // rankOf ranks a step. log is the step for the log of its segment, if there is one,
 // and cut says whether any log of its partition gets shorter.
 func (j *Journal) rankOf(s, log step, cut bool) rank {
-	r := rank{dir: s.top(), turn: turnDerived, file: fileOther}
+	r := rank{phase: phaseLogs, dir: s.top(), turn: turnDerived, file: fileOther}
 	name := logdir.ParseName(path.Base(s.Name))
 	switch partition, ok := logdir.ParsePartitionDir(r.dir.Name); {
+	case name.Kind == logdir.KindCleanShutdown && len(s.Before) > 0 && len(s.After) > 0:
+		r.phase = phaseEpoch
 	case name.Kind == logdir.KindLogStarts && (len(s.Before) == 0 || parses(j.path(s.location), s, statefile.ReadOffsetCheckpoint)):
 		r.phase = phaseLogStarts
 	case !ok || s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata():

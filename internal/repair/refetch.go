@@ -1,0 +1,121 @@
+package repair
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+)
+
+// This file has the proof that a broker may start without records of a replica. If Kafka elected
+// such a replica, the others would truncate their intact logs to its end.
+//
+// Mostly the proof is found: the broker is neither in sync nor eligible. It can also be made. After
+// a clean stop, a broker stays in the ELR of each partition that fell below min.insync.replicas:
+//
+//	Leader: 2  Isr: 2  Elr: 1
+//
+// It leaves the ELR if it registers without the epoch in its .kafka_cleanshutdown. So the plan
+// empties that file. The file stays, and the broker loads its logs as after any clean stop.
+
+// staysFollower reports whether a replica can't be elected before it has caught up, or whether a
+// step can see to that.
+func (p *partition) staysFollower(r *replica) bool {
+	switch {
+	case p.plan.anyMayLead && !p.Described:
+		return false
+	case !r.MayLead():
+		return true
+	}
+	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == ""
+}
+
+// refetch notes that the broker fetches records of a replica again. That needs staysFollower.
+func (p *partition) refetch(r *replica) {
+	r.refetched = true
+	r.leavesELR = r.MayLead()
+}
+
+func (plan *Plan) partitionNeedingEpoch(d *facts.LogDir) string {
+	if plan.needingEpoch == nil {
+		plan.needingEpoch = make(map[*facts.LogDir]string)
+	}
+	name, known := plan.needingEpoch[d]
+	if !known {
+		name = plan.cluster.NeedingEpoch(d)
+		plan.needingEpoch[d] = name
+	}
+	return name
+}
+
+// leavingELR returns a partition for whose sake the marker of a log dir is emptied, or nil.
+func (plan *Plan) leavingELR(d *facts.LogDir) *partition {
+	for p, r := range plan.replicasIn(d) {
+		if r.leavesELR {
+			return p
+		}
+	}
+	return nil
+}
+
+func markerOf(d *facts.LogDir) string {
+	return filepath.Join(d.Path, logdir.KindCleanShutdown.String())
+}
+
+// planLeavingELR adds the steps that empty markers.
+func (plan *Plan) planLeavingELR() {
+	for _, d := range plan.report.Dirs {
+		if p := plan.leavingELR(d); p != nil {
+			does := fmt.Sprintf("empty it, so that broker %d leaves the eligible leaders, and can't lead %s before it has caught up", d.Says.Node(), p.Name)
+			plan.Steps = append(plan.Steps, &Step{Kind: LeaveELR, Path: markerOf(d), Text: does})
+		}
+	}
+}
+
+// markerChanges returns the changes of those steps. They follow the replicas, so that none is
+// missing if the check withdraws the steps of one partition.
+func (plan *Plan) markerChanges() (changes []journal.Change) {
+	for _, d := range plan.report.Dirs {
+		if plan.leavingELR(d) != nil {
+			changes = append(changes, journal.Write(markerOf(d), []byte{}))
+		}
+	}
+	return changes
+}
+
+// holdForELR holds the start back until the markers are emptied.
+func (a *adviser) holdForELR() {
+	for _, d := range a.report.Dirs {
+		if p := a.leavingELR(d); p != nil {
+			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Says.Node(), p.Name)
+			a.hold(facts.Later, reason, a.Command("take the broker out of the eligible leaders"))
+		}
+	}
+}
+
+// whyElectable says why nothing bars a replica that a running broker leads, and returns the choice
+// that changes it.
+func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
+	describe := p.plan.describeCommand()
+	again := func(reason string, first ...advice.Command) advice.Step {
+		step := p.plan.withLeaders()
+		step.Commands = append(append(first, describe), step.Commands...)
+		return step.Because(reason)
+	}
+	if p.MayElectUncleanly() {
+		turnOff := advice.Run("kafka-configs.sh", "--bootstrap-server").With(advice.Placeholder("HOST:PORT")).
+			Args("--alter", "--entity-type", "topics").Flag("--entity-name", p.Name.Topic).
+			Args("--add-config", "unclean.leader.election.enable=false")
+		return "unclean elections are on, or the file of --leaders lacks the topic's settings",
+			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
+	}
+	if !p.LeadsOnlyByEpoch(r.Replica) {
+		return "the file of --leaders has it in sync", again("save the output again, once the cluster has noticed the stop")
+	}
+	needing := p.plan.partitionNeedingEpoch(r.Dir)
+	return fmt.Sprintf("the broker is an eligible leader, and may have to stay one for %s", needing),
+		again(fmt.Sprintf("save the output for all topics again, once it shows another leader for %s", needing))
+}

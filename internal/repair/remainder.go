@@ -1,0 +1,107 @@
+package repair
+
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+)
+
+// Refetch is what a broker fetches into one log dir after its start. Until it is done, each of the
+// partitions has one copy less.
+type Refetch struct {
+	LogDir     string
+	Partitions []string
+	// Bytes is about what the replicas had, and lack at the start. What was written since the stop
+	// comes on top. Unsized counts the replicas that have left no sign of their size.
+	Bytes   int64
+	Unsized int
+	// Free is the room on the disk now, −1 if unknown. Moved is what the steps still take away.
+	Free, Moved int64
+}
+
+// Fit says whether a disk has the room for a Refetch.
+type Fit string
+
+// The answers.
+const (
+	Fits          Fit = "yes"
+	FitsAfterMove Fit = "if-kept-elsewhere" // only if --keep-in is on another file system
+	DoesNotFit    Fit = "no"
+	FitUnknown    Fit = "unknown"
+)
+
+// Fit compares what is fetched with the room.
+func (f *Refetch) Fit() Fit {
+	switch {
+	case f.Free < 0:
+		return FitUnknown
+	case f.Bytes > f.Free+f.Moved:
+		return DoesNotFit
+	case f.Bytes > f.Free:
+		return FitsAfterMove
+	case f.Unsized > 0:
+		return FitUnknown
+	}
+	return Fits
+}
+
+// measureRefetches finds what is left to the brokers after the steps.
+func (plan *Plan) measureRefetches() {
+	for _, d := range plan.report.Dirs {
+		f := &Refetch{LogDir: d.Path, Free: plan.freeIn(d.Path)}
+		plan.addRefetched(f, d)
+		if f.Partitions != nil {
+			plan.Refetches = append(plan.Refetches, f)
+		}
+	}
+}
+
+func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir) {
+	for p, r := range plan.replicasIn(d) {
+		if !r.refetched {
+			continue
+		}
+		f.Partitions = append(f.Partitions, p.Name.String())
+		var size int64
+		for _, s := range r.Segments {
+			size += s.Size
+		}
+		held := r.Held().Count()
+		switch {
+		case r.replaced:
+			f.Bytes += size
+			f.Moved += size
+		case held > 0: // the start keeps its beginning
+			lacks := max(0, r.Reached()-r.endAfterStart())
+			f.Bytes += int64(float64(size) * float64(lacks) / float64(held))
+		default:
+			f.Unsized++
+		}
+	}
+}
+
+// freeIn returns the free bytes on the disk of a log dir, or −1.
+func (plan *Plan) freeIn(logDir string) int64 {
+	space, err := plan.store.FS().Space(logDir)
+	if err != nil {
+		return -1
+	}
+	return space.Free
+}
+
+// measureRefetchesAgain renews the room after the steps were taken.
+func (plan *Plan) measureRefetchesAgain() {
+	for _, f := range plan.Refetches {
+		f.Free = plan.freeIn(f.LogDir)
+		f.Moved = 0
+	}
+}
+
+// CaughtUp returns the command that shows when the fetching is done, or the zero Step if
+// nothing is fetched again.
+func (plan *Plan) CaughtUp() advice.Step {
+	if plan.Refetches == nil {
+		return advice.Step{}
+	}
+	command := advice.Run("kafka-topics.sh", "--bootstrap-server").With(advice.Placeholder("HOST:PORT")).Args("--describe", "--under-replicated-partitions")
+	return advice.Do("stop no other broker until this no longer lists the partitions", command)
+}

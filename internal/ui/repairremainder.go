@@ -1,0 +1,68 @@
+package ui
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/jsonvalue"
+)
+
+// repairRemainder says what the brokers still have to fetch after the steps.
+func (p *Printer) repairRemainder(plan *repair.Plan) {
+	if plan.Refetches == nil {
+		return
+	}
+	p.Line("\n%s: these partitions have one copy less until the broker has fetched them", p.paint(yellow, "after the start"))
+	for _, f := range plan.Refetches {
+		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
+	}
+	p.Step("  - ", plan.CaughtUp())
+}
+
+func someNames(names []string) string {
+	if len(names) <= repair.MostNamed {
+		return text.List(names, "and")
+	}
+	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
+}
+
+func refetchedAmount(f *repair.Refetch) string {
+	amount := "about " + text.Size(f.Bytes) + ", and what was written since the stop"
+	switch {
+	case f.Unsized == len(f.Partitions):
+		amount = "no file here shows how much that is"
+	case f.Unsized > 0:
+		amount = "more than " + text.Size(f.Bytes)
+	}
+	if f.Free < 0 {
+		return amount
+	}
+	free := text.Size(f.Free) + " are free"
+	switch f.Fit() {
+	case repair.Fits:
+		return amount + ". That fits: " + free
+	case repair.FitsAfterMove:
+		return amount + ". That fits only if OUT is on another file system: " + free
+	case repair.DoesNotFit:
+		return amount + ". That doesn't fit: " + free + ". Make room before the start"
+	}
+	return amount + ". " + free
+}
+
+type refetchJSON struct {
+	LogDir     string           `json:"logDir"`
+	Partitions []string         `json:"partitions"`
+	Bytes      int64            `json:"bytes"`
+	Unsized    int              `json:"unsizedReplicas"`
+	Free       jsonvalue.Offset `json:"freeBytes"`
+	Fits       repair.Fit       `json:"fits"`
+}
+
+func refetchesJSON(refetches []*repair.Refetch) []refetchJSON {
+	all := []refetchJSON{}
+	for _, f := range refetches {
+		all = append(all, refetchJSON{f.LogDir, f.Partitions, f.Bytes, f.Unsized, jsonvalue.Offset(f.Free), f.Fit()})
+	}
+	return all
+}
