@@ -54,16 +54,44 @@ func Union(spans ...Span) (set Spans) {
 	return set
 }
 
-// Plus returns the offsets that are in s or in o.
+// Plus returns the offsets that are in s or in o. It copies both: in a loop, use Add,
+// or collect the spans and call Union once.
 func (s Spans) Plus(o Spans) Spans { return Union(slices.Concat(s, o)...) }
+
+// Add changes s to have a span too. It is cheap for a span near the end.
+func (s *Spans) Add(span Span) {
+	untouched := s.firstReaching(span.First - 1)
+	rest := (*s)[untouched:].Plus(Spans{span})
+	*s = append((*s)[:untouched], rest...)
+}
 
 // Within returns the offsets of s that are in a span.
 func (s Spans) Within(limit Span) (part Spans) {
-	i := sort.Search(len(s), func(i int) bool { return s[i].Last >= limit.First })
+	i := s.firstReaching(limit.First)
 	for ; i < len(s) && s[i].First <= limit.Last && limit.First <= limit.Last; i++ {
 		part = append(part, Span{max(s[i].First, limit.First), min(s[i].Last, limit.Last)})
 	}
 	return part
+}
+
+// Touches reports whether s has an offset of a span.
+func (s Spans) Touches(span Span) bool {
+	i := s.firstReaching(span.First)
+	return i < len(s) && span.First <= span.Last && s[i].First <= span.Last
+}
+
+// Covers reports whether s has every offset of a span.
+func (s Spans) Covers(span Span) bool {
+	if span.Last < span.First {
+		return true
+	}
+	i := s.firstReaching(span.First)
+	return i < len(s) && s[i].First <= span.First && span.Last <= s[i].Last
+}
+
+// firstReaching returns the index of the first span that doesn't end before an offset.
+func (s Spans) firstReaching(offset int64) int {
+	return sort.Search(len(s), func(i int) bool { return s[i].Last >= offset })
 }
 
 // Intersect returns the offsets that are in s and in o.

@@ -25,5 +25,15 @@ func TestSpansBehaveLikeSets(t *testing.T) {
 			y.Count() != int64(bits.OnesCount32(b)) || y.End() != int64(bits.Len32(b)) {
 			t.Fatalf("%v and %v", x, y)
 		}
+		span := Span{random.Int64N(32), random.Int64N(32)}
+		asSet := Union(span)
+		if x.Touches(span) != (x.Intersect(asSet) != nil) || x.Covers(span) != (asSet.Minus(x) == nil) {
+			t.Fatalf("%#v and %#v", x, span)
+		}
+		want := x.Plus(asSet)
+		x.Add(span)
+		if !slices.Equal(x, want) {
+			t.Fatalf("with %#v: %#v, not %#v", span, x, want)
+		}
 	}
 }
