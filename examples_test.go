@@ -62,23 +62,6 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// docs/lookup.md shows what lookup prints.
-func TestLookupPage(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("docs", "lookup.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := strings.ReplaceAll(string(page), "\n    ", "\n")
-	command := regexp.MustCompile(`(?m)^kafsck (lookup .*)\n\n`).FindStringSubmatch(text)
-	if command == nil {
-		t.Fatal("docs/lookup.md has no example")
-	}
-	var out bytes.Buffer
-	if code := cmd.Run(t.Context(), strings.Fields(command[1]), cmd.Streams{In: strings.NewReader(""), Out: &out, Err: &out}); code != 0 || !strings.Contains(text, command[0]+out.String()) {
-		t.Errorf("exit %d; docs/lookup.md should show\n%s", code, &out)
-	}
-}
-
 // shellOf returns the shell for which the examples of a command are written.
 func shellOf(command string) string {
 	shell, ok := strings.CutPrefix(command, "kafsck completion ")

@@ -17,9 +17,21 @@ import (
 
 var writePages = flag.Bool("write-pages", false, "put the real output into the console blocks of the pages")
 
-// The console blocks of the first pages show what their commands print in a clone.
+// walkThroughs are the pages that open with a command and its real output.
+var walkThroughs = []string{
+	"README.md",
+	"docs/dump.md",
+	"docs/index.md",
+	"docs/sanity-check.md",
+	"docs/lookup.md",
+	"docs/rebuild-index.md",
+	"docs/status.md",
+	"docs/first-check.md",
+}
+
+// The console blocks of these pages show what their commands print in a clone.
 func TestWalkThroughs(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/first-check.md"} {
+	for _, page := range walkThroughs {
 		dir := t.TempDir()
 		shown, err := os.ReadFile(page)
 		if err := errors.Join(err, os.CopyFS(filepath.Join(dir, "testdata/example"), os.DirFS("testdata/example"))); err != nil {
@@ -37,6 +49,35 @@ func TestWalkThroughs(t *testing.T) {
 		} else if diff := cmp.Diff(string(shown), printed); diff != "" {
 			t.Errorf("%s (-shown +printed); run go test . -run WalkThroughs -write-pages:\n%s", page, diff)
 		}
+	}
+}
+
+// Each command of a block that begins with "cd testdata/example" works there.
+func TestOneLiners(t *testing.T) {
+	pages, err := filepath.Glob("docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/example")); err != nil {
+		t.Fatal(err)
+	}
+	blocks := regexp.MustCompile("(?s)```sh\ncd testdata/example\n(.*?)```")
+	ran := 0
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, block := range blocks.FindAllStringSubmatch(string(text), -1) {
+			for line := range strings.Lines(block[1]) {
+				runExample(t, "bash", dir, line)
+				ran++
+			}
+		}
+	}
+	if ran < 10 {
+		t.Errorf("only %d one-liners were found", ran)
 	}
 }
 

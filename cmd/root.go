@@ -68,11 +68,13 @@ broker's log.dirs). Commands that read also accept an archive of these, or - for
 standard input.
 
 Examples:
-  kafsck status /var/lib/kafka/data            # what is wrong, and what to do
-  kafsck recovery /var/lib/kafka/data          # what a start would change
-  kafsck repair /var/lib/kafka/data            # the plan that repairs it
-  kafsck salvage /var/lib/kafka/data/orders-3 --out-dir /mnt/spare/saved
-  kafsck dump --print-data-log orders-3/00000000000000000000.log
+  kafsck dump --print-data-log orders-3      # print the records
+  kafsck index orders-3                      # list and check each index entry
+  kafsck sanity-check /var/lib/kafka/data    # find all damage
+  kafsck lookup --offset 700 orders-3        # how a broker finds an offset
+  kafsck rebuild-index orders-3              # a dry run; --in-place writes
+  kafsck status /var/lib/kafka/data          # may the broker start?
+  kafsck repair /var/lib/kafka/data          # the plan that repairs it
 ` + exitStatusHelp,
 		SilenceErrors: true,
 		SilenceUsage:  true,
