@@ -65,3 +65,15 @@ func (d Draft) WriteFile(name string, content []byte) error {
 		return err
 	})
 }
+
+// Spill makes a new file for data that doesn't fit into memory.
+func (d Draft) Spill(name string) (SpillFile, error) {
+	f, err := os.OpenFile(d.Path(name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	return SpillFile{f}, err
+}
+
+// SpillFile is a file that is written and read back by one run.
+type SpillFile struct{ *os.File }
+
+// Close closes and removes the file.
+func (f SpillFile) Close() error { return errors.Join(f.File.Close(), os.Remove(f.Name())) }

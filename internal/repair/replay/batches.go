@@ -22,6 +22,7 @@ func (t *trial) checkBatches(ctx context.Context) error {
 				most = max(most, b.records)
 			}
 		}
+		t.recordCount += most
 		if most <= s.last-s.first {
 			t.lastGap = s.last
 		} else if s.first > due {

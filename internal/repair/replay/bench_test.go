@@ -36,7 +36,7 @@ func BenchmarkManyKeys(b *testing.B) {
 		copies[i] = copyAt(dir)
 	}
 	for b.Loop() {
-		if err := Check(b.Context(), Repair{Result: copies[0], Before: copies[1], Others: copies[:1], Compacted: true, Reach: Whole}); err != nil {
+		if err := Check(b.Context(), Repair{Result: copies[0], Before: copies[1], Others: copies[:1], Compacted: true, Reach: Whole, Scratch: scratchIn(b.TempDir())}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -2,23 +2,26 @@ package replay
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"hash/maphash"
-	"maps"
-	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// room limits the memory for keys. More keys cost more readings.
+// room limits the memory for keys.
 type room struct {
 	suspects int // hashes of keys
 	fates    int
 }
 
 // defaultRoom is about 100 MiB.
-var defaultRoom = room{suspects: 1 << 21, fates: 1 << 17}
+var defaultRoom = room{suspects: 1 << 21, fates: 1 << 18}
+
+// ErrTooManyKeys means that all but the keys has passed. Their check needs Repair.Scratch.
+var ErrTooManyKeys = errors.New("the keys in question don't fit into memory")
 
 // record is a committed record with a key, and who serves it.
 type record struct {
@@ -50,31 +53,21 @@ type keys struct {
 }
 
 // checkKeys first finds the keys about whose last record the logs differ, and then follows
-// only those. If even their hashes don't fit, it takes one range of hashes at a time.
+// only those. If they are too many, it follows all keys by way of a file. Either way it reads
+// the logs twice, and once more to name the key of a refusal.
 func (t *trial) checkKeys(ctx context.Context) error {
 	k := &keys{trial: t, all: t.logs(), seed: maphash.MakeSeed()}
 	k.decoder.Within(ctx)
 	var first *Refusal
-	for r := (hashes{0, math.MaxUint64}); ; r = r.next() {
-		suspects, err := k.suspects(ctx, &r)
-		if err != nil {
-			return err
-		}
-		for some := range slices.Chunk(suspects, t.room.fates) {
-			fates, err := k.follow(ctx, some)
-			if err != nil {
-				return err
-			}
-			for _, f := range fates {
-				first = earlier(first, k.judge(f))
-			}
-		}
-		if r.last == math.MaxUint64 {
-			break
-		}
+	suspects, err := k.suspects(ctx)
+	switch {
+	case errors.Is(err, ErrTooManyKeys) && t.Scratch != nil:
+		first, err = k.followAll(ctx)
+	case err == nil && len(suspects) > 0:
+		first, err = k.follow(ctx, suspects)
 	}
-	if first == nil {
-		return nil
+	if err != nil || first == nil {
+		return err
 	}
 	return k.nameKey(ctx, first)
 }
@@ -90,31 +83,29 @@ func earlier(a, b *Refusal) *Refusal {
 	return a
 }
 
-// hashes is a range of the hashes of keys.
-type hashes struct{ first, last uint64 }
-
-func (h hashes) has(hash uint64) bool { return h.first <= hash && hash <= h.last }
-func (h hashes) next() hashes         { return hashes{h.last + 1, h.last + 1 + (h.last - h.first)} }
-func (h *hashes) halve()              { h.last = h.first + (h.last-h.first)/2 }
-
-// suspects returns the keys in a range whose last record needs a look. It narrows the range
-// until they fit.
-func (k *keys) suspects(ctx context.Context, r *hashes) ([]uint64, error) {
+// suspects returns the keys whose last record needs a look, or ErrTooManyKeys.
+func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
-	err := k.records(ctx, func(rec record) {
+	err := k.records(ctx, func(r record) error {
 		switch {
-		case !r.has(rec.key) || rec.offset >= k.horizon:
-		case k.isSuspect(rec):
-			suspects[rec.key] = struct{}{}
+		case r.offset >= k.horizon:
+		case k.isSuspect(r):
+			suspects[r.key] = struct{}{}
 		default:
-			delete(suspects, rec.key)
+			delete(suspects, r.key)
 		}
-		for len(suspects) > k.room.suspects {
-			r.halve()
-			maps.DeleteFunc(suspects, func(key uint64, _ struct{}) bool { return !r.has(key) })
+		if len(suspects) > k.room.suspects {
+			return ErrTooManyKeys
 		}
+		return nil
 	})
-	return slices.Collect(maps.Keys(suspects)), err
+	if err == nil && len(suspects) > k.room.fates {
+		err = ErrTooManyKeys
+	}
+	if err != nil {
+		return nil, err
+	}
+	return suspects, nil
 }
 
 func (k *keys) isSuspect(r record) bool {
@@ -148,20 +139,80 @@ func (k *keys) lacker(r record, chosen func(*log) bool) *log {
 	return nil
 }
 
-func (k *keys) follow(ctx context.Context, some []uint64) (map[uint64]fate, error) {
-	fates := make(map[uint64]fate, len(some))
-	for _, key := range some {
-		fates[key] = fate{}
-	}
-	err := k.records(ctx, func(r record) {
-		f, followed := fates[r.key]
-		if !followed {
-			return
+// follow returns the first refusal among some keys, or nil.
+func (k *keys) follow(ctx context.Context, some map[uint64]struct{}) (*Refusal, error) {
+	followed := newFates(len(some))
+	err := k.records(ctx, func(r record) error {
+		if _, wanted := some[r.key]; wanted {
+			k.note(followed.of(r.key), r)
 		}
-		k.note(&f, r)
-		fates[r.key] = f
+		return nil
 	})
-	return fates, err
+	if err != nil {
+		return nil, err
+	}
+	return k.judgeAll(followed), nil
+}
+
+// followAll returns the first refusal among all keys, or nil. It sorts the records into piles
+// whose keys fit into memory, and follows one pile at a time.
+func (k *keys) followAll(ctx context.Context) (first *Refusal, err error) {
+	file, err := k.Scratch()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	spilled := newSpill(file, k.recordCount/int64(k.room.fates)+1)
+	if err := k.records(ctx, spilled.add); err != nil {
+		return nil, err
+	}
+	followed := newFates(k.room.fates)
+	for i := range spilled.piles {
+		followed.reset()
+		err := spilled.read(i, func(r record) { k.note(followed.of(r.key), r) })
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		first = earlier(first, k.judgeAll(followed))
+	}
+	return first, nil
+}
+
+// fates has a fate for each key that it was asked about.
+type fates struct {
+	index map[uint64]int
+	all   []fate
+}
+
+func newFates(expected int) *fates {
+	return &fates{index: make(map[uint64]int, expected), all: make([]fate, 0, expected)}
+}
+
+// of returns the fate of a key. It is valid until the next call.
+func (f *fates) of(key uint64) *fate {
+	i, known := f.index[key]
+	if !known {
+		i = len(f.all)
+		f.index[key] = i
+		f.all = append(f.all, fate{})
+	}
+	return &f.all[i]
+}
+
+func (f *fates) reset() {
+	clear(f.index)
+	f.all = f.all[:0]
+}
+
+// judgeAll returns the refusal with the lowest offset, or nil. A key whose last record
+// needs no look passes, whether it was followed or not.
+func (k *keys) judgeAll(followed *fates) (first *Refusal) {
+	for _, f := range followed.all {
+		if f.latest.holders != 0 && k.isSuspect(f.latest) {
+			first = earlier(first, k.judge(f))
+		}
+	}
+	return first
 }
 
 // note adds the next record of a key.

@@ -94,7 +94,7 @@ func TestGeneratedResults(t *testing.T) {
 			repair := unchanged(c, target)
 			repair.Result, repair.Compacted, repair.Reach = copyAt(leader.Path), judge.Compacted(), leader.Load().End
 			repair.LogStart = leader.Load().Start
-			if err := Check(t.Context(), repair); err != nil {
+			if err := checkBothWays(t, repair); err != nil {
 				t.Errorf("%s %v: a copy of the leader for broker %d: %v", c.Copy, c.Faults, target.Node, err)
 			}
 
@@ -107,7 +107,7 @@ func TestGeneratedResults(t *testing.T) {
 			}
 			noticed++
 			repair.Result = copyAt(result.Path)
-			if kindOf(t, Check(t.Context(), repair)) == 0 {
+			if kindOf(t, checkBothWays(t, repair)) == 0 {
 				t.Errorf("%s %v: passes", c.Copy, c.Faults)
 			}
 		}

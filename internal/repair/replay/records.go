@@ -11,7 +11,7 @@ import (
 )
 
 // records yields the records with a key that any log commits, by rising offsets.
-func (k *keys) records(ctx context.Context, yield func(record)) error {
+func (k *keys) records(ctx context.Context, yield func(record) error) error {
 	var records []record
 	return walk(ctx, k.all, func(s *step) (err error) {
 		holders := k.holders(s)
@@ -32,17 +32,26 @@ func (k *keys) records(ctx context.Context, yield func(record)) error {
 				return err
 			}
 		}
-		slices.SortStableFunc(records, func(a, b record) int { return cmp.Compare(a.offset, b.offset) })
+		if !slices.IsSortedFunc(records, byOffset) {
+			slices.SortStableFunc(records, byOffset)
+		}
 		for i, r := range records {
 			if i+1 < len(records) && records[i+1].offset == r.offset && records[i+1].key == r.key {
 				records[i+1].holders |= r.holders
-			} else if r.offset >= k.LogStart {
-				yield(r)
+				continue
+			}
+			if r.offset < k.LogStart {
+				continue
+			}
+			if err := yield(r); err != nil {
+				return err
 			}
 		}
 		return nil
 	})
 }
+
+func byOffset(a, b record) int { return cmp.Compare(a.offset, b.offset) }
 
 // holders returns the logs that have the step's batch and don't abort it, if any of them
 // commits it. The others lack the marker so far.
