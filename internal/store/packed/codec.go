@@ -58,6 +58,9 @@ func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
 		return nil, refusal("is packed with " + c.name + ", which kafsck doesn't read: unpack it yourself")
 	}
 	r, err := c.open(raw)
+	if exceedsWindow(err) {
+		return nil, errWindow
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +79,7 @@ func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
 // complete stream are no damage: bsdtar pads what it writes to a pipe.
 func endOfStream(err error, raw *bufio.Reader) error {
 	switch {
-	case errors.Is(err, xz.ErrMemlimit), errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
+	case exceedsWindow(err):
 		return errWindow
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch), errors.Is(err, bzip2.StructuralError("bad magic value in continuation file")):
 		if rest, end := raw.Peek(raw.Size()); errors.Is(end, io.EOF) && len(bytes.Trim(rest, "\x00")) == 0 {
@@ -84,6 +87,10 @@ func endOfStream(err error, raw *bufio.Reader) error {
 		}
 	}
 	return err
+}
+
+func exceedsWindow(err error) bool {
+	return errors.Is(err, xz.ErrMemlimit) || errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded)
 }
 
 // openZstd lowers the window that the first frame asks for. In a pipe, zstd --long=31

@@ -4,6 +4,8 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"encoding/hex"
+	"errors"
 	"io"
 	"maps"
 	"path/filepath"
@@ -128,4 +130,17 @@ func FuzzOpen(f *testing.F) {
 			}
 		}
 	})
+}
+
+// An intact archive whose window is too large is refused by the limit, in its first stream or a later one.
+func TestLargeWindowIsNoDamage(t *testing.T) {
+	// The byte "x", packed by liblzma with a dictionary of 192 MiB, and with preset 0.
+	large, _ := hex.DecodeString("fd377a585a000004e6d6b446020021011f000000fe60edde010000780000000045aeef83f8ee160a00011901a52c81cc1fb6f37d010000000004595a")
+	small, _ := hex.DecodeString("fd377a585a000004e6d6b446020021010c0000008f98419c010000780000000045aeef83f8ee160a00011901a52c81cc1fb6f37d010000000004595a")
+	for _, data := range [][]byte{large, slices.Concat(small, large)} {
+		_, _, err := open(t, t.Context(), data)
+		if !errors.Is(err, errWindow) || strings.Contains(err.Error(), "damaged") {
+			t.Error(err)
+		}
+	}
 }
