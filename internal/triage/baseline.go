@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/json"
@@ -14,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // Baseline holds the findings of an earlier run, from its NDJSON.
@@ -46,10 +46,6 @@ type extent struct {
 	end, lastOffset, lastSlot, count int64
 }
 
-// maxLine limits the length of a line in a baseline. A finding takes a few hundred
-// bytes.
-const maxLine = 1 << 20
-
 // Has reports whether a finding is known. A nil baseline contains none.
 func (b *Baseline) Has(f *finding.Finding) bool {
 	if b == nil || f.Code.Unchecked() {
@@ -74,8 +70,7 @@ func newBaseline() *Baseline {
 // concatenated. Any other input is an error, so that a wrong file isn't mistaken
 // for an empty baseline.
 func (b *Baseline) read(r io.Reader) error {
-	lines := bufio.NewScanner(r)
-	lines.Buffer(make([]byte, 0, 64<<10), maxLine)
+	lines := limit.BaselineLine.Lines(r)
 	n, objects := 0, 0
 	for lines.Scan() {
 		n++

@@ -161,7 +161,7 @@ func TestReadBaselineRefuses(t *testing.T) {
 		"cut":               {`{"type":"summary"}` + "\n" + `{"type":"finding","co`, "line 2: no JSON object"},
 		"no code":           {`{"type":"finding","severity":"error","file":"a"}`, "without code or file"},
 		"no severity":       {`{"type":"finding","code":"log-garbage","file":"a"}`, "unknown severity"},
-		"an endless line":   {`{"type":"` + strings.Repeat("x", maxLine) + `"}`, "line 1: "},
+		"an endless line":   {`{"type":"` + strings.Repeat("x", 1<<20) + `"}`, "line 1: exceeds kafsck's limit of 1 MiB"},
 		"a fractional byte": {`{"type":"finding","code":"c","severity":"info","file":"a","position":1.5}`, "line 1: no JSON object"},
 	} {
 		if _, err := readBaseline(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -53,6 +53,7 @@ func TestOversizedFiles(t *testing.T) {
 		{"out/carve.searched", hole(""), "salvage --resume --out-dir out --carve data/orders-1"},
 		{"digest.kfd", hole("kfd\x01"), "compare data digest.kfd"},
 		{"known.ndjson", hole(""), "sanity-check --baseline known.ndjson data"},
+		{"known.ndjson", repeated("{", " ", 2), "sanity-check --baseline known.ndjson data"},
 		{"schemas.json.gz", longSchema, "dump --schemas schemas.json.gz data/orders-1"},
 		{"server.properties", hole(""), "status --config server.properties data"},
 		{"data/meta.properties", hole(""), "dump data/meta.properties"},

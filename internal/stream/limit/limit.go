@@ -3,6 +3,8 @@
 package limit
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -23,8 +25,10 @@ var (
 	SchemaEntry      = Limit{"one entry of a registry", 8}
 	Schemas          = Limit{"all schemas of a registry", 256}
 	Baseline         = Limit{"a baseline", 256}
+	BaselineLine     = Limit{"a line of a baseline", 1}
 	BundleManifest   = Limit{"the manifest of a bundle", 64}
 	BundleMember     = Limit{"a stored answer in a bundle", 256}
+	BundleLine       = Limit{"a line of a stored answer", 4}
 	Digest           = Limit{"a digest", 512}
 	Inventory        = Limit{"the unpacked inventory in a digest", 128}
 	ScrubState       = Limit{"the state of a scrub", 512}
@@ -67,6 +71,29 @@ func (r *reader) Read(p []byte) (int, error) {
 		return 0, tooLarge
 	}
 	return n, err
+}
+
+// Lines scans lines, each up to the limit.
+type Lines struct {
+	*bufio.Scanner
+	limit Limit
+}
+
+// Lines returns a scanner of the lines of r.
+func (l Limit) Lines(r io.Reader) Lines {
+	const lineEnd = len("\r\n")
+	scanner := bufio.NewScanner(r)
+	scanner.Buffer(nil, int(l.Bytes())+lineEnd)
+	return Lines{scanner, l}
+}
+
+// Err returns what ended the scan early: an Error for a line that is too long.
+func (l Lines) Err() error {
+	err := l.Scanner.Err()
+	if errors.Is(err, bufio.ErrTooLong) {
+		return Error{l.limit}
+	}
+	return err
 }
 
 // Open opens a file or a pipe that the user named. A file that is too large is refused at
