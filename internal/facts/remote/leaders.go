@@ -1,59 +1,61 @@
 package remote
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 
 	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // LoadLeaders reads the saved output of kafka-topics.sh --describe, which stands for the
-// brokers that are running. The path may be a pipe; for "" it returns nil.
-func LoadLeaders(path string) (*described.Cluster, error) {
-	if path == "" {
-		return nil, nil
+// brokers that are running. The path may be a pipe, or "-" for stdin; for "" it returns nil.
+func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
+	leaders, err := loadAnswer("--leaders", path, stdin, limit.Leaders, described.Read)
+	if leaders == nil {
+		return nil, err
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, fmt.Errorf("--leaders: %w", err)
-	}
-	defer f.Close()
-	leaders, err := described.Read(f)
-	if err != nil {
-		return nil, fmt.Errorf("--leaders %s: %w", path, err)
-	}
-	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+	if info, err := os.Stat(path); err == nil && IsFile(path) {
 		leaders.Saved = info.ModTime()
 	}
 	return leaders, nil
 }
 
-// LoadQuorum reads the saved output of kafka-metadata-quorum.sh describe --replication. For ""
-// it returns nil.
-func LoadQuorum(path string) (*described.Quorum, error) {
-	if path == "" {
+// LoadQuorum reads the saved output of kafka-metadata-quorum.sh describe --replication, from the
+// same kinds of path.
+func LoadQuorum(path string, stdin io.Reader) (*described.Quorum, error) {
+	return loadAnswer("--quorum", path, stdin, limit.Quorum, described.ReadQuorum)
+}
+
+func loadAnswer[T any](flag, path string, stdin io.Reader, most limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
+	input := stdin
+	switch {
+	case path == "":
 		return nil, nil
+	case path != packed.Stdin:
+		f, err := most.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", flag, err)
+		}
+		defer f.Close()
+		input = f
+	case stdin == nil:
+		return nil, errors.New(flag + ": there is no standard input")
 	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("--quorum %s: save the output to a file: the next commands need it too", path)
-	}
-	f, err := os.Open(path)
+	answer, err := read(input)
 	if err != nil {
-		return nil, fmt.Errorf("--quorum: %w", err)
+		return nil, fmt.Errorf("%s %s: %w", flag, path, err)
 	}
-	defer f.Close()
-	quorum, err := described.ReadQuorum(f)
-	if err != nil {
-		return nil, fmt.Errorf("--quorum %s: %w", path, err)
-	}
-	return quorum, nil
+	return answer, nil
 }
 
 // IsFile reports whether a path can be read again, which a pipe can't.
 func IsFile(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
+	return path != packed.Stdin && err == nil && info.Mode().IsRegular()
 }
 
 // IsLeaders reports whether a path is a file for LoadLeaders. It doesn't touch a pipe.

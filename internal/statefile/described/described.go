@@ -21,6 +21,9 @@ type Cluster struct {
 	Saved time.Time
 	// HasSummaries means that some topic has the line with its id and its settings.
 	HasSummaries bool
+	// Cut means that the output ends within a row, which is left out, or that the tool failed
+	// after some rows.
+	Cut bool
 }
 
 // Topic is a topic of which the output has the summary, or at least one partition.
@@ -36,22 +39,51 @@ type Topic struct {
 	Partitions        map[int32]*Partition
 }
 
-// Partition is the state of a partition at the time of the output. The lists hold broker ids.
+// Partition is the state of a partition at the time of the output.
 type Partition struct {
-	Topic         string
-	Number        int32
-	Leader        int32
+	Topic  string
+	Number int32
+	Leader int32
+	*Lists
+	// ELRUnknown means that the line lacks ELR or LastKnownELR, has N/A for it, or may be cut
+	// short in it. Tools before 3.8 print neither, whatever the cluster keeps.
+	ELRUnknown bool
+}
+
+// Lists hold broker ids. Partitions share them, so they must not be changed.
+type Lists struct {
 	Replicas, ISR []int32
 	// Adding and Removing belong to a reassignment in progress.
 	Adding, Removing []int32
 	// ELR and LastKnownELR are the eligible leader replicas of KIP-966.
 	ELR, LastKnownELR []int32
-	// ELRUnknown means that the line lacks one of these two lists, or has N/A for it. Tools
-	// before 3.8 print neither, whatever the cluster keeps.
-	ELRUnknown bool
-	// Offline and Observers are printed by Confluent Platform only.
-	Offline, Observers []int32
 }
+
+// Whole reports whether the output has the summary of the topic, and a row for each partition.
+func (t *Topic) Whole() bool {
+	for number := range t.PartitionCount {
+		if t.Partitions[number] == nil {
+			return false
+		}
+	}
+	return t.PartitionCount > 0
+}
+
+// Incomplete returns the topics that lack a row or their summary, in order. It returns none for
+// output without any summary: --unavailable-partitions and its like print only the rows that match.
+func (c *Cluster) Incomplete() (topics []string) {
+	for name, t := range c.Topics {
+		if c.HasSummaries && !t.Whole() {
+			topics = append(topics, name)
+		}
+	}
+	slices.Sort(topics)
+	return topics
+}
+
+// Whole reports whether the output has summaries, and shows no sign of a missing row. It may
+// still lack whole topics: --topic and a cut between two topics leave no trace.
+func (c *Cluster) Whole() bool { return c.HasSummaries && !c.Cut && c.Incomplete() == nil }
 
 // Partition returns a partition, or nil if the output doesn't have it.
 func (c *Cluster) Partition(topic string, number int32) *Partition {

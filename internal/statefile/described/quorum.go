@@ -1,15 +1,15 @@
 package described
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
 // Quorum is the output of `kafka-metadata-quorum.sh describe --replication`: what the
@@ -53,45 +53,73 @@ func (q *Quorum) isRecent(time int64) bool { return time >= 0 && q.Leader.LastFe
 var ErrNoLeader = errors.New("no leader is described; expected the output of kafka-metadata-quorum.sh describe --replication. " +
 	"If that command times out although a broker answers, no majority of the controllers is running")
 
-// maxQuorumSize has room for the rows of many thousand brokers, after a client's own log.
-const maxQuorumSize = 4 << 20
-
 // ReadQuorum parses the output of Kafka 3.3 and later. It skips what is before the header. It
-// refuses a row that is cut short and a second table, because a log is moved on its word.
+// refuses a row that is cut short or wrapped, and a second table, because a log is moved on its word.
 func ReadQuorum(r io.Reader) (*Quorum, error) {
-	limited := &io.LimitedReader{R: text.Decode(r), N: maxQuorumSize + 1}
-	lines := bufio.NewScanner(limited)
-	lines.Buffer(nil, maxLine)
-	var q Quorum
-	var header []string
-	for number := 1; lines.Scan(); number++ {
-		cells := strings.Fields(lines.Text())
-		switch {
-		case len(cells) == 0:
-		case cells[0] == "NodeId" && header != nil:
-			return nil, fmt.Errorf("line %d: a second table begins; save only the newest output", number)
-		case cells[0] == "NodeId":
-			header = cells
-		case header != nil && strings.Trim(cells[0], "0123456789") == "":
-			if err := q.add(header, cells); err != nil {
-				return nil, fmt.Errorf("line %d: %w", number, err)
-			}
+	var table quorumTable
+	err := eachLine(r, limit.Quorum, func(l line) error {
+		if err := table.addLine(l.text); err != nil {
+			return l.blame(err)
 		}
-	}
+		return nil
+	})
 	switch {
-	case limited.N == 0:
-		return nil, errors.New("too large for the output of kafka-metadata-quorum.sh")
-	case lines.Err() != nil:
-		return nil, lines.Err()
-	case q.Leader.LastFetch <= 0:
+	case err != nil:
+		return nil, err
+	case table.Leader.LastFetch <= 0:
 		return nil, ErrNoLeader
 	}
-	return &q, nil
+	return &table.Quorum, nil
+}
+
+// quorumTable builds a Quorum from lines.
+type quorumTable struct {
+	Quorum
+	header []string
+	// prefix is what the header's line has before the header.
+	prefix string
+}
+
+var (
+	quorumHeader = regexp.MustCompile(`\bNodeId(?:\s|$)`)
+	quorumStatus = regexp.MustCompile(`\d\s+(?:Leader|Follower|Observer)\s*$`)
+)
+
+func (t *quorumTable) addLine(s string) error {
+	if at := quorumHeader.FindStringIndex(s); at != nil {
+		return t.begin(s[:at[0]], strings.Fields(s[at[0]:]))
+	}
+	cells := strings.Fields(withoutPrefix(s, t.prefix))
+	if t.header == nil || len(cells) == 0 {
+		return nil
+	}
+	// A prefix may differ in more than its digits, as when it names the container.
+	hasOtherPrefix := t.prefix != "" && len(cells) > len(t.header) && quorumStatus.MatchString(s)
+	if hasOtherPrefix {
+		cells = cells[len(cells)-len(t.header):]
+	}
+	beginsRow := strings.Trim(cells[0], "0123456789") == "" && !isLogged(s)
+	if !beginsRow && !quorumStatus.MatchString(s) {
+		return nil
+	}
+	return t.add(t.header, cells)
+}
+
+func (t *quorumTable) begin(prefix string, header []string) error {
+	if t.header != nil {
+		return errors.New("a second table begins; save only the newest output")
+	}
+	if !slices.Contains(header, "Status") {
+		return errors.New("the header is wrapped or cut short; " + redirect)
+	}
+	t.prefix = strings.TrimRight(prefix, " \t")
+	t.header = header
+	return nil
 }
 
 func (q *Quorum) add(header, cells []string) error {
 	if len(cells) != len(header) {
-		return errors.New("the row doesn't fit the header; save the whole output, without --human-readable")
+		return errors.New("the row is wrapped or cut short, or was printed with --human-readable; " + redirect)
 	}
 	var failed error
 	number := func(column string, bits int) int64 {
@@ -119,7 +147,7 @@ func (q *Quorum) add(header, cells []string) error {
 	case status == "Follower":
 		q.Voters = append(q.Voters, m)
 	default:
-		return errors.New("the status is none of Leader, Follower and Observer")
+		return errors.New("the status is none of Leader, Follower and Observer, as if the row was wrapped or cut; " + redirect)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func TestQuorumRefusesWhatItCannotTrust(t *testing.T) {
 		"listed twice":     quorumHeader + quorumRows + quorumRows,
 		"no number":        quorumHeader + "2 90 0 now now Leader\n",
 		"is missing":       "NodeId Status\n2 Leader\n",
-		"too large":        quorumHeader + quorumRows + strings.Repeat("\n", 5<<20),
+		"limit of 4 MiB":   quorumHeader + quorumRows + strings.Repeat("\n", 5<<20),
 	} {
 		if _, err := described.ReadQuorum(strings.NewReader(output)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

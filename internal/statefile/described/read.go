@@ -1,7 +1,6 @@
 package described
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -11,71 +10,93 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 	"github.com/kafsck/kafsck/internal/text"
 )
-
-// MaxSize limits the text that Read accepts. It has room for about a million partitions.
-const MaxSize = 128 << 20
-
-// maxLine limits a line. The longest are summaries that list throttled replicas.
-const maxLine = 4 << 20
 
 // HeadSize is how much of a file Is needs. Clients log their whole configuration first.
 const HeadSize = 64 << 10
 
-// Errors of Read, for errors.Is.
-var (
-	ErrNoPartitions = errors.New("no partition is described; expected the output of kafka-topics.sh --describe")
-	ErrTooLarge     = errors.New("too large for the output of kafka-topics.sh --describe")
-)
+// ErrNoPartitions is an error of Read.
+var ErrNoPartitions = errors.New("no partition is described; expected the output of kafka-topics.sh --describe")
+
+var errCutShort = errors.New("the line is cut short or wrapped; " + redirect)
 
 // Is reports whether the first bytes of a file, up to HeadSize, describe a topic or a partition.
 func Is(head []byte) bool {
-	plain, _ := io.ReadAll(text.Decode(bytes.NewReader(head))) // a head may end within a character
-	if bytes.IndexByte(plain, 0) >= 0 {
+	decoded, _ := io.ReadAll(text.Decode(bytes.NewReader(head))) // a head may end within a character
+	if bytes.IndexByte(decoded, 0) >= 0 {
 		return false // a segment whose records hold such output
 	}
-	for line := range strings.Lines(string(plain)) {
-		if slices.ContainsFunc(rows(line), func(r row) bool { return r.isSummary() || r.isPartition() }) {
+	describes := func(r row) bool { return r.isSummary() || r.isPartition() }
+	for s := range strings.Lines(plain(string(decoded))) {
+		if start := rowStart(s); start >= 0 && slices.ContainsFunc(rows(s[start:]), describes) {
 			return true
 		}
 	}
 	return false
 }
 
+// reader builds a Cluster from rows.
+type reader struct {
+	*Cluster
+	unwrapper unwrapper
+	// lists has each combination of lists once. A million partitions have few of them.
+	lists map[listsKey]*Lists
+	// printsELR means that a row has had the column Elr.
+	printsELR bool
+}
+
 // Read parses the output of any release. It skips lines that describe nothing, such as
-// prompts and warnings. It refuses a partition that is cut short or described in two ways,
-// because files are moved on its word.
-func Read(r io.Reader) (*Cluster, error) {
-	limited := &io.LimitedReader{R: text.Decode(r), N: MaxSize + 1}
-	lines := bufio.NewScanner(limited)
-	lines.Buffer(nil, maxLine)
-	c := &Cluster{Topics: map[string]*Topic{}}
+// prompts and warnings, and joins wrapped ones. It refuses a partition that is cut short or
+// described in two ways, because files are moved on its word.
+func Read(input io.Reader) (*Cluster, error) {
+	c := &reader{Cluster: &Cluster{Topics: map[string]*Topic{}}, lists: map[listsKey]*Lists{}}
+	c.unwrapper.visit = c.addLine
 	var failure string
-	for number := 1; lines.Scan() && limited.N > 0; number++ {
-		line := lines.Text()
-		if failure == "" && strings.Contains(line, "Error while executing topic command") {
-			failure = text.Cut(strings.TrimSpace(line), 200)
+	err := eachLine(input, limit.Leaders, func(l line) error {
+		if failure == "" && strings.Contains(l.text, "Error while executing topic command") {
+			failure = text.Cut(strings.TrimSpace(l.text), 200)
 		}
-		for _, row := range rows(line) {
-			if err := c.add(row); err != nil {
-				return nil, fmt.Errorf("line %d: %w", number, err)
-			}
-		}
+		return c.unwrapper.add(l)
+	})
+	if err == nil {
+		err = c.unwrapper.flush()
 	}
-	switch err := lines.Err(); {
-	case limited.N == 0:
-		return nil, fmt.Errorf("%w: more than %d MiB", ErrTooLarge, MaxSize>>20)
-	case errors.Is(err, bufio.ErrTooLong):
-		return nil, fmt.Errorf("%w: a line has more than %d MiB", ErrTooLarge, maxLine>>20)
+	switch {
 	case err != nil:
 		return nil, err
 	case c.hasPartitions():
-		return c, nil
+		c.Cut = c.Cut || failure != ""
+		return c.Cluster, nil
 	case failure != "":
 		return nil, fmt.Errorf("%w, which failed: %q", ErrNoPartitions, failure)
+	case c.Cut:
+		return nil, errors.New("the only row has no line break at its end, so it may be cut short; " + redirect)
 	}
 	return nil, ErrNoPartitions
+}
+
+func (c *reader) addLine(l line) error {
+	found := rows(l.text)
+	if l.open {
+		last := len(found) - 1
+		found[last] = found[last].withoutOpenField()
+		if !found[last].has(labelISR) {
+			c.Cut = true
+			found = found[:last]
+		}
+	}
+	for _, r := range found {
+		err := c.add(r, l.open)
+		if err != nil && c.unwrapper.wrapped && !errors.Is(err, errCutShort) {
+			err = fmt.Errorf("%w; the lines are wrapped: %s", err, redirect)
+		}
+		if err != nil {
+			return l.blame(err)
+		}
+	}
+	return nil
 }
 
 func (c *Cluster) hasPartitions() bool {
@@ -87,22 +108,25 @@ func (c *Cluster) hasPartitions() bool {
 	return false
 }
 
-func (c *Cluster) add(r row) error {
-	if !r.isSummary() && !r.isPartition() {
+func (c *reader) add(r row, open bool) error {
+	switch describes := r.isSummary() || r.isPartition(); {
+	case r.repeats(), r.has(labelISR) && !r.isPartition(), r.isSummary() && r.has(labelISR):
+		return errCutShort
+	case !describes:
 		return nil
 	}
 	name := strings.Clone(r.word(labelTopic)) // so that the line isn't kept
-	if !topicName.MatchString(name) {
-		return fmt.Errorf("%q isn't the name of a topic", text.Cut(name, 60))
-	}
 	t := c.Topics[name]
 	if t == nil {
+		if !topicName.MatchString(name) {
+			return fmt.Errorf("%q isn't the name of a topic", text.Cut(name, 60))
+		}
 		t = &Topic{Name: name, Partitions: map[int32]*Partition{}}
 		c.Topics[name] = t
 	}
 	t.MarkedForDeletion = t.MarkedForDeletion || r.word(labelMarkedForDeletion) == "true"
 	if r.isPartition() {
-		return t.addPartition(r)
+		return c.addPartition(t, r, open)
 	}
 	c.HasSummaries = true
 	return t.summarize(r)
@@ -132,12 +156,12 @@ func (t *Topic) summarize(r row) (err error) {
 	return nil
 }
 
-func (t *Topic) addPartition(r row) (err error) {
+func (c *reader) addPartition(t *Topic, r row, open bool) (err error) {
 	p := &Partition{Topic: t.Name}
 	if p.Number, err = r.number(labelPartition); err != nil {
 		return err
 	}
-	if err := p.fill(r); err != nil {
+	if err := c.fill(p, r, open); err != nil {
 		return fmt.Errorf("%s-%d: %w", t.Name, p.Number, err)
 	}
 	if earlier := t.Partitions[p.Number]; earlier != nil && !reflect.DeepEqual(earlier, p) {
@@ -147,30 +171,50 @@ func (t *Topic) addPartition(r row) (err error) {
 	return nil
 }
 
-func (p *Partition) fill(r row) (err error) {
+func (c *reader) fill(p *Partition, r row, open bool) (err error) {
 	// The ISR comes after the leader and the replicas, so its label shows that they are whole.
 	if !r.has(labelLeader) || !r.has(labelReplicas) || !r.has(labelISR) {
-		return errors.New("the line is cut short; redirect the output to a file instead of copying it from a terminal")
+		return errCutShort
+	}
+	// One tool prints both lists in all rows or in none.
+	c.printsELR = c.printsELR || r.has(labelELR)
+	if c.printsELR && c.unwrapper.wrapped && !open && !r.has(labelLastKnownELR) {
+		return errCutShort
 	}
 	if p.Leader, err = r.leader(); err != nil {
 		return err
 	}
-	for _, list := range []struct {
-		label label
-		ids   *[]int32
-	}{
-		{labelReplicas, &p.Replicas}, {labelISR, &p.ISR},
-		{labelAdding, &p.Adding}, {labelRemoving, &p.Removing},
-		{labelELR, &p.ELR}, {labelLastKnownELR, &p.LastKnownELR},
-		{labelOffline, &p.Offline}, {labelObservers, &p.Observers},
-	} {
-		if *list.ids, err = r.brokers(list.label); err != nil {
-			return err
-		}
+	if p.Lists, err = c.listsOf(r); err != nil {
+		return err
 	}
 	p.ELRUnknown = !r.lists(labelELR) || !r.lists(labelLastKnownELR)
 	if p.Leader != NoLeader && !slices.Contains(p.Replicas, p.Leader) {
 		return fmt.Errorf("the leader %d isn't one of the replicas", p.Leader)
 	}
 	return nil
+}
+
+// listLabels are the labels of the fields of Lists, in their order.
+var listLabels = [...]label{labelReplicas, labelISR, labelAdding, labelRemoving, labelELR, labelLastKnownELR}
+
+// listsKey is the text of these fields.
+type listsKey string
+
+func (c *reader) listsOf(r row) (lists *Lists, err error) {
+	var words [len(listLabels)]string
+	for i, l := range listLabels {
+		words[i] = r.word(l)
+	}
+	key := listsKey(strings.Join(words[:], " "))
+	if known := c.lists[key]; known != nil {
+		return known, nil
+	}
+	lists = new(Lists)
+	for i, ids := range []*[]int32{&lists.Replicas, &lists.ISR, &lists.Adding, &lists.Removing, &lists.ELR, &lists.LastKnownELR} {
+		if *ids, err = r.brokers(listLabels[i]); err != nil {
+			return nil, err
+		}
+	}
+	c.lists[key] = lists
+	return lists, nil
 }

@@ -3,6 +3,7 @@ package described
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -27,58 +28,150 @@ const (
 	labelRemoving          label = "removing replicas"
 	labelELR               label = "elr"
 	labelLastKnownELR      label = "lastknownelr"
-	labelOffline           label = "offline"
-	labelObservers         label = "observers"
+	labelLiveObservers     label = "liveobservers" // of Confluent Platform
 )
 
-// row is the summary of a topic or the state of a partition: the value of each label.
-type row map[label]string
+var labels = []label{
+	labelTopic, labelTopicID, labelPartitionCount, labelReplicationFactor, labelConfigs, labelMarkedForDeletion,
+	labelPartition, labelLeader, labelReplicas, labelISR, labelAdding, labelRemoving, labelELR, labelLastKnownELR,
+	labelLiveObservers,
+}
 
-var (
-	// Any word before a colon is a label, so a field of a newer release ends the one before it.
-	labelled  = regexp.MustCompile(`(?:^|\s)((?:Adding |Removing )?[A-Za-z]+):`)
-	colour    = regexp.MustCompile("\x1b\\[[0-9;]*[A-Za-z]")
-	topicName = regexp.MustCompile(`^[\w.-]{1,255}$`)
-	logLevel  = regexp.MustCompile(`\b(?:TRACE|DEBUG|INFO|WARN|ERROR)\b`)
-)
+// field is a label with its value.
+type field struct {
+	label label
+	// value has the spaces around it.
+	value string
+	// start is the position of the label in the line.
+	start int
+}
 
-// rows splits a line at its labels. A paste that has lost its line breaks has several rows.
-func rows(line string) (found []row) {
-	if !strings.Contains(line, "opic:") {
-		return nil
+// row is the summary of a topic or the state of a partition.
+type row []field
+
+var topicName = regexp.MustCompile(`^[\w.-]{1,255}$`)
+
+// fieldsOf splits a line at its labels. Any word before a colon is a label, so a field of a newer
+// release ends the one before it.
+func fieldsOf(s string) []field {
+	fields := make([]field, 0, 8)
+	valueStart := 0
+	for colon := range len(s) {
+		if s[colon] != ':' {
+			continue
+		}
+		start := labelStart(s[:colon])
+		if start < 0 {
+			continue
+		}
+		if len(fields) > 0 {
+			fields[len(fields)-1].value = s[valueStart:start]
+		}
+		valueStart = colon + 1
+		fields = append(fields, field{label: labelOf(s[start:colon]), value: s[valueStart:], start: start})
 	}
-	// grep adds colours, and web pages replace tabs by no-break spaces.
-	line = strings.ReplaceAll(colour.ReplaceAllString(line, ""), "\u00a0", " ")
-	labels := labelled.FindAllStringSubmatchIndex(line, -1)
-	for i, at := range labels {
-		name, end := label(strings.ToLower(line[at[2]:at[3]])), len(line)
-		if i+1 < len(labels) {
-			end = labels[i+1][0]
-		}
-		if name == labelTopic {
-			if found == nil && logLevel.MatchString(line[:at[0]]) {
-				return nil // a logged message that mentions a topic
-			}
-			found = append(found, row{})
-		}
-		if found != nil {
-			found[len(found)-1][name] = strings.TrimSpace(line[at[1]:end])
+	return fields
+}
+
+// labelStart returns where the label begins with which s ends, or −1.
+func labelStart(s string) int {
+	start := len(s)
+	for start > 0 && isLetter(s[start-1]) {
+		start--
+	}
+	for _, first := range []string{"Adding ", "Removing "} {
+		if strings.HasSuffix(s[:start], first) {
+			start -= len(first)
 		}
 	}
-	return found
+	isWord := start < len(s) && (start == 0 || s[start-1] == ' ' || s[start-1] == '\t')
+	if !isWord {
+		return -1
+	}
+	return start
+}
+
+func labelOf(word string) label {
+	for _, l := range labels {
+		if len(l) == len(word) && strings.EqualFold(string(l), word) {
+			return l
+		}
+	}
+	return label(word)
+}
+
+// rowStart returns where the first row of a line begins, or −1.
+func rowStart(s string) int {
+	for from := 0; ; {
+		i := strings.Index(s[from:], "opic:")
+		if i < 0 {
+			return -1
+		}
+		from += i + len("opic:")
+		start := labelStart(s[:from-1])
+		if start < 0 || labelOf(s[start:from-1]) != labelTopic {
+			continue
+		}
+		if isLogged(s[:start]) {
+			return -1 // a logged message that mentions a topic
+		}
+		return start
+	}
+}
+
+// rows splits a line that begins with a row. A paste that has lost its line breaks has several.
+func rows(s string) (found []row) {
+	fields := fieldsOf(s)
+	start := 0
+	for i, f := range fields {
+		if i > 0 && f.label == labelTopic {
+			found = append(found, fields[start:i])
+			start = i
+		}
+	}
+	return append(found, fields[start:])
 }
 
 func (r row) isSummary() bool   { return r.has(labelPartitionCount) }
 func (r row) isPartition() bool { return r.has(labelPartition) }
 
-func (r row) has(l label) bool {
-	_, ok := r[l]
-	return ok
+func (r row) has(l label) bool { return r.index(l) >= 0 }
+
+func (r row) index(l label) int {
+	return slices.IndexFunc(r, func(f field) bool { return f.label == l })
+}
+
+func (r row) value(l label) string {
+	if i := r.index(l); i >= 0 {
+		return strings.TrimSpace(r[i].value)
+	}
+	return ""
+}
+
+// repeats reports whether the row has one of Kafka's labels twice, and so parts of two rows.
+func (r row) repeats() bool {
+	for i, f := range r {
+		if slices.Contains(labels, f.label) && r.index(f.label) < i {
+			return true
+		}
+	}
+	return false
+}
+
+// withoutOpenField returns the row of a line that may be cut short, without the field in which
+// the cut may be: "Isr: 2,3" may have been "Isr: 2,3,1".
+func (r row) withoutOpenField() row {
+	last := r[len(r)-1]
+	ended := strings.ContainsAny(strings.TrimLeft(last.value, " \t"), " \t")
+	if ended {
+		return r
+	}
+	return r[:len(r)-1]
 }
 
 // word returns a value without what follows it on the line, such as a prompt.
 func (r row) word(l label) string {
-	for word := range strings.FieldsSeq(strings.ReplaceAll(r[l], ", ", ",")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(r.value(l), ", ", ",")) {
 		return word
 	}
 	return ""
@@ -114,7 +207,7 @@ func (r row) brokers(l label) (ids []int32, err error) {
 		}
 		ids = append(ids, id)
 	}
-	return ids, nil
+	return slices.Clip(ids), nil
 }
 
 // lists reports whether the row has a list of brokers, which may be empty.
@@ -123,7 +216,7 @@ func (r row) lists(l label) bool { return r.has(l) && r.word(l) != "N/A" }
 // configs returns the settings. Commas separate them, but also the items of one value, as
 // in "cleanup.policy=compact,delete,segment.bytes=1024".
 func (r row) configs() map[string]string {
-	list := r[labelConfigs]
+	list := strings.Clone(r.value(labelConfigs)) // so that the line isn't kept
 	keys := configKey.FindAllStringSubmatchIndex(list, -1)
 	if keys == nil {
 		return nil

@@ -31,6 +31,9 @@ var (
 	BundleLine       = Limit{"a line of a stored answer", 4}
 	Digest           = Limit{"a digest", 512}
 	Inventory        = Limit{"the unpacked inventory in a digest", 128}
+	Leaders          = Limit{"the output of kafka-topics.sh", 128}
+	Quorum           = Limit{"the output of kafka-metadata-quorum.sh", 4}
+	AnswerLine       = Limit{"a line in the output of Kafka's tools", 4}
 	ScrubState       = Limit{"the state of a scrub", 512}
 	CarveState       = Limit{"the state of a carve", 512}
 	RepairJournal    = Limit{"the journal of a repair", 512}

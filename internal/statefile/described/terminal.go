@@ -1,0 +1,117 @@
+package described
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/stream/limit"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file reads saved terminal output, whichever tool printed it.
+
+// line is a line of output without colours and without its line break.
+type line struct {
+	number int
+	text   string
+	// open means that no line break follows, so the line may be cut short.
+	open bool
+}
+
+// redirect is the remedy for output that a terminal or a person has changed.
+const redirect = "redirect the whole output to a file instead of copying it from a terminal"
+
+var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
+
+// isLogged reports whether text is a message of a client's log: one of its words is a level.
+func isLogged(s string) bool {
+	isWordByte := func(i int) bool { return i >= 0 && i < len(s) && (isLetter(s[i]) || isDigit(s[i]) || s[i] == '_') }
+	for _, level := range []string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR"} {
+		if i := strings.Index(s, level); i >= 0 && !isWordByte(i-1) && !isWordByte(i+len(level)) {
+			return true
+		}
+	}
+	return false
+}
+
+// eachLine calls visit for each line that isn't blank. The text may be UTF-8 or UTF-16.
+func eachLine(r io.Reader, most limit.Limit, visit func(line) error) error {
+	input := &failing{Reader: text.Decode(most.Reader(r))}
+	lines := bufio.NewScanner(input)
+	lines.Buffer(nil, int(limit.AnswerLine.Bytes()))
+	lines.Split(afterLineBreak)
+	for number := 1; lines.Scan() && input.err == nil; number++ {
+		content, ended := strings.CutSuffix(lines.Text(), "\n")
+		content, returned := strings.CutSuffix(content, "\r")
+		content = plain(content)
+		if strings.TrimSpace(content) == "" {
+			continue
+		}
+		if err := visit(line{number: number, text: content, open: !ended && !returned}); err != nil {
+			return err
+		}
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return limit.Error{Limit: limit.AnswerLine}
+	}
+	return lines.Err()
+}
+
+// failing remembers a read error, so that the line which it interrupts isn't blamed.
+type failing struct {
+	io.Reader
+	err error
+}
+
+func (f *failing) Read(p []byte) (int, error) {
+	n, err := f.Reader.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		f.err = err
+	}
+	return n, err
+}
+
+// afterLineBreak is a bufio.SplitFunc that keeps the line breaks.
+func afterLineBreak(data []byte, atEOF bool) (advance int, token []byte, err error) {
+	if i := bytes.IndexByte(data, '\n'); i >= 0 {
+		return i + 1, data[:i+1], nil
+	}
+	if atEOF && len(data) > 0 {
+		return len(data), data, nil
+	}
+	return 0, nil, nil
+}
+
+// plain removes the colours that grep adds, and the no-break spaces that web pages make of tabs.
+func plain(s string) string {
+	if strings.Contains(s, "\x1b") {
+		s = colour.ReplaceAllString(s, "")
+	}
+	return strings.ReplaceAll(s, "\u00a0", " ")
+}
+
+// withoutPrefix removes from a line what another line has before its content, such as "> " or
+// "kafka-2 | ". A timestamp differs from line to line, so any digit matches any other.
+func withoutPrefix(s, prefix string) string {
+	if len(s) < len(prefix) {
+		return s
+	}
+	for i := range len(prefix) {
+		bothDigits := isDigit(s[i]) && isDigit(prefix[i])
+		if s[i] != prefix[i] && !bothDigits {
+			return s
+		}
+	}
+	return s[len(prefix):]
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+
+func (l line) blame(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }

@@ -1,0 +1,116 @@
+package described
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file joins the lines into which a terminal or a mail program has broken a row.
+
+// unwrapper passes on each row of kafka-topics.sh once the next line shows that it has ended.
+type unwrapper struct {
+	visit func(line) error
+	// wrapped means that some row has had more than one line.
+	wrapped bool
+
+	first  line // of the row that is being joined; its number is 0 if there is none
+	prefix string
+	joined strings.Builder
+	// needsMore means that the row hasn't come to its lists of brokers, or is a summary. Any text
+	// may continue it.
+	needsMore bool
+}
+
+var (
+	// restOfRow matches the end of a partition's row from any byte of its lists on, as in
+	// ",1  Elr: 2", "lr: 2" or "3".
+	restOfRow = regexp.MustCompile(`^[\s\d,NA/]*(?:Adding|Removing)?(?:[A-Za-z]*(?: Replicas)?:(?:[\s\d,]|N/A|true|false)*)*(?:[A-Za-z/]{0,17}|(?:Adding|Removing) [A-Za-z]*)$`)
+)
+
+var errStrayPart = errors.New("a part of a row has no beginning, as if the output was wrapped or cut; " + redirect)
+
+func (u *unwrapper) add(l line) error {
+	if start := rowStart(l.text); start >= 0 {
+		err := u.flush()
+		u.first = l
+		u.prefix = strings.TrimRight(l.text[:start], " \t")
+		u.append(l.text[start:])
+		return err
+	}
+	if isLogged(l.text) {
+		return u.flush()
+	}
+	rest := withoutPrefix(l.text, u.prefix)
+	if u.prefix != "" && rest != l.text {
+		rest = strings.TrimPrefix(rest, " ")
+	}
+	hasLists := strings.Contains(rest, "Replicas:") || strings.Contains(rest, "Isr:") || strings.Contains(rest, "Elr:")
+	switch {
+	case strings.TrimSpace(rest) == "":
+		return nil
+	case u.first.number == 0 && hasLists:
+		return l.blame(errStrayPart)
+	case u.first.number == 0:
+		return nil
+	case !u.needsMore && !hasLists && !continuesLists(rest):
+		return u.flush()
+	}
+	u.wrapped = true
+	u.first.open = l.open
+	before := u.joined.String()
+	if !strings.HasSuffix(before, " ") && startsWithLabel(rest) && !splitsLabel(before, rest) {
+		u.joined.WriteByte(' ')
+	}
+	u.append(rest)
+	return nil
+}
+
+func (u *unwrapper) append(part string) {
+	isFirst := u.joined.Len() == 0
+	u.joined.WriteString(part)
+	joined := u.joined.String()
+	recent := joined[max(0, len(joined)-len(part)-len("Isr")):]
+	hasISR := strings.Contains(recent, "Isr:") || strings.Contains(recent, "isr:")
+	u.needsMore = (isFirst || u.needsMore) && !hasISR
+}
+
+// flush passes on the row that is being joined.
+func (u *unwrapper) flush() error {
+	if u.first.number == 0 {
+		return nil
+	}
+	whole := u.first
+	whole.text = u.joined.String()
+	u.first = line{}
+	u.joined.Reset()
+	return u.visit(whole)
+}
+
+// continuesLists reports whether a line is the rest of a row, and no prompt or message.
+func continuesLists(s string) bool {
+	if !restOfRow.MatchString(s) {
+		return false
+	}
+	word := strings.TrimSpace(s)
+	isPart := func(l label) bool { return strings.Contains(string(l), strings.ToLower(word)) }
+	return strings.ContainsAny(s, "0123456789,:/") || slices.ContainsFunc(labels, isPart)
+}
+
+// startsWithLabel reports whether a line begins with a label. The space before it is then lost.
+func startsWithLabel(s string) bool {
+	if strings.HasPrefix(s, "Adding") || strings.HasPrefix(s, "Removing") {
+		return true
+	}
+	fields := fieldsOf(s)
+	return len(fields) > 0 && fields[0].start == 0 && 'A' <= s[0] && s[0] <= 'Z'
+}
+
+// splitsLabel reports whether a line break is within a label, as between "LastKnown" and "Elr:".
+func splitsLabel(before, after string) bool {
+	end, _, _ := strings.Cut(after, ":")
+	tail := before[max(0, len(before)-len(labelMarkedForDeletion)):]
+	beginning := tail[strings.LastIndexAny(tail, " \t")+1:]
+	return beginning != "" && slices.Contains(labels, label(strings.ToLower(beginning+end)))
+}
