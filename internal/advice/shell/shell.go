@@ -51,6 +51,17 @@ func windowsWord(s string) string {
 	return `"` + s + `"`
 }
 
+// PowerShellList quotes texts as one list for PowerShell, which also takes typographic single
+// quotes for quotes.
+func PowerShellList(texts []string) string {
+	doubled := strings.NewReplacer("'", "''", "‘", "‘‘", "’", "’’", "‚", "‚‚", "‛", "‛‛")
+	quoted := make([]string, len(texts))
+	for i, s := range texts {
+		quoted[i] = "'" + doubled.Replace(s) + "'"
+	}
+	return strings.Join(quoted, ",")
+}
+
 // Path is Word for a path that may begin with a dash.
 func Path(path string) string { return Word(NoFlag(path)) }
 

@@ -53,3 +53,10 @@ func TestPathsAndValuesAreNoFlags(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestPowerShellList(t *testing.T) {
+	got := PowerShellList([]string{`C:\kafka logs\$a`, "it's", "it’s"})
+	if want := `'C:\kafka logs\$a','it''s','it’’s'`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

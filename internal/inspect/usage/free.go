@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -112,15 +111,11 @@ func (p *Proposal) command() advice.Command {
 	case p.running:
 		return deleteRecords(p.name, p.before)
 	case p.whole:
-		return advice.Run("rm", "-r", "--").Paths(p.path)
+		return advice.RemoveDir(p.path)
 	case p.Reason == Deleting:
-		return advice.Run("rm", "--").Paths(p.Files...)
+		return advice.RemoveFiles(p.Files)
 	}
-	command := advice.Run("rm", "--")
-	for _, file := range p.Files { // all files of a segment are named after its base offset
-		command = append(command, advice.AnyExtension(strings.TrimSuffix(file, filepath.Ext(file))))
-	}
-	return slices.Compact(command)
+	return advice.RemoveSegments(p.Files)
 }
 
 // bootstrapServer is the address that the operator replaces by that of a broker.
