@@ -34,7 +34,7 @@ type line struct {
 	LastOffset                          *int64
 	RestoredOffsets, Ghosts             int64
 	Damaged, NewDisk                    bool
-	Recommended                         string
+	Recommended, Action                 string
 	GivenUp                             []struct{ FirstOffset, LastOffset int64 }
 	Choices                             []choice
 	Unloadable                          *struct{ Command string }

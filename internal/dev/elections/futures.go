@@ -2,6 +2,7 @@ package elections
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 )
@@ -115,4 +116,32 @@ func (m Moment) LossBeyond(other Moment) Future {
 		}
 	}
 	return ""
+}
+
+// LossIfShort returns a future in which a stopped broker leads before it has caught up. crashed
+// means that it registers without its last epoch.
+func (s *State) LossIfShort(broker int32, crashed bool) Future {
+	self := SetOf(broker)
+	m := Moment{State: s, Down: self, Short: self}
+	if crashed {
+		m.Crashed = self
+	}
+	return m.Loss()
+}
+
+// Draw picks a state of three replicas in which a broker is fenced. In three of four, another one
+// leads and unclean elections are off, so that a whole broker has a chance to start.
+func Draw(seed uint64, stopped int32) *State {
+	dice := rand.New(rand.NewPCG(seed, 49))
+	usual := dice.IntN(4) > 0
+	var fitting []*State
+	for _, settings := range AllSettings() {
+		for _, s := range settings.States() {
+			led := s.Leader > 0 && !slices.Contains(s.ISR, stopped) && !s.Unclean
+			if s.Replicas == 3 && !s.IsActive(stopped) && (led || !usual) {
+				fitting = append(fitting, s)
+			}
+		}
+	}
+	return fitting[dice.IntN(len(fitting))]
 }
