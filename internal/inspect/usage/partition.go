@@ -16,7 +16,7 @@ import (
 func (s *scan) partition(ctx context.Context, p *logdir.Partition) {
 	u := &Partition{
 		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
-		name: p.Dir, why: shares{},
+		Codecs: []string{}, name: p.Dir, why: shares{},
 	}
 	sizes := s.sizes(p.Path, nil)
 	for _, bytes := range sizes {
@@ -53,6 +53,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 		for _, e := range g.files() {
 			g.bytes += sizes[e.Name]
 		}
+		u.Codecs = withCodecs(u.Codecs, g.codecs...)
 		u.Oldest = earlier(u.Oldest, jsonvalue.Offset(g.oldest))
 		if whole == "" {
 			u.why.add(reasons[i], g.bytes)

@@ -47,6 +47,7 @@ type Topic struct {
 	BytesADay  jsonvalue.Offset `json:"bytesPerDay"` // written to its logs; null if unknown
 	Why        []Share          `json:"why"`         // largest first
 	Segments   int              `json:"segments"`
+	Codecs     []string         `json:"codecs"` // of its partitions
 
 	numbers map[int32]bool // of its partitions
 	why     shares
@@ -63,6 +64,7 @@ type Partition struct {
 	Why       []Share          `json:"why"`
 	Segments  int              `json:"segments"`
 	Settings
+	Codecs []string `json:"codecs"` // of the batches at the start of each log, by name
 
 	name logdir.PartitionDir
 	why  shares
@@ -128,7 +130,7 @@ func (r *Report) total() {
 	for _, p := range r.Partitions {
 		t := topics[p.name.Topic]
 		if t == nil {
-			t = &Topic{Type: "usage-topic", Topic: p.name.Topic, Oldest: -1, BytesADay: -1, numbers: map[int32]bool{}, why: shares{}}
+			t = &Topic{Type: "usage-topic", Topic: p.name.Topic, Oldest: -1, BytesADay: -1, Codecs: []string{}, numbers: map[int32]bool{}, why: shares{}}
 			topics[p.name.Topic] = t
 		}
 		p.Why = p.why.sorted()
@@ -137,6 +139,7 @@ func (r *Report) total() {
 		}
 		t.numbers[p.name.Partition] = true
 		t.Bytes += p.Bytes
+		t.Codecs = withCodecs(t.Codecs, p.Codecs...)
 		t.Segments += p.Segments
 		t.Oldest = earlier(t.Oldest, p.Oldest)
 		if p.BytesADay >= 0 {

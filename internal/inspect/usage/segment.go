@@ -3,6 +3,7 @@ package usage
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -19,21 +20,38 @@ type segment struct {
 	end     int64
 	oldest  int64 // smallest time of a record in its first bytes, −1 for none
 	largest int64 // largest time of a record, as a broker determines it
+	// codecs are those of the batches in its first bytes.
+	codecs []string
 	// inherited means that it is due by the broker's settings, but not by the topic's own.
 	inherited bool
 }
 
-// headBytes is how much of each log is read for the time of its oldest record.
+// headBytes is how much of each log is read for its codecs and the time of its oldest record.
 const headBytes = 64 << 10
 
 // newSegment reads the times of a segment.
 func newSegment(s *logdir.Segment) (segment, error) {
 	g := segment{Segment: s, size: s.Log.Size, end: endOfLog, oldest: -1}
-	err := headers(s.Log, headBytes, func(b *recordbatch.Batch) { g.oldest = earlier(g.oldest, firstTime(b)) })
+	err := headers(s.Log, headBytes, func(b *recordbatch.Batch) {
+		g.oldest = earlier(g.oldest, firstTime(b))
+		if !b.IsControl() && b.Count != 0 { // no broker compresses a marker or an emptied batch
+			g.codecs = withCodecs(g.codecs, b.Codec().String())
+		}
+	})
 	if err == nil {
 		g.largest, err = retention.Largest(s)
 	}
 	return g, err
+}
+
+// withCodecs adds names to a sorted set.
+func withCodecs(set []string, names ...string) []string {
+	for _, name := range names {
+		if at, found := slices.BinarySearch(set, name); !found {
+			set = slices.Insert(set, at, name)
+		}
+	}
+	return set
 }
 
 // headers visits the batches that begin before a position, up to the first damage.
