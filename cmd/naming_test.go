@@ -24,7 +24,9 @@ import (
 func saidAbout(t *testing.T, partition, logDir string, args ...string) []string {
 	t.Helper()
 	var out, notes bytes.Buffer
-	if code := Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), Streams{Out: &out, Err: &notes}); code != 0 && code != 3 {
+	code := Run(t.Context(), slices.Concat(strings.Fields(args[0]), args[1:], []string{"-f", "json"}), Streams{Out: &out, Err: &notes})
+	lacksLog := code == exitFailed && strings.Contains(notes.String(), "without a .log")
+	if code != exitOK && code != exitDamage && !lacksLog {
 		t.Fatalf("%v: exit %d: %s", args, code, &notes)
 	}
 	var said []string
@@ -167,7 +169,7 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 		{".", "status link data", "20 partitions, no problem"},
 		{".", "status link data/many-0", " 2 partitions, no problem"},
 		{".", "status --config server.properties data/many-0", " 1 partition, no problem"},
-		{".", "status --config server.properties link/" + log, "healthy"},
+		{".", "status --config server.properties link/" + log, "no damage in what was read"},
 		{"data", "status *", "20 partitions, no problem"},
 		{"data", "usage *", "20 partition directories"},
 		{"data", "groups *", "3 groups"},

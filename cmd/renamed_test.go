@@ -37,7 +37,7 @@ func TestARenamedSegmentHasNoFinding(t *testing.T) {
 	for _, partition := range []string{"kafka-4.4.0/closed/many-0", "legacy/0.9.0.1/closed/gzip-0", "legacy/0.10.2.2/closed/gzip-0"} {
 		logs, _ := filepath.Glob(fixture.Copy(t, partition) + "/*.log")
 		log, digits := contentOf(t, logs[1]), strings.TrimSuffix(filepath.Base(logs[1]), ".log")
-		_, want := withInput(t, nil, "sanity-check", "--notes", logs[1])
+		_, want := withInput(t, nil, "sanity-check", "--notes", saved(t, filepath.Join(t.TempDir(), digits+".log"), log))
 		if code, got := withInput(t, log, "sanity-check", "--notes", "-"); code != exitOK || got != want {
 			t.Errorf("%s from a pipe: exit %d\n%s", partition, code, got)
 		}
@@ -67,7 +67,7 @@ func TestRenamedFilesMeetOnlyTheirOwn(t *testing.T) {
 	if code, said := withInput(t, nil, "sanity-check", index); code != exitDamage {
 		t.Errorf("a wrong index: exit %d\n%s", code, said)
 	}
-	if code, said := withInput(t, nil, "rebuild-index", "--in-place", log); code != exitFailed || !strings.Contains(said, "rename it") {
+	if code, said := withInput(t, nil, "rebuild-index", "--in-place", log); code != exitOK || !strings.Contains(said, "(1).index is damaged") {
 		t.Errorf("rebuild-index: exit %d\n%s", code, said)
 	}
 	damaged := contentOf(t, log)

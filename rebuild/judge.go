@@ -17,6 +17,7 @@ import (
 // the new ones.
 func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 	offsets := segment.Index
+	sparse := false
 	for i := range plan.Files {
 		if x := &plan.Files[i]; x.Identical {
 			*segment.File(indexKinds[x.Kind]) = nil
@@ -34,12 +35,15 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
 		}
+		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
 		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() {
 			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; a new one doesn't bring those records back")
 		}
 	}
 	for i := range plan.Files {
-		switch x := &plan.Files[i]; {
+		x := &plan.Files[i]
+		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
+		switch {
 		case x.Identical:
 		case x.Before == nil && x.Kind == indexfile.Txn && x.Bytes > 0:
 			// A recovery also lists transactions whose records the cleaner has removed.
@@ -105,6 +109,7 @@ func (run *partitionRun) spare(plan *Plan, s *scan) {
 		return
 	}
 	if plan.Damage != nil {
+		plan.Spared = true
 		plan.Notes = append(plan.Notes, fmt.Sprintf("the log is damaged or preallocated at position %d, so not all entries could be checked: run kafsck status", plan.Damage.Position))
 	}
 	plan.Err, plan.Damage = nil, nil

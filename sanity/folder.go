@@ -10,12 +10,14 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // report collects the findings of one unit of work.
 type report struct {
 	findings []*finding.Finding
 	summary  Summary
+	sheet    store.Sheet // nil until a file is entered
 }
 
 func (r *report) add(f finding.Finding) *finding.Finding {
@@ -62,9 +64,7 @@ func (r *report) sorted() []*finding.Finding {
 			cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.Code, b.Code))
 	})
 	for _, f := range r.findings {
-		if n := f.Count(); n > 1 {
-			f.Message = fmt.Sprintf("%s; the first of %d", f.Message, n)
-		}
+		f.Message += finding.Others(f)
 		r.summary.Count(f)
 	}
 	return r.findings

@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -149,14 +150,18 @@ func (p *partitionCheck) orphans() {
 		if s.Log != nil || p.p.Interrupted(s.BaseOffset) {
 			continue
 		}
-		for _, e := range []*logdir.Entry{s.Index, s.TimeIndex, s.TxnIndex} {
-			if e == nil {
-				continue
-			}
-			f := finding.At(finding.FileOrphan, e.Path)
-			f.Message = "there is no " + logdir.Sibling(e.Name, logdir.KindLog) + " beside it"
-			f.Broker = "deleted at the next start; if the log was lost, its records are gone, from offset " + text(s.BaseOffset) + " on"
-			p.report.add(f)
+		for _, e := range s.Indexes() {
+			p.orphan(e)
 		}
 	}
+}
+
+func (p *partitionCheck) orphan(e *logdir.Entry) {
+	f := finding.At(finding.FileOrphan, e.Path)
+	f.Message = "there is no " + cmp.Or(e.Sibling(logdir.KindLog), ".log") + " beside it"
+	f.Broker = "deleted at the next start; if the log was lost, its records are gone"
+	if e.File.HasOffset {
+		f.Broker += ", from offset " + text(e.File.BaseOffset) + " on"
+	}
+	p.report.add(f)
 }

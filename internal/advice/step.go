@@ -54,6 +54,15 @@ func Path(path string) Word {
 	return Word{text: path, isPath: true}
 }
 
+// Input is Path for the value of a flag that may be "-". Standard input can't be read again,
+// so the operator must name a file in its place.
+func Input(path string) Word {
+	if path == "-" {
+		return Placeholder("FILE")
+	}
+	return Path(path)
+}
+
 // AnyExtension returns the shell pattern stem.*, for all files of a segment.
 func AnyExtension(stem string) Word {
 	w := Path(stem)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
@@ -97,6 +98,22 @@ func At(code Code, file string) Finding {
 
 // Count returns how many faults the finding represents.
 func (f *Finding) Count() int64 { return max(1, f.Detail.Count) }
+
+// Others returns the end of the message of a finding that represents several faults, else "".
+func Others(f *Finding) string {
+	more := f.Count() - 1
+	if more == 0 {
+		return ""
+	}
+	noun, verb := "more place", "have"
+	if f.Slot >= 0 {
+		noun = "more entry"
+	}
+	if more == 1 {
+		verb = "has"
+	}
+	return fmt.Sprintf("; %s %s this fault", text.Count(more, noun), verb)
+}
 
 // LastSlot returns the slot of the last fault, −1 if the finding isn't about
 // index entries.

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Partition returns the listing of the directory that contains the file. For files that
@@ -120,6 +121,40 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 		*slot = e // if two names have the same offset, use the one that was asked for
 	}
 	return s
+}
+
+// Segment returns the files of the segment of a file that was named. One that waits for its
+// deletion, or is from remote storage, has the files that are named like it.
+func (e *Entry) Segment() Segment { return e.Partition().SegmentOfNamed(e) }
+
+// SegmentOfNamed is Entry.Segment within a listing.
+func (p *Partition) SegmentOfNamed(e *Entry) Segment {
+	s := p.SegmentOf(e)
+	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // its log may be in place already
+		after := p.AfterSwaps()
+		i, found := after.find(s.BaseOffset)
+		if found && slices.ContainsFunc(after.Segments[i].Indexes(), func(x *Entry) bool { return x.Name == e.Name }) {
+			s.Log = after.Segments[i].Log
+		}
+		return s
+	}
+	// The indexes of a .cleaned may be unfinished, and a backup is outdated.
+	pairs := e.File.Suffix == Deleted || e.File.RemoteID != "" || e.File.Suffix != NoSuffix && e.File.Kind == KindLog
+	if !pairs {
+		return s
+	}
+	for _, other := range slices.Concat(p.Leftovers, p.Other) {
+		slot := s.File(other.File.Kind)
+		if slot != nil && *slot == nil && other.Name == e.Sibling(other.File.Kind) {
+			*slot = &other
+		}
+	}
+	return s
+}
+
+// Indexes returns the indexes that the segment has.
+func (s *Segment) Indexes() []*Entry {
+	return slices.DeleteFunc([]*Entry{s.Index, s.TimeIndex, s.TxnIndex}, func(e *Entry) bool { return e == nil })
 }
 
 // Only returns the segment with its log, its snapshot, and just one of its indexes.

@@ -185,7 +185,7 @@ func (f *Filter) Segments(segments []Segment) []Segment {
 // Chosen returns a function that reports whether a file of a partition is chosen.
 // Files that belong to no segment always are.
 func (f *Filter) Chosen(p *Partition) func(Entry) bool {
-	if f.Newest <= 0 && f.ModifiedSince.IsZero() {
+	if !f.ChoosesSegments() {
 		return func(Entry) bool { return true }
 	}
 	bases := map[int64]bool{}
@@ -196,3 +196,6 @@ func (f *Filter) Chosen(p *Partition) func(Entry) bool {
 		return !e.File.Kind.IsSegment() || e.File.Suffix != NoSuffix || !e.File.HasOffset || bases[e.File.BaseOffset]
 	}
 }
+
+// ChoosesSegments reports whether the filter may leave out segments of a partition.
+func (f *Filter) ChoosesSegments() bool { return f.Newest > 0 || !f.ModifiedSince.IsZero() }

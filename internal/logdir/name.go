@@ -78,6 +78,8 @@ type Name struct {
 	// Renamed means that the kind and the offset were inferred, for a file that the user
 	// named. No broker would use the file under this name.
 	Renamed bool
+	// Inferred means that only the indexes of a renamed segment show its BaseOffset.
+	Inferred bool
 }
 
 const (

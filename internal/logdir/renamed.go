@@ -25,49 +25,96 @@ func (e *Entry) recognise() {
 	if e.File.HasOffset || needsNoOffset {
 		return
 	}
+	if e.File.Kind == KindUnknown {
+		e.File.Kind = e.kindByExtension()
+	}
+	segment := e.renamedSegment()
+	base, known := e.offsetInName()
+	inferred := false
+	if !known && segment.Log != nil {
+		var first int64
+		first, known = segment.Log.FirstOffset()
+		base = inferBase(first, &segment)
+		inferred = base != first
+		known = known || segment.Log != e // an index is compared even with a log without batches
+	}
+	if !known || e.File.Kind == KindKRaftCheckpoint {
+		return
+	}
+	if segment.Log == e {
+		e.File.Kind = KindLog
+	}
 	var files []Entry
-	if e.File, files = e.renamedWithOffset(); files == nil {
-		if e.File.Kind != KindUnknown && e.File.Kind != KindLog {
-			return
+	for _, file := range []*Entry{segment.Log, segment.Index, segment.TimeIndex, segment.TxnIndex, segment.Snapshot} {
+		if file != nil {
+			file.File = Name{Kind: file.File.Kind, BaseOffset: base, HasOffset: true, Epoch: -1, Renamed: true, Inferred: inferred}
+			files = append(files, *file)
 		}
-		first, ok := e.FirstOffset()
-		if !ok {
-			return
-		}
-		e.File = renamed(KindLog, first)
-		files = []Entry{*e}
 	}
 	e.in = newPartition(filepath.Dir(e.Path), listing{fs: e.FS(), files: files}).in
 }
 
-func renamed(kind Kind, base int64) Name {
-	return Name{Kind: kind, BaseOffset: base, HasOffset: true, Epoch: -1, Renamed: true}
+// kindByExtension returns the kind of a name such as "00000000000000000450.index.txt". Without
+// the offset, the extension proves nothing: "notes.index.md" may be anything.
+func (e *Entry) kindByExtension() Kind {
+	if _, ok := e.offsetInName(); !ok {
+		return KindUnknown
+	}
+	return kindsByName[strings.ToLower(extensionInName.FindStringSubmatch(e.Name)[1])]
 }
 
-// renamedWithOffset returns the meaning of a name that still has its offset and its
-// extension, and all files of that segment. Without these, it returns e.File and no files.
-func (e *Entry) renamedWithOffset() (Name, []Entry) {
-	digits, at := offsetInName.FindStringSubmatch(e.Name), extensionInName.FindStringSubmatchIndex(e.Name)
-	if digits == nil || at == nil {
-		return e.File, nil
+// offsetInName returns the offset of a name that still has it, and its extension.
+func (e *Entry) offsetInName() (int64, bool) {
+	digits := offsetInName.FindStringSubmatch(e.Name)
+	if digits == nil || !extensionInName.MatchString(e.Name) {
+		return 0, false
 	}
-	base, ok := parseOffset(digits[1])
-	if !ok {
-		return e.File, nil
+	return parseOffset(digits[1])
+}
+
+// renamedSegment returns the file, and those of its segment that were renamed in the same way.
+// A file of an unknown kind may be a log.
+func (e *Entry) renamedSegment() (s Segment) {
+	switch kind := e.File.Kind; {
+	case kind == KindUnknown:
+		return Segment{Log: e}
+	case kind == KindProducerSnapshot:
+		return Segment{Snapshot: e}
+	case !kind.IsSegment():
+		return s
 	}
-	front, back := e.Name[:at[2]], e.Name[at[3]:]
-	own := *e
-	own.File = renamed(kindsByName[strings.ToLower(e.Name[at[2]:at[3]])], base)
-	files := []Entry{own}
+	*s.File(e.File.Kind) = e
+	if e.FS().isMount(e.Path) {
+		return s
+	}
 	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
-		path := filepath.Join(filepath.Dir(e.Path), front+kind.String()+back)
-		if info, err := e.FS().Stat(path); err == nil && info.Mode().IsRegular() && kind != own.File.Kind {
+		path := filepath.Join(filepath.Dir(e.Path), e.renamedSibling(kind))
+		info, err := e.FS().Stat(path)
+		if err == nil && info.Mode().IsRegular() && kind != e.File.Kind {
 			sibling := e.FS().entryOf(path, info)
-			sibling.File = renamed(kind, base)
-			files = append(files, *sibling)
+			sibling.File.Kind = kind
+			*s.File(kind) = sibling
 		}
 	}
-	return own.File, files
+	return s
+}
+
+// renamedSibling returns the name with another extension, or "" if it has none.
+func (e *Entry) renamedSibling(kind Kind) string {
+	all := extensionInName.FindAllStringSubmatchIndex(e.Name, -1)
+	if all == nil {
+		return ""
+	}
+	at := all[len(all)-1]
+	return e.Name[:at[2]] + kind.String() + e.Name[at[3]:]
+}
+
+// Sibling is the function Sibling, but it also knows files that were renamed.
+func (e *Entry) Sibling(kind Kind) string {
+	if e.File.Renamed {
+		return e.renamedSibling(kind)
+	}
+	return Sibling(e.Name, kind)
 }
 
 // HeadOfLog is how much of a file is read to find its first batches.

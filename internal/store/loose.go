@@ -208,14 +208,19 @@ func (s *Store) leftOutNotes() (notes []string) {
 
 // namesBelow lists the first few files by their paths from dir.
 func namesBelow(dir string, files []string) string {
+	names := make([]string, len(files))
+	for i, file := range files {
+		names[i], _ = filepath.Rel(dir, file)
+	}
+	return firstFew(names)
+}
+
+// firstFew lists some names, and counts the others.
+func firstFew(names []string) string {
 	const most = 3
-	var names []string
-	for _, file := range files[:min(len(files), most)] {
-		name, _ := filepath.Rel(dir, file)
-		names = append(names, name)
+	list := strings.Join(names[:min(len(names), most)], ", ")
+	if more := len(names) - most; more > 0 {
+		list += ", and " + text.Count(more, "more file")
 	}
-	if more := len(files) - most; more > 0 {
-		names = append(names, "and "+text.Count(more, "more file"))
-	}
-	return strings.Join(names, ", ")
+	return list
 }

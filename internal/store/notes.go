@@ -21,6 +21,10 @@ func (s *Store) Notes() (notes []string) {
 		}
 	}
 	notes = append(notes, s.leftOutNotes()...)
+	if len(s.foreign) > 0 {
+		notes = append(notes, "not Kafka's, so left out: "+firstFew(s.foreign))
+	}
+	notes = append(notes, s.fileNotes()...)
 	if s.properties != nil {
 		for _, p := range s.Unparsed() {
 			notes = append(notes, fmt.Sprintf("%s: %s=%s is no value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
@@ -43,6 +47,21 @@ func (s *Store) Notes() (notes []string) {
 		for _, selector := range s.Filter().Unmatched(all) {
 			notes = append(notes, selector+" matches no partition in the log dirs")
 		}
+	}
+	return notes
+}
+
+// fileNotes says that the filter has no effect if all targets are single files.
+func (s *Store) fileNotes() (notes []string) {
+	if len(s.targets) == 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.File == nil }) {
+		return nil
+	}
+	const anyway = ": a file that you name is always read"
+	if s.Filter().ChoosesPartitions() {
+		notes = append(notes, "--topic and --partition choose only within a log dir"+anyway)
+	}
+	if s.Filter().ChoosesSegments() {
+		notes = append(notes, "--newest and --modified-since choose only within a directory"+anyway)
 	}
 	return notes
 }

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -37,7 +37,7 @@ func (s *Store) readProperties() error {
 	if path == "" {
 		return nil
 	}
-	f, err := os.Open(path)
+	f, err := limit.TextFile.Input(path, s.options.Stdin)
 	if err != nil {
 		return err
 	}
@@ -45,9 +45,9 @@ func (s *Store) readProperties() error {
 	in := bufio.NewReader(f)
 	head, _ := in.Peek(len(byteOrderMark))
 	marked := string(head) == byteOrderMark
-	data, err := io.ReadAll(io.LimitReader(text.Decode(in), statefile.MaxTextSize+1))
+	data, err := io.ReadAll(text.Decode(in))
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", path, err)
 	}
 	if marked {
 		s.ignoredKey = firstLogSetting(data)

@@ -27,7 +27,7 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 	all := findings
 	findings = needingAction(s, findings)
 	if len(findings) == 0 {
-		return advice.Step{}
+		return denserIndexes(s, all)
 	}
 	first := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
 	worst := findings[max(first, 0)]
@@ -36,11 +36,13 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 	case worst.Code == finding.DirEmpty && !s.FS().Packed(worst.File):
 		return advice.Do(`see which disk is mounted there; for a new disk, read "kafsck explain dir-empty"`, advice.Run("df", "-h").Paths(worst.File))
 	case worst.Code.Unchecked(), s.FS().Packed(worst.File):
+	case first < 0 && renamedLog(s, worst.File) != "":
+		return RebuildIndex(s, renamedLog(s, worst.File))
 	case first < 0 && p != nil:
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
 			return advice.RebuildSnapshots(paths...).Because("rebuild the snapshots first: a .txnindex is made from them")
 		}
-		return rebuildIndexes(s, p, partitionsOf(findings, worst))
+		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error:
 	case d != nil && !d.Meta().Absent(), d.IsGraylogJournal():
 		return advice.Do("before a broker starts, see the plan that repairs it", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
@@ -48,6 +50,23 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("save the intact records before a broker starts")
 	}
 	return advice.Explain(string(worst.Code))
+}
+
+// denserIndexes returns the step for sparse indexes, if there are any and it can run.
+func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
+	sparse := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool {
+		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().Packed(f.File)
+	})
+	if len(sparse) == 0 {
+		return advice.Step{}
+	}
+	paths := partitionsOf(sparse, sparse[0])
+	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
+		return advice.Step{}
+	}
+	step := advice.RebuildSparseIndex()
+	step.Commands[0] = step.Commands[0].With(s.SettingFlags()...).Paths(paths...)
+	return step
 }
 
 // SalvageFlags returns the flags without which a salvage would copy one of these faults.
@@ -82,9 +101,18 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 
 // rebuildIndexes returns the step for the partitions at paths, of which p is one. Many of
 // one log dir are named by it.
-func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.Step {
+func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, findings []*finding.Finding) advice.Step {
 	const few = 3
-	step, d := RebuildIndex(s, paths...), p.LogDir()
+	d := p.LogDir()
+	var named []string
+	for _, path := range paths {
+		if len(paths) > few {
+			named = append(named, path)
+		} else {
+			named = append(named, pathsFor(s, path, findings)...)
+		}
+	}
+	step := RebuildIndex(s, named...)
 	special := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
 	}
@@ -98,6 +126,58 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string) advice.
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
 	return step
+}
+
+// pathsFor is PathsToIndex for the findings in the partition at path.
+func pathsFor(s *store.Store, path string, findings []*finding.Finding) []string {
+	p, _ := placeOf(s, path)
+	if p == nil {
+		return []string{path}
+	}
+	var names []string
+	for _, f := range findings {
+		if logdir.Parent(f.File) == path {
+			names = append(names, filepath.Base(f.File))
+		}
+	}
+	slices.Sort(names)
+	return PathsToIndex(p, path, names)
+}
+
+// MostNamed is how many paths a printed command names one by one.
+const MostNamed = 4
+
+// PathsToIndex returns what to give rebuild-index for some indexes of the partition at path:
+// their logs, so that no other log is read. For many, and in the middle of a swap, it returns
+// the directory. The names are sorted.
+func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []string) {
+	for _, name := range names {
+		file := logdir.ParseName(name)
+		log := p.SegmentOf(&logdir.Entry{File: file}).Log
+		if log == nil || len(p.Swapped()) > 0 {
+			return []string{path}
+		}
+		logs = append(logs, log.Path)
+	}
+	logs = slices.Compact(logs)
+	if len(logs) > MostNamed || len(logs) == len(p.Logs()) {
+		return []string{path}
+	}
+	return logs
+}
+
+// renamedLog returns the log of an index that is named as a PATH and was renamed, or "". The
+// directory around it is no partition.
+func renamedLog(s *store.Store, index string) string {
+	t, err := s.FS().Open(index)
+	if err != nil || t.File == nil || !t.File.File.Renamed {
+		return ""
+	}
+	log := t.File.Segment().Log
+	if log == nil || filepath.Ext(log.Name) != logdir.KindLog.String() {
+		return ""
+	}
+	return log.Path
 }
 
 // RebuildIndex returns the step that rebuilds the damaged indexes of partitions with the

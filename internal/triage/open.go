@@ -3,20 +3,21 @@ package triage
 import (
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/kafsck/kafsck/internal/stream/limit"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
 // OpenBaseline reads the outputs of earlier runs from files, however a shell or an editor
-// has encoded them. It returns nil for no files.
-func OpenBaseline(paths []string) (*Baseline, error) {
+// has encoded them. The path "-" means stdin. It returns nil for no files.
+func OpenBaseline(paths []string, stdin io.Reader) (*Baseline, error) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
 	b := newBaseline()
 	for _, path := range paths {
-		f, err := limit.Baseline.Open(path)
+		f, err := limit.Baseline.Input(path, stdin)
 		if err != nil {
 			return nil, fmt.Errorf("baseline: %w", err)
 		}

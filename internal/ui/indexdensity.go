@@ -87,6 +87,9 @@ func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	p.Line("")
 	p.Line("  entries over the %s: · none, █ %d in a cell", unit, most*d.stride)
 	p.Line("  %s", line.String())
+	if kind == indexfile.Time && text.Width(left+right) >= len(cells) {
+		left, right = text.Time(lo), text.Time(hi)
+	}
 	gap := len(cells) - len([]rune(left)) - len([]rune(right))
 	p.Line("  %s%s%s", left, strings.Repeat(" ", max(gap, 1)), right)
 }

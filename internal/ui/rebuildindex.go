@@ -16,13 +16,15 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
 	"github.com/kafsck/kafsck/rebuild"
 )
 
 // RebuildIndex prints the plans of a run as they come. flags are those that the
 // run needs if it is repeated.
-func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, fsys *logdir.FS) {
-	v := &rebuildView{Printer: p, options: o, fsys: fsys, sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
+func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
+	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), account: s.Account(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
+	v.chooses = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
 	for plan, err := range plans {
 		switch {
 		case errors.Is(err, context.Canceled):
@@ -35,6 +37,10 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		}
 	}
 	p.StopProgress()
+	if !o.InPlace && o.OutDir == "" { // a run that writes has done what can be done
+		p.settle(s.Account())
+	}
+	p.noteLeftOut(s.Account())
 	if p.JSON() && o.Quick {
 		p.Object(rebuildQuickJSON{"rebuild-quick", v.segments, v.segments - v.unread})
 	}
@@ -45,8 +51,13 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		p.Table([]string{"file", "kind", "entries", "bytes", "before", "identical", "written"}, v.rows)
 	}
 	v.summary()
-	if !p.Quiet {
-		p.Next(v.next(flags))
+	if p.Quiet {
+		return
+	}
+	if step := v.next(flags); step.IsZero() {
+		v.allClear()
+	} else {
+		p.Next(step)
 	}
 }
 
@@ -55,6 +66,8 @@ type rebuildView struct {
 	*Printer
 	options *rebuild.Options
 	fsys    *logdir.FS
+	account *store.Account
+	chooses bool // flags choose among partitions or segments
 	rows    [][]string
 
 	// The current partition.
@@ -69,6 +82,10 @@ type rebuildView struct {
 	identical, sound, needed, written, refused int
 	backups                                    bool
 	damagedLog                                 string // the first partition with one
+
+	neededFiles []string
+	sparse      []string // the partitions with an .index that is intact, but sparse
+	unsure      bool     // a log was left alone although not all of it could be read
 
 	readOnly bool                // nobody may write in one of the partitions
 	outFiles map[string][]string // what was written to --out-dir, by partition
@@ -95,6 +112,7 @@ func (v *rebuildView) plan(plan *rebuild.Plan) {
 	if v.JSON() || v.Format == Table && !v.Quiet {
 		v.Show(plan.Findings...)
 	}
+	v.unsure = v.unsure || plan.Spared
 	for _, note := range plan.Notes {
 		v.Note("note: %s: %s", plan.Log, note)
 	}
@@ -136,8 +154,12 @@ func (v *rebuildView) file(plan *rebuild.Plan, x *rebuild.Index) {
 		v.identical++
 	case needed:
 		v.need()
+		v.neededFiles = append(v.neededFiles, x.File)
 	default:
 		v.sound++
+	}
+	if x.Sparse && !slices.Contains(v.sparse, v.partition) {
+		v.sparse = append(v.sparse, v.partition)
 	}
 	if x.Written != "" {
 		v.written++
@@ -267,18 +289,35 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 		return advice.Step{}
 	case o.InPlace && v.written > 0:
 		return advice.Do("check again before the broker starts", v.checkAgain())
-	case v.needed == 0 && v.unread > 0:
-		return advice.Do("nothing: no index looks damaged")
-	case v.needed == 0 && len(o.Kinds) > 0:
-		return advice.Do("nothing: no index of these kinds is damaged")
+	case v.needed == 0 && len(v.sparse) > 0 && !v.Packed && !v.readOnly:
+		step := advice.RebuildSparseIndex()
+		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
+		return step.Because("no index is damaged, but some are sparse: " + step.Reason)
 	case v.needed == 0:
-		return advice.Do("nothing: no index is damaged")
+		return advice.Step{}
 	case v.Packed:
 		return advice.Do("run it with --only-damaged --in-place on the broker's own files")
 	case v.readOnly && o.OutDir != "":
 		return v.copyBack()
 	}
 	return v.again(flags)
+}
+
+// allClear says that nothing has to be done, and what that holds for.
+func (v *rebuildView) allClear() {
+	switch {
+	case v.Code() != ExitOK:
+	case v.segments == 0:
+		v.Line("nothing was checked: there is no log")
+	case v.unread > 0:
+		v.Line("no index looks damaged")
+	case v.account.Worst() >= store.Partial, v.unsure:
+		v.Line("no index is damaged, as far as it could be checked")
+	case len(v.options.Kinds) > 0:
+		v.Line("no index of these kinds is damaged")
+	default:
+		v.Line("no index is damaged")
+	}
 }
 
 // copyBack returns the commands that put the files of --out-dir in place. cp keeps the owner
@@ -322,18 +361,35 @@ func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.C
 			one = one.Flag("--interval", text.Int(interval))
 		}
 		if len(v.byInterval) == 1 {
-			paths = v.Paths
+			paths = v.narrowed(paths)
 		}
 		commands = append(commands, one.Paths(paths...))
 	}
 	return commands
 }
 
+// narrowed returns the paths that the other commands name for the damaged indexes of one
+// partition. If there are several, or flags choose among them, it returns the typed paths.
+func (v *rebuildView) narrowed(partitions []string) []string {
+	if len(partitions) > 1 || v.options.Snapshots || v.chooses {
+		return v.Paths
+	}
+	p, err := v.fsys.Partition(partitions[0])
+	if err != nil || v.segments < len(p.Logs()) || len(p.Logs()) == 0 { // single logs were named
+		return v.Paths
+	}
+	var names []string
+	for _, file := range v.neededFiles {
+		names = append(names, filepath.Base(file))
+	}
+	return triage.PathsToIndex(p, p.Path, names)
+}
+
 // checkAgain returns the status that follows a rebuild. If that has spared the other logs
 // of its partitions, so does the status.
 func (v *rebuildView) checkAgain() advice.Command {
 	status, paths := advice.Kafsck("status"), v.Paths
-	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind == logdir.KindLog })
+	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
 	if namesLogs || v.options.Quick {
 		status = status.Args("--quick")
 	}

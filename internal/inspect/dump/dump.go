@@ -12,6 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
 // Output receives a dump: its bytes, and what is said about them.
@@ -47,6 +48,7 @@ type run struct {
 	served     map[string]bool // the names of its logs
 	consumer   *consumer       // of that
 	judge      judge
+	sheet      store.Sheet // of the directory or the file that is being dumped
 }
 
 // Run dumps the targets of a store. What can't be read is reported to out, and the
@@ -60,7 +62,9 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 		switch {
 		case r.ended() != nil:
 		case t.File != nil:
+			r.sheet = store.Sheet{}
 			r.failed(r.named(t.File))
+			s.Account().Settle([]logdir.Entry{*t.File}, r.sheet, store.NotChosen)
 		case t.Partition != nil:
 			r.failed(logdir.Named(r.partition(t.Partition)))
 		default:
@@ -94,13 +98,18 @@ func (r *run) named(e *logdir.Entry) error {
 			return nil
 		}
 	}
+	if !e.File.Kind.HasBatches() && (r.onlyLogs() || r.Limit >= 0) {
+		r.sink.out.Note("note: %s is printed whole: the filters choose only among batches and records", e.Path)
+	}
 	return r.file(e)
 }
 
 func (r *run) logDir(d *logdir.Dir) {
+	r.sheet = store.Sheet{}
 	if !r.onlyLogs() || r.byOffset() && !r.searches() && !r.Committed {
 		r.files(d.Files())
 	}
+	r.store.Account().Settle(d.Files(), r.sheet, store.NotNeeded)
 	r.failed(d.Unread())
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
 		if r.ended() != nil || r.Committed && ref.Dir.Marker != logdir.NoMarker {
@@ -128,8 +137,10 @@ func (r *run) partition(p *logdir.Partition) error {
 		}
 		chosen := r.store.Filter().Chosen(v.Partition)
 		r.judge = judge{view: v}
+		r.sheet = store.Sheet{}
 		r.files(slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) }))
 		r.judge = judge{}
+		r.store.Settle(v.Partition, r.sheet, store.NotChosen)
 		return v.Unread()
 	})
 }
@@ -165,7 +176,8 @@ var errUnknownKind = errors.New("unknown kind of file: the name is none that a b
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open
 	r.rows = append(r.rows, Summary{File: e.Path, Kind: kind.String(), FirstOffset: -1, LastOffset: -1})
-	r.sink.begin(e, &r.rows[len(r.rows)-1], r.searches() && kind.HasBatches())
+	mayBeSilent := r.searches() && kind.HasBatches() || r.OnlyDamaged && !kind.HasBatches()
+	r.sink.begin(e, &r.rows[len(r.rows)-1], mayBeSilent)
 	if kind == logdir.KindProducerSnapshot {
 		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
 	}
@@ -174,14 +186,18 @@ func (r *run) file(e *logdir.Entry) error {
 		return err
 	}
 	defer f.Close()
+	r.sheet[e.Path] = store.Whole
+	if kind.IsIndex() && !e.File.HasOffset {
+		r.sink.out.Note("note: %s: neither its name nor a .log shows the base offset: the offsets are relative to it", e.Path)
+	}
 	r.sink.summary.Bytes = size
 	shown := javaPath(e.Path)
 	if r.Format == Text || r.Format == Hex {
 		r.sink.title("Dumping %s\n", r.sink.path(shown))
 	}
 	switch {
-	case kind.Numbered() && !e.File.HasOffset:
-		err = errors.New("the name has no offset in front")
+	case kind.HasBatches() && !e.File.HasOffset && packed.Sniff(e.FS(), e.Path) == packed.Text:
+		err = errors.New("the name has no offset in front, and the content is text")
 	case kind == logdir.KindUnknown:
 		err = errUnknownKind
 	case kind.HasBatches():

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 )
 
 // indexDump writes an index file.
@@ -30,8 +32,12 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 	default:
 		err = d.transactions(f, size)
 	}
-	if err != nil || r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
+	if err != nil {
 		return err
+	}
+	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
+		r.enterIndex(e, store.EndsOnly)
+		return nil
 	}
 	return r.judgeSoon(e)
 }
@@ -42,8 +48,10 @@ type indexKind[E comparable] struct {
 	size    finding.Code // for a file whose size isn't a whole number of entries
 	padding E            // a zero slot after decoding
 	check   func(used int64) error
-	text    func(dst []byte, e E) []byte
-	json    func(dst []byte, e E) []byte
+	// fault returns the code for a failed check, given the last entry; nil if it isn't checked.
+	fault func(last E) finding.Code
+	text  func(dst []byte, e E) []byte
+	json  func(dst []byte, e E) []byte
 }
 
 func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
@@ -54,6 +62,7 @@ func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 		check: func(used int64) error {
 			return indexfile.NewOffsetReader(r, used, d.base).KafkaSanity(d.file)
 		},
+		fault: func(indexfile.OffsetEntry) finding.Code { return finding.IndexOffsetOutOfRange },
 		text: func(dst []byte, e indexfile.OffsetEntry) []byte {
 			dst = appendInt(dst, "offset: ", e.Offset)
 			return appendInt(dst, " position: ", int64(e.Position))
@@ -73,6 +82,12 @@ func (d *indexDump) times(r io.ReaderAt, size int64) error {
 		padding: indexfile.TimeEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewTimeReader(r, used, d.base).KafkaSanity(d.file)
+		},
+		fault: func(last indexfile.TimeEntry) finding.Code {
+			if last.RelativeOffset < 0 {
+				return finding.TimeIndexOffsetOutOfRange
+			}
+			return finding.TimeIndexNotIncreasing
 		},
 		text: func(dst []byte, e indexfile.TimeEntry) []byte {
 			dst = appendInt(dst, "timestamp: ", e.Timestamp)
@@ -124,11 +139,14 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		return err
 	}
 	// Kafka's tool prints this only for offset indexes, whatever the flags.
-	if layout.Kind == indexfile.Offset && layout.Slots == 0 && d.Format == Text {
+	if layout.Kind == indexfile.Offset && layout.Slots == 0 && d.Format == Text && !d.OnlyDamaged {
 		return d.sink.printf("%s is empty.\n", d.sink.path(d.file))
 	}
 	if d.IndexSanityCheck && layout.Kind != indexfile.Txn {
-		return d.sanity(kind.check(layout.UsedBytes()), &layout, kind.size)
+		return checkEnds(d, kind, &layout)
+	}
+	if d.OnlyDamaged {
+		return nil
 	}
 	// The zero tail of a preallocated file holds no entries. Kafka's tool stops at
 	// a later entry at the base offset, which it takes for such a tail; of a file
@@ -174,20 +192,29 @@ func (d *indexDump) shape(layout *indexfile.Layout, code finding.Code) error {
 	return d.sink.finding(&f)
 }
 
-// sanity reports the result of Kafka's own check, applied to the used entries: the
+// checkEnds reports the result of Kafka's own check, applied to the used entries: the
 // zero tail of a preallocated file is no fault. JSON only has the findings.
-func (d *indexDump) sanity(err error, layout *indexfile.Layout, code finding.Code) error {
+func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.Layout) error {
+	failure := kind.check(layout.UsedBytes())
 	switch {
-	case err == nil && layout.Remainder > 0:
-		return d.shape(layout, code)
-	case err == nil && d.Format == Text:
+	case failure == nil && layout.Remainder > 0:
+		return d.shape(layout, kind.size)
+	case failure == nil && d.Format == Text && !d.OnlyDamaged:
 		return d.sink.printf("%s passed sanity check.\n", d.sink.path(d.file))
-	case err == nil:
+	case failure == nil:
 		return nil
-	case errors.As(err, new(*indexfile.ReadError)):
-		return err // the state of the index is unknown
+	case errors.As(failure, new(*indexfile.ReadError)):
+		return failure // the state of the index is unknown
+	}
+	code := kind.size
+	if used := layout.UsedBytes(); used <= math.MaxInt32 {
+		last, err := kind.reader.Entry(int(used)/layout.Kind.EntrySize() - 1)
+		if err != nil {
+			return err
+		}
+		code = kind.fault(last)
 	}
 	f := finding.At(code, d.file)
-	f.Message = err.Error()
+	f.Message = failure.Error()
 	return d.sink.finding(&f)
 }

@@ -3,8 +3,10 @@ package dump
 import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
+	"slices"
 )
 
 // judge compares the indexes of a partition with their logs. An .index is dumped before
@@ -16,6 +18,7 @@ type judge struct {
 
 	log      *logdir.Entry // whose indexes have the findings
 	findings []finding.Finding
+	damage   []finding.Finding // of that log
 }
 
 // judgeSoon reports what is wrong with an index, now or after its log.
@@ -38,7 +41,7 @@ func (r *run) judgedChunks(yield func(*recordbatch.Chunk, error) bool) {
 	j := &r.judge
 	segment := j.view.SegmentOf(j.waiting)
 	if sanity.TapSegment(r.ctx, r.store, j.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
-		j.log, j.findings = segment.Log, nil
+		j.log, j.findings, j.damage = segment.Log, nil, nil
 	}
 }
 
@@ -53,25 +56,56 @@ func (r *run) judgeWaiting(dumped *logdir.Entry) error {
 	return r.judgeNow(index)
 }
 
-// judgeNow reports what is wrong with an index, by itself and compared with its log. A
-// missing log isn't reported.
+// judgeNow reports what is wrong with an index, by itself and compared with its log.
 func (r *run) judgeNow(e *logdir.Entry) error {
 	j, p := &r.judge, e.Partition()
 	segment := p.SegmentOf(e)
 	if j.view == nil {
-		segment = segment.Only(e.File.Kind)
+		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
 	}
 	if j.view == nil || segment.Log == nil || segment.Log != j.log {
 		x, err := sanity.CheckSegment(r.ctx, r.store, p, &segment, r.Workers)
 		if err != nil {
 			return err
 		}
-		j.log, j.findings = segment.Log, x.Findings
+		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
 	}
-	for _, f := range j.findings {
-		if f.File == e.Path && f.Severity != finding.Info && f.Code != finding.FileOrphan {
-			_ = r.sink.finding(&f)
+	r.enterIndex(e, store.IndexReading(e, segment.Log, j.damage))
+	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {
+		return f.File != e.Path || f.Severity == finding.Info
+	})
+	r.sink.faults(faults)
+	logIsDumped := j.view != nil || r.store.IsNamed(segment.Log)
+	if r.VerifyIndexOnly && !logIsDumped {
+		for i := range j.damage {
+			p.Excuse(&j.damage[i])
 		}
+		r.sink.out.Findings(j.damage...)
 	}
 	return r.sink.err
+}
+
+// enterIndex notes how far an index was checked. Kafka's tool fails to check an index without
+// its log, and a .timeindex without its .index. Only to print one, kafsck needs neither.
+func (r *run) enterIndex(e *logdir.Entry, reading store.Reading) {
+	p := e.Partition()
+	segment := p.SegmentOf(e)
+	inView := r.judge.view != nil
+	if !inView {
+		segment = p.SegmentOfNamed(e)
+	}
+	checks := (r.VerifyIndexOnly || r.IndexSanityCheck) && e.File.Kind != logdir.KindTxnIndex
+	switch {
+	case inView && e.File.Suffix != logdir.NoSuffix:
+		reading = store.NotNeeded
+	case segment.Log == nil && !checks:
+		reading = store.IndexAlone
+	case segment.Log == nil && inView:
+		reading = store.OrphanReading(p, &segment)
+	case segment.Log == nil:
+		reading = store.LogAbsent
+	case checks && e.File.Kind == logdir.KindTimeIndex && segment.Index == nil:
+		reading = store.OffsetIndexAbsent
+	}
+	r.sheet[e.Path] = reading
 }

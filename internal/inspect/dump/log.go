@@ -113,6 +113,9 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) (err error) {
 		first = fmt.Sprintf("Log starting offset: %d", d.base)
 	case logdir.KindKRaftCheckpoint:
 		first = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
+		if !e.File.HasOffset {
+			first = "KRaft snapshot; its name has no end offset"
+		}
 	}
 	if r.Format == Text {
 		r.sink.title("%s\n", first)

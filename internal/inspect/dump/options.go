@@ -83,5 +83,5 @@ func (o *Options) byOffset() bool { return o.FromOffset > 0 || o.ToOffset < math
 // onlyLogs reports whether records are chosen in a way that says nothing about a
 // directory's other files. These are only dumped if they are named.
 func (o *Options) onlyLogs() bool {
-	return o.searches() || o.Committed || o.byOffset() || o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
+	return o.searches() || o.Committed || o.HasProducerID || o.byOffset() || o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
 }

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -71,6 +72,14 @@ func (s *sink) count(r *rendered) {
 	if r.last >= 0 {
 		s.summary.LastOffset = r.last
 	}
+}
+
+// faults reports the faults of an index, which count as one.
+func (s *sink) faults(list []finding.Finding) {
+	if slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() }) {
+		s.summary.Findings++
+	}
+	s.out.Findings(list...)
 }
 
 // finding reports a finding about the file. Only JSON has those that a running broker

@@ -18,10 +18,10 @@ import (
 func (r *run) state(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	content, sink := e.File.Kind.About().Content, &r.sink
 	err := content.Scan(f, size, func(entry any) error {
-		switch r.Format {
-		case Quiet:
+		switch {
+		case r.Format == Quiet, r.OnlyDamaged:
 			return nil
-		case JSON:
+		case r.Format == JSON:
 			return sink.write(appendObject(nil, content.Entry, e.Path, entry))
 		}
 		if producer, ok := entry.(*statefile.ProducerEntry); ok {

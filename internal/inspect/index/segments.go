@@ -8,10 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -23,7 +26,7 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 		more := true
 		err := p.View(ctx, func(v *logdir.View) error {
 			if t.File != nil {
-				more = read(t, v, []logdir.Segment{v.SegmentOf(t.File).In(v.Partition)})
+				more = read(t, v, []logdir.Segment{v.SegmentOfNamed(t.File).In(v.Partition)})
 				return nil
 			}
 			more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
@@ -46,45 +49,43 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 	}
 }
 
-// filesOf returns the indexes of a segment, in the order of the output.
-func filesOf(s *logdir.Segment) []*logdir.Entry {
-	return slices.DeleteFunc([]*logdir.Entry{s.Index, s.TimeIndex, s.TxnIndex}, func(e *logdir.Entry) bool { return e == nil })
-}
-
-// indexed returns the segments with the indexes that a target means.
-func indexed(t *logdir.Target, segments []logdir.Segment) ([]logdir.Segment, error) {
-	segments = slices.DeleteFunc(slices.Clone(segments), func(s logdir.Segment) bool { return len(filesOf(&s)) == 0 })
-	switch {
-	case t.File != nil && t.File.File.Kind.IsIndex():
-		return []logdir.Segment{segments[0].Only(t.File.File.Kind)}, nil
-	case t.File != nil && t.File.File.Kind != logdir.KindLog:
-		return nil, fmt.Errorf("%s: not an .index, .timeindex or .txnindex", t.Path)
-	case len(segments) > 0 || t.Dir != nil:
-		return segments, nil
-	case t.File != nil:
-		return nil, fmt.Errorf("%s: no index beside it", t.Path)
-	}
-	return nil, fmt.Errorf("%s: no index in it", t.Path)
-}
-
-// Largest returns the segment of a file, or the largest of a partition, and among how
-// many it was chosen.
-func Largest(t *logdir.Target) (segment logdir.Segment, of int, err error) {
+// Drawn returns the segment that the page of a target shows, and among how many it was chosen:
+// that of a file, or else the largest. Segments with one of the faults come first.
+func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment logdir.Segment, of int, err error) {
+	var segments []logdir.Segment
 	switch {
 	case t.Dir != nil:
 		return segment, 0, fmt.Errorf("%s: is a log directory; --html needs a partition or a .log of it", t.Path)
 	case t.File != nil:
-		segment, of = t.File.Partition().SegmentOf(t.File), 1
+		segments = []logdir.Segment{t.File.Segment()}
 	default:
-		logs := t.Partition.Logs()
-		if of = len(logs); of > 0 {
-			segment = t.Partition.SegmentOf(new(slices.MaxFunc(logs, func(a, b logdir.Entry) int { return cmp.Compare(a.Size, b.Size) })))
-		}
+		segments = slices.Clone(s.Filter().Segments(t.Partition.Segments))
 	}
-	if segment.Log == nil {
+	segments = slices.DeleteFunc(segments, func(s logdir.Segment) bool { return s.Log == nil })
+	if len(segments) == 0 {
 		return segment, 0, fmt.Errorf("%s: --html needs a .log", t.Path)
 	}
-	return segment, of, nil
+	faulty := func(s logdir.Segment) bool { return len(FaultsOf(s, faults)) > 0 }
+	segment = slices.MaxFunc(segments, func(a, b logdir.Segment) int {
+		return cmp.Or(order.TrueFirst(faulty(b), faulty(a)), cmp.Compare(a.Log.Size, b.Log.Size))
+	})
+	return segment, len(segments), nil
+}
+
+// HasIndex reports whether a partition has any index.
+func HasIndex(p *logdir.Partition) bool { return hasIndex(p.Segments) }
+
+func hasIndex(segments []logdir.Segment) bool {
+	return slices.ContainsFunc(segments, func(s logdir.Segment) bool { return len(s.Indexes()) > 0 })
+}
+
+// FaultsOf returns the warnings and errors about the files of a segment.
+func FaultsOf(segment logdir.Segment, findings []finding.Finding) []finding.Finding {
+	files := append(segment.Indexes(), segment.Log)
+	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool {
+		ofSegment := slices.ContainsFunc(files, func(e *logdir.Entry) bool { return filepath.Clean(e.Path) == filepath.Clean(f.File) })
+		return !ofSegment || f.Severity == finding.Info
+	})
 }
 
 // Files is a segment that is open to be drawn.

@@ -48,6 +48,8 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 			return nil, nil, err
 		}
 	case in.File == nil:
+	case in.File.File.Kind.IsIndex():
+		return nil, nil, fmt.Errorf("%s: lookup needs its .log, which isn't beside it", in.Path)
 	case in.File.File.Kind != logdir.KindLog || !in.File.File.HasOffset:
 		return nil, nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", in.Path)
 	default:
@@ -70,6 +72,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	})
 	if err = cmp.Or(logdir.Named(gone), err); err == nil {
 		p.remote(s, r)
+		p.settle(r, in.File != nil)
 	}
 	return p, r, err
 }
@@ -82,7 +85,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		p.Unread = fmt.Errorf("which records were deleted is unknown: %w", starts.Err)
 	}
 	if named != nil {
-		p.Path, p.Segments = named.Path, []logdir.Segment{withIndexes(v.Partition, named)}
+		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}
 	} else {
 		p.Unread = errors.Join(v.Unread(), p.Unread)
 		p.listing = v.Loaded()
@@ -96,24 +99,6 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		p.LogStart, p.LogStartFile = start, starts.Path
 	}
 	return p, nil
-}
-
-// withIndexes returns the segment of a log. One with a suffix, or from remote storage,
-// has the indexes that are named like it.
-func withIndexes(p *logdir.Partition, log *logdir.Entry) logdir.Segment {
-	if log.File.Suffix == logdir.NoSuffix && log.File.RemoteID == "" {
-		return p.SegmentOf(log)
-	}
-	s := logdir.Segment{BaseOffset: log.File.BaseOffset, Log: log}
-	for _, e := range slices.Concat(p.Leftovers, p.Other) {
-		switch e.Name {
-		case logdir.Sibling(log.Name, logdir.KindOffsetIndex):
-			s.Index = &e
-		case logdir.Sibling(log.Name, logdir.KindTimeIndex):
-			s.TimeIndex = &e
-		}
-	}
-	return s
 }
 
 // remote marks a result that remote storage may change. Only a lookup at the start of

@@ -43,6 +43,10 @@ type Result struct {
 	// Truthful is the verdict of Options.Verify on the indexes that were used; nil
 	// without that option or without an index.
 	Truthful *bool
+	// Verified names the indexes that Truthful is about.
+	Verified []string
+	// Unverified means that their logs are damaged, so not every entry could be compared.
+	Unverified bool
 
 	// Findings are the problems found: damage, missing indexes, wrong entries.
 	Findings []finding.Finding

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // verify checks the indexes of the segments searched and repeats the lookup without
@@ -17,6 +18,7 @@ func (l *lookup) verify() error {
 		l.blame()
 		x := l.judgement()
 		judged = judged || x != nil && (x.Offsets != nil || x.Times != nil)
+		l.noteVerified(x)
 	}
 	for i := range l.result.Findings {
 		if f := &l.result.Findings[i]; f.Slot >= 0 && f.Severity == finding.Error {
@@ -47,6 +49,22 @@ func (l *lookup) verify() error {
 		l.result.Truthful = &truthful
 	}
 	return nil
+}
+
+// noteVerified notes which indexes of the open segment were checked. x may be nil.
+func (l *lookup) noteVerified(x *sanity.Indexes) {
+	if x == nil {
+		return
+	}
+	if x.Offsets != nil {
+		l.result.Verified = append(l.result.Verified, l.open.segment.Index.Name)
+	}
+	if x.Times != nil {
+		l.result.Verified = append(l.result.Verified, l.open.segment.TimeIndex.Name)
+	}
+	if l.logDamaged() {
+		l.result.Unverified = true
+	}
 }
 
 func same(a, b *Found) bool {

@@ -115,6 +115,14 @@ func (l Limit) Open(path string) (io.ReadCloser, error) {
 	}{l.Reader(f), f}, nil
 }
 
+// Input is Open for the value of a flag, which may be "-" for standard input.
+func (l Limit) Input(path string, stdin io.Reader) (io.ReadCloser, error) {
+	if path != "-" || stdin == nil {
+		return l.Open(path)
+	}
+	return io.NopCloser(l.Reader(stdin)), nil
+}
+
 // ReadFile reads one of kafsck's own files. It refuses a pipe or a device in its place,
 // which may never end.
 func (l Limit) ReadFile(path string) ([]byte, error) {

@@ -7,7 +7,7 @@ type Advice string
 const (
 	Balanced    Advice = "balanced"
 	TooSparse   Advice = "too-sparse"    // a lookup scans more than a megabyte on average
-	NoEntries   Advice = "no-entries"    // the log is smaller than the interval, so every lookup scans from its start
+	NoEntries   Advice = "no-entries"    // no batch begins beyond the interval, so every lookup scans from its start
 	EveryBatch  Advice = "every-batch"   // nearly every batch has an entry: more entries would make no lookup faster
 	IndexTooBig Advice = "index-too-big" // larger than segment.index.bytes: the broker rolls before the segment is full
 )

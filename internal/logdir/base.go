@@ -1,0 +1,102 @@
+package logdir
+
+import (
+	"io"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// mostWitnesses is how many entries of each index are asked for the base offset.
+const mostWitnesses = 16
+
+// inferBase returns the base offset of a segment whose names have none. Usually that is first,
+// the offset of its first batch. After a compaction it is lower, and only the indexes show it:
+// if the entry with the relative offset 30 leads to a batch that ends at 480, the base is 450.
+//
+// A lower base counts if all entries of the .index agree on it, and the indexes together give
+// it more votes than first.
+func inferBase(first int64, s *Segment) int64 {
+	if first == 0 {
+		return first
+	}
+	log, size, err := s.Log.Open()
+	if err != nil {
+		return first // the error comes again when the log is read
+	}
+	defer log.Close()
+	byPosition := basesByPosition(log, size, s.Index)
+	byTime := basesByTime(log, size, s.TimeIndex)
+	votes := map[int64]int{}
+	for _, base := range byPosition {
+		votes[base]++
+	}
+	if len(votes) > 1 {
+		return first
+	}
+	for _, base := range byTime {
+		votes[base]++
+	}
+	best := first
+	for _, base := range append(byPosition, byTime...) {
+		if 0 <= base && base < first && votes[base] > votes[best] {
+			best = base
+		}
+	}
+	return best
+}
+
+// basesByPosition returns the base offset that each of the first entries of an .index implies.
+func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
+	if index == nil {
+		return nil
+	}
+	f, size, err := index.Open()
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	entries := indexfile.NewOffsetReader(f, size, 0)
+	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), mostWitnesses)) {
+		if err != nil || e.Position <= 0 || int64(e.Position) >= logSize {
+			break
+		}
+		for b, err := range recordbatch.Headers(log, logSize, int64(e.Position)) {
+			if err == nil {
+				bases = append(bases, b.LastOffset()-int64(e.RelativeOffset))
+			}
+			break
+		}
+	}
+	return bases
+}
+
+// basesByTime is basesByPosition for the entries of a .timeindex in the head of the log.
+func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
+	if index == nil {
+		return nil
+	}
+	f, size, err := index.Open()
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	relative := map[int64]int32{} // by timestamp
+	entries := indexfile.NewTimeReader(f, size, 0)
+	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), mostWitnesses)) {
+		if err != nil {
+			break
+		}
+		relative[e.Timestamp] = e.RelativeOffset
+	}
+	for b, err := range recordbatch.Headers(log, logSize, 0) {
+		if err != nil || b.Position > HeadOfLog || len(relative) == 0 {
+			break
+		}
+		if offset, ok := relative[b.MaxTimestamp]; ok {
+			bases = append(bases, b.LastOffset()-int64(offset))
+			delete(relative, b.MaxTimestamp)
+		}
+	}
+	return bases
+}

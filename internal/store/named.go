@@ -1,0 +1,75 @@
+package store
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// logFor returns the path of the log that belongs to an index, also to one that is missing.
+// It returns any other path as it is.
+func (s *Store) logFor(path string) string {
+	t, err := s.fs.Open(path)
+	if errors.Is(err, fs.ErrNotExist) && logdir.ParseName(filepath.Base(path)).Kind.IsIndex() {
+		log := logdir.SiblingPath(path, logdir.KindLog)
+		if _, err := s.fs.Stat(log); err == nil {
+			return log
+		}
+	}
+	if err != nil || t.File == nil || !t.File.File.Kind.IsIndex() {
+		return path
+	}
+	if log := t.File.Segment().Log; log != nil {
+		return log.Path
+	}
+	return path
+}
+
+// setForeignAside drops the targets that are not Kafka's, such as the README that the pattern
+// fixtures/* finds. If there is nothing else, they stay, and the command refuses them.
+func (s *Store) setForeignAside() {
+	var kept []*logdir.Target
+	var foreign []string
+	for _, t := range s.targets {
+		if s.isForeign(t.File) {
+			foreign = append(foreign, t.Path)
+		} else {
+			kept = append(kept, t)
+		}
+	}
+	if len(kept) > 0 {
+		s.targets = kept
+		s.foreign = foreign
+	}
+}
+
+// documents are the extensions of binary files that people keep beside their fixtures.
+var documents = []string{".gif", ".jpeg", ".jpg", ".pdf", ".png", ".webp"}
+
+// isForeign reports whether both the name and the content show that no broker wrote a file.
+// Other bytes under an unknown name may be a damaged log.
+func (s *Store) isForeign(e *logdir.Entry) bool {
+	if e == nil || e.File.Kind != logdir.KindUnknown {
+		return false
+	}
+	if slices.Contains(documents, strings.ToLower(filepath.Ext(e.Name))) {
+		return true
+	}
+	return packed.Sniff(s.fs, e.Path) == packed.Text
+}
+
+// IsNamed reports whether a file is a target by itself.
+func (s *Store) IsNamed(e *logdir.Entry) bool {
+	s.namedOnce.Do(func() {
+		s.namedFiles = map[string]bool{}
+		for _, t := range s.targets {
+			s.namedFiles[filepath.Clean(t.Path)] = t.File != nil
+		}
+	})
+	return e != nil && s.namedFiles[filepath.Clean(e.Path)]
+}
