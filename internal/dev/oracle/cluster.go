@@ -121,10 +121,16 @@ func (cl *Cluster) StopNode(i int) {
 // sync.
 func (cl *Cluster) StartNode(i int) {
 	cl.tb.Helper()
+	cl.LaunchNode(i)
+	cl.consume(BrokerOpts{InSync: true})
+}
+
+// LaunchNode restarts a broker, and waits for nothing.
+func (cl *Cluster) LaunchNode(i int) {
+	cl.tb.Helper()
 	o := cl.options[i]
 	o.Format = false
 	cl.nodes[i] = cl.start(cl.nodes[i].root, o)
-	cl.consume(BrokerOpts{InSync: true})
 }
 
 // Produce writes more records, and returns when all replicas have them.
