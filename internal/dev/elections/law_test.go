@@ -242,10 +242,6 @@ func TestWithLeaders(t *testing.T) {
 		d.stale = true
 		dirs := d.lay(subject)
 		d.repairAndJudge(false, append(d.leaders(), dirs...)...)
-		// Among so many states, one needs the broker as an eligible leader.
-		if marker := raw.Read(filepath.Join(dirs[0], raw.CleanMarker)); d.clean && fixture.Whole() && len(marker) == 0 {
-			d.Error("the marker of the clean stop was emptied")
-		}
 	})
 }
 

@@ -1,0 +1,112 @@
+package repair
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile/described"
+)
+
+const (
+	markerWithEpoch = `{"version":0,"brokerEpoch":7}`
+	eligible        = "Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: 0 LastKnownElr:\n"
+)
+
+// afterCleanStop returns a damaged broker 0 that has stopped cleanly, and the cluster's answer.
+func afterCleanStop(t *testing.T, answer string) (c *testCluster, o Options) {
+	c = newCluster(t, "ab|cd|ef")
+	c.Zero(0, 2)
+	c.Must(os.WriteFile(c.marker(), []byte(markerWithEpoch), 0o600))
+	var err error
+	o.Leaders, err = described.Read(strings.NewReader(answer))
+	c.Must(err)
+	return c, o
+}
+
+func (c *testCluster) marker() string { return filepath.Join(c.Dirs[0], ".kafka_cleanshutdown") }
+
+func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
+	const other = "Topic: u Partition: 0 "
+	for name, c := range map[string]struct {
+		answer string
+		want   []StepKind
+	}{
+		"not eligible":            {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: LastKnownElr:\n", []StepKind{MoveAway}},
+		"eligible":                {eligible, []StepKind{LeaveELR, MoveAway}},
+		"unknown":                 {"Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: N/A LastKnownElr: N/A\n", []StepKind{LeaveELR, MoveAway}},
+		"its own partition waits": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 0\n", []StepKind{LeaveELR, MoveAway}},
+		"another would lead":      {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 1\n", nil},
+		"another would be needed": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0,1 LastKnownElr: 0\n", nil},
+		"still in sync":           {eligible + other + "Leader: 1 Replicas: 0,1 Isr: 0,1 Elr: LastKnownElr:\n", nil},
+		"settings are missing": {
+			eligible + "Topic: u PartitionCount: 1 ReplicationFactor: 1 Configs:\n" + other + "Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:\n", nil,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster, o := afterCleanStop(t, c.answer)
+			plan, err := Read(t.Context(), cluster.Open(), o)
+			cluster.Must(err)
+			var got []StepKind
+			for _, s := range plan.Steps {
+				got = append(got, s.Kind)
+			}
+			asks := slices.ContainsFunc(plan.Decisions, func(d *Decision) bool { return d.Kind == Unseen })
+			if !slices.Equal(got, c.want) || asks != (c.want == nil) {
+				t.Error(describe(plan))
+			}
+		})
+	}
+}
+
+func TestARunningLeadersRecordsAreNotGivenUpUnseen(t *testing.T) {
+	c, o := afterCleanStop(t, eligible+"Topic: u Partition: 0 Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 1\n")
+	o.AcceptLoss = []string{"*"}
+	if applied := c.apply(o); len(applied.Steps)+len(applied.Losses) > 0 {
+		t.Error(describe(applied.Plan))
+	}
+}
+
+// A broker may start after a killed repair.
+func TestTheEpochGoesBeforeTheReplica(t *testing.T) {
+	for killedAt, done := 1, false; !done; killedAt++ {
+		c, o := afterCleanStop(t, eligible)
+		writes := 0
+		_, err := Apply(t.Context(), c.Open(), o, t.TempDir(), journal.Options{Fault: func(_, _ string) error {
+			if writes++; writes >= killedAt {
+				return syscall.EIO
+			}
+			return nil
+		}})
+		done = err == nil
+		marker, _ := os.ReadFile(c.marker()) // it may be between two renames
+		moved := c.Files(0, "*.log") == nil
+		if moved && string(marker) == markerWithEpoch || done && !moved {
+			t.Fatalf("killed at write %d: the replica is moved: %t; the marker has %q", killedAt, moved, marker)
+		}
+	}
+}
+
+func TestThePlanSaysWhatIsLeftToFetch(t *testing.T) {
+	c, o := afterCleanStop(t, eligible)
+	size := int64(len(c.Log(0)))
+	plan, err := Read(t.Context(), c.Open(), o)
+	c.Must(err)
+	if len(plan.Refetches) != 1 || plan.Refetches[0].Bytes != size || plan.CaughtUp().IsZero() {
+		t.Fatalf("the replica has %d bytes; fetched again: %+v", size, plan.Refetches)
+	}
+	for want, f := range map[Fit]Refetch{
+		Fits:          {Bytes: 10, Free: 10},
+		FitsAfterMove: {Bytes: 10, Free: 2, Moved: 8},
+		DoesNotFit:    {Bytes: 10, Free: 2, Moved: 7},
+		FitUnknown:    {Bytes: 10, Free: 10, Unsized: 1},
+	} {
+		if got := f.Fit(); got != want {
+			t.Errorf("%+v fits: %s, want %s", f, got, want)
+		}
+	}
+}
