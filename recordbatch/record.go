@@ -172,37 +172,66 @@ func parseRecord(r *Record, body []byte, b *Batch) error {
 	return nil
 }
 
-// parseShortRecord decodes the v2 record at the start of b as parseRecord does, if it is
-// of the usual kind: a value, no headers, and at most two bytes for each number. It
-// returns the size with the length field, or 0 for any other record.
-func parseShortRecord(r *Record, b []byte, batch *Batch) (size int) {
+// shortRecord is the layout of a v2 record of the usual kind: no headers, and at most two
+// bytes for each number. It is small enough to stay in registers.
+type shortRecord struct {
+	size                        int // with the length field
+	timestampDelta, offsetDelta int32
+	// content is where the key and the value are.
+	content shortContent
+}
+
+type shortContent struct {
+	keyAt              int
+	keySize, valueSize int32 // negative for null
+}
+
+// measureShortRecord returns the layout of the record at the start of b. Its size is 0
+// unless the record is intact, and of the usual kind.
+func measureShortRecord(b []byte) shortRecord {
 	if len(b) < 10 {
-		return 0
+		return shortRecord{}
 	}
 	word := binary.LittleEndian.Uint64(b)
 	length, n := short(word)
-	timestampDelta, m := short(word >> (8*n + 8))
-	offsetDelta, o := short(word >> (8*(n+m) + 8))
+	timestampDelta, m := short(word >> ((8*n + 8) & 63))
+	offsetDelta, o := short(word >> ((8*(n+m) + 8) & 63))
 	at := n + 1 + m + o
 	keySize, k := short(uint64(binary.LittleEndian.Uint16(b[at:])))
-	at += k
-	valueAt := at + max(0, int(keySize))
-	size = n + int(length)
-	if n == 0 || m == 0 || o == 0 || k == 0 || size > len(b) || valueAt+2 > size {
+	keyAt := at + k
+	at = keyAt + max(0, int(keySize))
+	size := n + int(length)
+	if n == 0 || m == 0 || o == 0 || k == 0 || size > len(b) || at+2 > size {
+		return shortRecord{}
+	}
+	valueSize, v := short(uint64(binary.LittleEndian.Uint16(b[at:])))
+	headersAt := at + v + max(0, int(valueSize))
+	if v == 0 || headersAt != size-1 || b[headersAt] != 0 {
+		return shortRecord{}
+	}
+	return shortRecord{size, timestampDelta, offsetDelta, shortContent{keyAt, keySize, valueSize}}
+}
+
+// parseShortRecord decodes the v2 record at the start of b as parseRecord does, if it is
+// of the usual kind. It returns the size with the length field, or 0 for any other record.
+func parseShortRecord(r *Record, b []byte, batch *Batch) (size int) {
+	s := measureShortRecord(b)
+	if s.size == 0 {
 		return 0
 	}
-	if r.Key, r.HasKey = nil, keySize >= 0; r.HasKey {
-		r.Key = b[at:valueAt:valueAt]
+	r.Key, r.HasKey = nil, s.content.keySize >= 0
+	if r.HasKey {
+		end := s.content.keyAt + int(s.content.keySize)
+		r.Key = b[s.content.keyAt:end:end]
 	}
-	valueSize, v := short(uint64(binary.LittleEndian.Uint16(b[valueAt:])))
-	at = valueAt + v
-	if v == 0 || valueSize < 0 || at+int(valueSize) != size-1 || b[size-1] != 0 {
-		return 0
+	r.Value, r.HasValue = nil, s.content.valueSize >= 0
+	if r.HasValue {
+		end := s.size - 1
+		r.Value = b[end-int(s.content.valueSize) : end : end]
 	}
-	r.Value, r.HasValue = b[at:size-1:size-1], true
-	r.place(batch, int64(timestampDelta), offsetDelta)
+	r.place(batch, int64(s.timestampDelta), s.offsetDelta)
 	r.HeaderCount, r.headers = 0, nil
-	return size
+	return s.size
 }
 
 // place sets what a v2 record has relative to its batch.

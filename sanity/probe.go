@@ -100,6 +100,11 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		}
 		if b.IsControl() {
 			p.control(b, r, out)
+		} else if r.HeaderCount == 0 {
+			count, last, timestamp := d.Skim()
+			out.records += count
+			before = last
+			newest = max(newest, timestamp)
 		}
 	}
 	if out.records > 0 {
