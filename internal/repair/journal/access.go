@@ -79,16 +79,31 @@ func ownersBits(mode fs.FileMode) fs.FileMode {
 	return 0o600
 }
 
+// models finds the owners and modes for new files. It lists each directory once, so it is
+// for one plan.
+type models struct{ neighbours map[newEntry]string }
+
+// newEntry is a kind of entry in a directory.
+type newEntry struct {
+	dir  string
+	kind fs.FileMode
+}
+
 // model returns the access for a new file or directory at a path: that of what is
 // there, or of the nearest one that the broker wrote.
-func model(at string, kind fs.FileMode) (place.Node, error) {
+func (m *models) model(at string, kind fs.FileMode) (place.Node, error) {
 	if info, err := os.Stat(at); err == nil && info.Mode().Type() == kind {
 		return place.Describe(at, info)
 	}
-	path, err := neighbour(filepath.Dir(at), kind)
-	if err != nil {
-		return place.Node{}, err
+	entry := newEntry{filepath.Dir(at), kind}
+	if m.neighbours[entry] == "" {
+		found, err := neighbour(entry.dir, kind)
+		if err != nil {
+			return place.Node{}, err
+		}
+		m.neighbours[entry] = found
 	}
+	path := m.neighbours[entry]
 	info, err := os.Stat(path)
 	if err != nil {
 		return place.Node{}, err

@@ -38,6 +38,7 @@ type Journal struct {
 	space    func(path string) (logdir.Space, error)
 	stages   int
 	resumed  *round
+	models   models
 	linked   map[string]bool // staged files that have a name in a log directory
 }
 

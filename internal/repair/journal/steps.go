@@ -61,6 +61,7 @@ func (j *Journal) locate(name string) (location, error) {
 
 // fileSteps returns the renames that make the changes, in a safe order.
 func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
+	j.models = models{neighbours: make(map[newEntry]string)}
 	goals := make([]goal, len(j.logDirs))
 	for _, c := range changes {
 		if err := j.addGoal(goals, c); err != nil {
@@ -155,7 +156,7 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	case g.file == nil:
 		return []step{s}, nil
 	}
-	top, err := model(full, kind)
+	top, err := j.models.model(full, kind)
 	if err == nil {
 		err = j.addNodes(&s, top, g)
 	}
