@@ -18,6 +18,30 @@ type report struct {
 	findings []*finding.Finding
 	summary  Summary
 	sheet    store.Sheet // nil until a file is entered
+	// places has those of the first findings, as many as placed says.
+	places map[place]bool
+	placed int
+}
+
+// place is what makes two findings the same one.
+type place struct {
+	code     finding.Code
+	file     string
+	position int64
+}
+
+func placeOf(f *finding.Finding) place { return place{f.Code, f.File, f.Position} }
+
+// has reports whether there is a finding with the code, the file and the position of f.
+func (r *report) has(f *finding.Finding) bool {
+	if r.placed == 0 {
+		r.places = make(map[place]bool)
+	}
+	for _, added := range r.findings[r.placed:] {
+		r.places[placeOf(added)] = true
+	}
+	r.placed = len(r.findings)
+	return r.places[placeOf(f)]
 }
 
 func (r *report) add(f finding.Finding) *finding.Finding {
@@ -29,6 +53,7 @@ func (r *report) add(f finding.Finding) *finding.Finding {
 // drop removes findings.
 func (r *report) drop(gone func(*finding.Finding) bool) {
 	r.findings = slices.DeleteFunc(r.findings, gone)
+	r.placed = 0
 }
 
 // unreadable reports that a file or a part of it could not be checked.
