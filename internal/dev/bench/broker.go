@@ -21,6 +21,7 @@ type broker struct {
 	node       int               // 1 if 0
 	replicas   int               // each partition is on the nodes from 1 to this; 1 if 0
 	elsewhere  int               // partitions of another topic, on another node
+	cleanedTo  int64             // if positive, the topic is compacted, and this is the cleaner's offset in t-0
 	killed     bool
 	noOps      int // records of an idle controller, which writes two a second
 }
@@ -33,6 +34,10 @@ func (b broker) write(root string) error {
 	d := batchtest.LogDir{NodeID: b.node, ClusterID: batchtest.UUID(clusterID), DirectoryID: [16]byte{16, 2, byte(b.node)}, Clean: !b.killed}
 	for n := range b.partitions {
 		d.Partitions = append(d.Partitions, &batchtest.Partition{Topic: b.topic, Number: n, TopicID: topicID, Segments: b.segments, Files: b.files})
+	}
+	if b.cleanedTo > 0 {
+		line := batchtest.TopicPartitionOffset{Topic: b.topic, Offset: b.cleanedTo}
+		d.Files = map[string][]byte{"cleaner-offset-checkpoint": batchtest.OffsetCheckpoint(line)}
 	}
 	err := d.Write(root)
 	active := b.segments[len(b.segments)-1].Layout.BaseOffset
@@ -86,6 +91,9 @@ func (b broker) records() [][]byte {
 		metadataRecord(featureLevelRecord, 0, compact("metadata.version"), int16(21)),
 		metadataRecord(topicRecord, 0, compact(b.topic), topicID),
 		metadataRecord(configRecord, 0, topicResource, compact(b.topic), compact("retention.ms"), compact("-1")),
+	}
+	if b.cleanedTo > 0 {
+		records = append(records, metadataRecord(configRecord, 0, topicResource, compact(b.topic), compact("cleanup.policy"), compact("compact")))
 	}
 	add := func(topic [16]byte, partitions int, nodes ...int32) {
 		list := fields(byte(len(nodes)+1), nodes)

@@ -3,11 +3,10 @@
 //
 //	go run ./internal/dev/bench [-against EARLIER-KAFSCK] [-kafka kafka-dump-log.sh]
 //
-// It needs 5 GB in the temporary directory. With -dir the log dirs are kept.
+// It needs 10 GB in the temporary directory. With -dir the log dirs are kept.
 package main
 
 import (
-	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,8 +19,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 func main() {
@@ -32,6 +29,7 @@ func main() {
 	flag.StringVar(&b.against, "against", "", "an earlier kafsck to measure beside it")
 	flag.StringVar(&b.kafka, "kafka", "", "the path of kafka-dump-log.sh")
 	flag.StringVar(&b.only, "only", "", "only the inputs whose title contains this")
+	flag.StringVar(&b.tables, "tables", "speed,growth,repairs,tombstones,production", "the tables to print")
 	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
 	shape := flag.String("build", "", "only build this shape into -dir")
 	n := flag.Int("n", 1000, "with -build: its size")
@@ -43,10 +41,10 @@ func main() {
 		err = decodeWithFranz(*decode)
 	case *shape == "":
 		err = b.run()
-	case shapes[*shape] == nil || b.dir == "":
-		err = fmt.Errorf("-build needs -dir, and one of %v", slices.Sorted(maps.Keys(shapes)))
+	case shapeOf(*shape) == nil || b.dir == "":
+		err = fmt.Errorf("-build needs -dir, and one of %v or %v", slices.Sorted(maps.Keys(shapes)), slices.Sorted(maps.Keys(troubles)))
 	default:
-		err = shapes[*shape](b.dir, *n)
+		err = shapeOf(*shape)(b.dir, *n)
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -54,9 +52,11 @@ func main() {
 }
 
 type bench struct {
-	dir, only                    string
+	dir, only, tables            string
 	self, kafsck, against, kafka string // programs
 	verbose                      bool
+	// countsOutput sends the output through a pipe, which costs the program more than /dev/null.
+	countsOutput bool
 }
 
 func (b *bench) run() (err error) {
@@ -75,12 +75,28 @@ func (b *bench) run() (err error) {
 			return fmt.Errorf("go build: %w\n%s", err, out)
 		}
 	}
-	return errors.Join(b.printWorkloads(), b.printGrowths(), b.printProduction())
+	printers := map[string]func() error{
+		"speed":      b.printWorkloads,
+		"growth":     func() error { return b.printGrowths(ofLogDirs) },
+		"repairs":    func() error { return b.printGrowths(ofRepairs) },
+		"tombstones": b.printTombstones,
+		"production": b.printProduction,
+	}
+	for table := range strings.SplitSeq(b.tables, ",") {
+		if printers[table] == nil {
+			return fmt.Errorf("-tables takes some of %v", slices.Sorted(maps.Keys(printers)))
+		}
+		err = errors.Join(err, printers[table]())
+	}
+	return err
 }
 
 // label leaves the paths out of a command line.
 func label(line string) string {
-	return "`" + regexp.MustCompile(` (--files )?[A-Z].*| --offset.*| --timestamp.*`).ReplaceAllString(line, "") + "`"
+	if command, toFile := strings.CutSuffix(line, " > OUT"); toFile {
+		return label(command) + " to a file"
+	}
+	return "`" + regexp.MustCompile(` (--files |--keep-in |--leaders )?[A-Z].*| --offset.*| --timestamp.*| --accept-loss.*`).ReplaceAllString(line, "") + "`"
 }
 
 func (b *bench) printWorkloads() error {
@@ -98,7 +114,7 @@ func (b *bench) printWorkloads() error {
 			} else if args = line; b.against != "" {
 				programs = append(programs, []string{b.against})
 			}
-			costs, err := b.best(w.input, args, 25*time.Second, programs...)
+			costs, err := b.best(w.input, args, 3*time.Second, programs...)
 			if err != nil {
 				return err
 			}
@@ -109,33 +125,6 @@ func (b *bench) printWorkloads() error {
 			fmt.Printf("|%s|%s|%.2f|%d|%s|\n", title, label(line), costs[0].cpu.Seconds(), costs[0].memory>>20, ratio)
 			title = ""
 		}
-	}
-	return nil
-}
-
-func (b *bench) printGrowths() error {
-	const enough = 300 * time.Millisecond
-	fmt.Println("\n|input|worst CPU to a tenth of it|most MiB|\n|---|---|---|")
-	for _, g := range growths {
-		if !strings.Contains(g.title, b.only) {
-			continue
-		}
-		var steepest, largest string
-		ratio, memory := 0.0, int64(0)
-		for _, line := range g.lines {
-			tenth, err1 := b.best(input{g.shape, g.n / 10}, line, enough/2, []string{b.kafsck})
-			whole, err2 := b.best(g.input, line, enough, []string{b.kafsck})
-			if err := cmp.Or(err1, err2); err != nil {
-				return err
-			}
-			if r := whole[0].cpu.Seconds() / tenth[0].cpu.Seconds(); r > ratio {
-				ratio, steepest = r, line
-			}
-			if whole[0].memory > memory {
-				memory, largest = whole[0].memory, line
-			}
-		}
-		fmt.Printf("|%s %s|%.1f, %s|%d, %s|\n", text.Number(g.n), g.title, ratio, label(steepest), memory>>20, label(largest))
 	}
 	return nil
 }

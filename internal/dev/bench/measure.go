@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -17,6 +18,16 @@ import (
 type cost struct {
 	cpu    time.Duration // user and system
 	memory int64         // peak, in bytes
+	read   int64         // bytes; 0 where the kernel doesn't count
+	output int64         // bytes
+}
+
+// tally counts what is written to it.
+type tally int64
+
+func (t *tally) Write(p []byte) (int, error) {
+	*t += tally(len(p))
+	return len(p), nil
 }
 
 // counts are what the kernel saw of a command, so that no reader can evade them.
@@ -48,11 +59,14 @@ func (b *bench) best(in input, line string, enough time.Duration, programs ...[]
 			if err != nil || !answered(in, line, code) {
 				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", program[0], line, root, code))
 			}
-			costs[i], enough = cost{min(costs[i].cpu, c.cpu), max(costs[i].memory, c.memory)}, enough-c.cpu
+			enough -= c.cpu
+			c.cpu = min(c.cpu, costs[i].cpu)
+			c.memory = max(c.memory, costs[i].memory)
+			costs[i] = c
 		}
 	}
 	if b.verbose {
-		log.Printf("%s: %s: %.2f s, %d MiB", in, line, costs[0].cpu.Seconds(), costs[0].memory>>20)
+		log.Printf("%s: %s: %.2f s, %d MiB, read %d, output %d", in, line, costs[0].cpu.Seconds(), costs[0].memory>>20, costs[0].read, costs[0].output)
 	}
 	return costs, nil
 }
@@ -63,12 +77,33 @@ func (b *bench) once(program []string, line, root string) (c cost, code int, err
 		return c, 0, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-	process := exec.Command(program[0], slices.Concat(program[1:], arguments(line, root, filepath.Join(scratch, "out")))...)
+	line, toFile := strings.CutSuffix(line, " > OUT")
+	args, err := prepare(line, root, scratch)
+	if err != nil {
+		return c, 0, err
+	}
+	process := exec.Command(program[0], slices.Concat(program[1:], args)...)
+	var output tally
+	if b.countsOutput {
+		process.Stdout = &output
+	}
+	if toFile {
+		f, err := os.Create(filepath.Join(scratch, "output"))
+		if err != nil {
+			return c, 0, err
+		}
+		defer func() { _ = f.Close() }() // only the program has written to it
+		process.Stdout = f
+	}
+	before, _ := readsSoFar()
 	if err := process.Run(); process.ProcessState == nil {
 		return c, 0, err
 	}
+	after, _ := readsSoFar()
 	state := process.ProcessState
-	return cost{state.UserTime() + state.SystemTime(), peakMemory(state)}, state.ExitCode(), nil
+	c = cost{cpu: state.UserTime() + state.SystemTime(), memory: peakMemory(state), output: int64(output)}
+	c.read = max(0, after.bytes-before.bytes-c.output) // this process has read the output
+	return c, state.ExitCode(), nil
 }
 
 // built returns the log dir of an input. Another process builds it, because a child

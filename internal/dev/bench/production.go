@@ -108,9 +108,6 @@ func follow(dir, out string, run runner) (commands []string, err error) {
 
 // printProduction prints what it costs to get a large broker started.
 func (b *bench) printProduction() error {
-	if !strings.Contains("production", b.only) {
-		return nil
-	}
 	root, err := b.built(input{"production", 4000})
 	if err != nil {
 		return err
@@ -146,7 +143,8 @@ func (b *bench) printWay(title string, way func(run runner, out string) ([]strin
 		if state == nil {
 			return []byte(err.Error()), -1
 		}
-		total = cost{total.cpu + state.UserTime() + state.SystemTime(), max(total.memory, peakMemory(state))}
+		total.cpu += state.UserTime() + state.SystemTime()
+		total.memory = max(total.memory, peakMemory(state))
 		return said, state.ExitCode()
 	}, filepath.Join(scratch, "kept"))
 	if err != nil {

@@ -9,8 +9,19 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// shapes build log dirs with the topic t. n is the number that the shape is about.
-var shapes = map[string]func(root string, n int) error{
+// shape builds an input with the topic t. n is the number that the shape is about.
+type shape func(root string, n int) error
+
+// shapeOf returns the shape of a name, or nil.
+func shapeOf(name string) shape {
+	if build, ok := troubles[name]; ok {
+		return build
+	}
+	return shapes[name]
+}
+
+// shapes build one log dir.
+var shapes = map[string]shape{
 	"plain": large(batchtest.None), "lz4": large(batchtest.Lz4), "zstd": large(batchtest.Zstd),
 	"singles":      func(root string, n int) error { return broker{segments: rolled(n, n, single(8))}.write(root) },
 	"forty":        func(root string, n int) error { return broker{segments: rolled(n, n/40, single(8))}.write(root) },
