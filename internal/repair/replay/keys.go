@@ -15,10 +15,12 @@ import (
 type room struct {
 	suspects int // hashes of keys
 	fates    int
+	// pile is how many records of a file are followed at a time. Their fates fit the processor's cache.
+	pile int
 }
 
 // defaultRoom is about 100 MiB.
-var defaultRoom = room{suspects: 1 << 21, fates: 1 << 18}
+var defaultRoom = room{suspects: 1 << 21, fates: 1 << 18, pile: 1 << 13}
 
 // ErrTooManyKeys means that all but the keys has passed. Their check needs Repair.Scratch.
 var ErrTooManyKeys = errors.New("the keys in question don't fit into memory")
@@ -86,10 +88,17 @@ func earlier(a, b *Refusal) *Refusal {
 // suspects returns the keys whose last record needs a look, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
+	valued := newSieve(k.recordCount)
 	err := k.records(ctx, func(r record) error {
+		inResult := r.holders.has(k.result)
+		if inResult && !r.tombstone {
+			valued.add(r.key)
+		}
+		// Most tombstones in a compacted part delete nothing: the cleaner has removed their values.
+		deletesNothing := inResult && r.tombstone && !valued.mayHave(r.key)
 		switch {
 		case r.offset >= k.horizon:
-		case k.isSuspect(r):
+		case k.isSuspect(r) && !deletesNothing:
 			suspects[r.key] = struct{}{}
 		default:
 			delete(suspects, r.key)
@@ -162,11 +171,11 @@ func (k *keys) followAll(ctx context.Context) (first *Refusal, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	spilled := newSpill(file, k.recordCount/int64(k.room.fates)+1)
+	spilled := newSpill(file, k.recordCount/int64(k.room.pile)+1)
 	if err := k.records(ctx, spilled.add); err != nil {
 		return nil, err
 	}
-	followed := newFates(k.room.fates)
+	followed := newFates(k.room.pile)
 	for i := range spilled.piles {
 		followed.reset()
 		err := spilled.read(i, func(r record) { k.note(followed.of(r.key), r) })

@@ -17,7 +17,7 @@ const (
 	spilledSize = 4*8 + 1
 	// blockSize is how much of a pile is written at a time.
 	blockSize = 256 * spilledSize
-	// mostPiles bounds the blocks in memory to 33 MiB. That is enough for a billion records.
+	// mostPiles bounds the blocks in memory to 33 MiB. With more records, the piles grow.
 	mostPiles = 4096
 )
 

@@ -9,7 +9,7 @@ import (
 )
 
 // littleRoom overflows with the first key in question.
-var littleRoom = room{suspects: 0, fates: 3}
+var littleRoom = room{pile: 3}
 
 func scratchIn(path string) func() (Scratch, error) {
 	return func() (Scratch, error) { return os.CreateTemp(path, "keys") }
@@ -28,6 +28,28 @@ func checkBothWays(t *testing.T, r Repair) error {
 		t.Errorf("in memory: %v; with a file: %v", inMemory, spilled)
 	}
 	return inMemory
+}
+
+func TestSieveForgetsNothingAndClaimsLittle(t *testing.T) {
+	const hashes = 10_000
+	s := newSieve(hashes)
+	added := rand.New(rand.NewPCG(1, 2))
+	for range hashes {
+		s.add(added.Uint64())
+	}
+	again := rand.New(rand.NewPCG(1, 2))
+	claimed := 0
+	for range hashes {
+		if !s.mayHave(again.Uint64()) {
+			t.Fatal("a hash is forgotten")
+		}
+		if s.mayHave(added.Uint64()) {
+			claimed++
+		}
+	}
+	if claimed > hashes/100 {
+		t.Errorf("it claims %d of %d other hashes", claimed, hashes)
+	}
 }
 
 func TestPilesKeepEachKeysRecordsInOrder(t *testing.T) {

@@ -1,0 +1,31 @@
+package replay
+
+// sieve is a Bloom filter of hashes. It may claim one that it wasn't given, but forgets none.
+// Each hash has four bits in one word, so a question costs one access to memory.
+type sieve []uint64
+
+// newSieve returns a sieve with 16 bits for each hash, which is wrong about one in 200. It takes
+// at most 64 MiB, and is then wrong more often.
+func newSieve(hashes int64) sieve {
+	const perWord, mostWords = 4, 8 << 20
+	return make(sieve, min(max(hashes/perWord, 1), mostWords))
+}
+
+func (s sieve) add(hash uint64) {
+	word, bits := s.locate(hash)
+	s[word] |= bits
+}
+
+func (s sieve) mayHave(hash uint64) bool {
+	word, bits := s.locate(hash)
+	return s[word]&bits == bits
+}
+
+// locate takes the word from the upper half of a hash, and the bits from the lower one.
+func (s sieve) locate(hash uint64) (word, bits uint64) {
+	word = (hash >> 32) * uint64(len(s)) >> 32
+	for shift := 0; shift < 24; shift += 6 {
+		bits |= 1 << (hash >> shift & 63)
+	}
+	return word, bits
+}
