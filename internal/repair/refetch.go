@@ -91,7 +91,7 @@ func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Says.Node(), p.Name)
-			a.hold(facts.Later, reason, a.Command("take the broker out of the eligible leaders"))
+			a.leaveOpen(facts.NoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
 		}
 	}
 }

@@ -13,11 +13,11 @@ import (
 
 // factsCopy has the values of a report that a later stage could reach through a pointer or a slice.
 type factsCopy struct {
-	Compared facts.Compared
-	Problems []facts.Problem
-	Findings []finding.Finding
-	Holds    []facts.Hold
-	Unread   []error
+	Compared   facts.Compared
+	Problems   []facts.Problem
+	Findings   []finding.Finding
+	Objections []facts.Objection
+	Unread     []error
 }
 
 func copyFacts(found *facts.Report) factsCopy {
@@ -27,7 +27,7 @@ func copyFacts(found *facts.Report) factsCopy {
 		c.Findings = append(c.Findings, *p.Finding)
 	}
 	c.Findings = append(c.Findings, found.Doubts...)
-	c.Holds = append(c.Holds, found.Holds...)
+	c.Objections = append(c.Objections, found.Objections...)
 	c.Unread = append(c.Unread, found.Unread...)
 	return c
 }

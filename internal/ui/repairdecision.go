@@ -19,11 +19,17 @@ func (p *Printer) decision(d *repair.Decision) {
 		p.Lines(p.CommandLines("  "+d.Look.Reason+": ", d.Look)...)
 	}
 	for _, choice := range p.repairChoices(d) {
-		p.Step("  - ", advice.Do(choice.Reason, choice.Commands...))
+		p.choice("  - ", choice)
 	}
 	if d.Advice != "" {
 		p.Wrap("  recommendation: ", "    ", d.Advice)
 	}
+}
+
+// choice shows one of the things that the operator can do, and what to fill in.
+func (p *Printer) choice(label string, step advice.Step) {
+	p.Step(label, advice.Do(step.Reason, step.Commands...))
+	p.Lines(p.placeholderLines(strings.Repeat(" ", len(label)), step)...)
 }
 
 func (p *Printer) copies(copies []repair.CopyState) {

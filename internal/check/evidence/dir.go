@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -47,8 +48,8 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 				d.Cluster = s.Clusters.Of(o.Path, new(o.Meta().Value))
 			}
 		}
-		if d.Cluster == nil && b.Configured && d.newlyFormatted() { // it replaces the broker's only disk
-			d.Cluster = d.metadataOfPeers()
+		if b.Configured && d.newlyFormatted() { // it replaces the broker's only disk
+			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
 		}
 		if d.Cluster != nil && b.Mode == ZooKeeper {
 			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named

@@ -142,15 +142,16 @@ func (d *Dir) knowsTopics() bool {
 	return !d.onlyOwnCopy() || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil
 }
 
-// emptiedVoter reports whether the node is one of several controllers, and the only metadata
+// emptiedVoter reports whether the node may be one of several controllers, and the only metadata
 // at hand is its own log, which has no record. The others may have the real one.
 func (d *Dir) emptiedVoter() bool {
 	c := d.Cluster
-	if c == nil || d.Broker.Role != RoleController || len(d.Broker.Voters) < 2 {
+	if c == nil || d.Broker.Role == RoleBroker || len(d.Broker.Voters) == 1 {
 		return false
 	}
-	empty := c.Whole && c.LastOffset < 0 && len(c.Topics) == 0
-	return empty && d.onlyOwnCopy()
+	// Without a configuration, a format for a static quorum shows no voters.
+	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
+	return mayHavePeers && c.Whole && !c.HasRun() && d.onlyOwnCopy()
 }
 
 // onlyOwnCopy reports whether the newest metadata is the broker's own, and no other node has

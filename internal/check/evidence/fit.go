@@ -15,6 +15,8 @@ type Fit struct {
 	Doubts []finding.Finding
 	// NoLogDir means that the configuration names the wrong directory: its content is no fault.
 	NoLogDir bool
+	// Nested are the directories in it that hold a log dir. Their names are no fault of their own.
+	Nested []string
 }
 
 // fit is a Fit under construction.
@@ -34,7 +36,8 @@ func (d *Dir) Fit() Fit {
 		f.journal()
 		return f.Fit
 	}
-	if f.NoLogDir = !f.level(); f.NoLogDir {
+	f.NoLogDir = !f.level() || !f.nested()
+	if f.NoLogDir {
 		return f.Fit
 	}
 	if !d.Live {
@@ -50,7 +53,6 @@ func (d *Dir) Fit() Fit {
 		f.staticVoters()
 		f.quorumState()
 		f.missingDisk()
-		f.replacedDisk()
 		f.lostID()
 		f.wiped()
 		f.metadataPlace()

@@ -164,7 +164,17 @@ func shareTopic(a, b *logdir.Dir) bool {
 
 // Elsewhere returns the ids of the log dirs that the broker has registered, and that
 // aren't at hand.
-func (d *Dir) Elsewhere() []statefile.UUID { return d.elsewhereIn(d.Cluster) }
+func (d *Dir) Elsewhere() []statefile.UUID {
+	if d.Cluster == nil || d.Cluster.Brokers[d.Node()] == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Cluster.Brokers[d.Node()].LogDirs), func(id statefile.UUID) bool {
+		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
+			own := o.Meta().Value.DirectoryID
+			return own != nil && *own == id
+		})
+	})
+}
 
 // Unseen returns how many log dirs the broker has beyond those at hand. One that has
 // partitions and has lost its directory.id is one of the registered ones.
@@ -178,59 +188,19 @@ func (d *Dir) Unseen() int {
 	return max(unseen, 0)
 }
 
-// elsewhereIn is Elsewhere by some metadata, which may be nil.
-func (d *Dir) elsewhereIn(c *Cluster) []statefile.UUID {
-	if c == nil || c.Brokers[d.Node()] == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(c.Brokers[d.Node()].LogDirs), func(id statefile.UUID) bool {
-		return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.Dir) bool {
-			own := o.Meta().Value.DirectoryID
-			return own != nil && *own == id
-		})
-	})
-}
-
 // missingDisk reports partitions on a disk that the configuration doesn't lead to. The
 // broker creates them again in another log dir (Partition.createLogInAssignedDirectoryId).
 func (f *fit) missingDisk() {
 	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
 	}
-	for _, id := range f.Elsewhere() {
-		here, lost := f.Broker.names(), 0
-		for name := range f.Cluster.partitionsOn(id) {
-			if !here[name] {
-				lost++
-			}
+	if lost := f.OnUnseenDisks(); lost != nil {
+		var ids []string
+		for _, id := range f.Elsewhere() {
+			ids = append(ids, id.String())
 		}
-		if lost > 0 {
-			f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
-				"the disk with the directory.id %s and %s is in none of log.dirs", id, text.Count(lost, "partition"))
-		}
-	}
-}
-
-// replacedDisk reports a newly formatted log dir of a broker whose registered disk wasn't given,
-// if that disk has the only replicas that may lead. Without the configuration, it is open whether
-// the new one replaces it, or is one more.
-func (f *fit) replacedDisk() {
-	if f.Broker.Configured || !f.newlyFormatted() {
-		return
-	}
-	metadata := f.metadataOfPeers()
-	for _, id := range f.elsewhereIn(metadata) {
-		var names []string
-		for name, p := range metadata.partitionsOn(id) {
-			if !f.anotherMayLead(p) {
-				names = append(names, name)
-			}
-		}
-		if len(names) > 0 {
-			f.report(false, finding.LogDirMissing, f.Path, "if this disk replaces it, creates these partitions again, empty",
-				"%s is newly formatted, and the disk with the directory.id %s wasn't given. No other broker may lead %s of it, such as %s",
-				f.Path, id, text.Count(len(names), "partition"), names[0])
-		}
+		f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
+			"the disk with the directory.id %s and %s is in none of log.dirs", text.List(ids, "or"), text.Count(len(lost), "partition"))
 	}
 }
 
@@ -246,28 +216,6 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 			}
 		}
 	}
-}
-
-// newlyFormatted reports whether a log dir has an id that no broker has registered, and nothing else.
-func (d *Dir) newlyFormatted() bool {
-	hasID := d.Meta != nil && d.Meta.DirectoryID != nil
-	empty := len(d.Listing.Partitions) == 0 && !used(d.Listing)
-	return hasID && empty && !d.Registered()
-}
-
-// metadataOfPeers returns the metadata that the other log dirs with this cluster id go by, or nil.
-func (d *Dir) metadataOfPeers() *Cluster {
-	for _, o := range d.peers() {
-		if c := d.setup.Clusters.Of(o.Path, new(o.Meta().Value)); c != nil {
-			return c
-		}
-	}
-	return nil
-}
-
-// anotherMayLead reports whether another broker is in sync for a partition, or eligible.
-func (d *Dir) anotherMayLead(p *cluster.Partition) bool {
-	return slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), func(node int32) bool { return node != d.Node() })
 }
 
 // lostID reports one of several log dirs that no longer has its directory.id. It gets a
@@ -289,7 +237,7 @@ func (f *fit) lostID() {
 // wiped reports a log dir without partitions and checkpoints, although the cluster has put
 // only replicas there. No file is left to prove how many records they had.
 func (f *fit) wiped() {
-	if used(f.Listing) || slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
+	if used(f.Listing) || hasTopics(f.Listing) {
 		return
 	}
 	here := f.Broker.names()

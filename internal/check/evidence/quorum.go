@@ -65,7 +65,7 @@ const endsAsLeader = "the node ends when another voter names it as the leader"
 
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLead(); unseen && len(f.ownCopy().Damage) == 0 {
-		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state: start it after the others have elected a leader", f.Node())
+		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state: the others must elect a leader before it starts", f.Node())
 	}
 }
 

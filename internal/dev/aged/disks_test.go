@@ -24,12 +24,12 @@ func (o operator) replaceDisk(dir string) {
 	}
 }
 
-// Broker 2 has the only replica of solo-0. Others may lead all that broker 3 has.
-func TestAReplacedDiskHoldsTheStartIfNobodyElseMayLead(t *testing.T) {
-	for node, want := range map[int32]string{2: "later", 3: "yes"} {
+// The new disk may be one more, so only the configuration shows that the partitions of the old one are gone.
+func TestAReplacedDiskKeepsTheStartOpen(t *testing.T) {
+	for _, node := range []int32{2, 3} {
 		o := operator{t, aged.Copy{Life: aged.Elections, Name: "killed"}.Lay(t)}
 		o.replaceDisk(o.Dirs(node)[0])
-		if status := o.on(o.Dirs(), "status").of("status")[0]; status.Start != want {
+		if status := o.on(o.Dirs(), "status").of("status")[0]; status.Start != "later" || !status.NewDisk {
 			t.Errorf("broker %d: %s: %s", node, status.Start, status.Reason)
 		}
 	}

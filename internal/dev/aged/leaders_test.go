@@ -80,7 +80,7 @@ func TestAnOfflinePartitionTakesItsRecordsFromARunningReplica(t *testing.T) {
 			t.Run(state+"/"+name, func(t *testing.T) {
 				a := newAlone(t, state, plainIsOffline+quietIsLed)
 				harm(a)
-				if status := a.requireStart("later"); status.Command != "" {
+				if status := a.requireStart(map[string]string{"a bad sector": "later", "a new disk": "no"}[name]); status.Command != "" {
 					t.Errorf("status advises %s", status.Command)
 				}
 				decisions := a.ask("repair").of("repair-decision")
@@ -114,7 +114,7 @@ func TestANewDiskMayStartIfOthersLeadOrTheLossIsAccepted(t *testing.T) {
 	offline := newAlone(t, "zk-killed", plainIsOffline)
 	offline.replaceDisk(offline.logDir)
 	offline.ask("repair", "--apply", "--keep-in", t.TempDir(), "--fill", offline.logDir)
-	offline.requireStart("later")
+	offline.requireStart("no")
 	offline.ask("repair", "--apply", "--keep-in", t.TempDir(), "--accept-loss", "plain-0")
 	offline.requireStart("yes")
 }

@@ -31,7 +31,7 @@ func (c *Cluster) reportLag() {
 		}
 		for _, r := range lagging {
 			if r.Dir == nil { // a replica in a digest has no problem in this report
-				c.Report.Hold(facts.Later, p.RiskText(r))
+				c.Report.LeaveOpen(facts.NoShortLeader, p.RiskText(r))
 			}
 		}
 	}

@@ -21,6 +21,10 @@ type Leadership struct {
 	// the stop of the brokers at hand. Outdated means that it is older, and Omitted that it lacks
 	// the partition, although it has others of these brokers.
 	Described, Outdated, Omitted bool
+	// StillInSync means that it is outdated because the cluster hasn't noticed the stop yet.
+	StillInSync bool
+	// Superseded means that the answer has a later topic of this name.
+	Superseded bool
 
 	// assignedAt is the epoch and the offset at which the newest metadata ends.
 	assignedAt  [2]int64

@@ -1,0 +1,30 @@
+package advice
+
+import (
+	"slices"
+)
+
+// Explained is a placeholder of a step, and what the operator puts in its place.
+type Explained struct{ Name, Means string }
+
+var meanings = []Explained{
+	{Name: "OUT", Means: "a new directory outside of every log dir"},
+	{Name: "HOST:PORT", Means: "a running broker"},
+	{Name: "BACKUP", Means: "a directory with copies of the partition directories"},
+	{Name: "FETCHED", Means: "a new directory for the copies, outside of every log dir"},
+	{Name: "FILE", Means: "a new file"},
+	{Name: "LOGDIR", Means: "that broker's log dirs"},
+}
+
+// Placeholders returns those in the commands of a step, in the order of their first use.
+func (s Step) Placeholders() (used []Explained) {
+	for _, command := range s.Commands {
+		for _, word := range command {
+			i := slices.IndexFunc(meanings, func(m Explained) bool { return word == Placeholder(m.Name) })
+			if i >= 0 && !slices.Contains(used, meanings[i]) {
+				used = append(used, meanings[i])
+			}
+		}
+	}
+	return used
+}

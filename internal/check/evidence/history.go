@@ -1,0 +1,76 @@
+package evidence
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// This file tells the files of a broker that has run from those that show nothing: what
+// kafka-storage.sh format writes, the empty checkpoints of a failed start, and restored partitions.
+
+// HasRun reports whether this is the metadata of a cluster that has run. Since Kafka 3.9, a format
+// may write a checkpoint with nothing but features and voters. c may be nil.
+func (c *Cluster) HasRun() bool {
+	return c != nil && (c.LastOffset >= 0 || len(c.Topics) > 0)
+}
+
+// HasHistory reports whether a broker has run on the log dir, and left a list of its partitions there.
+func (d *Dir) HasHistory() bool {
+	if d.Listing.Clean() {
+		return true
+	}
+	// A full disk can empty the checkpoints too, and with ZooKeeper no other file is left to ask.
+	emptyOnesCount := d.Broker.Mode != KRaft && hasTopics(d.Listing)
+	counts := func(checkpoint *logdir.Entry) bool {
+		return checkpoint != nil && (checkpoint.Size > 0 || emptyOnesCount)
+	}
+	return counts(d.Listing.RecoveryPoints) || counts(d.Listing.HighWatermarks)
+}
+
+// HasOwnPast reports whether anything shows that a node has run on the log dir: its checkpoints,
+// the registration of its id, or records in its metadata log.
+func (d *Dir) HasOwnPast() bool {
+	return d.HasHistory() || d.Registered() || d.ownCopy().HasRun()
+}
+
+// BootstrapsTopics reports whether the node begins its metadata with the topics of rebuild-metadata.
+func (d *Dir) BootstrapsTopics() bool { return bootstrapsTopics(d.Listing) }
+
+func hasTopics(d *logdir.Dir) bool {
+	return slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() })
+}
+
+// newlyFormatted reports whether a log dir has an id that no broker has registered, and no history.
+func (d *Dir) newlyFormatted() bool {
+	hasID := d.Meta != nil && d.Meta.DirectoryID != nil
+	return hasID && !d.HasHistory() && !d.Registered()
+}
+
+// PastMetadata returns the metadata of the log dir's cluster, if that has run. For a new disk it
+// is that of the other log dirs with its cluster id. It returns nil if there is none.
+func (d *Dir) PastMetadata() *Cluster {
+	if d.Cluster.HasRun() {
+		return d.Cluster
+	}
+	for _, o := range d.peers() {
+		if c := d.setup.Clusters.Of(o.Path, new(o.Meta().Value)); c.HasRun() {
+			return c
+		}
+	}
+	return nil
+}
+
+// OnUnseenDisks returns the partitions that the metadata has on those disks of the broker that
+// aren't at hand.
+func (d *Dir) OnUnseenDisks() (names []string) {
+	here := d.Broker.names()
+	for _, id := range d.Elsewhere() {
+		for name := range d.Cluster.partitionsOn(id) {
+			if !here[name] {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}

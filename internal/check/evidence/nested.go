@@ -1,0 +1,78 @@
+package evidence
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// This file looks into the directories that stop a broker. A volume that is mounted one level off
+// puts the real log dir into the configured one. Moving that away lets the broker start, without any topic.
+
+// Inside is what a directory within a log dir holds, at any depth.
+type Inside struct {
+	// LogDir is the path of a log dir in it, or "".
+	LogDir string
+	// OnlyHere is a partition in it that the broker doesn't have, or "".
+	OnlyHere string
+	// Err is why not all of it could be listed.
+	Err error
+}
+
+// Harmless reports whether the broker is known to miss nothing without the directory.
+func (i Inside) Harmless() bool { return i == Inside{} }
+
+// LookInto lists a directory within the log dir.
+func (d *Dir) LookInto(path string) (inside Inside) {
+	fsys := d.Listing.FS()
+	found, err := fsys.Find(path)
+	inside.Err = err
+	for _, at := range found {
+		inner := fsys.Dir(at)
+		inside.Err = cmp.Or(inside.Err, inner.Unread())
+		names := inner.Partitions
+		if name, ok := logdir.ParsePartitionDir(filepath.Base(at)); ok && at != path && len(names) == 0 {
+			names = []logdir.PartitionRef{{Dir: name}}
+		}
+		for _, ref := range names {
+			if ref.Dir.Marker == logdir.NoMarker && !d.Broker.Has(ref.Dir.Topic, ref.Dir.Partition) {
+				inside.OnlyHere = ref.Dir.String()
+			}
+		}
+		// Partitions alone are a log dir too, if the one around them has no topic.
+		replacesOuter := hasTopics(inner) && !hasTopics(d.Listing)
+		if inner.MetaProperties != nil || used(inner) || replacesOuter {
+			inside.LogDir = cmp.Or(inside.LogDir, at)
+		}
+	}
+	return inside
+}
+
+// nested reports the log dirs within this one. It returns false if one of them is the real one.
+func (f *fit) nested() bool {
+	if f.Live || f.Meta == nil || f.OnlyMetadata() {
+		return true // nothing loads these directories, or they are files that somebody collected
+	}
+	var paths []string
+	for _, e := range f.Listing.UnknownDirs {
+		paths = append(paths, e.Path)
+	}
+	if nothingWasLoaded := len(f.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted()) == 0; nothingWasLoaded { // a volume such as data-0 passes for a partition
+		for _, ref := range f.Listing.Partitions {
+			paths = append(paths, ref.Path)
+		}
+	}
+	for _, path := range paths {
+		if inner := f.LookInto(path).LogDir; inner != "" {
+			f.Nested = append(f.Nested, path)
+			f.report(true, finding.LogDirsWrong, path, "the broker stops at it, or finds none of its partitions", "%s is a log dir within the log dir %s", inner, f.Path)
+		}
+	}
+	isOwnTopic := func(ref logdir.PartitionRef) bool {
+		return !ref.Dir.IsMetadata() && !slices.Contains(f.Nested, ref.Path)
+	}
+	return f.Nested == nil || slices.ContainsFunc(f.Listing.Partitions, isOwnTopic)
+}

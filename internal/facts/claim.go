@@ -1,0 +1,74 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// When is the answer to whether the broker may be started.
+type When string
+
+// The answers.
+const (
+	Yes   When = "yes"
+	No    When = "no"    // records would be lost permanently, or the broker doesn't start
+	Later When = "later" // another step comes first
+)
+
+// Claim is one of the things that must be shown before a broker may start.
+type Claim string
+
+// The claims.
+const (
+	Loads         Claim = "loads"           // the broker loads these files, and has the room
+	OwnLogDir     Claim = "own-log-dir"     // this is the broker's log dir, at the right level
+	AllPartitions Claim = "all-partitions"  // every partition that belongs here is here
+	WholeLogs     Claim = "whole-logs"      // each log has its beginning, its middle and its end
+	NoShortLeader Claim = "no-short-leader" // no replica that lacks committed records can be elected
+)
+
+// Objection is what speaks against a claim.
+type Objection struct {
+	Claim Claim
+	// Refutes means that the start fails, or loses records. Otherwise the claim stays open.
+	Refutes bool
+	Reason  string
+}
+
+// LeaveOpen adds an objection that is no problem of one replica.
+func (s *Report) LeaveOpen(claim Claim, reason string) {
+	s.Objections = append(s.Objections, Objection{Claim: claim, Reason: reason})
+}
+
+// Refute is LeaveOpen for a start that fails, or loses records.
+func (s *Report) Refute(claim Claim, reason string) {
+	s.Objections = append(s.Objections, Objection{Claim: claim, Refutes: true, Reason: reason})
+}
+
+// Doubt adds a finding about a log dir that the files at hand can't settle.
+func (s *Report) Doubt(d *LogDir, f finding.Finding) {
+	d.doubts = append(slices.Clip(d.doubts), f)
+	s.Doubts = append(s.Doubts, f)
+}
+
+// Census is what shows which partitions belong in a log dir.
+type Census uint8
+
+// The kinds of census.
+const (
+	Uncounted     Census = iota // nothing shows it
+	ByCheckpoints               // its broker has run on it, and has listed them
+	ByMetadata                  // of a cluster that has run
+	ByLeaders                   // the answer of the running cluster
+	OnlyChosen                  // the question was about some partitions, not about the log dir
+)
+
+// Forecasts reports whether it was read with Options.Forecast.
+func (s *Report) Forecasts() bool { return s.options.Forecast }
+
+// Stopped reports whether no process holds any log dir of this one's broker.
+func (d *LogDir) Stopped() bool {
+	return !slices.ContainsFunc(d.Says.Broker.Dirs, (*logdir.Dir).Running)
+}

@@ -1,0 +1,235 @@
+package survey
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file shows that every partition that belongs to a broker is on its disks.
+//
+// A broker that starts without a partition makes it again, empty. If that partition is offline and
+// waits for it, the empty replica leads, and the others delete their records. A disk on which the
+// broker has run lists its partitions in the checkpoints. A new one shows nothing, and goes on
+// showing nothing after a restore, so the list has to come from the cluster.
+
+// isNewDisk reports whether a known, stopped broker has never run on a log dir.
+func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
+	ofStoppedBroker := d.Says.Node() >= 0 && !d.Says.Live && c.Store.IsTarget(d.Says.Listing)
+	return ofStoppedBroker && !d.Says.HasHistory()
+}
+
+// linesOf yields the lines of the running cluster's answer that name a broker, in order.
+func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.Partition] {
+	return func(yield func(logdir.PartitionDir, *described.Partition) bool) {
+		if c.Leaders == nil {
+			return
+		}
+		for _, name := range slices.Sorted(maps.Keys(c.Leaders.Topics)) {
+			lines := c.Leaders.Topics[name].Partitions
+			for _, number := range slices.Sorted(maps.Keys(lines)) {
+				dir := logdir.PartitionDir{Topic: name, Partition: number, Canonical: true}
+				if slices.Contains(lines[number].Replicas, node) && !yield(dir, lines[number]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// addAwaited adds to a new disk the offline partitions of its broker that are on none of its disks.
+func (g *gathering) addAwaited(d *facts.LogDir) {
+	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Says.Listing) {
+		return
+	}
+	for dir, line := range g.linesOf(d.Says.Node()) {
+		if line.Leader != described.NoLeader || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
+			continue
+		}
+		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, Account: new(evidence.Account)})
+		p.ID = cmp.Or(p.ID, g.Leaders.Topics[dir.Topic].ID)
+	}
+}
+
+// census has the partitions by their names.
+type census struct {
+	*Cluster
+	named map[string][]*Partition
+}
+
+// takeCensus finds for each log dir what shows that it has all its partitions.
+func (c *Cluster) takeCensus() {
+	counter := census{c, make(map[string][]*Partition)}
+	for _, p := range c.Partitions {
+		counter.named[p.Name.String()] = append(counter.named[p.Name.String()], p)
+	}
+	if c.Leaders != nil {
+		c.Report.DescribedTopics = len(c.Leaders.Topics)
+	}
+	for _, d := range c.Report.Dirs {
+		switch {
+		case d.Loose, !c.Store.IsTarget(d.Says.Listing):
+			d.Census = facts.OnlyChosen
+		case c.isNewDisk(d):
+			counter.countNew(d)
+		case d.Says.Live, d.Says.HasHistory(), d.Says.Broker.Mode == evidence.Graylog:
+			d.Census = facts.ByCheckpoints
+		}
+	}
+	for _, d := range c.Report.Dirs {
+		isFirstOfBroker := c.disksOf(d)[0] == d
+		if isFirstOfBroker && d.Census != facts.OnlyChosen && d.Stopped() {
+			counter.countBroker(d)
+		}
+	}
+}
+
+// disksOf returns the log dirs in the report that belong to the same broker as d, with d.
+func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
+	ofOther := func(o *facts.LogDir) bool { return o != d && !slices.Contains(d.Says.Broker.Dirs, o.Says.Listing) }
+	return slices.DeleteFunc(slices.Clone(c.Report.Dirs), ofOther)
+}
+
+// countNew looks for what a log dir without history should have.
+func (c census) countNew(d *facts.LogDir) {
+	besideHistory := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Says.HasHistory() })
+	d.New = !d.Says.HasOwnPast()
+	againstLeaders := c.againstLeaders(d)
+	switch {
+	case c.IsMetadataLogDir(d.Says.Listing) && besideHistory:
+		d.Census = facts.ByCheckpoints // of the log dirs with the topics
+	case c.metadataAccountsFor(d), d.Says.BootstrapsTopics():
+		d.Census = facts.ByMetadata
+	case c.IsMetadataLogDir(d.Says.Listing) && c.MayRefetch(d):
+		d.Census = facts.ByMetadata // a controller has no other partition, and fetches this one
+	case c.Leaders != nil && againstLeaders == "":
+		d.Census = facts.ByLeaders
+		c.acceptReplacement(d)
+	case !c.lacksKnownDisk(d) && !c.isAtWrongLevel(d):
+		c.doubtNew(d, againstLeaders)
+	}
+}
+
+// metadataAccountsFor reports whether the metadata of a cluster that has run gives the broker no
+// partition that it lacks, and whose other replicas could suffer from that unseen.
+func (c census) metadataAccountsFor(d *facts.LogDir) bool {
+	metadata := d.Says.PastMetadata()
+	if metadata == nil {
+		return false
+	}
+	for _, topic := range metadata.Topics {
+		for number, state := range topic.Partitions {
+			name := logdir.PartitionDir{Topic: topic.Name, Partition: number, Canonical: true}
+			lacks := slices.Contains(state.Replicas, d.Says.Node()) && !d.Says.Broker.Has(topic.Name, number)
+			if lacks && !c.judgedWithout(d, name) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// judgedWithout reports whether it is known what follows if the broker starts without a partition.
+func (c census) judgedWithout(d *facts.LogDir, name logdir.PartitionDir) bool {
+	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
+		r := p.On(d.Says.Node())
+		if r == nil || r.Dir == nil || p.Verdict == nil {
+			return false
+		}
+		return p.AllSeen() || p.Described || !r.MayLead() || r.Seen.Problem() != nil
+	})
+}
+
+// againstLeaders says why the file of --leaders doesn't show all partitions of a broker. It
+// returns "" if it does, and if there is none.
+func (c census) againstLeaders(d *facts.LogDir) string {
+	if c.Leaders == nil {
+		return ""
+	}
+	if incomplete := c.Leaders.Incomplete(); incomplete != nil {
+		return "the file of --leaders lacks lines of " + incomplete[0]
+	}
+	if c.Leaders.Cut {
+		return "the file of --leaders is cut short"
+	}
+	node := d.Says.Node()
+	for _, line := range c.linesOf(node) {
+		if line.Leader != described.NoLeader && line.InSync(node) {
+			return fmt.Sprintf("the file of --leaders still has broker %d in sync: wait ten seconds, and ask again", node)
+		}
+	}
+	if !c.Lists(node) {
+		return fmt.Sprintf("the file of --leaders has no partition of broker %d", node)
+	}
+	return ""
+}
+
+// Lists reports whether the running cluster's answer gives a broker any partition.
+func (c *Cluster) Lists(node int32) bool {
+	for range c.linesOf(node) {
+		return true
+	}
+	return false
+}
+
+// isDiskProblem reports whether a problem says that a disk of a log dir's broker is gone.
+func (c *Cluster) isDiskProblem(d *facts.LogDir, p *facts.Problem) bool {
+	return p.Code == finding.LogDirMissing && slices.Contains(c.disksOf(d), p.Dir)
+}
+
+func (c *Cluster) lacksKnownDisk(d *facts.LogDir) bool {
+	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
+}
+
+func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
+	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return p.Dir == d && p.Code == finding.LogDirsWrong })
+}
+
+// acceptReplacement takes back what was only said against a new disk because its partitions were
+// unknown. Those that wait for it are problems of their own now.
+//
+// The empty metadata log of a format is harmless too. The controllers have taken this broker out of
+// the in-sync replicas, so a majority without it has committed more than it ever had.
+func (c *Cluster) acceptReplacement(d *facts.LogDir) {
+	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
+	c.Report.Doubts = slices.DeleteFunc(c.Report.Doubts, func(f finding.Finding) bool {
+		return f.Code == finding.MetadataLogMissing && d.New && logdir.Same(logdir.Parent(f.File), d.Path)
+	})
+}
+
+// doubtNew reports a new disk whose partitions are unknown. The first start of a broker looks the same.
+func (c *Cluster) doubtNew(d *facts.LogDir, againstLeaders string) {
+	f := finding.At(finding.LogDirMissing, d.Path)
+	f.Severity = finding.Warning
+	f.Broker = "if this disk replaces another one, creates the partitions of that again, empty"
+	unknown := fmt.Sprintf("nothing here shows which partitions wait for broker %d", d.Says.Node())
+	f.Message = fmt.Sprintf("no broker has run on %s, and %s", d.Path, cmp.Or(againstLeaders, unknown))
+	c.Report.Doubt(d, f)
+	c.Report.NewDisk = true
+}
+
+// countBroker looks for partitions of a broker that are in none of its log dirs at hand.
+func (c census) countBroker(d *facts.LogDir) {
+	node := d.Says.Node()
+	for name, line := range c.linesOf(node) {
+		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
+		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.judgedWithout(d, name) {
+			c.Report.LeaveOpen(facts.AllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
+			return
+		}
+	}
+	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
+	if unseen := d.Says.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Says.Broker.Configured {
+		c.Report.LeaveOpen(facts.AllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
+	}
+}

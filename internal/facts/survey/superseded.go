@@ -1,0 +1,53 @@
+package survey
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// markSuperseded finds the partitions whose topic was deleted and created again while their
+// brokers were down. Nobody misses their records.
+//
+// Another id alone shows nothing: a cluster that has lost its metadata gives every topic a new
+// one, and an answer from an earlier outage has the id of a predecessor. So the answer must be
+// current, and know another partition of these brokers by its id.
+func (c *Cluster) markSuperseded() {
+	knowsID := func(p *Partition) bool {
+		return p.Described && p.ID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.ID
+	}
+	isOutdated := func(p *Partition) bool { return p.Outdated }
+	if !slices.ContainsFunc(c.Partitions, knowsID) || slices.ContainsFunc(c.Partitions, isOutdated) {
+		return
+	}
+	for _, p := range c.Partitions {
+		p.Superseded = p.hasSuccessor()
+		if !p.Superseded {
+			continue
+		}
+		for _, r := range p.InDirs {
+			if r.Absent() {
+				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.Seen })
+			}
+		}
+	}
+}
+
+// hasSuccessor reports whether the answer has the topic with another id, and none of these brokers
+// may lead that.
+func (p *Partition) hasSuccessor() bool {
+	topic := p.cluster.Leaders.Topics[p.Name.Topic]
+	if topic == nil || fits(topic.ID, p.ID) || len(topic.Partitions) < int(topic.PartitionCount) {
+		return false
+	}
+	for _, line := range topic.Partitions {
+		mayLead := func(r *Replica) bool {
+			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, true)
+		}
+		if p.outdates(line) || slices.ContainsFunc(p.InDirs, mayLead) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,148 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file has what shows each claim. The absence of an objection shows nothing: a disk that
+// was just formatted has no damage, and yet its start can empty the replicas of other brokers.
+
+// Standing is how far a claim is known to hold.
+type Standing uint8
+
+// The standings. Whatever nobody has looked at is open.
+const (
+	Open Standing = iota
+	Shown
+	Refuted
+)
+
+// String returns the word that JSON has.
+func (s Standing) String() string { return [...]string{"open", "shown", "refuted"}[s] }
+
+// Claim is one entry of the list from which the verdict follows.
+type Claim struct {
+	Name     facts.Claim
+	Standing Standing
+	// Reason is what shows the claim, what refutes it, or why it is open.
+	Reason string
+	// Next is what would show it, as far as that is known.
+	Next advice.Step
+
+	against *objection // the first of the strongest
+}
+
+// grounds are what shows a claim, or what is lacking for that.
+type grounds struct {
+	enough bool
+	text   string
+}
+
+func shownBy(what string) grounds { return grounds{enough: true, text: what} }
+func lacking(why string) grounds  { return grounds{text: why} }
+
+// claims is the fixed list.
+var claims = []struct {
+	name facts.Claim
+	show func(*Report) grounds
+}{
+	{facts.Loads, (*Report).showLoads},
+	{facts.OwnLogDir, (*Report).showOwnLogDir},
+	{facts.AllPartitions, (*Report).showAllPartitions},
+	{facts.WholeLogs, (*Report).showWholeLogs},
+	{facts.NoShortLeader, (*Report).showNoShortLeader},
+}
+
+// groundsFor returns what the report has in favour of a claim.
+func (s *Report) groundsFor(show func(*Report) grounds) grounds {
+	switch {
+	case s.interrupted:
+		return lacking("the check was interrupted")
+	case len(s.Unread) > 0:
+		return lacking("not everything could be read: " + s.Unread[0].Error())
+	case s.IsStored():
+		return shownBy("the check that the bundle has")
+	case len(s.Dirs) == 0:
+		return lacking("no log dir was read")
+	}
+	return show(s)
+}
+
+func (s *Report) showLoads() grounds {
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			if r.Err != nil {
+				return lacking(fmt.Sprintf("the start of %s can't be predicted: %v", r.Path, r.Err))
+			}
+		}
+	}
+	return shownBy("the model of a start")
+}
+
+func (s *Report) showOwnLogDir() grounds {
+	var all []string
+	for _, d := range s.Dirs {
+		switch mode := d.Says.Broker.Mode; {
+		case d.Loose && !s.Forecasts():
+			return lacking("no broker has used " + d.Path + " as its log dir")
+		case d.Says.Meta != nil:
+			all = append(all, "the ids in meta.properties")
+		case d.Says.Live:
+			all = append(all, "the lock of a running broker")
+		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
+			all = append(all, string(mode)+" needs no meta.properties")
+		case !d.Judged:
+			all = append(all, onlyChosen)
+		default:
+			return lacking("nothing shows to which broker " + d.Path + " belongs")
+		}
+	}
+	return shownBy(distinct(all))
+}
+
+const onlyChosen = "only the chosen partitions count"
+
+func (s *Report) showAllPartitions() grounds {
+	var all []string
+	for _, d := range s.Dirs {
+		switch d.Census {
+		case facts.ByCheckpoints:
+			all = append(all, "the checkpoints of the broker's last run")
+		case facts.ByMetadata:
+			all = append(all, "the cluster's metadata")
+		case facts.ByLeaders:
+			all = append(all, "the "+text.Count(s.DescribedTopics, "topic")+" in the file of --leaders")
+		case facts.OnlyChosen:
+			all = append(all, onlyChosen)
+		default:
+			return lacking("nothing shows which partitions belong in " + d.Path)
+		}
+	}
+	return shownBy(distinct(all))
+}
+
+func (s *Report) showWholeLogs() grounds {
+	if s.Full() {
+		return shownBy("every batch, and the offsets that the other files name")
+	}
+	return shownBy("the ends of all logs, and the offsets that the other files name; not the inside of closed logs")
+}
+
+func (s *Report) showNoShortLeader() grounds {
+	if !s.Judged {
+		return lacking("the replicas were not compared")
+	}
+	return shownBy("no replica here that may lead is known to lack committed records")
+}
+
+// distinct lists each text once.
+func distinct(texts []string) string {
+	slices.Sort(texts)
+	return text.List(slices.Compact(texts), "and")
+}

@@ -1,0 +1,149 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file has what speaks against each claim. The reason of an objection may become the
+// headline, which people obey alone. So no reason allows a start, not even on a condition.
+
+// objection is a facts.Objection with its origin.
+type objection struct {
+	facts.Objection
+	// At most one of these is set: the problem or the doubt that causes it, or the step that ends it.
+	problem *repair.Remedy
+	doubt   *finding.Finding
+	next    advice.Step
+}
+
+func leavesOpen(claim facts.Claim, reason string) *objection {
+	return &objection{Objection: facts.Objection{Claim: claim, Reason: reason}}
+}
+
+// objections returns all of them, the most important first.
+func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
+	for _, p := range s.Problems {
+		all = append(all, objectionsOf(p)...)
+	}
+	for _, o := range s.Objections {
+		all = append(all, &objection{Objection: o})
+	}
+	for _, o := range ofPlan {
+		all = append(all, &objection{Objection: o.Objection, next: o.Next})
+	}
+	for i := range s.Doubts {
+		doubt := &s.Doubts[i]
+		o := leavesOpen(claimOf(doubt.Code), doubt.Message)
+		o.doubt = doubt
+		all = append(all, o)
+	}
+	if s.allRunning() {
+		all = append(all, &objection{Objection: facts.Objection{Claim: facts.Loads, Refutes: true, Reason: "a broker is running already"}})
+	}
+	return all
+}
+
+// allRunning reports whether no broker is left that could be started.
+func (s *Report) allRunning() bool {
+	return s.Live && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
+}
+
+// objectionsOf returns what a problem means for the start.
+func objectionsOf(p *repair.Remedy) []*objection {
+	reason, refutes := reasonOf(p)
+	if reason == "" {
+		return nil
+	}
+	claim := claimOf(p.Code)
+	switch {
+	case p.Absent():
+		claim = facts.AllPartitions
+	case p.Stops && claim != facts.OwnLogDir:
+		claim = facts.Loads
+	}
+	all := []*objection{{Objection: facts.Objection{Claim: claim, Refutes: refutes, Reason: reason}, problem: p}}
+	isShort := p.Cut || p.Code.Class().HarmsLog()
+	if isShort {
+		mayLead := leavesOpen(facts.NoShortLeader, reason)
+		mayLead.problem = p
+		all = append(all, mayLead)
+	}
+	return all
+}
+
+// claimOf returns the claim that a code is about.
+func claimOf(code finding.Code) facts.Claim {
+	switch code {
+	case finding.LogDirUnformatted, finding.LogDirsWrong, finding.NodeIDMismatch, finding.ClusterIDMismatch,
+		finding.QuorumMismatch, finding.ModeMismatch, finding.MetadataLogMisplaced, finding.MetaPropertiesConflict:
+		return facts.OwnLogDir
+	case finding.LogDirMissing, finding.MetadataLogMissing, finding.PartitionStray, finding.PartitionDelete, finding.StrayRecords:
+		return facts.AllPartitions
+	}
+	switch code.Class() {
+	case finding.Lagging:
+		return facts.NoShortLeader
+	case finding.BadCheckpoint, finding.BadTopicID, finding.Foreign, finding.BadOwner, finding.ByHand:
+		return facts.Loads
+	}
+	return facts.WholeLogs
+}
+
+// reasonOf says why a problem speaks against the start, or returns "" if it doesn't.
+func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
+	name := cmp.Or(p.Partition, p.Path)
+	records := "records"
+	if p.Records >= 0 {
+		records = text.Count(p.Records, "record")
+	}
+	about, _ := finding.Explain(p.Code)
+	switch {
+	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
+		return p.Finding.Message, true
+	case p.Code == finding.OwnerMismatch:
+		return p.Finding.Message, p.Stops
+	case p.Code == finding.ReplicaBehind:
+		return p.Finding.Message, false
+	case p.Stops && p.Code == finding.FileName:
+		return fmt.Sprintf("the broker stops at %s: %s", p.Finding.File, about.Title), true
+	case p.Stops:
+		return fmt.Sprintf("the broker stops at %s: %s", name, about.Title), true
+	case p.Harmless, p.Action == advice.ToStart:
+		return "", false
+	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count
+		return p.Finding.Message, p.Lost
+	case p.Code == finding.RecordsMissing && p.Holder < 0:
+		return missingRecords(p, name, records), false
+	case p.Code == finding.PartitionStray && p.Lost:
+		return fmt.Sprintf("%s would become a stray with %s", name, records), true
+	case p.Lost && p.Holder < 0:
+		return fmt.Sprintf("%s would lose %s", name, records), true
+	case p.Code == finding.PartitionDelete:
+		return "the start deletes " + name, false
+	case p.Code == finding.StrayRecords:
+		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
+	}
+	return name + ": " + about.Title, false
+}
+
+// missingRecords calls records lost only if no replica is left that may have them.
+func missingRecords(p *repair.Remedy, name, records string) string {
+	switch {
+	case len(p.Unseen) > 0:
+		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
+	case !p.AllSeen:
+		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
+	}
+	return fmt.Sprintf("%s has lost %s: restore a backup, or give them up", name, records)
+}
