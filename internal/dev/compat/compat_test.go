@@ -13,7 +13,7 @@ import (
 var releases = []string{"e46bb6b", "f0e517f", "3ca243b", "9c9c0f39"}
 
 func TestInterface(t *testing.T) {
-	enterInputs(t)
+	EnterInputs(t)
 	promised := map[string]map[string]string{} // by command and fact: the newest release that has it
 	for _, release := range releases {
 		for _, section := range txtar.Parse(read(t, testdata(release, "facts.txtar"))).Files {

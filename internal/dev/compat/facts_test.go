@@ -5,14 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // program runs a kafsck with the words of a command line.
@@ -26,10 +24,6 @@ func today(t *testing.T, line string) ([]byte, int) {
 		t.Logf("%s: %s", line, &messages)
 	}
 	return out.Bytes(), exit
-}
-
-func testdata(names ...string) string {
-	return filepath.Join(fixture.Root(), "..", "internal", "dev", "compat", "testdata", filepath.Join(names...))
 }
 
 // facts is a set of statements on which a program may rely, each one line.
@@ -60,27 +54,12 @@ func observe(t *testing.T, run program, command string) facts {
 			f.addf("flag %s defaults to %s", m[2], value[1])
 		}
 	}
-	for _, call := range calls(t, command) {
-		f.observeCall(t, run, call)
-	}
-	return f
-}
-
-// calls returns the lines of calls.txt for a command.
-func calls(t *testing.T, command string) (all []string) {
-	t.Helper()
-	for line := range strings.SplitSeq(string(read(t, testdata("calls.txt"))), "\n") {
-		switch {
-		case !strings.HasPrefix(line, command+" "):
-		case strings.Contains(line, "FAULT"):
-			for _, f := range faults {
-				all = append(all, strings.ReplaceAll(line, "FAULT", f.dir))
-			}
-		default:
-			all = append(all, line)
+	for _, call := range Calls(t) {
+		if strings.HasPrefix(call, command+" ") {
+			f.observeCall(t, run, call)
 		}
 	}
-	return all
+	return f
 }
 
 func (f facts) observeCall(t *testing.T, run program, call string) {

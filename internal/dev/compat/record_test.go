@@ -34,7 +34,7 @@ func TestRecord(t *testing.T) {
 	if *releaseName == "" {
 		t.Skip("the script record runs this")
 	}
-	enterInputs(t)
+	EnterInputs(t)
 	check(t, os.MkdirAll(testdata(*releaseName), 0o755))
 	archive := txtar.Archive{Comment: []byte("Written by internal/dev/compat/record. DO NOT EDIT.\n")}
 	completions, err := exec.Command(*releaseFile, "__complete", "help", "").Output()

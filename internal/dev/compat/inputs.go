@@ -2,8 +2,10 @@ package compat
 
 import (
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -39,8 +41,29 @@ func flip(position int) func([]byte) []byte {
 	return func(b []byte) []byte { b[position] ^= 4; return b }
 }
 
-// enterInputs changes to a new directory with everything that the calls name.
-func enterInputs(t *testing.T) {
+// Calls returns the command lines of calls.txt.
+func Calls(t *testing.T) (all []string) {
+	t.Helper()
+	for line := range strings.SplitSeq(string(read(t, testdata("calls.txt"))), "\n") {
+		switch {
+		case line == "" || strings.HasPrefix(line, "#"):
+		case strings.Contains(line, "FAULT"):
+			for _, f := range faults {
+				all = append(all, strings.ReplaceAll(line, "FAULT", f.dir))
+			}
+		default:
+			all = append(all, line)
+		}
+	}
+	return all
+}
+
+func testdata(names ...string) string {
+	return filepath.Join(fixture.Root(), "..", "internal", "dev", "compat", "testdata", filepath.Join(names...))
+}
+
+// EnterInputs changes to a new directory with everything that the calls name.
+func EnterInputs(t *testing.T) {
 	t.Helper()
 	onlyLinux(t)
 	t.Chdir(t.TempDir())
