@@ -40,6 +40,9 @@ var Pipe = Word{syntax: "|"}
 // Into sends the output of a Command to the file that follows.
 var Into = Word{syntax: ">"}
 
+// and runs the program that follows within a Command, if the one before succeeded.
+var and = Word{syntax: "&&"}
+
 // Literal returns a word that reaches the program as it is.
 func Literal(s string) Word { return Word{text: s} }
 
@@ -62,6 +65,9 @@ func Input(path string) Word {
 	}
 	return Path(path)
 }
+
+// Remote returns a word that names a file of another machine, for scp.
+func Remote(host, path string) Word { return Literal(host + ":" + shell.RemotePath(path)) }
 
 // AnyExtension returns the shell pattern stem.*, for all files of a segment.
 func AnyExtension(stem string) Word {

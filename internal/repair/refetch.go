@@ -106,9 +106,7 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 		return step.Because(reason)
 	}
 	if p.MayElectUncleanly() {
-		turnOff := advice.Run("kafka-configs.sh", "--bootstrap-server").With(advice.Placeholder("HOST:PORT")).
-			Args("--alter", "--entity-type", "topics").Flag("--entity-name", p.Name.Topic).
-			Args("--add-config", "unclean.leader.election.enable=false")
+		turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
 		return "unclean elections are on, or the file of --leaders lacks the topic's settings",
 			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}

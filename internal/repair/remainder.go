@@ -102,6 +102,6 @@ func (plan *Plan) CaughtUp() advice.Step {
 	if plan.Refetches == nil {
 		return advice.Step{}
 	}
-	command := advice.Run("kafka-topics.sh", "--bootstrap-server").With(advice.Placeholder("HOST:PORT")).Args("--describe", "--under-replicated-partitions")
+	command := plan.store.Tools().DescribeTopics().Args("--under-replicated-partitions")
 	return advice.Do("stop no other broker until this no longer lists the partitions", command)
 }

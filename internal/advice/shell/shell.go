@@ -51,6 +51,22 @@ func windowsWord(s string) string {
 	return `"` + s + `"`
 }
 
+// RemotePath escapes a path for the other machine of scp. Before OpenSSH 9.0, and with -O, that
+// machine's shell reads the path; since then, scp expands it as a pattern. Both take a backslash,
+// while only the shell would take quotes. The result still needs Word for the local shell.
+func RemotePath(path string) string {
+	var b strings.Builder
+	for i := range len(path) {
+		c := path[i]
+		isSpecial := c < utf8.RuneSelf && strings.IndexByte(plain, c) < 0
+		if isSpecial {
+			b.WriteByte('\\')
+		}
+		b.WriteByte(c)
+	}
+	return b.String()
+}
+
 // PowerShellList quotes texts as one list for PowerShell, which also takes typographic single
 // quotes for quotes.
 func PowerShellList(texts []string) string {

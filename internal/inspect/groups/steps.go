@@ -8,10 +8,6 @@ import (
 	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
-func resetOffsets(group string) advice.Command {
-	return advice.Run("kafka-consumer-groups.sh", "--bootstrap-server", "HOST:PORT").Flag("--group", group).Args("--reset-offsets")
-}
-
 // SetBack returns the step that gives a group the offsets of an earlier moment.
 func (g *Group) SetBack(at typed.Moment, paths []string) advice.Step {
 	moment := text.Int(at.Offset)
@@ -20,14 +16,14 @@ func (g *Group) SetBack(at typed.Moment, paths []string) advice.Step {
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
 	return advice.Do("stop its consumers, and set the group back to these offsets",
-		export.With(advice.Into).Args("offsets.csv"), resetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
+		export.With(advice.Into).Args("offsets.csv"), advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
 }
 
 // IntoRange returns the step for the offsets that are out of range, or the zero step.
 // Kafka's tool moves an offset to the nearer end of the leader's log, and a shift by 0
 // changes nothing else. So the step is harmless if a replica here was only lagging.
 func (g *Group) IntoRange() advice.Step {
-	reset, last := resetOffsets(g.Name), ""
+	reset, last := advice.Tools{}.ResetOffsets(g.Name), ""
 	var chosen []string // as in orders:0,3
 	for i := range g.Offsets {
 		switch o := &g.Offsets[i]; {

@@ -3,7 +3,6 @@ package usage
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -101,32 +100,21 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 		list = append(list, *c)
 	}
 	for i := range list {
-		list[i].Command = list[i].command().Line()
+		list[i].Command = list[i].command(r.tools).Line()
 	}
 	return list, freed, nil
 }
 
-func (p *Proposal) command() advice.Command {
+func (p *Proposal) command(tools advice.Tools) advice.Command {
 	switch {
 	case p.running:
-		return deleteRecords(p.name, p.before)
+		return tools.DeleteRecords(p.name.Topic, p.name.Partition, p.before)
 	case p.whole:
 		return advice.RemoveDir(p.path)
 	case p.Reason == Deleting:
 		return advice.RemoveFiles(p.Files)
 	}
 	return advice.RemoveSegments(p.Files)
-}
-
-// bootstrapServer is the address that the operator replaces by that of a broker.
-const bootstrapServer = "localhost:9092"
-
-// deleteRecords returns the command with which running brokers delete the records before
-// an offset.
-func deleteRecords(name logdir.PartitionDir, before int64) advice.Command {
-	offsets := fmt.Sprintf(`{"version":1,"partitions":[{"topic":%q,"partition":%d,"offset":%d}]}`, name.Topic, name.Partition, before)
-	return advice.Run("echo", offsets).With(advice.Pipe).
-		Args("kafka-delete-records.sh", "--bootstrap-server", bootstrapServer, "--offset-json-file", "/dev/stdin")
 }
 
 // TrustsBroker reports whether the command is only free of loss if the broker runs with the

@@ -56,7 +56,7 @@ func (r *Report) Obstacles() []*Obstacle {
 		}
 	}
 	for _, o := range all {
-		o.Why, o.Step = o.largest.remedy(o.Reason)
+		o.Why, o.Step = o.largest.remedy(o.Reason, r.tools)
 	}
 	slices.SortStableFunc(all, func(a, b *Obstacle) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.Bytes, a.Bytes))
@@ -75,11 +75,14 @@ func (o *Obstacle) rank() int {
 }
 
 // remedy returns why a part of the partition stays, and what would free it.
-func (u *Partition) remedy(r Reason) (why string, step advice.Step) {
+func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advice.Step) {
+	configure := func(reason, setting string) advice.Step {
+		return advice.Do(reason, tools.Configure(u.name.Topic, setting))
+	}
 	switch r {
 	case FutureTimestamp:
 		return fmt.Sprintf("in %s a record dated %s keeps its segment and all later ones", u.Partition, text.Time(u.ahead.largest)),
-			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", deleteRecords(u.name, u.ahead.end))
+			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.ahead.end))
 	case OpenTransaction:
 		return fmt.Sprintf("in %s the cleaner stops at a transaction that is open since offset %d", u.Partition, u.unstable),
 			advice.Do("end the transaction; this shows whether it hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
@@ -91,12 +94,12 @@ func (u *Partition) remedy(r Reason) (why string, step advice.Step) {
 	case Compacted:
 		return "it has the newest record of each key", advice.Do("write tombstones for the keys that you don't need")
 	case Retention:
-		return "its retention isn't over", u.configure("lower the retention once the broker runs", "retention.ms=MILLISECONDS")
+		return "its retention isn't over", configure("lower the retention once the broker runs", "retention.ms=MILLISECONDS")
 	case Forever:
-		return "the topic keeps everything", u.configure("set a retention once the broker runs", "retention.ms=MILLISECONDS")
+		return "the topic keeps everything", configure("set a retention once the broker runs", "retention.ms=MILLISECONDS")
 	case RetentionUnknown:
 		return "its retention is unknown, or depends on a remote store",
-			advice.Do("ask the running broker for it", kafkaConfigs(u.name).Args("--describe", "--all"))
+			advice.Do("ask the running broker for it", tools.ShowSettings(u.name.Topic))
 	case Stray:
 		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).Because("move it to another disk")
 	case FutureCopy:
@@ -105,13 +108,5 @@ func (u *Partition) remedy(r Reason) (why string, step advice.Step) {
 		return "they are backups, or files of an interrupted cleaning or repair",
 			advice.Do("see which they are", advice.Kafsck("sanity-check", "--notes").Paths(u.Path))
 	}
-	return "the broker deletes no segment while it writes to it", u.configure("let it roll segments earlier once it runs", "segment.ms=MILLISECONDS")
-}
-
-func (u *Partition) configure(reason, setting string) advice.Step {
-	return advice.Do(reason, kafkaConfigs(u.name).Args("--alter", "--add-config", setting))
-}
-
-func kafkaConfigs(name logdir.PartitionDir) advice.Command {
-	return advice.Run("kafka-configs.sh", "--bootstrap-server", bootstrapServer, "--entity-type", "topics").Flag("--entity-name", name.Topic)
+	return "the broker deletes no segment while it writes to it", configure("let it roll segments earlier once it runs", "segment.ms=MILLISECONDS")
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
@@ -95,6 +96,8 @@ type Report struct {
 	NoMetadata bool
 	// ZooKeeper means that the settings of topics are there, and in no log dir.
 	ZooKeeper bool
+
+	tools advice.Tools
 }
 
 // shares sums bytes by reason.

@@ -60,6 +60,8 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			u.distrust()
 		}
 	}
+	s.report.tools = from.Tools()
+	s.report.tools.Local = true
 	s.report.Disks = disksOf(from.FS(), from.Targets())
 	s.report.total()
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)

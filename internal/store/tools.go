@@ -1,0 +1,58 @@
+package store
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Tools returns the builder of Kafka's commands for the release that the user named, or else
+// for the oldest one that can have written the log dirs.
+func (s *Store) Tools() advice.Tools {
+	s.toolsOnce.Do(func() { s.tools.Oldest = s.oldestRelease() })
+	return s.tools
+}
+
+// oldestRelease returns the zero Version if nothing shows that the release may be an old one.
+func (s *Store) oldestRelease() (oldest kafkaversion.Version) {
+	if named := s.Version(); named != (kafkaversion.Version{}) {
+		return named
+	}
+	for _, d := range s.Dirs() {
+		shown := oldestWriter(d)
+		if oldest.Before(shown[:]...) {
+			oldest = shown
+		}
+	}
+	return oldest
+}
+
+// oldestWriter returns the oldest release that can have written a log dir, or the zero Version
+// if it has no meta.properties. KRaft counts as the newest: its tools haven't changed.
+func oldestWriter(d *logdir.Dir) kafkaversion.Version {
+	meta := d.Meta()
+	switch {
+	case !meta.OK():
+		return kafkaversion.Version{}
+	case meta.Value.Version > 0:
+		return kafkaversion.Latest
+	case hasTopicIDs(d):
+		return kafkaversion.Version{2, 8}
+	case meta.Value.ClusterID == nil:
+		return kafkaversion.Version{0, 9}
+	case len(d.Partitions) == 0: // a new disk would have no topic id in any release
+		return kafkaversion.Version{2, 8}
+	}
+	return kafkaversion.Version{2, 4}
+}
+
+func hasTopicIDs(d *logdir.Dir) bool {
+	for _, ref := range d.Partitions {
+		if _, err := d.FS().Stat(filepath.Join(ref.Path, logdir.KindPartitionMetadata.String())); err == nil {
+			return true
+		}
+	}
+	return false
+}
