@@ -1,13 +1,17 @@
 package repair
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/place"
 )
 
 // Refetch is what a broker fetches into one log dir after its start. Until it is done, each of the
 // partitions has one copy less.
 type Refetch struct {
+	// LogDir is a partition if that is on a disk of its own.
 	LogDir     string
 	Partitions []string
 	// Bytes is about what the replicas had, and lack at the start. What was written since the stop
@@ -47,17 +51,27 @@ func (f *Refetch) Fit() Fit {
 // measureRefetches finds what is left to the brokers after the steps.
 func (plan *Plan) measureRefetches() {
 	for _, d := range plan.report.Dirs {
-		f := &Refetch{LogDir: d.Path, Free: plan.freeIn(d.Path)}
-		plan.addRefetched(f, d)
-		if f.Partitions != nil {
-			plan.Refetches = append(plan.Refetches, f)
+		disks := &place.Meter{Space: plan.store.FS().Space}
+		paths := []string{d.Path} // one on each disk
+		for _, r := range plan.replicasIn(d) {
+			onSameDisk := func(path string) bool { return disks.SameDisk(path, r.Path) }
+			if r.refetched && !slices.ContainsFunc(paths, onSameDisk) {
+				paths = append(paths, r.Path)
+			}
+		}
+		for _, path := range paths {
+			f := &Refetch{LogDir: path, Free: plan.freeIn(path)}
+			plan.addRefetched(f, d, disks)
+			if f.Partitions != nil {
+				plan.Refetches = append(plan.Refetches, f)
+			}
 		}
 	}
 }
 
-func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir) {
+func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) {
 	for p, r := range plan.replicasIn(d) {
-		if !r.refetched {
+		if !r.refetched || !disks.SameDisk(f.LogDir, r.Path) {
 			continue
 		}
 		f.Partitions = append(f.Partitions, p.Name.String())

@@ -25,48 +25,56 @@ const (
 	segmentFiles = 3
 )
 
-// Room measures the disk now, and returns the finding if it is too full for a start.
-func (d *Dir) Room() *finding.Finding {
+// Room measures the disk of a path now, and returns the finding if it is too full for a start.
+// The path is the file of an earlier finding.
+func (d *Dir) Room(path string) *finding.Finding {
 	f := &fit{Dir: d}
 	f.room()
-	if found := slices.Concat(f.Faults, f.Doubts); len(found) > 0 {
-		return &found[0]
+	for _, found := range slices.Concat(f.Faults, f.Doubts) {
+		if found.File == path {
+			return &found
+		}
 	}
 	return nil
 }
 
-// room reports a disk that is too full for a start. A copy that nobody may write isn't
-// where the broker starts.
+// room reports each disk that is too full for a start.
 func (f *fit) room() {
-	space, err := f.Listing.FS().Space(f.Path)
-	sizeUnknown := err != nil || space.Size == 0
-	if sizeUnknown || space.ReadOnly || f.runner.readOnly {
+	for _, volume := range f.Listing.Volumes() {
+		f.roomOn(volume)
+	}
+}
+
+// roomOn judges one disk. A copy that nobody may write isn't where the broker starts.
+func (f *fit) roomOn(volume logdir.Volume) {
+	space, path := volume.Space, volume.Path
+	if space.Size == 0 || space.ReadOnly || f.runner.readOnly {
 		return
 	}
 	if f.runner.UID == 0 {
 		space.Free += space.Reserved
 	}
 	const fails, mayFail = "fails at its first write, and the log dir goes offline", "may fail while it starts"
-	need, limitsFiles := f.demand(space), space.Inodes > 0
+	need, limitsFiles := f.demand(volume, space), space.Inodes > 0
 	switch {
 	case space.Free < space.Block:
-		f.report(true, finding.DiskFull, f.Path, fails, "the disk of %s is full: none of its %s are free", f.Path, text.Size(space.Size))
+		f.report(true, finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
 	case limitsFiles && space.FreeInodes == 0:
-		f.report(true, finding.DiskFull, f.Path, fails, "the disk of %s is full: it has no free inode for another file", f.Path)
+		f.report(true, finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
 	case space.Free < need.bytes:
-		f.report(false, finding.DiskFull, f.Path, mayFail, "the disk of %s has %s free, and the start may write %s", f.Path, text.Size(space.Free), text.Size(need.bytes))
+		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and the start may write %s", path, text.Size(space.Free), text.Size(need.bytes))
 	case limitsFiles && space.FreeInodes < need.files:
-		f.report(false, finding.DiskFull, f.Path, mayFail, "the disk of %s has %s, and the start may create %s", f.Path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
+		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s, and the start may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
 	}
 }
 
-// demand estimates what the start writes to the log dir. It lists the partitions only if the
+// demand estimates what the start writes to a disk. It lists the partitions only if the
 // disk would lack room in case all its files were logs without indexes.
-func (f *fit) demand(space logdir.Space) demand {
-	block, partitions := min(space.Block, 4096), int64(len(f.Listing.Partitions)) // larger blocks are shared
+func (f *fit) demand(volume logdir.Volume, space logdir.Space) demand {
+	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions)) // larger blocks are shared
 	need := demand{(nodeBlocks + partitions*partitionBlocks) * block, nodeFiles + partitions*partitionFiles}
 	for _, e := range f.Listing.Files() {
-		if e.File.Kind != logdir.KindUnknown {
+		if e.File.Kind != logdir.KindUnknown && volume.Path == f.Listing.Path {
 			need.bytes += e.Size // a new checkpoint is written beside the old one
 		}
 	}
@@ -76,7 +84,7 @@ func (f *fit) demand(space logdir.Space) demand {
 	if ampleBytes && ampleInodes {
 		return need
 	}
-	for _, ref := range f.Listing.Partitions {
+	for _, ref := range volume.Partitions {
 		p, err := ref.Open()
 		if err != nil {
 			continue // its check reports that

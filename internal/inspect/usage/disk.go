@@ -24,17 +24,31 @@ func (d *Disk) Used() int64 { return d.Size - d.Free - d.Reserved }
 // disksOf returns the file systems of the targets that report their size.
 func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 	seen := map[string]bool{}
-	for _, t := range targets {
-		space, err := fsys.Space(t.Path)
+	for _, path := range pathsOnDisks(targets) {
+		space, err := fsys.Space(path)
 		if err != nil || space.Size == 0 || seen[space.ID] {
 			continue
 		}
 		seen[space.ID] = true
-		d := Disk{Type: "usage-disk", Path: t.Path, Size: space.Size, Free: space.Free, Reserved: space.Reserved, FreeInodes: -1, ReadOnly: space.ReadOnly}
+		d := Disk{Type: "usage-disk", Path: path, Size: space.Size, Free: space.Free, Reserved: space.Reserved, FreeInodes: -1, ReadOnly: space.ReadOnly}
 		if space.Inodes > 0 {
 			d.FreeInodes = jsonvalue.Offset(space.FreeInodes)
 		}
 		disks = append(disks, d)
 	}
 	return disks
+}
+
+// pathsOnDisks returns the targets, and a partition for each further disk of a log dir.
+func pathsOnDisks(targets []*logdir.Target) (paths []string) {
+	for _, t := range targets {
+		paths = append(paths, t.Path)
+		if t.Dir == nil {
+			continue
+		}
+		for _, volume := range t.Dir.Volumes() {
+			paths = append(paths, volume.Path)
+		}
+	}
+	return paths
 }

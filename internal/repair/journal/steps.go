@@ -145,6 +145,9 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	if g.dir != nil && isDir(full) {
 		return j.stepsIn(at, g)
 	}
+	if place.IsMountPoint(full) {
+		return nil, fmt.Errorf("%s: %w: it is a mount point, and can't be moved; unmount it first", full, place.ErrRefused)
+	}
 	s := step{location: at, sources: make(map[string]place.Source)}
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err

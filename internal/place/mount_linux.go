@@ -1,0 +1,12 @@
+package place
+
+import "golang.org/x/sys/unix"
+
+// isMountRoot also sees a bind mount within one file system. Linux knows that since 5.8.
+func isMountRoot(dir string) (mounted, known bool) {
+	var stat unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, dir, unix.AT_SYMLINK_NOFOLLOW, 0, &stat); err != nil {
+		return false, false
+	}
+	return stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

@@ -1,0 +1,41 @@
+package repair
+
+import (
+	"path/filepath"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// This file is about replicas that the operator has put on another disk than their log dir.
+
+// isAttached reports whether the replica's directory is a link or a mount point. Moving a link
+// would leave the old files where they are, and a mount point can't be moved.
+func (r *replica) isAttached() bool {
+	return r.Listing != nil && (r.Listing.Link != "" || place.IsMountPoint(r.Path))
+}
+
+// takingAway returns the changes that remove a replica's log. An attached directory stays, so that
+// the broker fetches the records to the same disk.
+func (p *partition) takingAway(r *replica) []journal.Change {
+	if !r.isAttached() {
+		return []journal.Change{journal.MoveAway(r.Path)}
+	}
+	var changes []journal.Change
+	for _, e := range r.Listing.Files() {
+		changes = append(changes, journal.MoveAway(e.Path))
+	}
+	return append(changes, p.emptyReplica(r))
+}
+
+// emptyReplica writes the one file that a replica without records needs. A broker takes a
+// directory without its topic id for a stray.
+func (p *partition) emptyReplica(r *replica) journal.Change {
+	if p.ID == statefile.ZeroUUID { // before Kafka 2.8
+		return journal.Write(filepath.Join(r.Path, logdir.FileName(0, logdir.KindLog)), []byte{})
+	}
+	content := statefile.AppendPartitionMetadata(nil, statefile.PartitionMetadata{TopicID: p.ID})
+	return journal.Write(filepath.Join(r.Path, logdir.KindPartitionMetadata.String()), content)
+}
