@@ -43,7 +43,8 @@ var informative = sync.OnceValue(func() *patternIndex {
 })
 
 // match returns the reason for an entry, or nil, and the line that shows it. Java prints
-// the root of a chain of exceptions last, so a later line wins.
+// the root of a chain of exceptions last, so the innermost exception that says why decides.
+// Among other lines, the later one wins unless it says less.
 func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	among := everyPattern()
 	if e.level == levelInfo && !anyLevel {
@@ -53,7 +54,12 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 		if len(line) < len(e.text) && isOnlyFrame(line) {
 			continue
 		}
-		if r := matchLine(among, e, line); r != nil && !found.outweighs(r) {
+		r := matchLine(among, e, line)
+		if r == nil {
+			continue
+		}
+		isInnerCause := r.saysWhy() && isCauseLine(line)
+		if isInnerCause || !found.outweighs(r) {
 			found, shown = r, line
 		}
 	}
@@ -100,7 +106,7 @@ func Candidates(name string) (causes []*Cause) {
 		named := strings.EqualFold(p.exception, name) || strings.EqualFold(p.exception, name+"Exception")
 		listed := slices.ContainsFunc(causes, func(c *Cause) bool { return c.Reason == p.reason })
 		if p.exception != "" && named && !listed {
-			causes = append(causes, &Cause{Reason: p.reason})
+			causes = append(causes, &Cause{Reason: p.reason, Why: p.reason.whyWith("")})
 		}
 	}
 	slices.SortStableFunc(causes, func(a, b *Cause) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Code, b.Code)) })

@@ -55,11 +55,15 @@ func (d *Diagnosis) saysMoreThan(other *Diagnosis) bool {
 // lineBreak includes the marks of a quoted mail.
 var lineBreak = regexp.MustCompile(`[ \t\r]*\n[> \t]*`)
 
-// joinWrapped joins each line that begins no entry to the line before it. A mail wraps at a
+// beginsCause matches a line that begins with an exception. Its place shows which is the innermost.
+var beginsCause = regexp.MustCompile(`^(?:Caused by: )?` + exceptionName.String())
+
+// joinWrapped joins each line that begins neither an entry nor a cause to the line before it. A mail wraps at a
 // space, and a console anywhere.
 func joinWrapped(text []byte, separator string) (joined []byte) {
 	for _, line := range lineBreak.Split(string(text), -1) {
-		if l, _ := levelOf([]byte(line + " ")); l == levelNone {
+		l, _ := levelOf([]byte(line + " "))
+		if l == levelNone && !beginsCause.MatchString(line) {
 			joined = append(joined, separator...)
 		} else if joined != nil {
 			joined = append(joined, '\n')

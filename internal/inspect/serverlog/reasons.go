@@ -29,6 +29,8 @@ type Reason struct {
 	// next step tells them apart.
 	Possible []Possibility
 
+	// needs is set if the message doesn't say why, and asks for the text that does.
+	needs request
 	// about is set if the rest of an entry can change what the message means.
 	about subject
 	// general means that the message says what failed, and the exception below it says why.
@@ -89,6 +91,9 @@ func (r *Reason) outweighs(other *Reason) bool {
 	}
 	return r.weight() > other.weight()
 }
+
+// saysWhy reports whether the message names a cause, and not only what failed or followed.
+func (r *Reason) saysWhy() bool { return !r.vague() && r.Kind != Echo }
 
 // RulesOutFiles reports whether the message proves a cause outside of the log dirs. A routine
 // message doesn't: the node that doesn't answer may have a full disk.

@@ -7,7 +7,8 @@ var cleanerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the cleaner has given up a partition",
-		Why:   "It isn't compacted until the broker restarts, so it grows. The exception below this line says why.",
+		Why:   "It isn't compacted until the broker restarts, so it grows.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt."},
 			{finding.IndexMissing, "A file of a segment has vanished."},
@@ -101,7 +102,8 @@ var cleanerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the cleaner's thread has died",
-		Why:   "No topic is compacted until the broker restarts, so __consumer_offsets grows. The exception below this line says why.",
+		Why:   "No topic is compacted until the broker restarts, so __consumer_offsets grows.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt, and the cleaner dies there again after a restart."},
 			{Text: "The cleaner met a fault of Kafka. The check finds nothing; restart the broker, and upgrade: since 2.1 it only skips the partition."},

@@ -81,7 +81,7 @@ var fallbackReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a leader didn't append a producer's batch",
-		Why:   "The exception below this line says why. Give kafsck explain the whole entry.",
+		needs: itsException,
 		Possible: []Possibility{
 			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid. The files are intact."},
 			{Text: "The disk is full, or the log dir is offline."},
@@ -92,7 +92,8 @@ var fallbackReasons = []Reason{
 	{
 		Kind:     OnDisk,
 		Title:    "a periodic task of the broker failed",
-		Why:      "The exception below this line says why. Retention, flushes and checkpoints are such tasks, and run again later.",
+		Why:      "Retention, flushes and checkpoints are such tasks, and run again later.",
+		needs:    itsException,
 		fallback: true,
 		logged:   texts("Uncaught exception in scheduled task"),
 	},

@@ -157,6 +157,7 @@ var fileReasons = []Reason{
 		Why:   "It deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a fault of Kafka, and the files are intact: restart the broker.",
 		logged: texts(
 			"ClosedChannelException … in dir",
+			"ClosedChannelException … FileChannelImpl",
 			"NoSuchFileException … Error while flushing log … -future",
 			"NoSuchFileException … Error while flushing log … -delete",
 			"IOException: Bad file descriptor",

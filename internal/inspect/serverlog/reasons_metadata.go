@@ -50,7 +50,7 @@ var metadataReasons = []Reason{
 	{
 		Kind:    OnDisk,
 		Title:   "the node can't load its metadata log",
-		Why:     "The exception below this line says why, and kafsck doesn't know it.",
+		needs:   itsException,
 		general: true,
 		logged: texts(
 			"Got exception while starting SharedServer",
@@ -74,7 +74,8 @@ var metadataReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.MetadataReference,
 		Title: "the node can't replay a metadata record",
-		Why:   "It fails at the same record at every start. The exception below this line says why.",
+		Why:   "It fails at the same record at every start.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.MetadataReference, "Earlier records or the snapshot are missing or damaged, or a controller has a bug."},
 			{finding.ReplicaDiverged, "This node's log differs from the controllers'. A node that is only a broker fetches it again once its copy is moved away."},
@@ -104,7 +105,8 @@ var metadataReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the broker can't apply a change of the metadata",
-		Why:   "The exception below this line says why. The broker may serve stale leaders until it restarts.",
+		Why:   "The broker may serve stale leaders until it restarts.",
+		needs: itsException,
 		Possible: []Possibility{
 			{Text: "A log dir is offline, or a partition can't be created or opened."},
 			{finding.TopicIDMismatch, "A directory has the id of an earlier topic of its name."},

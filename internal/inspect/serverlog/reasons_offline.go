@@ -18,7 +18,7 @@ var offlineReasons = []Reason{
 		Kind:     OnDisk,
 		Title:    "an operation on a file of the log dir failed",
 		about:    operationFailed,
-		Why:      "The exception below this line says why. Give kafsck explain the whole entry.",
+		needs:    itsException,
 		Possible: failuresOfLogDir,
 		general:  true,
 		logged: texts(
@@ -68,7 +68,8 @@ var offlineReasons = []Reason{
 		Kind:  OnDisk,
 		Title: "the broker can't write a checkpoint",
 		about: writeFailed,
-		Why:   "It writes these files every few seconds, so they often show first that a log dir fails. " + findTheException,
+		Why:   "It writes these files every few seconds, so they often show first that a log dir fails.",
+		needs: firstException,
 		Possible: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 			{Text: syncsDirectory},
@@ -87,7 +88,8 @@ var offlineReasons = []Reason{
 	{
 		Kind:    OnDisk,
 		Title:   "the start can't load a log dir",
-		Why:     "The exception in or below this line says why, and kafsck doesn't know it. The check names every file at which a start fails.",
+		Why:     "The check names every file at which a start fails.",
+		needs:   itsException,
 		general: true,
 		logged: texts(
 			"Error while loading log dir",
@@ -140,7 +142,8 @@ var offlineReasons = []Reason{
 	{
 		Kind:     OnDisk,
 		Title:    "the broker couldn't close its logs at a stop",
-		Why:      "It wrote no marker of a clean stop, so the next start recovers that log dir. The exception in or below this line says why.",
+		Why:      "It wrote no marker of a clean stop, so the next start recovers that log dir.",
+		needs:    itsException,
 		fallback: true,
 		logged:   texts("one of the threads during LogManager shutdown"),
 	},
@@ -165,7 +168,7 @@ var offlineReasons = []Reason{
 		Kind:  OnDisk,
 		Title: "the broker can't rename or delete a file",
 		about: operationFailed,
-		Why:   "The exception below this line says why. Give kafsck explain the whole entry.",
+		needs: itsException,
 		Possible: []Possibility{
 			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
 			{Text: "Another program, such as a cleaner of /tmp, has deleted the file."},
@@ -235,11 +238,9 @@ func (n *narrowed) like(r *Reason) *Reason {
 	return &n.failure
 }
 
-const findTheException = "The first exception in that broker's log says why. Give kafsck explain the whole log."
-
 var onWindows = newNarrowed(Reason{
 	Title: "a log dir on Windows went offline",
-	Why:   findTheException,
+	needs: firstException,
 	Possible: []Possibility{
 		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. The records are intact. Run the broker on Linux, in WSL or in a container."},
 		{Text: "The disk is full, or the broker's user may not write it."},
@@ -251,7 +252,7 @@ const syncsDirectory = "It is Kafka 3.0.0 on Windows, and fails at every start: 
 var checkpointOnWindows = Reason{
 	Kind:  OnDisk,
 	Title: "the broker can't write a checkpoint on Windows",
-	Why:   findTheException,
+	needs: firstException,
 	Possible: []Possibility{
 		{Text: syncsDirectory},
 		{Text: "A virus scanner or a second broker has the file open."},
@@ -262,7 +263,7 @@ var checkpointOnWindows = Reason{
 
 var inTmp = newNarrowed(Reason{
 	Title: "a log dir in /tmp went offline",
-	Why:   findTheException,
+	needs: firstException,
 	Possible: []Possibility{
 		{Text: "A cleaner of /tmp, or the end of a test, deleted files while the broker ran. Keep log.dirs out of /tmp."},
 		{Text: "The disk is full."},

@@ -47,7 +47,8 @@ var readerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a consumer can't read the next batch",
-		Why:   "The exception below this line says why. Don't seek past the batch yet: another replica may have it intact.",
+		Why:   "Don't seek past the batch yet: another replica may have it intact.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "The batch is corrupt on the leader."},
 			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. The check finds nothing."},

@@ -45,6 +45,15 @@ var remoteReasons = []Reason{
 		},
 	},
 	{
+		Kind:  OnDisk,
+		Title: "the broker can't read its local copy of a remote segment's index",
+		Why:   "An interrupted read has closed the file in remote-log-index-cache, and every later read of that segment fails. The records are intact. Restart the broker.",
+		logged: texts(
+			"Failed read position from the transaction index … remote-log-index-cache",
+			"Failed to read from the transaction index … remote-log-index-cache",
+		),
+	},
+	{
 		Kind:   OnDisk,
 		Title:  "tiered storage needs a producer snapshot that a segment lacks",
 		Why:    "Kafka before 2.8 deleted these snapshots, so it can't copy such old segments. Upgrade to a release that makes them again, or wait until retention has deleted the segments.",

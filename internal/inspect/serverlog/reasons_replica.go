@@ -75,7 +75,8 @@ var replicaReasons = []Reason{
 	{
 		Kind:    OnDisk,
 		Title:   "a follower has stopped fetching a partition",
-		Why:     "It stays out of sync until the leader changes or the broker restarts. The exception below or before this line says why. Without one, the follower only had an old leader epoch, which is harmless.",
+		Why:     "It stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
+		needs:   itsException,
 		general: true,
 		logged: texts(
 			"Partition … marked as failed",

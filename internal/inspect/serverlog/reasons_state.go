@@ -58,7 +58,8 @@ var stateReasons = []Reason{
 		Kind:  OnDisk,
 		Title: "a coordinator can't load its partition",
 		about: coordinatorFails,
-		Why:   "The groups or transactions of that partition don't work on this broker. The exception below this line says why.",
+		Why:   "The groups or transactions of that partition don't work on this broker.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic, so a record can't be decoded."},

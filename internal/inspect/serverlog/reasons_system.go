@@ -74,7 +74,8 @@ var systemReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.OwnerMismatch,
 		Title: "the broker can't create or open the .lock of a log dir",
-		Why:   "That is the first file that it writes. The exception below this line says why.",
+		Why:   "That is the first file that it writes.",
+		needs: itsException,
 		Possible: []Possibility{
 			{finding.OwnerMismatch, "The directory or its .lock belongs to root, as a new volume does. " + giveVolume},
 			{Text: "The volume is read-only or full, or its file system has no locks."},

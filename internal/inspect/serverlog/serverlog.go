@@ -16,6 +16,8 @@ import (
 type Cause struct {
 	*Reason
 	Place
+	// Why is that of the reason, fitted to what the entry has.
+	Why     string
 	Source  string // the file that has the line; "" for a pasted message
 	Line    int64
 	Message string // the line that shows the reason, without prefixes; not quoted
@@ -125,6 +127,7 @@ func (h *history) count(reason *Reason, e *entry, shown []byte) {
 	if c.Count++; l > c.level || fatalThisTime || firstFatalOfMany {
 		c.level, c.Message, c.Place = l, quote(shown), Place{}
 		c.Source, c.Line, c.order = h.source, e.line, h.lines+e.line
+		c.Why = reason.whyWith(innermostException(e.text))
 		c.complete(shown)
 		c.complete(e.text)
 	}

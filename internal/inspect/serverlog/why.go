@@ -1,0 +1,45 @@
+package serverlog
+
+import (
+	"bytes"
+	"strings"
+)
+
+// request asks for the part of a log that a text lacks.
+type request string
+
+const (
+	itsException   request = "The exception below this line says why. Give kafsck explain the whole entry."
+	firstException request = "The first exception in that broker's log says why. Give kafsck explain the whole log."
+)
+
+// whyWith returns the explanation for an entry with this innermost exception, or with none.
+// It asks for an exception only if there is none.
+func (r *Reason) whyWith(exception string) string {
+	rest := string(r.needs)
+	if r.needs != "" && exception != "" {
+		rest = "The innermost exception is " + exception + ", from which kafsck can't tell more."
+	}
+	return strings.TrimSpace(r.Why + " " + rest)
+}
+
+// innermostException returns the class of the last exception of an entry, or "". A
+// KafkaStorageException doesn't count: it only wraps or echoes another one.
+func innermostException(text []byte) (class string) {
+	for line := range bytes.Lines(text) {
+		if !isCauseLine(line) {
+			continue
+		}
+		for _, name := range exceptionName.FindAll(line, -1) {
+			if !bytes.HasSuffix(name, []byte(".KafkaStorageException")) {
+				class = string(name)
+			}
+		}
+	}
+	return class
+}
+
+// isCauseLine reports whether a line names an exception of the chain of causes.
+func isCauseLine(line []byte) bool {
+	return namesException(line) && !has(line, "Suppressed:") && exceptionName.Match(line)
+}
