@@ -27,7 +27,7 @@ func (p *paste) Write(data []byte) (int, error) {
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
 	wholeLog := h.run > 0 || h.up
-	if h.paste.tooLong || wholeLog {
+	if h.paste.tooLong || wholeLog || best.hasInnerCause() {
 		return best, nil
 	}
 	for _, text := range [][]byte{h.paste.text, joinWrapped(h.paste.text, " "), joinWrapped(h.paste.text, "")} {
@@ -40,6 +40,11 @@ func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 		}
 	}
 	return best, nil
+}
+
+// hasInnerCause reports whether an exception of a trace has decided.
+func (d *Diagnosis) hasInnerCause() bool {
+	return len(d.Causes) > 0 && d.Causes[0].saysWhy() && isCauseLine([]byte(d.Causes[0].Message))
 }
 
 func (d *Diagnosis) saysMoreThan(other *Diagnosis) bool {

@@ -196,7 +196,7 @@ func TestRecoveryIsACauseOnlyUntilItEnds(t *testing.T) {
 func TestReasonsAreComplete(t *testing.T) {
 	for _, r := range allReasons() {
 		c := &Cause{Reason: r}
-		if r.Title == "" || !strings.HasSuffix(r.Why, ".") || len(r.Possible) == 1 {
+		if r.Title == "" || !strings.HasSuffix(r.whyWith(""), ".") || len(r.Possible) == 1 {
 			t.Errorf("incomplete: %+v", r)
 		}
 		if r.Kind == OnDisk && c.Next().IsZero() {
