@@ -10,6 +10,7 @@ type Explained struct{ Name, Means string }
 var meanings = []Explained{
 	{Name: "OUT", Means: "a new directory outside of every log dir"},
 	{Name: "HOST:PORT", Means: "a running broker"},
+	{Name: "ZOOKEEPER-CONNECT", Means: "the broker's zookeeper.connect"},
 	{Name: "BACKUP", Means: "a directory with copies of the partition directories"},
 	{Name: "FETCHED", Means: "a new directory for the copies, outside of every log dir"},
 	{Name: "FILE", Means: "a new file"},

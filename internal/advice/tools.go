@@ -33,22 +33,12 @@ func (t Tools) viaBroker(tool string) Command {
 
 func viaZooKeeper(tool string) Command { return Run(tool, "--zookeeper").With(zooKeeper) }
 
-func (t Tools) describesViaZooKeeper() bool { return t.mayBeBefore(2, 2) }
-
 // DescribeTopics lists each partition with its leader and its replicas.
 func (t Tools) DescribeTopics() Command {
-	if t.describesViaZooKeeper() {
+	if t.mayBeBefore(2, 2) {
 		return viaZooKeeper("kafka-topics.sh").Args("--describe")
 	}
 	return t.viaBroker("kafka-topics.sh").Args("--describe")
-}
-
-// Address explains the placeholder of DescribeTopics.
-func (t Tools) Address() string {
-	if t.describesViaZooKeeper() {
-		return "ZOOKEEPER-CONNECT is the broker's zookeeper.connect"
-	}
-	return "HOST:PORT is a running broker"
 }
 
 // DescribeQuorum lists how far each controller has replicated the metadata log.
