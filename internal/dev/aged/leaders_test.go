@@ -145,3 +145,34 @@ func TestOnlyACurrentAnswerOfThisClusterMovesAReplica(t *testing.T) {
 		})
 	}
 }
+
+// The old replica is nobody's loss, and the advice ends although a checkpoint still names it.
+func TestATopicThatWasCreatedAgainEndsInAYes(t *testing.T) {
+	summary := func(topic, id string) string {
+		return "Topic: " + topic + " TopicId: " + id + " PartitionCount: 1 ReplicationFactor: 3 Configs: \n"
+	}
+	const successor = "Topic: plain Partition: 0 Leader: 3 Replicas: 3,2 Isr: 3,2 Elr:  LastKnownElr: \n"
+	for name, harm := range map[string]func(alone){
+		"a bad sector":     func(a alone) { a.hitSector() },
+		"a lost directory": func(a alone) { a.ok(os.RemoveAll(a.Replica(1, "plain-0").Path)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAlone(t, "killed", "")
+			answer := summary("plain", "ZmllbGQtY2FzZXMtaWQtMQ") + successor
+			harm(a)
+
+			// Without a topic that has kept its id, the cluster may have lost its metadata.
+			a.ok(os.WriteFile(a.leaders, []byte(answer), 0o644))
+			a.ask("repair", "--apply", "--keep-in", t.TempDir())
+			if status := a.ask("status").of("status")[0]; status.Start == "yes" {
+				t.Fatal("another id alone gives the records up")
+			}
+
+			_, id, _ := strings.Cut(a.Replica(1, "quiet-0").TopicID(), "topic_id: ")
+			answer += summary("quiet", strings.TrimSpace(id)) + strings.TrimSpace(quietIsLed) + " Elr:  LastKnownElr: \n"
+			a.ok(os.WriteFile(a.leaders, []byte(answer), 0o644))
+			a.ask("repair", "--apply", "--keep-in", t.TempDir())
+			a.requireStart("yes")
+		})
+	}
+}

@@ -46,6 +46,7 @@ func TestAShortReplicaIsNeverElected(t *testing.T) {
 	c.afterACleanStop()
 	c.afterAPowerCutAndAFailedStart()
 	c.withUncleanElections()
+	c.onNewDisks()
 }
 
 var cleanElections = map[string]string{"internal.segment.bytes": "1000", "min.insync.replicas": "2", "unclean.leader.election.enable": "false"}
