@@ -160,19 +160,22 @@ func TestATopicThatWasCreatedAgainEndsInAYes(t *testing.T) {
 			a := newAlone(t, "killed", "")
 			answer := summary("plain", "ZmllbGQtY2FzZXMtaWQtMQ") + successor
 			harm(a)
+			afterRepair := func(answer string) line {
+				a.ok(os.WriteFile(a.leaders, []byte(answer), 0o644))
+				a.on(a.Dirs(1), "repair", "--leaders", a.leaders, "--apply", "--keep-in", t.TempDir())
+				return a.on(a.Dirs(1), "status", "--leaders", a.leaders).of("status")[0]
+			}
 
 			// Without a topic that has kept its id, the cluster may have lost its metadata.
-			a.ok(os.WriteFile(a.leaders, []byte(answer), 0o644))
-			a.ask("repair", "--apply", "--keep-in", t.TempDir())
-			if status := a.ask("status").of("status")[0]; status.Start == "yes" {
+			if afterRepair(answer).Start == "yes" {
 				t.Fatal("another id alone gives the records up")
 			}
 
 			_, id, _ := strings.Cut(a.Replica(1, "quiet-0").TopicID(), "topic_id: ")
 			answer += summary("quiet", strings.TrimSpace(id)) + strings.TrimSpace(quietIsLed) + " Elr:  LastKnownElr: \n"
-			a.ok(os.WriteFile(a.leaders, []byte(answer), 0o644))
-			a.ask("repair", "--apply", "--keep-in", t.TempDir())
-			a.requireStart("yes")
+			if status := afterRepair(answer); status.Start != "yes" {
+				t.Error(status.Reason)
+			}
 		})
 	}
 }
