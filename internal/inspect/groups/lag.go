@@ -2,6 +2,7 @@ package groups
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -86,6 +87,27 @@ func (t *topicsAround) locate(ctx context.Context, g *Group) {
 			o.Log = r.extent
 		}
 	}
+}
+
+// dropDeletedShares removes the offsets of a share group in topics that the cluster has deleted.
+// Their records may outlive the topic, but no coordinator shows them.
+func (t *topicsAround) dropDeletedShares(g *Group) {
+	g.ShareOffsets = slices.DeleteFunc(g.ShareOffsets, func(o ShareOffset) bool { return t.isDeleted(o.TopicID) })
+}
+
+// isDeleted reports whether intact metadata is at hand, and none has a topic id.
+func (t *topicsAround) isDeleted(id statefile.UUID) (deleted bool) {
+	for _, d := range t.store.Dirs() {
+		c := t.store.Cluster(d)
+		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), statefile.UUID{}) == nil {
+			continue
+		}
+		if c.Topics[id] != nil {
+			return false
+		}
+		deleted = true
+	}
+	return deleted
 }
 
 // furthest returns the replica that is furthest ahead. One that can't be read is not

@@ -78,6 +78,9 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	result.choose(im, im.list(around.name), &o)
 	for i := range result.Groups {
 		around.locate(ctx, &result.Groups[i])
+		if o.At == typed.Newest {
+			around.dropDeletedShares(&result.Groups[i])
+		}
 	}
 	return result, errors.Join(err, readErr)
 }
