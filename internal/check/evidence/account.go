@@ -19,6 +19,9 @@ type Known struct {
 	Doubts bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
+	// Unended are producer snapshots after a gap, each of which has ended a transaction that is
+	// still open in the log.
+	Unended []finding.Claim
 }
 
 // Fate is what the broker does with a partition directory at its next start.

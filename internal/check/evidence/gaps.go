@@ -29,6 +29,9 @@ func (g gap) claim(because string) finding.Claim {
 // weigh returns the claims for the part of a gap that no cleaner explains, and where that
 // part begins. If they are no proof, doubt says why.
 func (a *account) weigh(g gap, c Compaction) (first int64, claims []finding.Claim, doubt string) {
+	if unended, ok := a.endsTransaction(g); ok {
+		return g.first, []finding.Claim{unended}, ""
+	}
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
 		cleanedTo = c.Reach()
@@ -42,6 +45,17 @@ func (a *account) weigh(g gap, c Compaction) (first int64, claims []finding.Clai
 		claims, doubt = a.weighCompacted(g, cleanedTo)
 	}
 	return g.first, claims, doubt
+}
+
+// endsTransaction returns the proof that a gap had the marker of a transaction whose records are
+// still there. A cleaner removes a marker only after them.
+func (a *account) endsTransaction(g gap) (finding.Claim, bool) {
+	for _, claim := range a.known.Unended {
+		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
+			return claim, true
+		}
+	}
+	return finding.Claim{}, false
 }
 
 const compactedEarlier = "the topic was compacted earlier"

@@ -60,8 +60,20 @@ func (a *account) checkpointed(end int64) (claims []finding.Claim, doubt string)
 		return claims, namesakesLine
 	case committed.listed && !committed.past(end):
 		return claims, "the follower may have truncated them since: no high watermark shows that they were committed"
+	case a.mayHaveFollowedUncleanLeader(flushed, end):
+		return claims, "the follower may have truncated them since: the topic allows unclean elections"
 	}
 	return claims, ""
+}
+
+// mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
+// before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
+func (a *account) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
+	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
+		return false
+	}
+	alone := a.Topic != nil && a.Topic.Partitions[a.p.Dir.Partition] != nil && len(a.Topic.Partitions[a.p.Dir.Partition].Replicas) == 1
+	return !alone && a.dir.setup.Settings(a.p).UncleanElections
 }
 
 const namesakesLine = "that line may be about a deleted topic of the same name"
@@ -93,4 +105,11 @@ func (a *account) mayHaveHadNamesake(flushed line) bool {
 	recoveryPoints := a.dir.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
 	unlisted := !flushed.listed && len(recoveryPoints.Lines) > 0
 	return neverWritten || unlisted
+}
+
+// EndIsCheckpointed reports whether a log dir shows where the log of a partition ended: a clean
+// stop wrote its recovery point. After a crash, the checkpoints are older than the last record.
+func EndIsCheckpointed(d *logdir.Dir, name logdir.PartitionDir) bool {
+	_, listed := d.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
+	return listed && d.Clean()
 }

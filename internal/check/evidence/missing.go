@@ -37,6 +37,9 @@ func (a *account) missing() {
 			open = a.withoutLog(s, open, next, compaction)
 			continue
 		}
+		if before == nil {
+			open = a.beginning(s, open)
+		}
 		if before != nil && next < s.BaseOffset {
 			open = a.between(gap{before, s, next}, open, compaction)
 		}
@@ -227,9 +230,15 @@ func (a *account) close(m *Missing, most int64) {
 	if n := f.Records(); n > 1 {
 		lost = fmt.Sprintf("%d offsets are lost", n)
 	}
+	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
+		lost += ", and perhaps later ones"
+	}
 	f.Message = fmt.Sprintf("%s; the proof is in %s", lost, m.furthestClaim())
 	f.Broker = "continues at the new end: new records get the lost offsets"
-	if most < math.MaxInt64 {
+	switch {
+	case most < a.Start:
+		f.Broker = followersDeleteToo
+	case most < math.MaxInt64:
 		f.Broker = "not noticed: consumers skip the gap, and no follower fills it"
 	}
 	a.Findings = append(a.Findings, f)

@@ -26,6 +26,7 @@ type Abort struct {
 	Since       int64 // offset from which on the log was read, and isn't deleted
 	After       int64 // offset of the producer's previous marker, −1 if there is none
 	Emptied     bool  // the cleaner has removed all of its records
+	OfLater     bool  // the marker is that of a later transaction: a gap has swallowed the one between
 	Known       bool  // FirstOffset and Stable are certain: the log was read from its first record on
 }
 

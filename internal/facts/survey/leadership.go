@@ -90,12 +90,20 @@ func (p *Partition) cast() {
 			r.Role = verdict.Follower
 		case !p.sinceStopOf(r).MayLead(r.Node, knowsEpoch):
 			r.Role = verdict.Follower
-		case offline && eligible && current:
+		case offline && eligible && current && !p.mayBeUncleanLeader(r):
 			r.Role = verdict.InSync
 		default:
 			r.Role = verdict.Candidate
 		}
 	}
+}
+
+// mayBeUncleanLeader reports whether a replica may be in sync only because it was elected uncleanly,
+// and stopped before it began that epoch. It then never had the records that it lacks.
+func (p *Partition) mayBeUncleanLeader(r *Replica) bool {
+	yetToLead := len(p.Eligible) == 1 && p.leaderEpoch > r.Epochs.Latest()
+	showsNoLoss := !r.EndLost() && r.End() > 0 && r.HighWatermark == r.End()
+	return p.unclean && yetToLead && showsNoLoss
 }
 
 // sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,

@@ -1,0 +1,52 @@
+package survey
+
+import (
+	"context"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// repeatsNext reports whether a log goes on, at a position, with a batch that a later log has too.
+// A cleaner merges segments under the name of the first, and an interrupted swap can leave the
+// others. The gap before that batch is then the cleaner's, and no damage hides anything in it:
+//
+//	0.log    00.0..|0.00
+//	6.log          |0000
+func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool {
+	repeated, ok := firstBatch(&log.Entry, position, func(*recordbatch.Batch) bool { return true })
+	if !ok || log.Next() < 0 || repeated.Offset < log.Next() {
+		return false
+	}
+	var holder *logdir.Entry
+	for _, e := range s.Listing.AfterSwaps().Logs() {
+		if e.File.BaseOffset <= repeated.Offset {
+			holder = &e
+		}
+	}
+	original, ok := firstBatch(holder, 0, func(b *recordbatch.Batch) bool { return b.Offset >= repeated.Offset || ctx.Err() != nil })
+	sameOffsets := ok && original.Offset == repeated.Offset && original.LastOffsetDelta == repeated.LastOffsetDelta
+	thinnedOrSame := original.CRC == repeated.CRC || original.Count > repeated.Count
+	return sameOffsets && thinnedOrSame
+}
+
+// firstBatch returns the first header from a position on that fits. Damage ends the search.
+func firstBatch(log *logdir.Entry, from int64, fits func(*recordbatch.Batch) bool) (found recordbatch.Batch, ok bool) {
+	if log == nil {
+		return found, false
+	}
+	f, size, err := log.Open()
+	if err != nil {
+		return found, false
+	}
+	defer f.Close()
+	for b, err := range recordbatch.Headers(f, size, from) {
+		if err != nil {
+			break
+		}
+		if fits(b) {
+			return *b, true
+		}
+	}
+	return found, false
+}

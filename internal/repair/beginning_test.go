@@ -1,0 +1,71 @@
+package repair
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+const firstSegment = "00000000000000000000.*"
+
+func TestALostBeginning(t *testing.T) {
+	accept := Options{AcceptLoss: []string{"t-0"}}
+	t.Run("another copy has it", func(t *testing.T) {
+		c := newCluster(t, "ab|cd|ef", "ab|cd|ef")
+		c.Remove(0, firstSegment)
+		c.gives(unasked, "abcdef", "abcdef")
+	})
+	t.Run("in a compacted log", func(t *testing.T) {
+		c := newCluster(t, "1.|.2|34", "1.|.2|34")
+		c.Remove(0, firstSegment)
+		c.gives(unasked, "1..234", "1..234")
+	})
+	t.Run("no copy has it", func(t *testing.T) {
+		c := newCluster(t, "ab|cd|ef")
+		c.Remove(0, firstSegment)
+		c.asks(unasked, Unseen)
+		c.gives(accept, "._cdef")
+	})
+	t.Run("another broker has deleted it on purpose", func(t *testing.T) {
+		c := newCluster(t, "ab|cd|ef", "ab|cd|ef")
+		c.Remove(0, firstSegment)
+		c.Remove(1, firstSegment)
+		c.Must(os.WriteFile(filepath.Join(c.Replica(1), "leader-epoch-checkpoint"), []byte("0\n1\n0 2\n"), 0o600))
+		if applied := c.apply(unasked); len(applied.Steps)+len(applied.Decisions) > 0 {
+			t.Error(describe(applied.Plan))
+		}
+	})
+}
+
+// The lost segment had the commit marker. The abort after it is that of another transaction.
+func TestAMarkerInALostCompactedSegment(t *testing.T) {
+	c := newCluster(t, "1A|+B|-.2|3")
+	c.Must(os.WriteFile(filepath.Join(c.Replica(0), "00000000000000000004.snapshot"), batchtest.Snapshot(batchtest.ProducerEntry{
+		ProducerID: 5, LastSequence: 1, LastOffset: 3, CoordinatorEpoch: 0, CurrentTxnFirstOffset: 3,
+	}), 0o600))
+	c.Remove(0, "00000000000000000002.*")
+	c.asks(unasked, Unseen)
+}
+
+// After a crash, the high watermark is older than the last record.
+func TestALostEndHasNoLastOffsetAfterACrash(t *testing.T) {
+	c := newCluster(t, "ab|cd")
+	c.Remove(0, "00000000000000000002.*")
+	c.Remove(0, "*.snapshot")
+	watermarks := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: 3})
+	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], "replication-offset-checkpoint"), watermarks, 0o600))
+	losses := c.apply(Options{AcceptLoss: []string{"t-0"}}).Losses
+	if len(losses) == 0 || losses[len(losses)-1].Last >= 0 {
+		t.Errorf("lost: %v", losses)
+	}
+}
+
+// The gap between the two parts of the first file is the cleaner's.
+func TestASegmentUnderTheNameBeforeItToo(t *testing.T) {
+	c := newCluster(t, "1..|23|4")
+	logs := c.Files(0, "*.log")
+	c.Must(os.WriteFile(logs[0], append(c.Read(logs[0]), c.Read(logs[1])...), 0o600))
+	c.gives(unasked, "1..234")
+}
