@@ -126,6 +126,11 @@ func TestAMetadataDirectoryAloneIsQuiet(t *testing.T) {
 	}
 	o.must(os.WriteFile(filepath.Join(metadata, "meta.properties"), []byte(strings.Join(ids, "")), 0o644))
 	for _, dirs := range [][]string{{metadata}, {data}, {metadata, data}, append(o.Dirs(2, 3), metadata)} {
-		o.subsetIsQuiet(dirs)
+		o.requireNoError(dirs, "status", "--full")
+		plan := o.on(dirs, "repair")
+		o.requireNoStep(dirs, plan)
+		// Alone, it looks like a new disk too, so the plan may ask the cluster.
+		repairs := func(c choice) bool { return strings.Contains(c.Command, "kafsck repair") }
+		o.complain(dirs, slices.DeleteFunc(plan.of("repair-decision"), func(l line) bool { return !slices.ContainsFunc(l.Choices, repairs) }))
 	}
 }
