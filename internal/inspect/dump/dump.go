@@ -148,7 +148,10 @@ func (r *run) partition(p *logdir.Partition) error {
 // filesOf returns the files of a partition that may hold what is asked for.
 func (o *Options) filesOf(v *logdir.View) (files []logdir.Entry) {
 	if !o.Committed && !o.byOffset() {
-		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return o.onlyLogs() && !e.File.Kind.HasBatches() })
+		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool {
+			replaced := e.File.Suffix == logdir.Backup // its damage was repaired; it is dumped only by its name
+			return replaced || o.onlyLogs() && !e.File.Kind.HasBatches()
+		})
 	}
 	logs := v.Logs()
 	for i, log := range logs {
