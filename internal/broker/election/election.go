@@ -19,6 +19,8 @@ type State struct {
 	ELR, LastKnownELR []int32
 	// ELRUnknown means that the source doesn't show these two lists.
 	ELRUnknown bool
+	// MinISR is min.insync.replicas, or 0 if that is unknown.
+	MinISR int
 	// Unclean means that unclean.leader.election.enable is on, or may be.
 	Unclean bool
 }
@@ -46,7 +48,9 @@ func (s *State) mayBeInELR(broker int32) bool {
 	if !s.ELRUnknown {
 		return slices.Contains(s.ELR, broker)
 	}
-	return !s.hasNoELR()
+	// The controller empties the ELR whenever enough replicas are in sync.
+	enoughInSync := s.MinISR > 0 && len(s.ISR) >= s.MinISR
+	return !enoughInSync && !s.hasNoELR()
 }
 
 // hasNoELR reports whether the state shows that the controller keeps no ELR. Only such a one leaves

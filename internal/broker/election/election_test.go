@@ -21,7 +21,7 @@ func eachStoppedBroker(test func(s *elections.State, broker int32)) {
 // views returns a state as the metadata has it, and as a tool before 3.8 prints it.
 func views(s *elections.State) (whole, withoutELR *State) {
 	whole = &State{Leader: s.Leader, Replicas: s.Brokers(), ISR: s.ISR, ELR: s.ELR, LastKnownELR: s.LastKnownELR, Unclean: s.Unclean}
-	withoutELR = &State{Leader: s.Leader, Replicas: s.Brokers(), ISR: s.ISR, ELRUnknown: true, Unclean: s.Unclean}
+	withoutELR = &State{Leader: s.Leader, Replicas: s.Brokers(), ISR: s.ISR, ELRUnknown: true, MinISR: s.MinISR, Unclean: s.Unclean}
 	return whole, withoutELR
 }
 

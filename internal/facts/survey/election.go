@@ -29,6 +29,7 @@ func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *electi
 		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown,
 	}
 	topic := c.Leaders.Topics[line.Topic]
+	state.MinISR = topic.MinISR()
 	if enabled, named := topic.UncleanElections(); named { // the newest word on it
 		state.Unclean = enabled
 		return state
