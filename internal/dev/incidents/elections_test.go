@@ -39,13 +39,13 @@ func TestAShortReplicaIsNeverElected(t *testing.T) {
 	t.Setenv("PATH", k.Tools()+string(os.PathListSeparator)+os.Getenv("PATH"))
 	c := &pair{page: &page{t: t, dir: base}, intactDir: filepath.Join(base, "c")}
 	c.harmedDirs = []string{filepath.Join(base, "b1"), filepath.Join(base, "b2")}
-	// No metadata log shows this setting. The first topics turn it off.
+	// No metadata log shows this setting. The later topics turn it off.
 	opts := oracle.BrokerOpts{Format: true, Properties: map[string]string{"unclean.leader.election.enable": "true"}}
 	c.Cluster = k.ClusterUp(opts, filepath.Join(base, "a"), strings.Join(c.harmedDirs, ","), c.intactDir)
 
+	c.withUncleanElections() // first, because it needs a leader for every topic while broker 2 is down
 	c.afterACleanStop()
 	c.afterAPowerCutAndAFailedStart()
-	c.withUncleanElections()
 	c.onNewDisks()
 }
 
@@ -64,7 +64,6 @@ func (c *pair) afterACleanStop() {
 	}
 	c.StopNode(intactNode)
 	c.startHarmedFirst(want)
-	c.Delete("lone") // it would be offline whenever broker 2 is
 }
 
 // The broker is the last known leader, and the only eligible one has crashed too.
