@@ -60,3 +60,9 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 		Otherwise: plan.besideLeaders(plan.Decisions[i].newDisk),
 	}
 }
+
+// WithAllLogDirs returns the step that checks the disks of a broker that weren't given.
+func (plan *Plan) WithAllLogDirs() advice.Step {
+	return advice.Do("give all log dirs of the broker; its configuration lists them",
+		plan.withTypedFlags(advice.Kafsck("status", "--config", "server.properties")))
+}

@@ -133,7 +133,7 @@ func TestPartitionsOnADiskThatWasNotGivenKeepTheStartOpen(t *testing.T) {
 	s.paths = []string{"d1"}
 	r := s.ask(unasked)
 	i := slices.IndexFunc(r.Claims, func(c status.Claim) bool { return c.Name == facts.AllPartitions })
-	if r.Claims[i].Standing != status.Open || r.State == status.Damaged {
+	if r.Claims[i].Standing != status.Open || r.State == status.Damaged || r.Claims[i].Next.IsZero() {
 		t.Errorf("%s: %+v", r.State, r.Claims[i])
 	}
 }

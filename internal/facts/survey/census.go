@@ -108,6 +108,8 @@ func (c census) countNew(d *facts.LogDir) {
 	switch {
 	case c.IsMetadataLogDir(d.Says.Listing) && besideHistory:
 		d.Census = facts.ByCheckpoints // of the log dirs with the topics
+	case !d.New && d.Says.OnUnseenDisks() != nil:
+		d.Census = facts.ByMetadata // countBroker asks for the other disks
 	case c.metadataAccountsFor(d), d.Says.BootstrapsTopics():
 		d.Census = facts.ByMetadata
 	case c.IsMetadataLogDir(d.Says.Listing) && c.MayRefetch(d):
@@ -213,7 +215,11 @@ func (c *Cluster) doubtNew(d *facts.LogDir, againstLeaders string) {
 	f.Severity = finding.Warning
 	f.Broker = "if this disk replaces another one, creates the partitions of that again, empty"
 	unknown := fmt.Sprintf("nothing here shows which partitions wait for broker %d", d.Says.Node())
-	f.Message = fmt.Sprintf("no broker has run on %s, and %s", d.Path, cmp.Or(againstLeaders, unknown))
+	state := d.Path + " has no checkpoints"
+	if d.New {
+		state = "no broker has run on " + d.Path
+	}
+	f.Message = state + ", and " + cmp.Or(againstLeaders, unknown)
 	c.Report.Doubt(d, f)
 	c.Report.NewDisk = true
 }
