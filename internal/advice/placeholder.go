@@ -12,7 +12,7 @@ var meanings = []Explained{
 	{Name: "HOST:PORT", Means: "a running broker"},
 	{Name: "ZOOKEEPER-CONNECT", Means: "the broker's zookeeper.connect"},
 	{Name: "BACKUP", Means: "a directory with copies of the partition directories"},
-	{Name: "FETCHED", Means: "a new directory for the copies, outside of every log dir"},
+	{Name: "FETCHED", Means: "a new directory for the copies"},
 	{Name: "FILE", Means: "a new file"},
 	{Name: "LOGDIR", Means: "that broker's log dirs"},
 }

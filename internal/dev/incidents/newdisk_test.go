@@ -33,7 +33,7 @@ func (c *pair) onNewDisks() {
 	// cp stands in for the printed scp.
 	flags := c.find(c.shell("kafsck repair "+args), `scp -rp \S+awaited-0\S* FETCHED kafsck repair .*?(--from FETCHED --fill \S+)`)
 	c.shell("mkdir -p FETCHED && cp -rp " + filepath.Join(c.intactDir, "awaited-0") + " FETCHED")
-	c.shell(fmt.Sprintf("kafsck repair --apply --keep-in %s %s %s", filepath.Join(c.t.TempDir(), "kept"), flags, args))
+	c.shell(fmt.Sprintf("kafsck repair --apply --keep-in %s --accept-loss lone-0 %s %s", filepath.Join(c.t.TempDir(), "kept"), flags, args))
 	c.mayStart(args)
 
 	c.StopNode(intactNode)
