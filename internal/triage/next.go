@@ -153,6 +153,9 @@ const MostNamed = 4
 func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []string) {
 	for _, name := range names {
 		file := logdir.ParseName(name)
+		if file.Kind == logdir.KindLog { // the finding about a missing index may name its log
+			file.Kind = logdir.KindOffsetIndex
+		}
 		log := p.SegmentOf(&logdir.Entry{File: file}).Log
 		if log == nil || len(p.Swapped()) > 0 {
 			return []string{path}

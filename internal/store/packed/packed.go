@@ -193,6 +193,9 @@ func (u *unpacker) single(name string, content *bufio.Reader) error {
 		if len(head) <= emptyTar && len(bytes.Trim(head, "\x00")) == 0 { // tar writes only zeros if it found no file
 			return refusal("has no files and no batch: did the command that wrote it fail?")
 		}
+		if isIndex(head) {
+			return refusal("has an index, not a log: give that file by its name, beside its .log")
+		}
 		name = logdir.FileName(baseOffsetOf(head), logdir.KindLog)
 	}
 	u.Path = u.scratch.Path(name)

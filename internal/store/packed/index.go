@@ -1,0 +1,40 @@
+package packed
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/kafsck/kafsck/indexfile"
+)
+
+// isIndex reports whether the head of a pipe is that of an .index or a .timeindex. Read as a log,
+// an intact one would be garbage.
+func isIndex(head []byte) bool {
+	return ascends(head, indexfile.OffsetEntrySize) || ascends(head, indexfile.TimeEntrySize)
+}
+
+// ascends reports whether head begins with at least two entries, each of which is above the one
+// before it in its key and in its last four bytes. Preallocated zeros may follow.
+func ascends(head []byte, entrySize int) bool {
+	const valueSize = 4
+	var before []byte
+	entries := 0
+	for entry := range slices.Chunk(head[:len(head)/entrySize*entrySize], entrySize) {
+		if len(bytes.Trim(entry, "\x00")) == 0 {
+			break
+		}
+		key := entrySize - valueSize
+		if before != nil {
+			keyGrows := bytes.Compare(entry[:key], before[:key]) > 0
+			valueGrows := binary.BigEndian.Uint32(entry[key:]) > binary.BigEndian.Uint32(before[key:])
+			if !keyGrows || !valueGrows {
+				return false
+			}
+		}
+		before = entry
+		entries++
+	}
+	onlyZerosFollow := len(bytes.Trim(head[entries*entrySize:len(head)/entrySize*entrySize], "\x00")) == 0
+	return entries >= 2 && onlyZerosFollow
+}
