@@ -103,7 +103,8 @@ func (p *Partition) cast() {
 func (p *Partition) mayBeUncleanLeader(r *Replica) bool {
 	yetToLead := len(p.Eligible) == 1 && p.leaderEpoch > r.Epochs.Latest()
 	showsNoLoss := !r.EndLost() && r.End() > 0 && r.HighWatermark == r.End()
-	return p.unclean && yetToLead && showsNoLoss
+	hasMore := func(o *Replica) bool { return !o.Backup && o.Reached() > r.End() }
+	return p.unclean && yetToLead && showsNoLoss && slices.ContainsFunc(p.Replicas, hasMore)
 }
 
 // sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,
