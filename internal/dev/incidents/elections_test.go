@@ -46,7 +46,6 @@ func TestAShortReplicaIsNeverElected(t *testing.T) {
 	c.withUncleanElections() // first, because it needs a leader for every topic while broker 2 is down
 	c.afterACleanStop()
 	c.afterAPowerCutAndAFailedStart()
-	c.Delete("lone") // its only replica would go with the disks
 	c.onNewDisks()
 }
 
