@@ -83,7 +83,8 @@ func TestColumnsFitTheTerminal(t *testing.T) {
 				t.Errorf("%q: %d columns: %s", args, utf8.RuneCountInString(line), line)
 			}
 		}
-		for _, word := range strings.Fields(wide) {
+		// A block writes the name of a column in words.
+		for _, word := range strings.Fields(strings.ReplaceAll(wide, "scanBytesP99", "scan bytes p99")) {
 			if strings.ContainsAny(word, "0123456789") && !strings.Contains(narrow, word) {
 				t.Errorf("%q: %q is lost on the narrow terminal", args, word)
 			}

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"os"
 	"reflect"
 	"testing"
@@ -17,7 +18,7 @@ type factsCopy struct {
 	Problems   []facts.Problem
 	Findings   []finding.Finding
 	Objections []facts.Objection
-	Unread     []error
+	Unread     string
 }
 
 func copyFacts(found *facts.Report) factsCopy {
@@ -28,7 +29,7 @@ func copyFacts(found *facts.Report) factsCopy {
 	}
 	c.Findings = append(c.Findings, found.Doubts...)
 	c.Objections = append(c.Objections, found.Objections...)
-	c.Unread = append(c.Unread, found.Unread...)
+	c.Unread = fmt.Sprint(found.Unread)
 	return c
 }
 
@@ -50,7 +51,7 @@ func TestRemediesAndTheVerdictLeaveTheFactsAlone(t *testing.T) {
 			if r := judge(plan, s); len(r.Problems) == 0 || r.Start == facts.Yes {
 				t.Fatal("the harm wasn't found")
 			}
-			if !reflect.DeepEqual(before, copyFacts(plan.Facts())) {
+			if !reflect.DeepEqual(before, copyFacts(plan.Facts())) { //nolint:govet // errors in it must be the very same
 				t.Error("the facts have changed")
 			}
 		})

@@ -1,10 +1,11 @@
 package ui
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/triage"
-	"slices"
 )
 
 // Conclude ends the output of a command that prints data. It says on stderr what the run

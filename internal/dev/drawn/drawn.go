@@ -153,8 +153,10 @@ func (c *Cluster) Picture(node int) string {
 				continue
 			}
 			char := byte('_')
-			for r := range new(recordbatch.Decoder).Records(b) {
-				if char = r.Value[0]; b.IsControl() {
+			for r, err := range new(recordbatch.Decoder).Records(b) {
+				c.Must(err)
+				char = r.Value[0]
+				if b.IsControl() {
 					char = "-+"[r.Key[3]]
 				}
 			}

@@ -1,12 +1,13 @@
 package dump
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
-	"slices"
 )
 
 // judge compares the indexes of a partition with their logs. An .index is dumped before

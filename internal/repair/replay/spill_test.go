@@ -24,7 +24,7 @@ func checkBothWays(t *testing.T, r Repair) error {
 	}
 	r.Scratch = scratchIn(t.TempDir())
 	spilled := check(t.Context(), r, littleRoom)
-	if !reflect.DeepEqual(spilled, inMemory) {
+	if !reflect.DeepEqual(spilled, inMemory) { //nolint:govet // the type and every field must be the same
 		t.Errorf("in memory: %v; with a file: %v", inMemory, spilled)
 	}
 	return inMemory
