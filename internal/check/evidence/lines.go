@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -72,8 +73,22 @@ func (a *account) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
 	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
 		return false
 	}
-	alone := a.Topic != nil && a.Topic.Partitions[a.p.Dir.Partition] != nil && len(a.Topic.Partitions[a.p.Dir.Partition].Replicas) == 1
-	return !alone && a.dir.setup.Settings(a.p).UncleanElections
+	// A truncation leaves a file that ends with a batch.
+	newest := a.newest()
+	if a.Ends[newest.BaseOffset].Position != newest.Log.Size {
+		return false
+	}
+	return !a.followsNobody() && a.dir.setup.Settings(a.p).UncleanElections
+}
+
+// followsNobody reports whether the replica is the only one, or has led in the newest epoch.
+func (a *account) followsNobody() bool {
+	if a.Topic == nil || a.Topic.Partitions[a.p.Dir.Partition] == nil {
+		return false
+	}
+	state := a.Topic.Partitions[a.p.Dir.Partition]
+	leads := state.Leader == a.dir.Node() && state.LeaderEpoch == leaderepoch.History(a.Epochs).Latest()
+	return len(state.Replicas) == 1 || leads
 }
 
 const namesakesLine = "that line may be about a deleted topic of the same name"
