@@ -164,5 +164,10 @@ const mostRatio = 13
 func answered(in input, line string, code int) bool {
 	damaged := in.shape == "damages" || in.shape == "broken" || troubles[in.shape] != nil
 	refuses := damaged && strings.HasPrefix(line, "rebuild-index")
-	return code == 0 || code == 3 || code == 4 || code == 1 && refuses
+	// The answer may have been in one of the lost segments.
+	unsure := in.shape == "broken" && strings.HasPrefix(line, "lookup")
+	if code == 1 {
+		return refuses || unsure
+	}
+	return code == 0 || code == 3 || code == 4
 }
