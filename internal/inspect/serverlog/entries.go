@@ -102,6 +102,9 @@ func (e *entry) continuesWith(line []byte) bool {
 
 // levelOf finds the level of a line after any prefix, and returns what follows it.
 func levelOf(line []byte) (l level, rest []byte) {
+	if bytes.HasPrefix(line, []byte("Caused by: ")) { // its message may quote a level
+		return levelNone, line
+	}
 	for i := 0; i < min(len(line), longestPrefix); i++ {
 		from := i
 		for i < len(line) && inConstantName(line[i]) {
