@@ -17,15 +17,16 @@ import (
 
 // Set is a group of files that get their names together.
 type Set struct {
-	dir     *Dir
-	access  Access
-	files   []*File
-	folders []*folder // the folder of dir comes first
-	steps   []step
-	written []*File // closed but not durable yet
-	syncing sync.WaitGroup
-	alone   bool // whether dir is closed with the set
-	done    bool
+	dir      *Dir
+	access   Access
+	files    []*File
+	folders  []*folder // the folder of dir comes first
+	steps    []step
+	written  []*File // closed but not durable yet
+	unsynced int64   // their bytes
+	syncing  sync.WaitGroup
+	alone    bool // whether dir is closed with the set
+	done     bool
 }
 
 // folder is an open directory: that of the set, or a new one in it.
@@ -167,11 +168,8 @@ const (
 // while further files are written.
 func (s *Set) closed(f *File) {
 	s.written = append(s.written, f)
-	var size int64
-	for _, f := range s.written {
-		size += f.size
-	}
-	if len(s.written) >= syncedFiles || size >= syncedBytes {
+	s.unsynced += f.size
+	if len(s.written) >= syncedFiles || s.unsynced >= syncedBytes {
 		s.syncWritten()
 	}
 }
@@ -180,6 +178,7 @@ func (s *Set) syncWritten() {
 	s.syncing.Wait()
 	files := s.written
 	s.written = nil
+	s.unsynced = 0
 	s.syncing.Go(func() {
 		if len(files) >= manyFiles {
 			s.dir.fs.Flush()

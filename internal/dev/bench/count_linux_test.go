@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -119,6 +120,7 @@ func workOn(t *testing.T, in input) func(line string) work {
 		}
 		var output tally
 		var stderr bytes.Buffer
+		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection empties the pools of buffers
 		before := work{read: mustCount(t).bytes, allocated: allocated()}
 		if code := cmd.Run(t.Context(), args, cmd.Streams{Out: &output, Err: &stderr}); !answered(in, line, code) {
 			t.Errorf("%s: %s: exit %d\n%.300s", in, line, code, &stderr)
