@@ -31,6 +31,7 @@ var trials = []struct {
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
+	{"sparse index", sparseIndexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
 	{"restored", restoredTrial, []string{
 		"if the log dir has partitions, restore meta.properties", "set metadata.log.dir to the log dir", "if you don't need them, move the directory out",
@@ -194,6 +195,23 @@ func salvageTrial(t *testing.T, k *oracle.Client, logDir string) {
 		t.Fatal(err)
 	}
 	same(t, "leader epochs", string(epochs), string(anew))
+}
+
+// An index with only its last entry is right, and slow. Afterwards it is the one that Kafka wrote.
+func sparseIndexTrial(t *testing.T, _ *oracle.Client, logDir string) {
+	dir := filepath.Join(logDir, "codec-none-0")
+	index := filepath.Join(dir, "00000000000000000000.index")
+	var want []byte
+	change(t, index, func(b []byte) []byte {
+		want = slices.Clone(b)
+		return b[len(b)-8:]
+	})
+	works(t, "rebuild-index", "--in-place", dir)
+	got, err := os.ReadFile(index)
+	if err != nil {
+		t.Fatal(err)
+	}
+	same(t, "the index", want, got)
 }
 
 // With the new index Kafka finds all records again.
