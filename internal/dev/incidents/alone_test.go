@@ -5,7 +5,6 @@ package incidents
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,12 +41,11 @@ func TestOneBrokerOfThree(t *testing.T) {
 
 	p := &page{t: t, dir: base}
 	printed := p.shell("kafsck status " + harmed)
-	ask, then := regexp.MustCompile(`(?m)^next: (kafka-topics.sh .*)$`), regexp.MustCompile(`(?m)^ +(kafsck repair .*--leaders .*)$`)
-	if !ask.MatchString(printed) || !then.MatchString(printed) || strings.Contains(printed, "--accept-loss") {
-		t.Fatal("status doesn't ask who leads")
+	next := p.line(printed, `next: (kafka-topics.sh .* && kafsck repair .*--leaders .*)`)
+	if strings.Contains(printed, "--accept-loss") {
+		t.Fatal("status offers to give records up")
 	}
-	p.shell(strings.Replace(ask.FindStringSubmatch(printed)[1], "HOST:PORT", up.Address(), 1))
-	p.shell(strings.Replace(then.FindStringSubmatch(printed)[1], "OUT", filepath.Join(t.TempDir(), "kept"), 1))
+	p.shell(strings.NewReplacer("HOST:PORT", up.Address(), "OUT", filepath.Join(t.TempDir(), "kept")).Replace(next))
 	p.mayStart("--leaders topics.txt", harmed)
 
 	up.StartNode(2)
