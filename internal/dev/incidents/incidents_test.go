@@ -244,8 +244,8 @@ func (c *cluster) damagedReplica(p *page) {
 	c.up.StopNode(1)
 	flip(p.t, filepath.Join(c.b, "pair-0"), 0)
 	p.next("BROKER=" + c.up.Address())
-	if done := p.next("LOGDIR="+c.b, p.out()); !strings.Contains(done, "pair-0: move it away") {
-		p.t.Fatalf("the replica isn't left to its leader: %s", done)
+	if done := p.next("LOGDIR="+c.b, p.out()); !strings.Contains(done, "pair-0: restore offsets") {
+		p.t.Fatalf("a replica that its checksums heal isn't filled: %s", done)
 	}
 	c.up.StartNode(1)
 	c.unchanged(p.t)
