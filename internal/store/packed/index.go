@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
 )
 
 // isIndex reports whether the head of a pipe is that of an .index or a .timeindex. Read as a log,
@@ -18,6 +19,10 @@ func isIndex(head []byte) bool {
 // before it in its key and in its last four bytes. Preallocated zeros may follow.
 func ascends(head []byte, entrySize int) bool {
 	const valueSize = 4
+	wholeInput := len(head) < logdir.HeadOfLog
+	if wholeInput && len(head)%entrySize != 0 {
+		return false // an intact index ends with an entry; a torn log ends anywhere
+	}
 	var before []byte
 	entries := 0
 	for entry := range slices.Chunk(head[:len(head)/entrySize*entrySize], entrySize) {
