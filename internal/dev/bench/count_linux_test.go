@@ -102,6 +102,13 @@ func TestTenTimesTheInputCostsTenTimesTheReading(t *testing.T) {
 // work is what a command has done, whatever else the machine does.
 type work struct{ read, allocated, output int64 }
 
+// emptyPools drops the buffers that earlier commands have left. Otherwise they may cover all that
+// a small input needs, and only the large one allocates.
+func emptyPools() {
+	runtime.GC() // moves them aside
+	runtime.GC() // frees them
+}
+
 // workOn builds an input, and returns a function that runs a command line on it.
 func workOn(t *testing.T, in input) func(line string) work {
 	root := filepath.Join(t.TempDir(), "data")
@@ -120,7 +127,8 @@ func workOn(t *testing.T, in input) func(line string) work {
 		}
 		var output tally
 		var stderr bytes.Buffer
-		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection empties the pools of buffers
+		emptyPools()
+		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty them again
 		before := work{read: mustCount(t).bytes, allocated: allocated()}
 		if code := cmd.Run(t.Context(), args, cmd.Streams{Out: &output, Err: &stderr}); !answered(in, line, code) {
 			t.Errorf("%s: %s: exit %d\n%.300s", in, line, code, &stderr)
@@ -130,7 +138,7 @@ func workOn(t *testing.T, in input) func(line string) work {
 }
 
 func TestTenTimesTheTroubleCostsTenTimesTheWork(t *testing.T) {
-	// A small input may need no buffer that a larger one does, and pools forget theirs.
+	// A small input may need no buffer that a larger one does.
 	const buffers = 32 << 20
 	for _, g := range ofRepairs {
 		t.Run(g.title, func(t *testing.T) {
