@@ -28,7 +28,7 @@ func RemoveFiles(files []string) Command {
 	return Run("rm", "--").Paths(files...)
 }
 
-// RemoveSegments deletes whole segments, of which it gets all files.
+// RemoveSegments deletes whole segments. The caller names all their files.
 func RemoveSegments(files []string) Command {
 	if runtime.GOOS == "windows" {
 		return removeItems(files)

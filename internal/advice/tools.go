@@ -16,7 +16,7 @@ type Tools struct {
 	Local bool
 }
 
-// zooKeeper stands for the broker's setting zookeeper.connect.
+// zooKeeper is the broker's setting zookeeper.connect.
 var zooKeeper = Placeholder("ZOOKEEPER-CONNECT")
 
 func (t Tools) mayBeBefore(release ...int) bool {

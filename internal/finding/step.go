@@ -12,7 +12,7 @@ type Step struct {
 	Do      string
 	Command string // "" if there is no single command for it
 
-	call *Call // of which Command is the text
+	call *Call // Command is its text
 }
 
 // Call is the command of a step, word by word.

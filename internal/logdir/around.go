@@ -139,7 +139,9 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 		return s
 	}
 	// The indexes of a .cleaned may be unfinished, and a backup is outdated.
-	pairs := e.File.Suffix == Deleted || e.File.RemoteID != "" || e.File.Suffix != NoSuffix && e.File.Kind == KindLog
+	isRemote := e.File.RemoteID != ""
+	isLogWithSuffix := e.File.Suffix != NoSuffix && e.File.Kind == KindLog
+	pairs := e.File.Suffix == Deleted || isRemote || isLogWithSuffix
 	if !pairs {
 		return s
 	}

@@ -19,7 +19,7 @@ type Known struct {
 	Doubts bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
-	// Unended are producer snapshots after a gap, each of which has ended a transaction that is
+	// Unended are producer snapshots after a gap. Each has ended a transaction that is
 	// still open in the log.
 	Unended []finding.Claim
 }

@@ -125,7 +125,11 @@ func (s *Setup) hasNode(clusterID string, node int32) bool {
 // expects reports whether the metadata of a cluster has a node that isn't at hand.
 func (s *Setup) expects(clusterID string, node int32) bool {
 	return !s.hasNode(clusterID, node) && slices.ContainsFunc(s.Clusters, func(c *Cluster) bool {
-		return c.ClusterID != nil && *c.ClusterID == clusterID && (c.Brokers[node] != nil || c.Controllers[node] != nil || slices.Contains(c.voterIDs(), node))
+		if c.ClusterID == nil || *c.ClusterID != clusterID {
+			return false
+		}
+		registered := c.Brokers[node] != nil || c.Controllers[node] != nil
+		return registered || slices.Contains(c.voterIDs(), node)
 	})
 }
 

@@ -124,7 +124,7 @@ func single(producers int) func(offset int64) batchtest.Batch {
 	}
 }
 
-// transaction gives transactions of one record, of which one in ten aborts.
+// transaction gives transactions of one record. One in ten aborts.
 func transaction(offset int64) batchtest.Batch {
 	if offset%2 == 1 {
 		return batchtest.Marker(offset, firstTime+offset, 1000, 0, offset%20 != 1, 0)

@@ -179,7 +179,7 @@ func keyed(first int64, n int, record func(offset int64) batchtest.Record) (segm
 	return append(segments, batchtest.NewSegment(end, event(end)))
 }
 
-// transactionOfNewProducer gives transactions of one record, of which one in ten aborts.
+// transactionOfNewProducer gives transactions of one record. One in ten aborts.
 func transactionOfNewProducer(offset int64) batchtest.Batch {
 	producer := 1000 + offset/2
 	if offset%2 == 1 {

@@ -30,7 +30,7 @@ func (c *pair) onNewDisks() {
 	args := "--leaders topics.txt " + dirs
 	c.find(c.shell("kafsck status "+args), `(start\? no: awaited-0 is on no disk of broker 2)`)
 
-	// cp stands in for the printed scp.
+	// cp replaces the printed scp.
 	flags := c.find(c.shell("kafsck repair "+args), `scp -rp \S+awaited-0\S* FETCHED kafsck repair .*?(--from FETCHED --fill \S+)`)
 	c.shell("mkdir -p FETCHED && cp -rp " + filepath.Join(c.intactDir, "awaited-0") + " FETCHED")
 	c.shell(fmt.Sprintf("kafsck repair --apply --keep-in %s --accept-loss lone-0 %s %s", filepath.Join(c.t.TempDir(), "kept"), flags, args))

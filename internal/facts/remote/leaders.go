@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
-// LoadLeaders reads the saved output of kafka-topics.sh --describe, which stands for the
+// LoadLeaders reads the saved output of kafka-topics.sh --describe. It describes the
 // brokers that are running. The path may be a pipe, or "-" for stdin; for "" it returns nil.
 func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
 	leaders, err := loadAnswer("--leaders", path, stdin, limit.Leaders, described.Read)

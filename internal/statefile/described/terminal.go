@@ -30,7 +30,12 @@ var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
 // isLogged reports whether text is a message of a client's log: one of its words is a level.
 func isLogged(s string) bool {
-	isWordByte := func(i int) bool { return i >= 0 && i < len(s) && (isLetter(s[i]) || isDigit(s[i]) || s[i] == '_') }
+	isWordByte := func(i int) bool {
+		if i < 0 || i >= len(s) {
+			return false
+		}
+		return isLetter(s[i]) || isDigit(s[i]) || s[i] == '_'
+	}
 	for _, level := range []string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR"} {
 		if i := strings.Index(s, level); i >= 0 && !isWordByte(i-1) && !isWordByte(i+len(level)) {
 			return true

@@ -15,7 +15,7 @@ func isIndex(head []byte) bool {
 	return ascends(head, indexfile.OffsetEntrySize) || ascends(head, indexfile.TimeEntrySize)
 }
 
-// ascends reports whether head begins with at least two entries, each of which is above the one
+// ascends reports whether head begins with at least two entries. Each must be above the one
 // before it in its key and in its last four bytes. Preallocated zeros may follow.
 func ascends(head []byte, entrySize int) bool {
 	const valueSize = 4
