@@ -5,7 +5,6 @@ package incidents
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -36,14 +35,8 @@ func TestTheOldestSegmentIsDeleted(t *testing.T) {
 	want := up.Read(topic)[topic+"-0"]
 
 	p := &page{t: t, dir: base}
-	printed := p.shell("kafsck status " + harmed)
-	ask := regexp.MustCompile(`(?m)^.*?(kafka-topics.sh .*topics.txt)$`).FindStringSubmatch(printed)
-	then := regexp.MustCompile(`(?m)^.*?(kafsck repair .*--leaders .*)$`).FindStringSubmatch(printed)
-	if ask == nil || then == nil {
-		t.Fatal("status doesn't ask who leads")
-	}
-	p.shell(strings.Replace(ask[1], "HOST:PORT", up.Address(), 1))
-	p.shell(strings.Replace(then[1], "OUT", filepath.Join(t.TempDir(), "kept"), 1))
+	next := p.line(p.shell("kafsck status "+harmed), `next: (kafka-topics.sh .* && kafsck repair .*--leaders .*)`)
+	p.shell(strings.NewReplacer("HOST:PORT", up.Address(), "OUT", filepath.Join(t.TempDir(), "kept")).Replace(next))
 	p.mayStart("--leaders topics.txt", harmed)
 
 	up.StartNode(2)
