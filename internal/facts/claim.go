@@ -17,33 +17,21 @@ const (
 	Later When = "later" // another step comes first
 )
 
-// Claim is one of the things that must be shown before a broker may start.
-type Claim string
-
-// The claims.
-const (
-	Loads         Claim = "loads"           // the broker loads these files, and has the room
-	OwnLogDir     Claim = "own-log-dir"     // this is the broker's log dir, at the right level
-	AllPartitions Claim = "all-partitions"  // every partition that belongs here is here
-	WholeLogs     Claim = "whole-logs"      // each log has its beginning, its middle and its end
-	NoShortLeader Claim = "no-short-leader" // no replica that lacks committed records can be elected
-)
-
 // Objection is what speaks against a claim.
 type Objection struct {
-	Claim Claim
+	Claim finding.StartClaim
 	// Refutes means that the start fails, or loses records. Otherwise the claim stays open.
 	Refutes bool
 	Reason  string
 }
 
 // LeaveOpen adds an objection that is no problem of one replica.
-func (s *Report) LeaveOpen(claim Claim, reason string) {
+func (s *Report) LeaveOpen(claim finding.StartClaim, reason string) {
 	s.Objections = append(s.Objections, Objection{Claim: claim, Reason: reason})
 }
 
 // Refute is LeaveOpen for a start that fails, or loses records.
-func (s *Report) Refute(claim Claim, reason string) {
+func (s *Report) Refute(claim finding.StartClaim, reason string) {
 	s.Objections = append(s.Objections, Objection{Claim: claim, Refutes: true, Reason: reason})
 }
 

@@ -11,6 +11,9 @@ func TestEveryRowSaysWhatItsCodeMeans(t *testing.T) {
 		if e.inLogDir == 0 {
 			t.Errorf("%s: its row doesn't say whether the broker starts (inLogDir)", e.Code)
 		}
+		if e.claim == "" {
+			t.Errorf("%s: its row names no claim", e.Code)
+		}
 		if e.class == Informs && e.Severity == Error {
 			t.Errorf("%s: an error needs a class with a remedy", e.Code)
 		}

@@ -19,12 +19,13 @@ var entries = func() map[Code]*Explanation {
 	return m
 }()
 
-// row returns the row of the code. An unknown code has no class and no effect.
+// row returns the row of the code. An unknown code, as in the bundle of a later kafsck, has no
+// class and no effect, but it still speaks against a start.
 func (c Code) row() *Explanation {
 	if e, known := entries[c]; known {
 		return e
 	}
-	return &Explanation{Code: c, Severity: Error}
+	return &Explanation{Code: c, Severity: Error, claim: ClaimWholeLogs}
 }
 
 // ParseCode returns the code with this name; false if there is none.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
@@ -91,7 +92,7 @@ func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Says.Node(), p.Name)
-			a.leaveOpen(facts.NoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
+			a.leaveOpen(finding.ClaimNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
 		}
 	}
 }

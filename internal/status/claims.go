@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -28,7 +29,7 @@ func (s Standing) String() string { return [...]string{"open", "shown", "refuted
 
 // Claim is one entry of the list from which the verdict follows.
 type Claim struct {
-	Name     facts.Claim
+	Name     finding.StartClaim
 	Standing Standing
 	// Reason is what shows the claim, what refutes it, or why it is open.
 	Reason string
@@ -49,14 +50,14 @@ func lacking(why string) grounds  { return grounds{text: why} }
 
 // claims is the fixed list.
 var claims = []struct {
-	name facts.Claim
+	name finding.StartClaim
 	show func(*Report) grounds
 }{
-	{facts.Loads, (*Report).showLoads},
-	{facts.OwnLogDir, (*Report).showOwnLogDir},
-	{facts.AllPartitions, (*Report).showAllPartitions},
-	{facts.WholeLogs, (*Report).showWholeLogs},
-	{facts.NoShortLeader, (*Report).showNoShortLeader},
+	{finding.ClaimLoads, (*Report).showLoads},
+	{finding.ClaimOwnLogDir, (*Report).showOwnLogDir},
+	{finding.ClaimAllPartitions, (*Report).showAllPartitions},
+	{finding.ClaimWholeLogs, (*Report).showWholeLogs},
+	{finding.ClaimNoShortLeader, (*Report).showNoShortLeader},
 }
 
 // groundsFor returns what the report has in favour of a claim.

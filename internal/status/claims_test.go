@@ -132,7 +132,7 @@ func TestPartitionsOnADiskThatWasNotGivenKeepTheStartOpen(t *testing.T) {
 	s.captured("jbod", "a/moving-deleted-stopped", "d1", "d2")
 	s.paths = []string{"d1"}
 	r := s.ask(unasked)
-	i := slices.IndexFunc(r.Claims, func(c status.Claim) bool { return c.Name == facts.AllPartitions })
+	i := slices.IndexFunc(r.Claims, func(c status.Claim) bool { return c.Name == finding.ClaimAllPartitions })
 	if r.Claims[i].Standing != status.Open || r.State == status.Damaged || r.Claims[i].Next.IsZero() {
 		t.Errorf("%s: %+v", r.State, r.Claims[i])
 	}

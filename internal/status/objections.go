@@ -27,7 +27,7 @@ type objection struct {
 	next    advice.Step
 }
 
-func leavesOpen(claim facts.Claim, reason string) *objection {
+func leavesOpen(claim finding.StartClaim, reason string) *objection {
 	return &objection{Objection: facts.Objection{Claim: claim, Reason: reason}}
 }
 
@@ -44,12 +44,12 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	}
 	for i := range s.Doubts {
 		doubt := &s.Doubts[i]
-		o := leavesOpen(claimOf(doubt.Code), doubt.Message)
+		o := leavesOpen(doubt.Code.Claim(), doubt.Message)
 		o.doubt = doubt
 		all = append(all, o)
 	}
 	if s.allRunning() {
-		all = append(all, &objection{Objection: facts.Objection{Claim: facts.Loads, Refutes: true, Reason: "a broker is running already"}})
+		all = append(all, &objection{Objection: facts.Objection{Claim: finding.ClaimLoads, Refutes: true, Reason: "a broker is running already"}})
 	}
 	return all
 }
@@ -65,39 +65,21 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if reason == "" {
 		return nil
 	}
-	claim := claimOf(p.Code)
+	claim := p.Code.Claim()
 	switch {
 	case p.Absent():
-		claim = facts.AllPartitions
-	case p.Stops && claim != facts.OwnLogDir:
-		claim = facts.Loads
+		claim = finding.ClaimAllPartitions
+	case p.Stops && claim != finding.ClaimOwnLogDir:
+		claim = finding.ClaimLoads
 	}
 	all := []*objection{{Objection: facts.Objection{Claim: claim, Refutes: refutes, Reason: reason}, problem: p}}
 	isShort := p.Cut || p.Code.Class().HarmsLog()
 	if isShort {
-		mayLead := leavesOpen(facts.NoShortLeader, reason)
+		mayLead := leavesOpen(finding.ClaimNoShortLeader, reason)
 		mayLead.problem = p
 		all = append(all, mayLead)
 	}
 	return all
-}
-
-// claimOf returns the claim that a code is about.
-func claimOf(code finding.Code) facts.Claim {
-	switch code {
-	case finding.LogDirUnformatted, finding.LogDirsWrong, finding.NodeIDMismatch, finding.ClusterIDMismatch,
-		finding.QuorumMismatch, finding.ModeMismatch, finding.MetadataLogMisplaced, finding.MetaPropertiesConflict:
-		return facts.OwnLogDir
-	case finding.LogDirMissing, finding.MetadataLogMissing, finding.PartitionStray, finding.PartitionDelete, finding.StrayRecords:
-		return facts.AllPartitions
-	}
-	switch code.Class() {
-	case finding.Lagging:
-		return facts.NoShortLeader
-	case finding.BadCheckpoint, finding.BadTopicID, finding.Foreign, finding.BadOwner, finding.ByHand:
-		return facts.Loads
-	}
-	return facts.WholeLogs
 }
 
 // reasonOf says why a problem speaks against the start, or returns "" if it doesn't.

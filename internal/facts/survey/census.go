@@ -230,12 +230,12 @@ func (c census) countBroker(d *facts.LogDir) {
 	for name, line := range c.linesOf(node) {
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
 		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.judgedWithout(d, name) {
-			c.Report.LeaveOpen(facts.AllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
+			c.Report.LeaveOpen(finding.ClaimAllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
 			return
 		}
 	}
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Says.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Says.Broker.Configured {
-		c.Report.LeaveOpen(facts.AllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
+		c.Report.LeaveOpen(finding.ClaimAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }

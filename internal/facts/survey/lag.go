@@ -3,7 +3,7 @@ package survey
 import (
 	"slices"
 
-	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // settled reports whether a replica that lags has left the in-sync replicas in good order.
@@ -31,7 +31,7 @@ func (c *Cluster) reportLag() {
 		}
 		for _, r := range lagging {
 			if r.Dir == nil { // a replica in a digest has no problem in this report
-				c.Report.LeaveOpen(facts.NoShortLeader, p.RiskText(r))
+				c.Report.LeaveOpen(finding.ClaimNoShortLeader, p.RiskText(r))
 			}
 		}
 	}
