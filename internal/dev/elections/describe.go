@@ -7,7 +7,10 @@ import (
 
 // Describe returns what kafka-topics.sh --describe prints for a topic with one partition in this
 // state. The id may be empty, as before Kafka 2.8.
-func (s *State) Describe(topic, id string) string {
+func (s *State) Describe(topic, id string) string { return s.DescribeAll(topic, id, 1) }
+
+// DescribeAll is Describe for a topic whose partitions are all in this state.
+func (s *State) DescribeAll(topic, id string, partitions int) string {
 	list := func(brokers []int32) string {
 		return strings.ReplaceAll(strings.Trim(fmt.Sprint(brokers), "[]"), " ", ",")
 	}
@@ -26,6 +29,10 @@ func (s *State) Describe(topic, id string) string {
 	if s.Kafka3 {
 		eligible = "Elr: N/A\tLastKnownElr: N/A"
 	}
-	return fmt.Sprintf("Topic: %s\t%sPartitionCount: 1\tReplicationFactor: %d\tConfigs: %s\n", topic, id, s.Replicas, configs) +
-		fmt.Sprintf("\tTopic: %s\tPartition: 0\tLeader: %s\tReplicas: %s\tIsr: %s\t%s\n", topic, leader, list(s.Brokers()), list(s.ISR), eligible)
+	var answer strings.Builder
+	fmt.Fprintf(&answer, "Topic: %s\t%sPartitionCount: %d\tReplicationFactor: %d\tConfigs: %s\n", topic, id, partitions, s.Replicas, configs)
+	for number := range partitions {
+		fmt.Fprintf(&answer, "\tTopic: %s\tPartition: %d\tLeader: %s\tReplicas: %s\tIsr: %s\t%s\n", topic, number, leader, list(s.Brokers()), list(s.ISR), eligible)
+	}
+	return answer.String()
 }
