@@ -13,7 +13,7 @@ import (
 
 // However the answer of the cluster is given, no advice names a path that is gone by then.
 func TestLeadersFromAPipeOrWithoutTheFlag(t *testing.T) {
-	const leaders = "Topic: eight Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2\n"
+	const leaders = "Topic: eight PartitionCount: 1 ReplicationFactor: 2 Configs: \nTopic: eight Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2\n"
 	t.Chdir(t.TempDir())
 	if err := fixture.CopyTo("data/eight-0", "kafka-4.4.0/closed/eight-0"); err != nil {
 		t.Fatal(err)

@@ -106,9 +106,12 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 		step.Commands = append(append(first, describe), step.Commands...)
 		return step.Because(reason)
 	}
+	if p.LacksSettings() {
+		return "the file of --leaders lacks the topic's settings", again("save the whole output, without a filter")
+	}
 	if p.MayElectUncleanly() {
 		turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
-		return "unclean elections are on, or the file of --leaders lacks the topic's settings",
+		return "unclean elections are on",
 			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}
 	if !p.LeadsOnlyByEpoch(r.Replica) {

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
@@ -23,7 +24,7 @@ func afterCleanStop(t *testing.T, answer string) (c *testCluster, o Options) {
 	c.Zero(0, 2)
 	c.Must(os.WriteFile(c.marker(), []byte(markerWithEpoch), 0o600))
 	var err error
-	o.Leaders, err = described.Read(strings.NewReader(answer))
+	o.Leaders, err = described.Read(strings.NewReader(terminal.WithSummaries(answer)))
 	c.Must(err)
 	return c, o
 }
@@ -43,9 +44,6 @@ func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
 		"another would lead":      {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 1\n", nil},
 		"another would be needed": {eligible + other + "Leader: none Replicas: 0,1 Isr: Elr: 0,1 LastKnownElr: 0\n", nil},
 		"still in sync":           {eligible + other + "Leader: 1 Replicas: 0,1 Isr: 0,1 Elr: LastKnownElr:\n", nil},
-		"settings are missing": {
-			eligible + "Topic: u PartitionCount: 1 ReplicationFactor: 1 Configs:\n" + other + "Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:\n", nil,
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster, o := afterCleanStop(t, c.answer)
@@ -60,6 +58,19 @@ func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
 				t.Error(describe(plan))
 			}
 		})
+	}
+}
+
+// The missing line may have turned unclean elections on.
+func TestAnAnswerWithoutSettingsProvesNothing(t *testing.T) {
+	cluster, o := afterCleanStop(t, eligible)
+	var err error
+	o.Leaders, err = described.Read(strings.NewReader(eligible))
+	cluster.Must(err)
+	plan, err := Read(t.Context(), cluster.Open(), o)
+	cluster.Must(err)
+	if len(plan.Steps) > 0 || len(plan.Decisions) != 1 {
+		t.Error(describe(plan))
 	}
 }
 

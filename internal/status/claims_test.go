@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
@@ -92,10 +93,12 @@ func TestADiskWithoutHistoryShowsNothing(t *testing.T) {
 		summary = "Topic: pair PartitionCount: 2 ReplicationFactor: 2 Configs: \n"
 	)
 	answers := map[string]facts.When{
-		"": facts.Later, led: facts.Yes, led + waits: facts.No, summary + led: facts.Later,
-		"Topic: pair Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1 Elr:  LastKnownElr: \n":   facts.Later, // saved too early
-		"Topic: pair Partition: 0 Leader: 2 Replicas: 2,3 Isr: 2,3 Elr:  LastKnownElr: \n": facts.Later, // of other brokers
-		"Topic: pair Partition: 0 Leader: none Replicas: 1,2 Isr: \n":                      facts.No,    // of an older tool
+		"": facts.Later, terminal.WithSummaries(led): facts.Yes, led + waits: facts.No,
+		led:           facts.Later, // filtered
+		summary + led: facts.Later, // cut
+		terminal.WithSummaries("Topic: pair Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1 Elr:  LastKnownElr: \n"):   facts.Later, // saved too early
+		terminal.WithSummaries("Topic: pair Partition: 0 Leader: 2 Replicas: 2,3 Isr: 2,3 Elr:  LastKnownElr: \n"): facts.Later, // of other brokers
+		"Topic: pair Partition: 0 Leader: none Replicas: 1,2 Isr: \n":                                              facts.No,    // of an older tool
 	}
 	var names []string
 	for name := range withoutHistory {

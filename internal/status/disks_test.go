@@ -13,6 +13,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
@@ -82,7 +83,7 @@ func (d *oddDisk) apply(o repair.Options) (*repair.Applied, error) {
 
 func ledByAnother(c *drawn.Cluster) (o repair.Options) {
 	var err error
-	o.Leaders, err = described.Read(strings.NewReader("Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1\n"))
+	o.Leaders, err = described.Read(strings.NewReader(terminal.WithSummaries("Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1\n")))
 	c.Must(err)
 	return o
 }
@@ -130,7 +131,7 @@ func TestOnlyReplicasThatOthersLeadAreOfferedForRoom(t *testing.T) {
 	c := drawn.New(t, "abc|d")
 	d := onFullDisk(c)
 	moves := func(s advice.Step) bool { return strings.Contains(s.Line(), "mv "+c.Replica(0)) }
-	offline, err := described.Read(strings.NewReader("Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0\n"))
+	offline, err := described.Read(strings.NewReader(terminal.WithSummaries("Topic: t Partition: 0 Leader: none Replicas: 0,1 Isr: 0\n")))
 	c.Must(err)
 	var nobodyLeads repair.Options
 	nobodyLeads.Leaders = offline

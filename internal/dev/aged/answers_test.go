@@ -70,8 +70,10 @@ func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
 		"unclean":    {"retention.ms=-1,unclean.leader.election.enable=true", "Leader: 3\tReplicas: 1,3,2\tIsr: 3,2\tElr: \tLastKnownElr: "},
 	} {
 		t.Run(name, func(t *testing.T) {
-			whole := fmt.Sprintf("%sTopic: plain\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: %s\n\tTopic: plain\tPartition: 0\t%s\n", quiet, plain.configs, plain.state)
-			requireNoBolderPart(operator{t, a.Cluster}, []string{a.logDir}, nil, "--leaders", whole, read)
+			only := fmt.Sprintf("Topic: plain\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: %s\n\tTopic: plain\tPartition: 0\t%s\n", plain.configs, plain.state)
+			for _, whole := range []string{only, quiet + only} {
+				requireNoBolderPart(operator{t, a.Cluster}, []string{a.logDir}, nil, "--leaders", whole, read)
+			}
 		})
 	}
 }

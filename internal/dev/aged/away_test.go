@@ -53,7 +53,8 @@ func TestSnapshotsFollowACopiedLog(t *testing.T) {
 // Brokers 1 and 2 can't load __consumer_offsets, and only broker 1 may be elected. Whichever
 // log dirs are given, status and repair name one remedy, and after it the brokers may start.
 func TestAdviceAboutUnloadableReplicasEnds(t *testing.T) {
-	const leaders = "Topic: __consumer_offsets Partition: 0 Leader: 3 Replicas: 3,1,2 Isr: 3 Elr: LastKnownElr:\n" +
+	const leaders = "Topic: __consumer_offsets PartitionCount: 2 ReplicationFactor: 3 Configs: \n" +
+		"Topic: __consumer_offsets Partition: 0 Leader: 3 Replicas: 3,1,2 Isr: 3 Elr: LastKnownElr:\n" +
 		"Topic: __consumer_offsets Partition: 1 Leader: 3 Replicas: 1,2,3 Isr: 3 Elr: LastKnownElr:\n"
 	for _, nodes := range [][]int32{{1, 2, 3}, {1}} {
 		o := operator{t, longAway.Lay(t)}

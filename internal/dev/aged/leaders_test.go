@@ -11,6 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/raw"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 )
 
 // Lines of kafka-topics.sh --describe while broker 1 is down.
@@ -29,7 +30,7 @@ type alone struct {
 func newAlone(t *testing.T, state, described string) alone {
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: state}.Lay(t)}
 	a := alone{o, filepath.Dir(o.Replica(1, "plain-0").Path), filepath.Join(t.TempDir(), "topics.txt")}
-	a.ok(os.WriteFile(a.leaders, []byte(described), 0o644))
+	a.ok(os.WriteFile(a.leaders, []byte(terminal.WithSummaries(described)), 0o644))
 	return a
 }
 

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kafsck/kafsck/internal/dev/terminal"
 )
 
 // line has the keys of the JSON lines that the operator reads.
@@ -131,7 +133,8 @@ func (o *operator) withAnswers(down int32) []string {
 		dash := strings.LastIndex(name, "-")
 		topics = append(topics, fmt.Sprintf("Topic: %s Partition: %s Leader: %s Replicas: %s Isr: %s", name[:dash], name[dash+1:], leader, list(replicas), list(inSync)))
 	}
-	view := slices.Concat([]string{"--leaders", o.save("topics.txt", topics)}, o.nodes[down])
+	answer := terminal.WithSummaries(strings.Join(topics, "\n"))
+	view := slices.Concat([]string{"--leaders", o.save("topics.txt", []string{answer})}, o.nodes[down])
 	if len(o.voters) < 3 {
 		return view
 	}

@@ -84,7 +84,7 @@ kubectl() {
 		(cd pod && setpriv --reuid "$USER_ID" --regid "$GROUP_ID" --clear-groups "$@") || [ $2$? = status3 ] ;;
 	esac
 }
-kafka-topics.sh() { printf '\tTopic: three\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,3\n'; }
+kafka-topics.sh() { printf 'Topic: three\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: \n\tTopic: three\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,3\n'; }
 `
 
 func TestRepairAsThePodsUser(t *testing.T) {

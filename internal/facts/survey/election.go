@@ -37,7 +37,7 @@ func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *electi
 	name := logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 	setting := c.Store.Config(d.Says.Listing.Absent(name)).UncleanElection
 	byDefault := setting.Source == store.FromDefault && isBefore011(d)
-	state.Unclean = setting.Value || byDefault || c.Leaders.LacksSettings(topic)
+	state.Unclean = setting.Value || byDefault || topic.LacksSettings()
 	return state
 }
 
@@ -70,6 +70,11 @@ func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
 	return p.unclean || p.newest != nil && p.newest.Unclean
+}
+
+// LacksSettings reports whether the answer of the cluster has the partition without the summary of its topic.
+func (p *Partition) LacksSettings() bool {
+	return p.Described && p.cluster.Leaders.Topics[p.Name.Topic].LacksSettings()
 }
 
 // NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a

@@ -19,8 +19,6 @@ type Cluster struct {
 	Topics map[string]*Topic
 	// Saved is when its file was written, or zero. The output itself has no time.
 	Saved time.Time
-	// HasSummaries means that some topic has the line with its id and its settings.
-	HasSummaries bool
 	// Cut means that the output ends within a row, which is left out, or that the tool failed
 	// after some rows.
 	Cut bool
@@ -69,21 +67,17 @@ func (t *Topic) Whole() bool {
 	return t.PartitionCount > 0
 }
 
-// Incomplete returns the topics that lack a row or their summary, in order. It returns none for
-// output without any summary: --unavailable-partitions and its like print only the rows that match.
+// Incomplete returns the topics that lack a row or their summary, in order. That is all of them
+// after --unavailable-partitions and its like, which print only the rows that match.
 func (c *Cluster) Incomplete() (topics []string) {
 	for name, t := range c.Topics {
-		if c.HasSummaries && !t.Whole() {
+		if !t.Whole() {
 			topics = append(topics, name)
 		}
 	}
 	slices.Sort(topics)
 	return topics
 }
-
-// Whole reports whether the output has summaries, and shows no sign of a missing row. It may
-// still lack whole topics: --topic and a cut between two topics leave no trace.
-func (c *Cluster) Whole() bool { return c.HasSummaries && !c.Cut && c.Incomplete() == nil }
 
 // Partition returns a partition, or nil if the output doesn't have it.
 func (c *Cluster) Partition(topic string, number int32) *Partition {

@@ -47,7 +47,7 @@ func untrue(part, whole *Cluster) string {
 		if topic.Whole() && !cmp.Equal(topic.Configs, want.Configs) {
 			return fmt.Sprint("settings ", topic.Configs)
 		}
-		if part.Whole() && len(topic.Partitions) != len(want.Partitions) {
+		if topic.Whole() && len(topic.Partitions) != len(want.Partitions) {
 			return "a missing row of " + name
 		}
 		for number, p := range topic.Partitions {
@@ -79,19 +79,19 @@ func TestWrappedRowsAreJoined(t *testing.T) {
 func TestWhatAnAnswerCovers(t *testing.T) {
 	lines := strings.SplitAfter(answers["current"], "\n")
 	type covers struct {
-		Whole, Cut bool
+		Cut        bool
 		Incomplete []string
 	}
 	for output, want := range map[string]covers{
-		answers["current"]:                    {Whole: true},
-		answers["filtered"]:                   {},
+		answers["current"]:                    {},
+		answers["filtered"]:                   {Incomplete: []string{"pair"}},
 		lines[0] + lines[1]:                   {Incomplete: []string{"orders"}},
 		current + lines[4]:                    {Incomplete: []string{"Other-1"}},
 		current + lines[3][:20]:               {Cut: true},
-		current + "Connection to a closed.\n": {Whole: true},
+		current + "Connection to a closed.\n": {},
 	} {
 		c := mustRead(t, output)
-		if diff := cmp.Diff(want, covers{c.Whole(), c.Cut, c.Incomplete()}); diff != "" {
+		if diff := cmp.Diff(want, covers{c.Cut, c.Incomplete()}); diff != "" {
 			t.Errorf("%s%s", output, diff)
 		}
 	}

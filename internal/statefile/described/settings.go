@@ -18,6 +18,6 @@ func (t *Topic) MinISR() int {
 	return max(value, 0)
 }
 
-// LacksSettings reports whether the summary of a topic is missing, although the output has those
-// of others. Options such as --under-replicated-partitions print no summary at all.
-func (c *Cluster) LacksSettings(t *Topic) bool { return t.PartitionCount == 0 && c.HasSummaries }
+// LacksSettings reports whether the summary of a topic is missing. Options such as
+// --under-replicated-partitions print none.
+func (t *Topic) LacksSettings() bool { return t.PartitionCount == 0 }

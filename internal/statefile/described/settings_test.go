@@ -17,7 +17,7 @@ Topic: default	PartitionCount: 1	ReplicationFactor: 1	Configs:
 		"default": {},
 		"omitted": {lacking: true},
 	} {
-		got := settings{lacking: c.LacksSettings(c.Topics[name])}
+		got := settings{lacking: c.Topics[name].LacksSettings()}
 		got.enabled, got.named = c.Topics[name].UncleanElections()
 		if got != want {
 			t.Errorf("%s: %+v", name, got)
