@@ -79,6 +79,18 @@ func (s *State) Needs(broker int32) bool {
 	return !slices.Equal(s.ELR, alone) || !slices.Equal(s.LastKnownELR, alone)
 }
 
+// LastLeader returns the broker that leads, or that led before the partition went offline. It
+// returns NoLeader if the state doesn't show it. The last member of the ISR may never have led.
+func (s *State) LastLeader() int32 {
+	switch {
+	case s.Leader != NoLeader:
+		return s.Leader
+	case len(s.LastKnownELR) == 1:
+		return s.LastKnownELR[0]
+	}
+	return NoLeader
+}
+
 // Eligible returns the brokers that must have every committed record, by Kafka's promise.
 func (s *State) Eligible() []int32 {
 	eligible := slices.Concat(s.ISR, s.ELR)

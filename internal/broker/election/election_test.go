@@ -90,6 +90,26 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
+func TestLastLeaderIsTheOneThatLedLast(t *testing.T) {
+	shown := 0
+	eachStoppedBroker(func(s *elections.State, broker int32) {
+		for event := elections.Fence; event <= elections.Lag; event++ {
+			before, _ := views(s)
+			after, _ := views(s.After(broker, event))
+			if after.Leader != NoLeader || after.LastLeader() == NoLeader {
+				continue
+			}
+			shown++
+			if after.LastLeader() != before.LastLeader() {
+				t.Fatalf("%v: after broker %d %v, the last leader is %d", s, broker, event, after.LastLeader())
+			}
+		}
+	})
+	if shown == 0 {
+		t.Error("no offline partition shows its last leader")
+	}
+}
+
 // Each of these has cost all records of a partition on a real cluster, after broker 1 was emptied.
 func TestTheJudgeKnowsTheLossesOfRealClusters(t *testing.T) {
 	type event struct {

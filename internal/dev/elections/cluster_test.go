@@ -91,10 +91,14 @@ func (d *day) writeBroker(broker int32) {
 		if t.harm.losesLines && broker == subject {
 			continue
 		}
-		recoveryPoints = append(recoveryPoints, line)
+		flushed := line
 		if !d.clean { // the checkpoint is some seconds old
 			line.Offset -= 2
 		}
+		if t.harm.unflushed {
+			flushed = line
+		}
+		recoveryPoints = append(recoveryPoints, flushed)
 		watermarks = append(watermarks, line)
 	}
 	dir.Files = map[string][]byte{

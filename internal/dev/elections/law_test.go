@@ -24,6 +24,8 @@ type harm struct {
 	strike func(d *day, replica string)
 	// losesLines means that the checkpoints of the log dir don't have the partition.
 	losesLines bool
+	// unflushed means that the recovery point is as old as the high watermark.
+	unflushed bool
 }
 
 func zero(base int64) func(*day, string) {
@@ -56,6 +58,7 @@ var (
 	}
 	// Only another source shows these.
 	goneWithoutTrace = harm{name: "the directory is gone, with its lines", strike: remove(""), losesLines: true}
+	lastSeconds      = harm{name: "the last seconds are gone", strike: remove("*4.*", "*6.*"), unflushed: true}
 	endWithoutTrace  = harm{
 		name:   "the end is gone, with the high watermark, the epochs and the topic id",
 		strike: remove("*4.*", "*6.*", raw.Epochs, "partition.metadata"), losesLines: true,
@@ -217,6 +220,16 @@ func TestWithAllBrokersALossWithoutATraceIsNotElected(t *testing.T) {
 	})
 }
 
+// No high watermark shows the loss, but the followers have records that only this broker can have written.
+func TestTheLastLeaderGetsBackWhatItWrote(t *testing.T) {
+	ledLast := func(s situation) bool { return slices.Equal(s.state.LastKnownELR, []int32{s.harmed}) }
+	eachDay(t, []harm{lastSeconds}, ledLast, func(d *day) {
+		if o := d.repairAndJudge(true, d.lay(1, 2, 3)...); o.whole < len(d.topics) {
+			d.Errorf("%+v", o)
+		}
+	})
+}
+
 func TestWithZooKeeperAReplicaIsFilled(t *testing.T) {
 	hasNoELR := func(s situation) bool { return s.state.Kafka3 }
 	eachDay(t, slices.Concat(harms, []harm{endWithoutTrace}), hasNoELR, func(d *day) {
@@ -242,6 +255,17 @@ func TestWithLeaders(t *testing.T) {
 		d.stale = true
 		dirs := d.lay(subject)
 		d.repairAndJudge(false, append(d.leaders(), dirs...)...)
+	})
+}
+
+func TestANewDiskIsNotElected(t *testing.T) {
+	noticed := func(s situation) bool { return s.isLed() || s.isFenced() && s.state.Leader < 0 }
+	eachDay(t, []harm{goneWithoutTrace}, noticed, func(d *day) {
+		dirs := d.lay(subject)
+		remove("__cluster_metadata-0", "*-checkpoint", raw.CleanMarker)(d, dirs[0])
+		if o := d.repairAndJudge(false, append(d.leaders(), dirs...)...); o.short == 0 {
+			d.Errorf("no partition is left to its leader: %+v", o)
+		}
 	})
 }
 

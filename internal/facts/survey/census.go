@@ -47,13 +47,18 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 	}
 }
 
-// addAwaited adds to a new disk the offline partitions of its broker that are on none of its disks.
+// addAwaited adds to a new disk the partitions of its broker that are on none of its disks, and that
+// it may lead: they are offline, or an election can choose it before it has caught up.
 func (g *gathering) addAwaited(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Says.Listing) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Says.Node()) {
-		if line.Leader != described.NoLeader || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
+		// A line that is too old or lacks its summary tells nothing; againstLeaders says so.
+		tells := !line.InSync(d.Says.Node()) && !g.Leaders.Topics[dir.Topic].LacksSettings()
+		electable := tells && g.MayLead(d, line)
+		mayLead := line.Leader == described.NoLeader || electable
+		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
 			continue
 		}
 		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, Account: new(evidence.Account)})
@@ -213,7 +218,7 @@ func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 func (c *Cluster) doubtNew(d *facts.LogDir, againstLeaders string) {
 	f := finding.At(finding.LogDirMissing, d.Path)
 	f.Severity = finding.Warning
-	f.Broker = "if this disk replaces another one, creates the partitions of that again, empty"
+	f.Broker = "if this disk replaces another one, the start creates the partitions of that again, empty"
 	unknown := fmt.Sprintf("nothing here shows which partitions wait for broker %d", d.Says.Node())
 	state := d.Path + " has no checkpoints"
 	if d.New {

@@ -29,7 +29,9 @@ type Leadership struct {
 	// assignedAt is the epoch and the offset at which the newest metadata ends.
 	assignedAt  [2]int64
 	leaderEpoch int32 // −1 if unknown
-	unclean     bool  // some source has unclean.leader.election.enable=true
+	// lastLeader is the broker that led last by that metadata, −1 if unknown, and ledEpoch its epoch.
+	lastLeader, ledEpoch int32
+	unclean              bool // some source has unclean.leader.election.enable=true
 	// newest is the controller's state by the newest source, which may still be stale; nil if unknown.
 	newest *election.State
 }
@@ -43,11 +45,25 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 	}
 	p.Assigned, p.Eligible, p.assignedAt = r.Assigned, r.Eligible, at
 	p.newest = nil // a digest has only the two lists
+	p.lastLeader = election.NoLeader
 	if r.Dir != nil {
 		state := r.Config.Topic.Partitions[r.Partition]
 		p.leaderEpoch = state.LeaderEpoch
 		p.newest = evidence.Election(state)
+		p.lastLeader = p.newest.LastLeader()
+		p.ledEpoch = state.LeaderEpoch
+		if state.Leader == election.NoLeader {
+			p.ledEpoch-- // the loss of the leader has begun an epoch
+		}
 	}
+}
+
+// ledLast reports whether a replica's broker was the last leader. If the metadata were older than
+// that broker's, it might have followed a later one, and truncated its log.
+func (p *Partition) ledLast(r *Replica) bool {
+	isOwnLog := !r.Backup && !r.Future() && r.Node == p.lastLeader
+	ledByOther := p.RunningLeader >= 0
+	return isOwnLog && !ledByOther && p.cluster.knowsMetadataOf(p, r.Node) && p.metadataIsCurrent()
 }
 
 // learnLeader adds what is newer than the metadata of a stopped broker: a log dir that is in
