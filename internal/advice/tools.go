@@ -41,6 +41,9 @@ func (t Tools) DescribeTopics() Command {
 	return t.viaBroker("kafka-topics.sh").Args("--describe")
 }
 
+// DescribeTopic is DescribeTopics for one topic.
+func (t Tools) DescribeTopic(topic string) Command { return t.DescribeTopics().Flag("--topic", topic) }
+
 // DescribeQuorum lists how far each controller has replicated the metadata log.
 func (t Tools) DescribeQuorum() Command {
 	return t.viaBroker("kafka-metadata-quorum.sh").Args("describe", "--replication")

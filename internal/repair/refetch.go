@@ -31,7 +31,7 @@ func (p *partition) staysFollower(r *replica) bool {
 	case !r.MayLead():
 		return true
 	}
-	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == ""
+	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == nil
 }
 
 // refetch notes that the broker fetches records of a replica again. That needs staysFollower.
@@ -40,9 +40,9 @@ func (p *partition) refetch(r *replica) {
 	r.leavesELR = r.MayLead()
 }
 
-func (plan *Plan) partitionNeedingEpoch(d *facts.LogDir) string {
+func (plan *Plan) partitionNeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	if plan.needingEpoch == nil {
-		plan.needingEpoch = make(map[*facts.LogDir]string)
+		plan.needingEpoch = make(map[*facts.LogDir]*logdir.PartitionDir)
 	}
 	name, known := plan.needingEpoch[d]
 	if !known {
@@ -118,6 +118,10 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 		return "the file of --leaders has it in sync", again("save the output again, once the cluster has noticed the stop")
 	}
 	needing := p.plan.partitionNeedingEpoch(r.Dir)
+	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
+		return "the broker is an eligible leader, and the file of --leaders lacks " + needing.String(),
+			again("save the whole output, for all topics")
+	}
 	return fmt.Sprintf("the broker is an eligible leader, and may have to stay one for %s", needing),
 		again(fmt.Sprintf("save the output for all topics again, once it shows another leader for %s", needing))
 }

@@ -89,6 +89,9 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	if p.Records >= 0 {
 		records = text.Count(p.Records, "record")
 	}
+	if p.Records > 1 && p.Compacted && p.Code == finding.RecordsMissing {
+		records = "up to " + records
+	}
 	about, _ := finding.Explain(p.Code)
 	switch {
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:

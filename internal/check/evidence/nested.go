@@ -60,7 +60,8 @@ func (f *fit) nested() bool {
 	for _, e := range f.Listing.UnknownDirs {
 		paths = append(paths, e.Path)
 	}
-	if nothingWasLoaded := len(f.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted()) == 0; nothingWasLoaded { // a volume such as data-0 passes for a partition
+	nothingWasLoaded := len(f.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted()) == 0
+	if nothingWasLoaded { // a volume such as data-0 passes for a partition
 		for _, ref := range f.Listing.Partitions {
 			paths = append(paths, ref.Path)
 		}

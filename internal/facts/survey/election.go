@@ -78,17 +78,17 @@ func (p *Partition) LacksSettings() bool {
 }
 
 // NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a
-// crash, or "" if --leaders shows that none does. That registration holds for all partitions of
+// crash, or nil if --leaders shows that none does. That registration holds for all partitions of
 // the broker, also for those on its other disks and those that this run doesn't read.
-func (c *Cluster) NeedingEpoch(d *facts.LogDir) string {
+func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	node := d.Says.Node()
 	for _, name := range c.partitionsOf(d) {
 		line := c.Leaders.Partition(name.Topic, name.Partition)
 		if line == nil || c.electionIn(line, d).Needs(node) {
-			return name.String()
+			return &name
 		}
 	}
-	return ""
+	return nil
 }
 
 // partitionsOf returns the partitions that any source gives to the broker of a log dir, in order.

@@ -38,7 +38,7 @@ func (c *Cluster) markSuperseded() {
 // may lead that.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
-	if topic == nil || fits(topic.ID, p.ID) || len(topic.Partitions) < int(topic.PartitionCount) {
+	if topic == nil || fits(topic.ID, p.ID) || !topic.Whole() {
 		return false
 	}
 	for _, line := range topic.Partitions {
