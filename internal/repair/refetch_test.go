@@ -63,9 +63,10 @@ func TestTheEpochGoesOnlyIfNoPartitionNeedsIt(t *testing.T) {
 
 // The missing line may have turned unclean elections on.
 func TestAnAnswerWithoutSettingsProvesNothing(t *testing.T) {
+	const otherTopic = "Topic: u Partition: 0 Leader: 1 Replicas: 1 Isr: 1 Elr: LastKnownElr:\n"
 	cluster, o := afterCleanStop(t, eligible)
 	var err error
-	o.Leaders, err = described.Read(strings.NewReader(eligible))
+	o.Leaders, err = described.Read(strings.NewReader(terminal.WithSummaries(otherTopic) + eligible))
 	cluster.Must(err)
 	plan, err := Read(t.Context(), cluster.Open(), o)
 	cluster.Must(err)

@@ -37,8 +37,15 @@ func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *electi
 	name := logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 	setting := c.Store.Config(d.Says.Listing.Absent(name)).UncleanElection
 	byDefault := setting.Source == store.FromDefault && isBefore011(d)
-	state.Unclean = setting.Value || byDefault || topic.LacksSettings()
+	state.Unclean = setting.Value || byDefault || c.lacksSettings(topic, d)
 	return state
+}
+
+// lacksSettings reports whether the answer should have the summary of a topic, and doesn't. With
+// ZooKeeper it may have none at all: the tool of Kafka 0.8.0 prints only rows.
+func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
+	onlyRows := d.Says.Broker.Mode == evidence.ZooKeeper && !c.Leaders.HasSummaries
+	return topic.LacksSettings() && !onlyRows
 }
 
 // isBefore011 reports whether a broker is older than Kafka 0.11, which turned unclean elections
@@ -74,7 +81,7 @@ func (p *Partition) MayElectUncleanly() bool {
 
 // LacksSettings reports whether the answer of the cluster has the partition without the summary of its topic.
 func (p *Partition) LacksSettings() bool {
-	return p.Described && p.cluster.Leaders.Topics[p.Name.Topic].LacksSettings()
+	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
 }
 
 // NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a

@@ -19,6 +19,8 @@ type Cluster struct {
 	Topics map[string]*Topic
 	// Saved is when its file was written, or zero. The output itself has no time.
 	Saved time.Time
+	// HasSummaries means that some topic has the line with its id and its settings.
+	HasSummaries bool
 	// Cut means that the output ends within a row, which is left out, or that the tool failed
 	// after some rows.
 	Cut bool

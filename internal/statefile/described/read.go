@@ -128,6 +128,7 @@ func (c *reader) add(r row, open bool) error {
 	if r.isPartition() {
 		return c.addPartition(t, r, open)
 	}
+	c.HasSummaries = true
 	return t.summarize(r)
 }
 
