@@ -13,7 +13,8 @@ import (
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.brief = "find out which partitions wait for it"
-	if answered := plan.options.Leaders != nil; answered && !plan.cluster.Lists(dir.Says.Node()) {
+	answered := plan.options.Leaders != nil
+	if answered && !plan.cluster.Lists(dir.Says.Node()) {
 		// The same question would only get the same answer.
 		d.Choices = nil
 		d.recommend(advice.NoAction, advice.Do("if that output is whole and of this cluster, the broker is new, or has nothing to lose: start it"))
@@ -21,6 +22,15 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	}
 	ask := advice.Do("if it replaces a disk, ask the running brokers who leads", plan.describeCommand())
 	ask.Commands = append(ask.Commands, plan.statusWithLeaders().Commands...)
+	if lacking := plan.cluster.Undescribed(dir); lacking != nil {
+		d.brief = "find out whether that output is whole"
+		d.next = advice.Step{}
+		d.Choices = []advice.Step{
+			ask.Because(saveWhole),
+			advice.Do(plan.ifDeleted(lacking.Topic) + ", and status names no other problem, start the broker"),
+		}
+		return
+	}
 	d.Choices = slices.Insert(d.Choices, 0, ask)
 	d.next = ask
 	d.newDisk = dir

@@ -120,7 +120,7 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 	needing := p.plan.partitionNeedingEpoch(r.Dir)
 	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
 		return "the broker is an eligible leader, and the file of --leaders lacks " + needing.String(),
-			again("save the whole output, for all topics")
+			again(saveWhole)
 	}
 	return fmt.Sprintf("the broker is an eligible leader, and may have to stay one for %s", needing),
 		again(fmt.Sprintf("save the output for all topics again, once it shows another leader for %s", needing))

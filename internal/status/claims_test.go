@@ -88,12 +88,14 @@ var withoutHistory = map[string]func(*scene){
 // Whatever is on a disk without history, it gets no yes until the cluster shows that nothing waits for it.
 func TestADiskWithoutHistoryShowsNothing(t *testing.T) {
 	const (
-		led     = "Topic: pair Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2 Elr:  LastKnownElr: \n"
-		waits   = "Topic: pair Partition: 1 Leader: none Replicas: 1,2 Isr:  Elr: 1 LastKnownElr: 1\n"
+		led      = "Topic: pair Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2 Elr:  LastKnownElr: \n"
+		waits    = "Topic: pair Partition: 1 Leader: none Replicas: 1,2 Isr:  Elr: 1 LastKnownElr: 1\n"
+		restored = "Topic: orders Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2 Elr:  LastKnownElr: \n" +
+			"Topic: gone Partition: 0 Leader: 2 Replicas: 1,2 Isr: 2 Elr:  LastKnownElr: \n"
 		summary = "Topic: pair PartitionCount: 2 ReplicationFactor: 2 Configs: \n"
 	)
 	answers := map[string]facts.When{
-		"": facts.Later, terminal.WithSummaries(led): facts.Yes, led + waits: facts.No,
+		"": facts.Later, terminal.WithSummaries(led + restored): facts.Yes, led + waits: facts.No,
 		led:           facts.Later, // filtered
 		summary + led: facts.Later, // cut
 		terminal.WithSummaries("Topic: pair Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1 Elr:  LastKnownElr: \n"):   facts.Later, // saved too early

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
@@ -76,6 +77,26 @@ func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A partition of the replaced disk waits for the broker. The other disk shows what a cut has removed.
+func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
+	const waits = "Topic: %s Partition: 0 Leader: none Replicas: 1,2,3 Isr:  Elr: 1 LastKnownElr: 1\n"
+	const led = "Topic: %s Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2,3 Elr:  LastKnownElr: \n"
+	o := operator{t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)}
+	dirs := o.Dirs(1)
+	var first, last string
+	for _, name := range o.Names() {
+		topic := strings.TrimSuffix(name, "-0")
+		if last == "" && raw.Exists(filepath.Join(dirs[1], name)) {
+			last = terminal.WithSummaries(fmt.Sprintf(waits, topic))
+		} else if !strings.Contains(topic, "solo") {
+			first += terminal.WithSummaries(fmt.Sprintf(led, topic))
+		}
+	}
+	o.replaceDisk(dirs[1])
+	read := func(s string) (*described.Cluster, error) { return described.Read(strings.NewReader(s)) }
+	requireNoBolderPart(o, dirs, nil, "--leaders", first+last, read)
 }
 
 // Of three voters, only the leader has caught up. The node may not know who votes.

@@ -147,6 +147,27 @@ func TestOnlyACurrentAnswerOfThisClusterMovesAReplica(t *testing.T) {
 	}
 }
 
+// The answer lacks the topic, however often it is saved. No choice empties the replica, and one ends in a yes.
+func TestADeletedTopicEndsInAYes(t *testing.T) {
+	for name, harm := range map[string]func(alone){
+		"a bad sector":     func(a alone) { a.hitSector() },
+		"a lost directory": func(a alone) { a.ok(os.RemoveAll(a.Replica(1, "plain-0").Path)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAlone(t, "zk-killed", quietIsLed)
+			harm(a)
+			choices := a.on(a.Dirs(1), "repair", "--leaders", a.leaders).of("repair-decision")[0].Choices
+			if len(choices) != 2 || !strings.Contains(choices[1].Message, "--describe --topic plain") {
+				t.Fatal(choices)
+			}
+			a.run(words(outDir.ReplaceAllString(choices[1].Command, t.TempDir()))[1:]...)
+			if status := a.on(a.Dirs(1), "status", "--leaders", a.leaders).of("status")[0]; status.Start != "yes" {
+				t.Error(status.Reason)
+			}
+		})
+	}
+}
+
 // The old replica is nobody's loss, and the advice ends although a checkpoint still names it.
 func TestATopicThatWasCreatedAgainEndsInAYes(t *testing.T) {
 	summary := func(topic, id string) string {

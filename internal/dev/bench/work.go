@@ -133,7 +133,7 @@ var ofLogDirs = []growth{
 	{"producer ids", input{"producers", 1e6}, 5000, onLogDirs},
 	{"commits", input{"commits", 1e6}, 5000, []string{"groups DIR", "salvage DIR --out-dir OUT"}},
 	{"damaged segments", input{"broken", 2000}, 80, onLogDirs},
-	{"damages", input{"damages", 2e4}, 1000, onLogDirs},
+	{"damages", input{"damages", 6e4}, 1000, onLogDirs},
 }
 
 // ofRepairs grow brokers that need a repair.

@@ -178,7 +178,24 @@ func (c census) againstLeaders(d *facts.LogDir) string {
 	if !c.Lists(node) {
 		return fmt.Sprintf("the file of --leaders has no partition of broker %d", node)
 	}
+	if lacking := c.Undescribed(d); lacking != nil {
+		return fmt.Sprintf("the file of --leaders lacks %s, so it may be cut short", lacking)
+	}
 	return ""
+}
+
+// Undescribed returns a partition that the files give to the broker of a log dir, and that the
+// running cluster's answer lacks, or nil. Either the answer is cut, or the topic was deleted.
+func (c *Cluster) Undescribed(d *facts.LogDir) *logdir.PartitionDir {
+	if c.Leaders == nil {
+		return nil
+	}
+	for _, name := range c.partitionsOf(d) {
+		if c.Leaders.Partition(name.Topic, name.Partition) == nil {
+			return &name
+		}
+	}
+	return nil
 }
 
 // Lists reports whether the running cluster's answer gives a broker any partition.
@@ -218,7 +235,7 @@ func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 func (c *Cluster) doubtNew(d *facts.LogDir, againstLeaders string) {
 	f := finding.At(finding.LogDirMissing, d.Path)
 	f.Severity = finding.Warning
-	f.Broker = "if this disk replaces another one, the start creates the partitions of that again, empty"
+	f.Broker = "if this disk replaces another one, creates the partitions of that again, empty"
 	unknown := fmt.Sprintf("nothing here shows which partitions wait for broker %d", d.Says.Node())
 	state := d.Path + " has no checkpoints"
 	if d.New {

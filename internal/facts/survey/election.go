@@ -79,6 +79,11 @@ func (p *Partition) MayElectUncleanly() bool {
 	return p.unclean || p.newest != nil && p.newest.Unclean
 }
 
+// Reassigned reports whether the answer of the cluster no longer gives the partition to a replica's broker.
+func (p *Partition) Reassigned(r *Replica) bool {
+	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
+}
+
 // LacksSettings reports whether the answer of the cluster has the partition without the summary of its topic.
 func (p *Partition) LacksSettings() bool {
 	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
@@ -112,7 +117,7 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 			}
 		}
 	}
-	if metadata := d.Says.Cluster; metadata != nil {
+	if metadata := d.Says.PastMetadata(); metadata != nil {
 		for _, topic := range metadata.Topics {
 			for number, state := range topic.Partitions {
 				if slices.Contains(state.Replicas, node) {
