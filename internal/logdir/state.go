@@ -190,3 +190,12 @@ func (p *Partition) SoundEpochs() []statefile.EpochEntry {
 func (p *Partition) Quorum() Parsed[statefile.QuorumState] {
 	return parseListed(p.QuorumState, KindQuorumState, p.Issues, (*Entry).Quorum)
 }
+
+// Unhosted reports whether the broker loads the partition, but doesn't host it. Every five seconds,
+// and at a clean stop, it writes a high watermark for each one that it does.
+func (p *Partition) Unhosted() bool {
+	_, hosted := p.Checkpointed(KindHighWatermarks)
+	watermarks := p.LogDir().Checkpoint(KindHighWatermarks)
+	written := watermarks.OK() && len(watermarks.Value.Lines) > 0
+	return written && !hosted && !p.Dir.IsMetadata()
+}

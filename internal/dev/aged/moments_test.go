@@ -51,6 +51,21 @@ func TestADivergedLeftoverIsNoAlarm(t *testing.T) {
 	}
 }
 
+// The same happens to a follower that had stopped cleanly. It falls behind, and has lost nothing.
+func TestALaggingLeftoverIsNoAlarm(t *testing.T) {
+	o := operator{t, aged.Copy{Life: aged.Elections, Name: "zk-clean"}.Lay(t)}
+	r := o.Replica(1, "plain-0")
+	r.Restore()
+	o.setLine(r, recoveryPoints, r.Load().End)
+	o.setLine(r, highWatermarks, -1)
+	aboutLog := func(l line) bool { return l.Code == "replica-incomplete" || l.Kind == "write-log" }
+	for _, command := range []string{"status", "repair"} {
+		if said := o.on(o.Dirs(), command).lines; slices.ContainsFunc(said, aboutLog) {
+			t.Errorf("%s: %v", command, said)
+		}
+	}
+}
+
 // DeleteRecords takes the leader epochs below the new log start, but leaves their batches.
 func TestADivergenceBelowTheLogStartIsOne(t *testing.T) {
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: "unclean"}.Lay(t)}

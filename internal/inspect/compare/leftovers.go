@@ -3,7 +3,6 @@ package compare
 import (
 	"context"
 
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
 
@@ -17,7 +16,7 @@ func (g *group) compareInUse(ctx context.Context, from *store.Store) (*Partition
 	}
 	inUse, leftovers := group{Name: g.Name}, []int(nil)
 	for i, dir := range g.files() {
-		if dir != nil && isLeftover(dir) {
+		if dir != nil && dir.Unhosted() {
 			leftovers = append(leftovers, i)
 		} else {
 			inUse.replicas = append(inUse.replicas, g.replicas[i])
@@ -31,13 +30,4 @@ func (g *group) compareInUse(ctx context.Context, from *store.Store) (*Partition
 		rest.Leftovers = g.paths(leftovers)
 	}
 	return rest, err
-}
-
-// isLeftover reports whether the broker doesn't host a partition. Every five seconds, and at a
-// clean stop, it writes a high watermark for each one that it does.
-func isLeftover(p *logdir.Partition) bool {
-	_, hosted := p.Checkpointed(logdir.KindHighWatermarks)
-	watermarks := p.LogDir().Checkpoint(logdir.KindHighWatermarks)
-	written := watermarks.OK() && len(watermarks.Value.Lines) > 0
-	return written && !hosted && !p.Dir.IsMetadata()
 }
