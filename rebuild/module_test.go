@@ -7,10 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // Another module can name everything that a check and a rebuild need.
 func TestFromAnotherModule(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const name = "github.com/kafsck/kafsck"
 	ours, err := filepath.Abs("..")
 	if err != nil {

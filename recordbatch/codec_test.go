@@ -13,6 +13,8 @@ import (
 	"github.com/golang/snappy"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // decompress reads a payload with a fresh Decompressor.
@@ -191,6 +193,7 @@ func plains() map[string][]byte {
 }
 
 func TestDecompressRoundTrips(t *testing.T) {
+	fixture.OnlyWhole(t)
 	var reused Decompressor
 	for name, plain := range plains() {
 		for _, w := range writers {

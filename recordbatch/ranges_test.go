@@ -63,6 +63,7 @@ func sameVerdicts(t testing.TB, name string, data []byte) {
 }
 
 func TestVerdictsFromSumsAreTheSame(t *testing.T) {
+	fixture.OnlyWhole(t)
 	size, claim := 300_000, 40_000
 	if !fixture.Thorough {
 		size = 100_000

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -81,6 +82,7 @@ func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
 
 // A partition of the replaced disk waits for the broker. The other disk shows what a cut has removed.
 func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const waits = "Topic: %s Partition: 0 Leader: none Replicas: 1,2,3 Isr:  Elr: 1 LastKnownElr: 1\n"
 	const led = "Topic: %s Partition: 0 Leader: 2 Replicas: 1,2,3 Isr: 2,3 Elr:  LastKnownElr: \n"
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t)}
@@ -101,6 +103,7 @@ func TestNoPartOfTheLeadersIsBolderForANewDisk(t *testing.T) {
 
 // Of three voters, only the leader has caught up. The node may not know who votes.
 func TestNoPartOfTheQuorumIsBolder(t *testing.T) {
+	fixture.OnlyWhole(t)
 	read := func(s string) (*described.Quorum, error) { return described.ReadQuorum(strings.NewReader(s)) }
 	for _, lost := range []string{"nothing", "quorum-state", "."} {
 		t.Run("without "+lost, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // In this copy, brokers 1 and 2 were away until some markers and tombstones had expired.
@@ -53,6 +54,7 @@ func TestSnapshotsFollowACopiedLog(t *testing.T) {
 // Brokers 1 and 2 can't load __consumer_offsets, and only broker 1 may be elected. Whichever
 // log dirs are given, status and repair name one remedy, and after it the brokers may start.
 func TestAdviceAboutUnloadableReplicasEnds(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const leaders = "Topic: __consumer_offsets PartitionCount: 2 ReplicationFactor: 3 Configs: \n" +
 		"Topic: __consumer_offsets Partition: 0 Leader: 3 Replicas: 3,1,2 Isr: 3 Elr: LastKnownElr:\n" +
 		"Topic: __consumer_offsets Partition: 1 Leader: 3 Replicas: 1,2,3 Isr: 3 Elr: LastKnownElr:\n"

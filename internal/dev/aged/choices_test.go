@@ -9,6 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // whim is an operator who takes any choice of a decision.
@@ -59,6 +60,7 @@ func TestAnyChoice(t *testing.T) {
 }
 
 func TestAnyChoiceInBusyLives(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for seed := range chaos.Days(t, 2) {
 		each := settledLives[seed%2]
 		t.Run(fmt.Sprint(each.Life, "/", seed), func(t *testing.T) { hardDay(t, each, seed).mend() })

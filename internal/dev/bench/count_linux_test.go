@@ -140,7 +140,7 @@ func workOn(t *testing.T, in input) func(line string) work {
 func TestTenTimesTheTroubleCostsTenTimesTheWork(t *testing.T) {
 	// A small input may need no buffer that a larger one does.
 	const buffers = 32 << 20
-	for _, g := range ofRepairs {
+	for _, g := range fixture.Sample(ofRepairs) {
 		t.Run(g.title, func(t *testing.T) {
 			tenth := workOn(t, input{g.shape, g.small / 10})
 			whole := workOn(t, input{g.shape, g.small})

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -71,6 +72,7 @@ var commands = []string{
 }
 
 func TestWorstInputs(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for _, in := range inputs {
 		t.Run(in.name, func(t *testing.T) {
 			if !*all && in.name != inputs[0].name {

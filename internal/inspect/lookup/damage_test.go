@@ -95,7 +95,7 @@ func TestDamagedLogs(t *testing.T) {
 	s := batchtest.Generate(1, batchtest.Plain())
 	entries, _ := s.Layout.RebuiltIndexes(1000)
 	index := batchtest.AppendIndex(nil, 0, entries...)
-	for _, d := range batchtest.LogDamages() {
+	for _, d := range fixture.Sample(batchtest.LogDamages()) {
 		out, what := d.Apply(s.Data, &s.Layout)
 		lost := map[int64]bool{}
 		for b := range s.Layout.All() {

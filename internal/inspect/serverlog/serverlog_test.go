@@ -71,6 +71,7 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 }
 
 func TestNoMessageHidesAnother(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for _, p := range patterns() {
 		message := fmt.Sprintf("%s: %s", p.exception, p.parts)
 		if got := diagnose(t, message); got.Reason != p.reason {

@@ -76,7 +76,7 @@ func (d day) requireHarmless(when string) {
 // After a kill or a full disk at any write of a repair or of its undo, the next run
 // can go on, and it can go back.
 func TestFaultAtEveryWrite(t *testing.T) {
-	for _, kind := range []fault{{killed: true}, {noLinks: true}} {
+	for _, kind := range fixture.Sample([]fault{{killed: true}, {noLinks: true}}) {
 		for _, inUndo := range []bool{false, true} {
 			for _, forward := range []bool{false, true} {
 				if !kind.killed && forward == inUndo && !fixture.Thorough {

@@ -97,7 +97,7 @@ func (d fullDay) requireRepaired(when string) {
 // After a kill at any write, the next run goes on or back.
 func TestFullDisk(t *testing.T) {
 	for _, ofInodes := range []bool{false, true} {
-		for _, killed := range []string{"repair, then resumed", "repair, then undone", "undo"} {
+		for _, killed := range fixture.Sample([]string{"repair, then resumed", "repair, then undone", "undo"}) {
 			t.Run(fmt.Sprintf("inodes=%v/%s", ofInodes, killed), func(t *testing.T) {
 				d := newFullDay(t, ofInodes)
 				stride := 4

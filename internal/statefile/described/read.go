@@ -118,7 +118,7 @@ func (c *reader) add(r row, open bool) error {
 	name := strings.Clone(r.word(labelTopic)) // so that the line isn't kept
 	t := c.Topics[name]
 	if t == nil {
-		if !topicName.MatchString(name) {
+		if len(name) > longestTopicName || !topicName.MatchString(name) {
 			return fmt.Errorf("%q isn't the name of a topic", text.Cut(name, 60))
 		}
 		t = &Topic{Name: name, Partitions: map[int32]*Partition{}}

@@ -49,7 +49,9 @@ type field struct {
 // row is the summary of a topic or the state of a partition.
 type row []field
 
-var topicName = regexp.MustCompile(`^[\w.-]{1,255}$`)
+var topicName = regexp.MustCompile(`^[\w.-]+$`)
+
+const longestTopicName = 255
 
 // fieldsOf splits a line at its labels. Any word before a colon is a label, so a field of a newer
 // release ends the one before it.
