@@ -65,7 +65,7 @@ func (b *bench) printTombstones() error {
 	fmt.Println("\n|command|CPU s|to `sanity-check`|read|MiB|\n|---|---|---|---|---|")
 	var check time.Duration
 	for _, line := range []string{"sanity-check DIRS", "repair DIRS", "repair --apply --keep-in OUT DIRS"} {
-		costs, err := b.best(in, line, time.Second, []string{b.kafsck})
+		costs, err := b.best(in, line, 40*time.Second, []string{b.kafsck})
 		if err != nil {
 			return err
 		}

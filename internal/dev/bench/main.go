@@ -114,7 +114,7 @@ func (b *bench) printWorkloads() error {
 			} else if args = line; b.against != "" {
 				programs = append(programs, []string{b.against})
 			}
-			costs, err := b.best(w.input, args, 3*time.Second, programs...)
+			costs, err := b.best(w.input, args, 6*time.Second, programs...)
 			if err != nil {
 				return err
 			}

@@ -88,7 +88,7 @@ func earlier(a, b *Refusal) *Refusal {
 // suspects returns the keys whose last record needs a look, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
-	valued := newSieve(k.recordCount)
+	valued := newGrowingSieve(k.recordCount)
 	err := k.records(ctx, func(r record) error {
 		inResult := r.holders.has(k.result)
 		if inResult && !r.tombstone {

@@ -29,3 +29,32 @@ func (s sieve) locate(hash uint64) (word, bits uint64) {
 	}
 	return word, bits
 }
+
+// growingSieve begins with a sieve that fits the processor's cache, and makes the large one only
+// when that is full. A log of tombstones asks about millions of hashes, and adds few.
+type growingSieve struct {
+	small, large sieve
+	added, most  int64
+}
+
+const smallSieve = 1 << 18 // hashes
+
+func newGrowingSieve(mostHashes int64) *growingSieve {
+	return &growingSieve{small: newSieve(min(mostHashes, smallSieve)), most: mostHashes}
+}
+
+func (s *growingSieve) add(hash uint64) {
+	s.added++
+	if s.added <= smallSieve {
+		s.small.add(hash)
+		return
+	}
+	if s.large == nil {
+		s.large = newSieve(s.most)
+	}
+	s.large.add(hash)
+}
+
+func (s *growingSieve) mayHave(hash uint64) bool {
+	return s.small.mayHave(hash) || s.large != nil && s.large.mayHave(hash)
+}

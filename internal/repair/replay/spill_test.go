@@ -1,11 +1,15 @@
 package replay
 
 import (
+	"errors"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // littleRoom overflows with the first key in question.
@@ -30,9 +34,34 @@ func checkBothWays(t *testing.T, r Repair) error {
 	return inMemory
 }
 
+// A result that has passed vouches only for the same batches.
+func TestPassedVouchesOnlyForTheSameBatches(t *testing.T) {
+	log := func(values ...string) Copy {
+		dir := filepath.Join(t.TempDir(), "t-0")
+		var data []byte
+		for offset, value := range values {
+			data = batchtest.NewBatch(int64(offset), 1, batchtest.KV(value, value)).Append(data)
+		}
+		if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, batchtest.FileName(0, ".log")), data, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		return copyAt(dir)
+	}
+	r := Repair{Before: log("a"), Others: []Copy{log("a", "b", "c")}, Compacted: true, Reach: Whole, Passed: new(Passed)}
+	for _, c := range []struct {
+		result Copy
+		passes bool
+	}{{log("a", "b", "c"), true}, {log("a", "b", "c"), true}, {log("a", "x", "c"), false}, {log("a", "b"), false}} {
+		r.Result = c.result
+		if err := Check(t.Context(), r); (err == nil) != c.passes {
+			t.Errorf("%s: %v", c.result.Path, err)
+		}
+	}
+}
+
 func TestSieveForgetsNothingAndClaimsLittle(t *testing.T) {
-	const hashes = 10_000
-	s := newSieve(hashes)
+	const hashes = smallSieve + 10_000
+	s := newGrowingSieve(hashes)
 	added := rand.New(rand.NewPCG(1, 2))
 	for range hashes {
 		s.add(added.Uint64())

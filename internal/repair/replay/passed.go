@@ -1,0 +1,44 @@
+package replay
+
+import (
+	"encoding/binary"
+	"hash/fnv"
+)
+
+// Passed remembers a result that has passed. A result is checked before it is written, and again
+// from its files. If those have the same batches, only their .txnindex files are new to the check.
+// Use one only for checks with the same inputs and the same plan.
+type Passed struct{ result *outline }
+
+// outline is the same for two logs with the same batches.
+type outline struct {
+	batches                   uint64
+	start, end, cleanerOffset int64
+	intact                    bool
+}
+
+func (l *log) outline() outline {
+	intact := !l.torn && l.unsure == nil && len(l.misplaced) == 0
+	return outline{batches: l.batchSum, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
+}
+
+// addToSum adds a batch to the hash of all batches. Its checksum stands for all but its offset and its epoch.
+func (l *log) addToSum(b *batch) {
+	var fields [24]byte
+	binary.LittleEndian.PutUint64(fields[0:], l.batchSum)
+	binary.LittleEndian.PutUint64(fields[8:], uint64(b.first))
+	binary.LittleEndian.PutUint32(fields[16:], uint32(b.epoch))
+	binary.LittleEndian.PutUint32(fields[20:], b.CRC)
+	sum := fnv.New64a()
+	_, _ = sum.Write(fields[:]) // writing to a hash never fails
+	l.batchSum = sum.Sum64()
+	l.hasMarkers = l.hasMarkers || b.IsControl()
+}
+
+func (p *Passed) has(result outline) bool { return p != nil && p.result != nil && *p.result == result }
+
+func (p *Passed) note(result outline) {
+	if p != nil {
+		p.result = &result
+	}
+}
