@@ -19,6 +19,18 @@ import (
 // fresh stands for the path of a new file or directory.
 const fresh = "FRESH"
 
+// waitForLog returns once a partition directory has a log.
+func waitForLog(t *testing.T, partition string) {
+	t.Helper()
+	for range 600 {
+		if logs, _ := filepath.Glob(filepath.Join(partition, "*.log")); logs != nil {
+			return
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	t.Fatalf("the broker hasn't created %s", partition)
+}
+
 // Commands that read work next to a broker that writes, rolls, cleans and deletes:
 // they find no damage and don't fail, whatever state a file is in.
 func TestCommandsBesideABrokerThatWrites(t *testing.T) {
@@ -28,6 +40,9 @@ func TestCommandsBesideABrokerThatWrites(t *testing.T) {
 	stop := broker.Busy()
 	defer stop()
 	at := func(name string) string { return filepath.Join(root, name) }
+	// The broker creates its own topics only when the first group and transaction need them.
+	waitForLog(t, at("__consumer_offsets-0"))
+	waitForLog(t, at("__transaction_state-0"))
 	commands := [][]string{
 		{"dump", at("plain-0")}, {"dump", "--print-data-log", "--format", "json", at("preallocated-0")},
 		{"dump", "--deep-iteration", at("transactions-1")}, {"dump", at("compacted-0")}, {"dump", at("__cluster_metadata-0")},

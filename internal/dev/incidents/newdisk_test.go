@@ -33,6 +33,9 @@ func (c *pair) onNewDisks() {
 	// cp replaces the printed scp.
 	flags := c.find(c.shell("kafsck repair "+args), `scp -rp \S+awaited-0\S* FETCHED kafsck repair .*?(--from FETCHED --fill \S+)`)
 	c.shell("mkdir -p FETCHED && cp -rp " + filepath.Join(c.intactDir, "awaited-0") + " FETCHED")
+	// An unclean election could choose the empty replica of the first topic too.
+	c.find(c.shell("kafsck repair "+args), `(scp -rp \S+unclean-0)`)
+	c.shell("cp -rp " + filepath.Join(c.intactDir, "unclean-0") + " FETCHED")
 	c.shell(fmt.Sprintf("kafsck repair --apply --keep-in %s --accept-loss lone-0 %s %s", filepath.Join(c.t.TempDir(), "kept"), flags, args))
 	c.mayStart(args)
 
