@@ -54,9 +54,9 @@ func (g *gathering) addAwaited(d *facts.LogDir) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Says.Node()) {
-		// A line that is too old or lacks its summary tells nothing; againstLeaders says so.
-		tells := !line.InSync(d.Says.Node()) && !g.Leaders.Topics[dir.Topic].LacksSettings()
-		electable := tells && g.MayLead(d, line)
+		// A line that is too old or lacks its summary proves nothing; againstLeaders says so.
+		usable := !line.InSync(d.Says.Node()) && !g.Leaders.Topics[dir.Topic].LacksSettings()
+		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
 		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
 			continue

@@ -22,7 +22,8 @@ func (l *log) outline() outline {
 	return outline{batches: l.batchSum, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
 }
 
-// addToSum adds a batch to the hash of all batches. Its checksum stands for all but its offset and its epoch.
+// addToSum adds a batch to the hash of all batches. The batch's CRC covers its content, but not
+// its base offset or its leader epoch, so those are hashed too.
 func (l *log) addToSum(b *batch) {
 	var fields [24]byte
 	binary.LittleEndian.PutUint64(fields[0:], l.batchSum)
@@ -32,7 +33,6 @@ func (l *log) addToSum(b *batch) {
 	sum := fnv.New64a()
 	_, _ = sum.Write(fields[:]) // writing to a hash never fails
 	l.batchSum = sum.Sum64()
-	l.hasMarkers = l.hasMarkers || b.IsControl()
 }
 
 func (p *Passed) has(result outline) bool { return p != nil && p.result != nil && *p.result == result }
