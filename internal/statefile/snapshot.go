@@ -89,7 +89,9 @@ func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 	}
 	info, err := ScanProducerSnapshot(r, size, func(e ProducerEntry) error {
 		if n := int64(len(s.Entries)); n == int64(cap(s.Entries)) { // in few steps, and not beyond the file
-			s.Entries = slices.Grow(s.Entries, int(max(1, min(7*n, size/snapshotEntrySize-n))))
+			// slices.Grow would clear the new part in one go, and the garbage collector spins meanwhile.
+			room := max(1, min(8*n, size/snapshotEntrySize))
+			s.Entries = append(make([]ProducerEntry, 0, room), s.Entries...)
 		}
 		s.Entries = append(s.Entries, e)
 		return nil

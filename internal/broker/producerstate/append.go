@@ -144,7 +144,7 @@ func (s *State) timesAreOfBatches() bool { return s.version.Before(2, 4, 1) }
 
 // entry returns the state of a producer, or ProducerStateEntry.empty.
 func (s *State) entry(id int64) statefile.ProducerEntry {
-	if e := s.producers.get(id); e != nil {
+	if e := s.known().get(id); e != nil {
 		return *e
 	}
 	return statefile.ProducerEntry{
@@ -154,7 +154,7 @@ func (s *State) entry(id int64) statefile.ProducerEntry {
 }
 
 func (s *State) store(e statefile.ProducerEntry, b *recordbatch.Batch) {
-	s.producers.set(e)
+	s.known().set(e)
 	s.end = b.LastOffset() + 1
 }
 

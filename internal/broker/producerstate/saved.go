@@ -20,12 +20,13 @@ func (v *Saved) Len() int { return v.len }
 
 // Save returns the content of a snapshot of the state.
 func (s *State) Save() *Saved {
-	if s.saved != nil && len(s.producers.changed) == 0 {
+	producers := s.known()
+	if s.saved != nil && len(producers.changed) == 0 {
 		return s.saved
 	}
-	v := &Saved{before: s.saved, changed: s.producers.release(), len: s.Len()}
+	v := &Saved{before: s.saved, changed: producers.release(), len: s.Len()}
 	if s.saved == nil {
-		v.changed = slices.Clone(s.producers.entries)
+		v.changed = slices.Clone(producers.entries)
 	}
 	s.saved = v
 	return v
@@ -38,6 +39,7 @@ func (s *State) Holds(v *Saved) bool { return s.saved == v && len(s.producers.ch
 func (s *State) Restore(v *Saved, offset int64) {
 	if !s.Holds(v) {
 		s.producers = newTable(v.len)
+		s.loaded = nil
 		for part := v; part != nil; part = part.before {
 			for _, e := range part.changed {
 				if newer := s.producers.get(e.ProducerID); newer == nil {

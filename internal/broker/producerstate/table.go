@@ -14,7 +14,35 @@ type table struct {
 }
 
 func newTable(producers int) table {
-	return table{slots: make(map[int64]int32, producers), entries: make([]*statefile.ProducerEntry, 0, producers)}
+	return table{
+		slots:   make(map[int64]int32, producers),
+		entries: make([]*statefile.ProducerEntry, 0, producers),
+		own:     make([]bool, 0, producers),
+	}
+}
+
+// tableOf returns the producers of a snapshot as a broker has them after loadProducerEntry. If an id
+// is there twice, the later entry counts.
+func tableOf(entries []statefile.ProducerEntry) table {
+	t := newTable(len(entries))
+	for i := range entries {
+		e := entries[i]
+		if !e.HasBatch() {
+			e.FirstSequence = noSequence
+			e.LastSequence = noSequence
+			e.LastOffset = -1
+			e.OffsetDelta = 0
+		}
+		if !e.InTransaction() {
+			e.CurrentTxnFirstOffset = -1
+		}
+		if e == entries[i] {
+			t.share(&entries[i])
+		} else {
+			t.share(new(e))
+		}
+	}
+	return t
 }
 
 // get returns nil for an unknown producer. The caller must not change the entry.
