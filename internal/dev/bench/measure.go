@@ -43,7 +43,11 @@ func readsSoFar() (c counts, err error) {
 	return c, err
 }
 
-const mostRuns = 9
+// A single run can cost twice as much as the next, if the machine has to find memory for it.
+const (
+	fewestRuns = 3
+	mostRuns   = 9
+)
 
 // best lets programs take turns on an input until enough CPU time is spent. It returns
 // the least time and the most memory of each.
@@ -53,7 +57,7 @@ func (b *bench) best(in input, line string, enough time.Duration, programs ...[]
 		return nil, err
 	}
 	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(programs))
-	for run := 0; run < mostRuns && enough > 0; run++ {
+	for run := 0; run < fewestRuns || run < mostRuns && enough > 0; run++ {
 		for i, program := range programs {
 			c, code, err := b.once(program, line, root)
 			if err != nil || !answered(in, line, code) {
