@@ -55,7 +55,7 @@ func (g *gathering) addAwaited(d *facts.LogDir) {
 	}
 	for dir, line := range g.linesOf(d.Says.Node()) {
 		// A line that is too old or lacks its summary proves nothing; againstLeaders says so.
-		usable := !line.InSync(d.Says.Node()) && !g.Leaders.Topics[dir.Topic].LacksSettings()
+		usable := !line.InSync(d.Says.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
 		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
