@@ -145,6 +145,7 @@ func TestHoleIsNotRead(t *testing.T) {
 
 // The same with files, with the holes that the file system reports.
 func TestSparseFiles(t *testing.T) {
+	fixture.OnlyWhole(t)
 	log := fixture.ReadFile(t, "kafka-4.4.0/closed/codec-none-0/00000000000000000000.log")
 	log = log[:min(len(log), 64<<10)]
 	type piece struct {

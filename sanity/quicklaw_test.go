@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -76,6 +77,9 @@ func TestQuickCheckAgreesOnLostPagesAndIndexes(t *testing.T) {
 		"large":         {batchtest.Plain(), 9500, 1}, // too many pages to sample each
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "large" {
+				fixture.OnlyWhole(t)
+			}
 			dir, similar := denseBroker(t, 1, c.profile, c.batches, c.segments), denseBroker(t, 2, c.profile, c.batches, c.segments)
 			if files := alarmed(t, dir, true); files != nil {
 				t.Fatalf("alarms about intact files: %q", files)

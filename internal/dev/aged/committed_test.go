@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // dump --committed prints what a real consumer got from each replica while that led.
 func TestCommitted(t *testing.T) {
-	for _, each := range []aged.Copy{{Life: aged.Quiet2, Name: "02-stopped"}, {Life: aged.BusyZooKeeper, Name: "10-read"}, {Life: aged.BusyKRaft, Name: "23-read"}} {
+	consumed := []aged.Copy{{Life: aged.Quiet2, Name: "02-stopped"}, {Life: aged.BusyZooKeeper, Name: "10-read"}, {Life: aged.BusyKRaft, Name: "23-read"}}
+	for _, each := range fixture.Sample(consumed) {
 		t.Run(each.String(), func(t *testing.T) {
 			o := operator{t, each.Lay(t)}
 			if len(o.Consumed) == 0 {

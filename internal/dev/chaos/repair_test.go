@@ -41,7 +41,7 @@ var kinds = []kind{
 }
 
 func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {
-	eachDayOf(t, kinds, days, test)
+	eachDayOf(t, fixture.Sample(kinds), days, test)
 }
 
 func eachDayOf(t *testing.T, some []kind, days uint64, test func(*operator, kind)) {
