@@ -25,16 +25,14 @@ const (
 // scattered reports whether a single bit explains why the record can't be read,
 // so that other flipped bits may be anywhere, or whether there is no credit to find
 // out. Data is nil if the other bits can't be identified.
-func (b *batch) bits(before, at int, delta int32, credit *int64) (mended Batch, scattered bool) {
+func (b *batch) bits(before, at int, delta int32) (mended Batch, scattered bool) {
 	// The lengths of headers are after the value, so the whole record is
 	// searched, if its own length is plausible.
 	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
 	from, to := max(before, recordbatch.HeaderSize, at-64), min(len(b.data), at+int(min(max(length, 0), maxTried))+256)
-	if *credit -= triedCost * int64(to-from); *credit < 0 {
-		return mended, true
-	}
+	b.spend(triedCost * int64(to-from))
 	tries := 0
-	for i := from; i < to; i++ {
+	for i := from; i < to && *b.credit >= 0; i++ {
 		for n := range 8 {
 			b.data[i] ^= 1 << n
 			if b.series(at, delta, 2) || i < at && before > 0 && b.series(before, delta-1, 3) {
@@ -45,6 +43,9 @@ func (b *batch) bits(before, at int, delta int32, credit *int64) (mended Batch, 
 			}
 			b.data[i] ^= 1 << n
 		}
+	}
+	if *b.credit < 0 {
+		return Batch{}, true // a bit that wasn't tried may explain it too
 	}
 	if tries > maxMending || mended.To < 0 {
 		mended = Batch{}

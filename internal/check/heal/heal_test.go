@@ -233,3 +233,22 @@ func TestZerosAtEveryPosition(t *testing.T) {
 	}
 	t.Logf("the worst position is %d of %d, with %d records", worst, len(original), fewest)
 }
+
+// Each tried bit reads the headers of its record again. That must end with the credit, and then
+// nothing is guessed.
+func TestHeadersArePaidFor(t *testing.T) {
+	for _, c := range []struct {
+		headers int
+		rescued bool
+	}{{freeHeaders, true}, {2 * freeHeaders, true}, {20_000, false}} {
+		record := batchtest.KV("key", "value")
+		record.Headers = slices.Repeat([]batchtest.Header{{Key: "h", Value: []byte("v")}}, c.headers)
+		data := batchtest.NewBatch(1000, 1_700_000_000_000, record, record, record, record).Encode()
+		copy(data[len(data)-12:], "damaged!")
+		credit := int64(triedCredit)
+		_, rescued := records(data, &credit)
+		if rescued != c.rescued || rescued != (credit >= 0) {
+			t.Errorf("%d headers: rescued %v, with a credit of %d left", c.headers, rescued, credit)
+		}
+	}
+}

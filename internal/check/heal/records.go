@@ -15,10 +15,19 @@ const inARow = 8
 // resumeCost is how many bytes could be read in the time to try whether records begin at one.
 const resumeCost = 16
 
+const (
+	// freeHeaders is how many headers of a record the flat costs cover. Each tried bit reads all
+	// headers again, so those of a record with thousands have to be paid for.
+	freeHeaders = 64
+	// headerCost is how many bytes could be read in the time to skip one header.
+	headerCost = 16
+)
+
 // batch is an uncompressed v2 batch whose records are checked one by one.
 type batch struct {
 	recordbatch.Batch
-	data []byte
+	data   []byte
+	credit *int64 // how many bytes may still be read
 }
 
 // stamped reports whether the largest timestamp is the broker's, not that of a record.
@@ -33,7 +42,7 @@ func records(data []byte, credit *int64) (Batch, bool) {
 	if !ok {
 		return Batch{}, false
 	}
-	b := batch{data: data[:size]}
+	b := batch{data: data[:size], credit: credit}
 	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() ||
 		b.Count != b.LastOffsetDelta+1 || b.BaseTimestamp < 0 || b.MaxTimestamp < b.BaseTimestamp && !b.stamped() {
 		return Batch{}, false
@@ -53,12 +62,13 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		// Scattered bits may be in other records, too. Zeros at the end only look like
 		// them: one bit in a length makes them a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
-		if mended, scattered := b.bits(before, at, delta, credit); mended.Data != nil || scattered && !zeroed {
+		if mended, scattered := b.bits(before, at, delta); mended.Data != nil || scattered && !zeroed {
 			return mended, mended.Data != nil
 		}
 		// If there are several damages, one may be a piece of another batch, with
 		// records that would fit.
-		if *credit -= resumeCost * int64(size-at); broke || *credit < 0 {
+		paid := b.spend(resumeCost * int64(size-at))
+		if broke || !paid {
 			return Batch{}, false
 		}
 		broke = true
@@ -66,7 +76,11 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		if before > 0 {
 			body, kept, largest = body[:len(body)-(at-before)], kept-1, earlier
 		}
-		if at, delta = b.resume(at+1, delta); at < 0 {
+		at, delta = b.resume(at+1, delta)
+		if *credit < 0 {
+			return Batch{}, false // the search was cut short
+		}
+		if at < 0 {
 			break
 		}
 		before = at
@@ -120,12 +134,24 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 	if headers < 0 || headers > int64(len(body)) {
 		return 0, 0, false
 	}
-	for range headers {
+	for i := range headers {
+		if i >= freeHeaders {
+			paid := b.spend(headerCost)
+			if !paid {
+				return 0, 0, false
+			}
+		}
 		if key := number(); key < 0 || !skip(key) || !skip(number()) {
 			return 0, 0, false
 		}
 	}
 	return end, time, len(body) == 0
+}
+
+// spend takes a cost from the credit, and reports whether there was enough.
+func (b *batch) spend(cost int64) bool {
+	*b.credit -= cost
+	return *b.credit >= 0
 }
 
 // resume returns where records follow one another again, and the offset delta
