@@ -17,9 +17,12 @@ type stretch struct {
 	last             recordbatch.Batch // its header
 	coordinatorEpoch int32             // of the producer's marker before it
 	holes            []hole
+	holesBefore      int   // how many holes of the log lie before those
 	next             int64 // the offset of the producer's next batch
 	// goesOn means that the producer's sequence accounts for every offset of the holes.
 	goesOn bool
+	// covered means that all abort markers in the holes are known.
+	covered bool
 }
 
 // interrupted is what looks like one transaction in a log with holes.
@@ -94,7 +97,9 @@ func (t *interrupted) cut(holes []hole, next int64) *stretch {
 	if t.seen == len(holes) {
 		return nil
 	}
-	t.current.holes, t.current.next = holes[t.seen:], next
+	t.current.holes = holes[t.seen:]
+	t.current.holesBefore = t.seen
+	t.current.next = next
 	t.stretches, t.current, t.seen = append(t.stretches, t.current), stretch{}, len(holes)
 	return &t.stretches[len(t.stretches)-1]
 }
