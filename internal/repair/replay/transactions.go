@@ -198,9 +198,13 @@ func (x *transactions) checkCommit(s *step, producer int64, t transaction) error
 // indexedAbort returns an input whose .txnindex aborts the records at first, by a marker up to last.
 func (x *transactions) indexedAbort(producer, first, last int64) *log {
 	for _, input := range x.inputs {
-		for marker, e := range input.aborts {
-			covers := e.ProducerID == producer && e.FirstOffset <= first && first < marker
-			if covers && marker <= min(last, input.limit-1) {
+		all := input.abortsOf[producer]
+		next := sort.Search(len(all), func(i int) bool { return all[i].LastOffset > first })
+		for _, e := range all[next:] {
+			if e.LastOffset > min(last, input.limit-1) {
+				break
+			}
+			if e.FirstOffset <= first {
 				return input
 			}
 		}
