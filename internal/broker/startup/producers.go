@@ -2,12 +2,15 @@ package startup
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"math"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/producerstate"
 	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/stream/limit"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -90,6 +93,9 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		if statefile.Damage(err) != nil {
 			p.remove(newest, "snapshot-corrupt")
 			continue
+		}
+		if _, tooLarge := errors.AsType[limit.Error](err); tooLarge {
+			return fmt.Errorf("%s: %w", p.l.dir.abs(newest.name), err)
 		}
 		if err == nil {
 			p.state.Load(snapshot.Entries, newest.offset)

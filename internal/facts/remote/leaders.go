@@ -45,6 +45,13 @@ func loadAnswer[T any](flag, path string, stdin io.Reader, most limit.Limit, rea
 	case stdin == nil:
 		return nil, errors.New(flag + ": there is no standard input")
 	}
+	if !IsFile(path) { // only the size of a file is known beforehand
+		drained, err := most.Drain(input)
+		if err != nil {
+			return nil, fmt.Errorf("%s %s: %w", flag, path, err)
+		}
+		input = drained
+	}
 	answer, err := read(input)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", flag, path, err)

@@ -4,6 +4,7 @@ package limit
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -74,6 +75,24 @@ func (r *reader) Read(p []byte) (int, error) {
 		return 0, tooLarge
 	}
 	return n, err
+}
+
+// Drain reads all of r into memory, and returns a reader of that, which frees what it has passed.
+// It refuses a pipe with too much before a slow parser has seen any of it.
+func (l Limit) Drain(r io.Reader) (io.Reader, error) {
+	limited := l.Reader(r)
+	var pieces []io.Reader
+	for {
+		piece := make([]byte, 1<<20)
+		n, err := io.ReadFull(limited, piece)
+		pieces = append(pieces, bytes.NewReader(piece[:n]))
+		switch {
+		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+			return io.MultiReader(pieces...), nil
+		case err != nil:
+			return nil, err
+		}
+	}
 }
 
 // Lines scans lines, each up to the limit.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -59,6 +60,26 @@ func TestEveryLimitIsDocumented(t *testing.T) {
 	for _, l := range limits {
 		if row := fmt.Sprintf("| %s | %s MiB |", l[1], l[2]); !bytes.Contains(page, []byte(row)) {
 			t.Errorf("docs/limits.md lacks %q", row)
+		}
+	}
+}
+
+func TestDrainGivesAllOrNothing(t *testing.T) {
+	most := Limit{"a test", 2}
+	for _, size := range []int{0, 1, 1 << 20, 1<<20 + 1, 2 << 20, 2<<20 + 1} {
+		content := strings.Repeat("kafsck\n", size/7+1)[:size]
+		drained, err := most.Drain(strings.NewReader(content))
+		if int64(size) > most.Bytes() {
+			if !errors.Is(err, Error{most}) {
+				t.Errorf("%d bytes: %v", size, err)
+			}
+			continue
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := io.ReadAll(drained); err != nil || string(got) != content {
+			t.Errorf("%d bytes became %d: %v", size, len(got), err)
 		}
 	}
 }
