@@ -14,16 +14,17 @@ import (
 
 // broker is a log dir whose partitions all have the same content.
 type broker struct {
-	topic      string // "t" if empty
-	partitions int    // 1 if 0
-	segments   []*batchtest.Segment
-	files      map[string][]byte // replace those of each partition
-	node       int               // 1 if 0
-	replicas   int               // each partition is on the nodes from 1 to this; 1 if 0
-	elsewhere  int               // partitions of another topic, on another node
-	cleanedTo  int64             // if positive, the topic is compacted, and this is the cleaner's offset in t-0
-	killed     bool
-	noOps      int // records of an idle controller, which writes two a second
+	topic       string // "t" if empty
+	partitions  int    // 1 if 0
+	segments    []*batchtest.Segment
+	files       map[string][]byte // replace those of each partition
+	node        int               // 1 if 0
+	replicas    int               // each partition is on the nodes from 1 to this; 1 if 0
+	elsewhere   int               // partitions of another topic, on another node
+	cleanedTo   int64             // if positive, the topic is compacted, and this is the cleaner's offset in t-0
+	leaderEpoch int32
+	killed      bool
+	noOps       int // records of an idle controller, which writes two a second
 }
 
 var topicID, otherTopicID, clusterID = [16]byte{16, 1}, [16]byte{16, 4}, [16]byte{16, 3}
@@ -99,7 +100,7 @@ func (b broker) records() [][]byte {
 		list := fields(byte(len(nodes)+1), nodes)
 		for n := range int32(partitions) {
 			// Replicas, in sync, removing, adding, leader, leader epoch, partition epoch.
-			records = append(records, metadataRecord(partitionRecord, 0, n, topic, list, list, none, none, nodes[0], int32(0), int32(0)))
+			records = append(records, metadataRecord(partitionRecord, 0, n, topic, list, list, none, none, nodes[0], b.leaderEpoch, int32(0)))
 		}
 	}
 	var nodes []int32

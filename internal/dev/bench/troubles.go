@@ -38,6 +38,11 @@ var troubles = map[string]shape{
 	"bad-tombstones": func(root string, n int) error {
 		return oneBadBatch(root, 3, broker{segments: keyed(0, n, tombstone), cleanedTo: int64(n)})
 	},
+	"bad-epochs": func(root string, n int) error {
+		return oneBadBatch(root, 2, broker{segments: rolled(2*n, n, inNewEpoch), leaderEpoch: int32(n)})
+	},
+	"bad-headers":   manyHeaders,
+	"lost-markers":  lostMarkers,
 	"holes":         func(root string, n int) error { return holes(root, n, 1, single(8)) },
 	"losses":        func(root string, n int) error { return holes(root, n, 2, transactionOfNewProducer) },
 	"lost-segments": lostSegments,
@@ -67,6 +72,11 @@ func spoil(s *batchtest.Segment, batch int) {
 	copy(s.Data[s.Layout.Batches[batch].Position+recordbatch.HeaderSize:], "damaged!")
 }
 
+// spoilEnd is spoil for the last bytes of a batch, which must not be the last one.
+func spoilEnd(s *batchtest.Segment, batch int) {
+	copy(s.Data[s.Layout.Batches[batch+1].Position-8:], "damaged!")
+}
+
 func oneBadBatch(root string, replicas int, b broker) error {
 	b.replicas = replicas
 	err := b.writeNodes(root, 2, replicas)
@@ -83,6 +93,32 @@ func holes(root string, n, harmed int, batch func(offset int64) batchtest.Batch)
 	}
 	return errors.Join(err, b.writeNodes(root, 1, harmed))
 }
+
+// lostMarkers damages n markers in both replicas. Their producers never write again.
+func lostMarkers(root string, n int) error {
+	b := broker{replicas: 2, segments: rolled(6*n+2, 6*n, transactionOfNewProducer)}
+	for i := range n {
+		spoilEnd(b.segments[0], 6*i+1)
+	}
+	return b.writeNodes(root, 1, 2)
+}
+
+// manyHeaders damages a batch whose only record has n headers.
+func manyHeaders(root string, n int) error {
+	record := batchtest.KV("key", "value")
+	for i := range n {
+		record.Headers = append(record.Headers, batchtest.Header{Key: "h", Value: []byte(text.Int(i))})
+	}
+	b := broker{replicas: 2, segments: rolled(8, 4, func(offset int64) batchtest.Batch {
+		return batchtest.NewBatch(offset, firstTime+offset, record)
+	})}
+	err := b.writeNodes(root, 2, 2)
+	spoilEnd(b.segments[0], 1)
+	return errors.Join(err, b.writeNodes(root, 1, 1))
+}
+
+// inNewEpoch gives each leader two batches.
+func inNewEpoch(offset int64) batchtest.Batch { return event(offset).WithEpoch(int32(offset / 2)) }
 
 // lostSegments removes every other one of 2n segments.
 func lostSegments(root string, n int) error {

@@ -148,6 +148,11 @@ var ofRepairs = []growth{
 	{"replicas, one bad batch", input{"bad-replicas", 30}, 20, onTroubles("DIRS")},
 	{"damaged places in one replica", input{"holes", 1e4}, 1000, onTroubles("DIRS")},
 	{"damaged places in all replicas", input{"losses", 1e4}, 2000, append(onTroubles("DIRS"), "repair --accept-loss t-0 DIRS")},
+	// In a longer log, a marker's length with a flipped high bit ends at another batch by chance. A
+	// scan checks those, until its fixed 16 MiB are spent. The small size stays below that step.
+	{"markers lost in all replicas", input{"lost-markers", 1e4}, 200, append(onTroubles("DIRS"), "dump --committed PART")},
+	{"leader epochs, one bad batch", input{"bad-epochs", 5e4}, 2000, onTroubles("DIRS")},
+	{"headers in a damaged record", input{"bad-headers", 5e4}, 5000, onTroubles("DIRS")},
 	{"lost segments", input{"lost-segments", 1000}, 50, onTroubles("DIRS")},
 	{"findings about indexes", input{"bad-indexes", 2000}, 100, onTroubles("DIRS")},
 	{"decisions to fetch", input{"to-fetch", 500}, 40, onTroubles("DIR DIGEST")},
