@@ -43,6 +43,7 @@ var troubles = map[string]shape{
 	},
 	"bad-headers":   manyHeaders,
 	"lost-markers":  lostMarkers,
+	"undecided":     undecided,
 	"holes":         func(root string, n int) error { return holes(root, n, 1, single(8)) },
 	"losses":        func(root string, n int) error { return holes(root, n, 2, transactionOfNewProducer) },
 	"lost-segments": lostSegments,
@@ -101,6 +102,15 @@ func lostMarkers(root string, n int) error {
 		spoilEnd(b.segments[0], 6*i+1)
 	}
 	return b.writeNodes(root, 1, 2)
+}
+
+// undecided is lostMarkers without the files that show the outcomes.
+func undecided(root string, n int) error {
+	err := lostMarkers(root, n)
+	for _, node := range []string{"1", "2"} {
+		err = errors.Join(err, os.Remove(filepath.Join(root, node, "t-0", batchtest.FileName(0, ".txnindex"))))
+	}
+	return err
 }
 
 // manyHeaders damages a batch whose only record has n headers.

@@ -151,6 +151,7 @@ var ofRepairs = []growth{
 	// In a longer log, a marker's length with a flipped high bit ends at another batch by chance. A
 	// scan checks those, until its fixed 16 MiB are spent. The small size stays below that step.
 	{"markers lost in all replicas", input{"lost-markers", 1e4}, 200, append(onTroubles("DIRS"), "dump --committed PART")},
+	{"decisions about transactions", input{"undecided", 1e4}, 200, onTroubles("DIRS")[:4]},
 	{"leader epochs, one bad batch", input{"bad-epochs", 5e4}, 2000, onTroubles("DIRS")},
 	{"headers in a damaged record", input{"bad-headers", 5e4}, 5000, onTroubles("DIRS")},
 	{"lost segments", input{"lost-segments", 1000}, 50, onTroubles("DIRS")},
