@@ -80,17 +80,17 @@ func (r *reader) Read(p []byte) (int, error) {
 // Drain reads all of r into memory, and returns a reader of that, which frees what it has passed.
 // It refuses a pipe with too much before a slow parser has seen any of it.
 func (l Limit) Drain(r io.Reader) (io.Reader, error) {
+	const pieceSize = 1 << 20
 	limited := l.Reader(r)
 	var pieces []io.Reader
 	for {
-		piece := make([]byte, 1<<20)
-		n, err := io.ReadFull(limited, piece)
-		pieces = append(pieces, bytes.NewReader(piece[:n]))
-		switch {
-		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return io.MultiReader(pieces...), nil
-		case err != nil:
+		piece, err := io.ReadAll(io.LimitReader(limited, pieceSize))
+		if err != nil {
 			return nil, err
+		}
+		pieces = append(pieces, bytes.NewReader(piece))
+		if len(piece) < pieceSize {
+			return io.MultiReader(pieces...), nil
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 func TestTheLimitItselfIsAccepted(t *testing.T) {
@@ -81,5 +82,12 @@ func TestDrainGivesAllOrNothing(t *testing.T) {
 		if got, err := io.ReadAll(drained); err != nil || string(got) != content {
 			t.Errorf("%d bytes became %d: %v", size, len(got), err)
 		}
+	}
+}
+
+func TestDrainPassesOnThatItsInputIsCutShort(t *testing.T) {
+	cut := io.MultiReader(strings.NewReader("a line\n"), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if _, err := Leaders.Drain(cut); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("got %v", err)
 	}
 }
