@@ -19,19 +19,28 @@ func Wrap(first, indent, s string, width int) []string {
 // command.
 func Fill(first, indent string, words []string, width int) []string {
 	var lines []string
-	line := first
+	var line strings.Builder
+	columns := 0
+	write := func(s string) {
+		line.WriteString(s)
+		columns += Width(s)
+	}
+	write(first)
 	for i, word := range words {
+		isFull := width > 0 && word != "" && columns+1+Width(word) > width
 		switch {
 		case i == 0:
-			line += word
-		case width > 0 && word != "" && Width(line)+1+Width(word) > width:
-			lines = append(lines, strings.TrimRight(line, " "))
-			line = indent + word
+		case isFull:
+			lines = append(lines, strings.TrimRight(line.String(), " "))
+			line.Reset()
+			columns = 0
+			write(indent)
 		default:
-			line += " " + word
+			write(" ")
 		}
+		write(word)
 	}
-	return append(lines, line)
+	return append(lines, line.String())
 }
 
 // Cut ends a line with an ellipsis at width columns, between words if it can; 0 means
