@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -106,5 +107,30 @@ func words(list []string) cobra.CompletionFunc {
 			}
 		}
 		return chosen, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// asksForCompletions reports whether a word is one of the hidden commands that a shell runs.
+func asksForCompletions(word string) bool {
+	return strings.HasPrefix(word, cobra.ShellCompRequestCmd)
+}
+
+// registerCompletions tells cobra how to complete the flags of a new command, and of those below it.
+// Cobra keeps them in a global map, which holds the whole tree of commands until the program ends.
+func registerCompletions(c *cobra.Command) {
+	register := func(flag *pflag.Flag) {
+		v, hasValue := flag.Value.(*flagValue)
+		isSynonym := hasValue && v.flag != flag
+		if !hasValue || isSynonym || v.complete == nil {
+			return
+		}
+		if err := c.RegisterFlagCompletionFunc(flag.Name, v.complete); err != nil {
+			panic(err) // it has a completion already
+		}
+	}
+	c.PersistentFlags().VisitAll(register)
+	c.Flags().VisitAll(register)
+	for _, sub := range c.Commands() {
+		registerCompletions(sub)
 	}
 }

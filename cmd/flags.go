@@ -21,7 +21,7 @@ type flagSet struct {
 // flagValue is the value of every flag but a switch.
 type flagValue struct {
 	flag     *pflag.Flag
-	command  *cobra.Command
+	complete cobra.CompletionFunc
 	kind     string
 	parse    func(string) (note string, err error)
 	adds     bool     // whether a repeated flag adds to the earlier ones
@@ -61,7 +61,7 @@ func (v *flagValue) Set(s string) error {
 // add declares a flag. A name such as "format,f" has a short form.
 func (f *flagSet) add(name, usage, kind string, parse func(string) (string, error)) *flagValue {
 	name, short, _ := strings.Cut(name, ",")
-	v := &flagValue{command: f.command, kind: kind, parse: parse}
+	v := &flagValue{kind: kind, parse: parse}
 	v.flag = f.set.VarPF(v, name, short, usage)
 	return v
 }
@@ -111,8 +111,6 @@ func (v *flagValue) repeatable() *flagValue {
 
 // completes sets how a shell completes the value.
 func (v *flagValue) completes(with cobra.CompletionFunc) *flagValue {
-	if err := v.command.RegisterFlagCompletionFunc(v.flag.Name, with); err != nil {
-		panic(err) // it has a completion already
-	}
+	v.complete = with
 	return v
 }

@@ -209,8 +209,8 @@ func commandsWithFlag(root *cobra.Command, flag string) (names []string) {
 
 // formatsOf returns the values of a command's --format.
 func formatsOf(cmd *cobra.Command) []string {
-	complete, _ := cmd.GetFlagCompletionFunc("format")
-	names, _ := complete(cmd, nil, "")
+	format := cmd.Flag("format").Value.(*flagValue)
+	names, _ := format.complete(cmd, nil, "")
 	return names
 }
 

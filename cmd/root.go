@@ -56,6 +56,13 @@ EXIT STATUS
 
 // NewRootCommand builds the whole command tree for the given streams.
 func NewRootCommand(streams Streams) *cobra.Command {
+	root := newRoot(streams)
+	registerCompletions(root)
+	return root
+}
+
+// newRoot is NewRootCommand without the completions of flags.
+func newRoot(streams Streams) *cobra.Command {
 	global := &globalOptions{streams: streams}
 	root := &cobra.Command{
 		Use:   "kafsck COMMAND [flags] PATH...",
