@@ -1,3 +1,5 @@
+//go:build kafka
+
 package recordbatch
 
 import (
@@ -13,7 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// franz-go is a second reader of the captured logs, for machines without Java.
+// franz-go is a second reader of the captured logs, which needs no Java.
 // Two things are left out: v0 lz4 with the wrong header checksum, which it
 // refuses, and the timestamps of v1 wrappers that a broker stamped, where it
 // returns those of the inner messages.

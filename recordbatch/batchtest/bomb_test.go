@@ -71,15 +71,7 @@ func TestBombsExpand(t *testing.T) {
 				t.Errorf("%s: %d bytes are no small payload", codec, len(data))
 			}
 		}
-		franzAgrees(t, NewSegment(0, bombWithContent(codec, 5000)))
 	}
-}
-
-// A bomb is an intact batch with one record.
-func bombWithContent(codec Codec, n int64) Entry {
-	b := Bomb(codec, 3, n)
-	b.Records = []Record{{Value: make([]byte, n)}}
-	return b
 }
 
 // Bombs of many gigabytes are made quickly.

@@ -98,26 +98,6 @@ func TestLogDamageChecksums(t *testing.T) {
 	}
 }
 
-// franz-go as a second opinion: it never reads all of a log whose damage it can
-// see, and reads everything if nothing was lost.
-func TestFranzSeesDamage(t *testing.T) {
-	s := plain(t, 2)
-	whole := len(writtenRecords(&s.Layout))
-	for _, d := range logDamages() {
-		out, what := d.Apply(s.Data, &s.Layout)
-		if strings.Contains(d.Name, "bomb") || strings.Contains(d.Name, "claims") {
-			continue // it would expand them
-		}
-		records, _ := franzRecords(out)
-		if slices.Contains(what.Codes, "batch-crc-mismatch") && len(records) >= whole {
-			t.Errorf("%s: franz-go reads %d records of %d", d.Name, len(records), whole)
-		}
-		if slices.Contains(what.Codes, "log-zero-tail") && what.Batch < 0 && len(records) != whole {
-			t.Errorf("%s: franz-go reads %d records of %d", d.Name, len(records), whole)
-		}
-	}
-}
-
 func TestNamesAreUnique(t *testing.T) {
 	seen := map[string]bool{}
 	for _, d := range concat(logDamages(), IndexDamages(), TimeIndexDamages(), TxnIndexDamages(), SnapshotDamages(), TextDamages()) {

@@ -1,12 +1,17 @@
+//go:build kafka
+
 package batchtest
 
 import (
+	"bytes"
 	"fmt"
 	"math"
-	"reflect"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -98,14 +103,6 @@ func franzAgrees(t *testing.T, s *Segment) {
 	}
 }
 
-// difference works like [cmp.Diff] for large values, which are mostly equal.
-func difference(want, got any) string {
-	if reflect.DeepEqual(want, got) {
-		return ""
-	}
-	return cmp.Diff(want, got)
-}
-
 // compressions lists every way to write each codec that franz-go accepts.
 var compressions = map[Codec][]Compression{
 	None:   {{}},
@@ -114,18 +111,6 @@ var compressions = map[Codec][]Compression{
 	Lz4: {{}, {Stored: true}, {Lz4BlockChecksum: true}, {Lz4ContentSize: true}, {Lz4ContentChecksum: true},
 		{Lz4BlockID: 7, Lz4BlockChecksum: true, Lz4ContentSize: true, Lz4ContentChecksum: true}},
 	Zstd: {{}, {Stored: true}, {Parts: 2}, {ZstdContentSize: true}, {ZstdChecksum: true}},
-}
-
-func someRecords(n, size int) []Record {
-	var records []Record
-	for i := range n {
-		records = append(records, Record{
-			TimestampDelta: int64(i % 3), Key: fmt.Append(nil, "key ", i),
-			Value:   []byte(fmt.Sprintf("%0*d", size, i*i)),
-			Headers: []Header{{"trace", fmt.Append(nil, i)}, {"", nil}, {"empty", []byte{}}},
-		})
-	}
-	return records
 }
 
 func TestFranzReadsEveryCodec(t *testing.T) {
@@ -177,4 +162,114 @@ func TestFranzReadsLegacy(t *testing.T) {
 		}
 		t.Run(fmt.Sprint("magic ", magic), func(t *testing.T) { franzAgrees(t, s) })
 	}
+}
+
+func TestFranzReadsGenerated(t *testing.T) {
+	for name, p := range profiles() {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(12) {
+				franzAgrees(t, Generate(seed, p))
+				if t.Failed() {
+					t.Fatal("seed", seed)
+				}
+			}
+		})
+	}
+}
+
+// franz-go as a second opinion: it never reads all of a log whose damage it can
+// see, and reads everything if nothing was lost.
+func TestFranzSeesDamage(t *testing.T) {
+	s := plain(t, 2)
+	whole := len(writtenRecords(&s.Layout))
+	for _, d := range logDamages() {
+		out, what := d.Apply(s.Data, &s.Layout)
+		if strings.Contains(d.Name, "bomb") || strings.Contains(d.Name, "claims") {
+			continue // it would expand them
+		}
+		records, _ := franzRecords(out)
+		if slices.Contains(what.Codes, "batch-crc-mismatch") && len(records) >= whole {
+			t.Errorf("%s: franz-go reads %d records of %d", d.Name, len(records), whole)
+		}
+		if slices.Contains(what.Codes, "log-zero-tail") && what.Batch < 0 && len(records) != whole {
+			t.Errorf("%s: franz-go reads %d records of %d", d.Name, len(records), whole)
+		}
+	}
+}
+
+func TestFranzReadsUniform(t *testing.T) {
+	for _, codec := range Codecs {
+		t.Run(fmt.Sprint(codec), func(t *testing.T) {
+			r := Uniform(300_000, 4096, codec)
+			if r.Size() > 300_000 || r.Size() < 290_000 {
+				t.Errorf("%d bytes, wanted about 300000", r.Size())
+			}
+			var b bytes.Buffer
+			if _, err := r.WriteTo(&b); err != nil {
+				t.Fatal(err)
+			}
+			records, err := franzRecords(b.Bytes())
+			if err != nil {
+				t.Fatal(err)
+			}
+			last := r.Batch(r.Len() - 1)
+			if int64(len(records)) != last.LastOffset+1 || records[len(records)-1].Timestamp != last.MaxTimestamp {
+				t.Errorf("franz-go reads %d records to %+v", len(records), records[len(records)-1])
+			}
+		})
+	}
+}
+
+// Past 4 GiB, where 32 bits end.
+func TestFranzReadsTheEndOfAVirtualLog(t *testing.T) {
+	r := Uniform(10<<30, 16<<10, None)
+	last := r.Batch(r.Len() - 1)
+	if last.End() != r.Size() || r.Size() < 9<<30 {
+		t.Fatalf("%d bytes, last batch ends at %d", r.Size(), last.End())
+	}
+	data := make([]byte, last.Size)
+	if _, err := r.ReadAt(data, last.Position); err != nil {
+		t.Fatal(err)
+	}
+	records, err := franzRecords(data)
+	if err != nil || records[0].Offset != last.BaseOffset || len(records) != int(last.Count) {
+		t.Errorf("franz-go reads %d records: %v", len(records), err)
+	}
+}
+
+func TestFranzReadsSparse(t *testing.T) {
+	r := NewRepeat(ZeroValues(1<<20), 20<<20, 1000)
+	path := filepath.Join(t.TempDir(), FileName(0, ".log"))
+	if err := r.WriteSparse(path); err != nil {
+		t.Fatal(err)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	records, err := franzRecords(data)
+	if err != nil || int64(len(records)) != r.Len() || len(data) != int(r.Size()) {
+		t.Errorf("franz-go reads %d of %d records in %d bytes: %v", len(records), r.Len(), len(data), err)
+	}
+	if err := r.WriteSparse(path); err == nil {
+		t.Error("an existing file was overwritten")
+	}
+}
+
+func TestFranzReadsBombs(t *testing.T) {
+	for _, codec := range Codecs[1:] {
+		franzAgrees(t, NewSegment(0, bombWithContent(codec, 5000)))
+	}
+}
+
+// A bomb is an intact batch with one record.
+func bombWithContent(codec Codec, n int64) Entry {
+	b := Bomb(codec, 3, n)
+	b.Records = []Record{{Value: make([]byte, n)}}
+	return b
+}
+
+func TestFranzReadsKRaftCheckpoint(t *testing.T) {
+	batches := KRaftCheckpoint(9, ts, [][]byte{[]byte("a"), []byte("b")}, [][]byte{[]byte("c")})
+	franzAgrees(t, NewSegment(0, batches...))
 }

@@ -21,19 +21,6 @@ func profiles() map[string]Profile {
 	}
 }
 
-func TestFranzReadsGenerated(t *testing.T) {
-	for name, p := range profiles() {
-		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(12) {
-				franzAgrees(t, Generate(seed, p))
-				if t.Failed() {
-					t.Fatal("seed", seed)
-				}
-			}
-		})
-	}
-}
-
 func TestGenerateRepeatsItself(t *testing.T) {
 	for seed := range uint64(8) {
 		a, b, c := Generate(seed, Wild()), Generate(seed, Wild()), Generate(seed+1000, Wild())

@@ -19,7 +19,6 @@ func TestKRaftCheckpoint(t *testing.T) {
 	if first != ControlSnapshotHeader || last != ControlSnapshotFooter || next != 5 {
 		t.Errorf("begins with control type %d, ends with %d at %d", first, last, next)
 	}
-	franzAgrees(t, s)
 }
 
 // The layout of VotersRecord v0, field by field.

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -80,65 +78,6 @@ func TestRepeatEqualsEncoded(t *testing.T) {
 		if !bytes.Equal(p[:n], whole.Data[from:end]) || (n < len(p)) != (err == io.EOF) {
 			t.Fatalf("read of %d bytes at %d: %d, %v", len(p), from, n, err)
 		}
-	}
-}
-
-func TestUniform(t *testing.T) {
-	for _, codec := range Codecs {
-		t.Run(fmt.Sprint(codec), func(t *testing.T) {
-			r := Uniform(300_000, 4096, codec)
-			if r.Size() > 300_000 || r.Size() < 290_000 {
-				t.Errorf("%d bytes, wanted about 300000", r.Size())
-			}
-			var b bytes.Buffer
-			if _, err := r.WriteTo(&b); err != nil {
-				t.Fatal(err)
-			}
-			records, err := franzRecords(b.Bytes())
-			if err != nil {
-				t.Fatal(err)
-			}
-			last := r.Batch(r.Len() - 1)
-			if int64(len(records)) != last.LastOffset+1 || records[len(records)-1].Timestamp != last.MaxTimestamp {
-				t.Errorf("franz-go reads %d records to %+v", len(records), records[len(records)-1])
-			}
-		})
-	}
-}
-
-// Past 4 GiB, where 32 bits end.
-func TestRepeatIsVirtual(t *testing.T) {
-	r := Uniform(10<<30, 16<<10, None)
-	last := r.Batch(r.Len() - 1)
-	if last.End() != r.Size() || r.Size() < 9<<30 {
-		t.Fatalf("%d bytes, last batch ends at %d", r.Size(), last.End())
-	}
-	data := make([]byte, last.Size)
-	if _, err := r.ReadAt(data, last.Position); err != nil {
-		t.Fatal(err)
-	}
-	records, err := franzRecords(data)
-	if err != nil || records[0].Offset != last.BaseOffset || len(records) != int(last.Count) {
-		t.Errorf("franz-go reads %d records: %v", len(records), err)
-	}
-}
-
-func TestSparse(t *testing.T) {
-	r := NewRepeat(ZeroValues(1<<20), 20<<20, 1000)
-	path := filepath.Join(t.TempDir(), FileName(0, ".log"))
-	if err := r.WriteSparse(path); err != nil {
-		t.Fatal(err)
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	records, err := franzRecords(data)
-	if err != nil || int64(len(records)) != r.Len() || len(data) != int(r.Size()) {
-		t.Errorf("franz-go reads %d of %d records in %d bytes: %v", len(records), r.Len(), len(data), err)
-	}
-	if err := r.WriteSparse(path); err == nil {
-		t.Error("an existing file was overwritten")
 	}
 }
 

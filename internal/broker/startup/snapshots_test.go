@@ -1,3 +1,8 @@
+//go:build kafka
+
+// A test inside this package makes go test compile the checks that import it once more.
+// The tag spares a plain run that time.
+
 package startup
 
 import (
@@ -5,13 +10,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // The list behaves like a map that keeps its order.
 func TestSnapshotsAreAMapInOrder(t *testing.T) {
-	fixture.OnlyWhole(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	list, want := new(snapshots), map[int64]string{}
 	offsets := func(keep func(int64) bool) (all []snapshot) {

@@ -33,12 +33,9 @@ func main() {
 	flag.BoolVar(&b.verbose, "v", false, "print every measurement to stderr")
 	shape := flag.String("build", "", "only build this shape into -dir")
 	n := flag.Int("n", 1000, "with -build: its size")
-	decode := flag.String(franz, "", "only decode this log with franz-go")
 	flag.Parse()
 	var err error
 	switch {
-	case *decode != "":
-		err = decodeWithFranz(*decode)
 	case *shape == "":
 		err = b.run()
 	case shapeOf(*shape) == nil || b.dir == "":
@@ -71,8 +68,8 @@ func (b *bench) run() (err error) {
 	}
 	if b.kafsck == "" {
 		b.kafsck = filepath.Join(b.dir, "kafsck")
-		if out, err := exec.Command("go", "build", "-o", b.kafsck, "github.com/kafsck/kafsck").CombinedOutput(); err != nil {
-			return fmt.Errorf("go build: %w\n%s", err, out)
+		if err := goBuild("-o", b.kafsck, "github.com/kafsck/kafsck"); err != nil {
+			return err
 		}
 	}
 	printers := map[string]func() error{
@@ -91,6 +88,14 @@ func (b *bench) run() (err error) {
 	return err
 }
 
+func goBuild(args ...string) error {
+	out, err := exec.Command("go", append([]string{"build"}, args...)...).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("go build: %w\n%s", err, out)
+	}
+	return nil
+}
+
 // label leaves the paths out of a command line.
 func label(line string) string {
 	if command, toFile := strings.CutSuffix(line, " > OUT"); toFile {
@@ -100,6 +105,10 @@ func label(line string) string {
 }
 
 func (b *bench) printWorkloads() error {
+	franzProgram := filepath.Join(b.dir, "franz")
+	if err := goBuild("-tags", "kafka", "-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
+		return err
+	}
 	fmt.Println("|input|command|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|")
 	for _, w := range workloads {
 		title := w.title
@@ -109,7 +118,7 @@ func (b *bench) printWorkloads() error {
 			}
 			programs := [][]string{{b.kafsck}}
 			name, args, _ := strings.Cut(line, " ")
-			if other, ok := map[string][]string{cat: {cat}, franz: {b.self, "-" + franz}, kafka: {b.kafka}}[name]; ok {
+			if other, ok := map[string][]string{cat: {cat}, franz: {franzProgram}, kafka: {b.kafka}}[name]; ok {
 				programs[0] = other
 			} else if args = line; b.against != "" {
 				programs = append(programs, []string{b.against})

@@ -1,9 +1,13 @@
+//go:build kafka
+
+// Command franz decodes a log with franz-go, for the benchmark to compare kafsck with.
 package main
 
 import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"os"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,8 +16,18 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// decodeWithFranz verifies and decodes a log as a consumer does, in fetches of 1 MiB.
-func decodeWithFranz(path string) error {
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 2 {
+		log.Fatal("usage: franz LOG")
+	}
+	if err := decode(os.Args[1]); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// decode verifies and decodes a log as a consumer does, in fetches of 1 MiB.
+func decode(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
