@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,8 +31,9 @@ func TestExamples(t *testing.T) {
 		commands = append(commands, c.Commands()...)
 	}
 	commands = append(commands, root)
+	tried := fixture.Sample(commands)
 	dir := exampleDir(t)
-	ran := 0
+	found := 0
 	for _, c := range commands {
 		if c.Name() == "help" {
 			continue
@@ -44,7 +46,10 @@ func TestExamples(t *testing.T) {
 		if !strings.Contains(c.Long, "\nEXIT STATUS\n") {
 			t.Errorf("%s doesn't say what its exit status means", c.CommandPath())
 		}
-		ran += len(lines)
+		found += len(lines)
+		if !slices.Contains(tried, c) {
+			continue
+		}
 		for _, line := range lines {
 			runExample(t, shellOf(c.CommandPath()), dir, line)
 		}
@@ -55,10 +60,10 @@ func TestExamples(t *testing.T) {
 	}
 	for _, m := range regexp.MustCompile(`(?m)^kafsck .*$`).FindAllString(string(readme), -1) {
 		runExample(t, "bash", dir, m)
-		ran++
+		found++
 	}
-	if ran < 50 {
-		t.Errorf("only %d examples were found", ran)
+	if found < 50 {
+		t.Errorf("only %d examples were found", found)
 	}
 }
 

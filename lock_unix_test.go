@@ -14,6 +14,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // locked DIR PROGRAM ARGS... runs a program with any exit status, while this
@@ -32,6 +34,7 @@ func locked(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func TestScriptsUnderALock(t *testing.T) {
+	fixture.OnlyWhole(t)
 	testscript.Run(t, testscript.Params{
 		Dir:  "testdata/script/locked",
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"locked": locked, "state": stateCmd, "fixture": fixtureCmd, "patch": patch},

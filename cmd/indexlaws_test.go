@@ -136,6 +136,7 @@ func adviceOn(t *testing.T, adviser, partition string, codes []finding.Code) str
 // Whoever advises on a faulty index: no other file is blamed, and one command replaces
 // that index and no other.
 func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for state, dir := range map[string]string{"deleterecords": "a/stopped/d1", "groups": "a/after-compaction/d1"} {
 		t.Run(state, func(t *testing.T) {
 			dir := filepath.Join(fixture.State(t, state, dir), dir)

@@ -65,6 +65,7 @@ func withContent(t *testing.T, path string, content []byte, test func()) {
 
 // A quick check and a full one name the same files, whichever page or index is lost.
 func TestQuickCheckAgreesOnLostPagesAndIndexes(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const page = 4096
 	for name, c := range map[string]struct {
 		profile           batchtest.Profile
@@ -77,9 +78,6 @@ func TestQuickCheckAgreesOnLostPagesAndIndexes(t *testing.T) {
 		"large":         {batchtest.Plain(), 9500, 1}, // too many pages to sample each
 	} {
 		t.Run(name, func(t *testing.T) {
-			if name == "large" {
-				fixture.OnlyWhole(t)
-			}
 			dir, similar := denseBroker(t, 1, c.profile, c.batches, c.segments), denseBroker(t, 2, c.profile, c.batches, c.segments)
 			if files := alarmed(t, dir, true); files != nil {
 				t.Fatalf("alarms about intact files: %q", files)

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/statefile/described"
@@ -85,6 +86,7 @@ func TestARunningLeadersRecordsAreNotGivenUpUnseen(t *testing.T) {
 
 // A broker may start after a killed repair.
 func TestTheEpochGoesBeforeTheReplica(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for killedAt, done := 1, false; !done; killedAt++ {
 		c, o := afterCleanStop(t, eligible)
 		writes := 0

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 // Wherever zeros fall after the header of an uncompressed batch, --heal --records gives
 // the records that they didn't touch, but for the one before them, and no other.
 func TestZerosAtEveryPosition(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for _, c := range []struct {
 		records, zeros, step int
 		last                 bool // of the log

@@ -70,6 +70,7 @@ func TestTheUncommittedEndOfABackupNeedsADecision(t *testing.T) {
 
 // Without the cleaners' lines, a tombstone that two equal replicas lack may have expired.
 func TestACopyOfACompactedPartRaisesNoAlarm(t *testing.T) {
+	fixture.OnlyWhole(t)
 	d := newDay(t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t), "kvtx-0")
 	for _, r := range d.Replicas["kvtx-0"] {
 		r.Remove(filepath.Join("..", raw.CleanerOffsets))

@@ -61,6 +61,7 @@ func requireNoBolderPart[T any](o operator, dirs, others []string, flag, whole s
 }
 
 func TestNoPartOfTheLeadersIsBolder(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const quiet = "Topic: quiet\tPartitionCount: 1\tReplicationFactor: 3\tConfigs: \n" +
 		"\tTopic: quiet\tPartition: 0\tLeader: 3\tReplicas: 1,3,2\tIsr: 3,2\tElr: \tLastKnownElr: \n"
 	read := func(s string) (*described.Cluster, error) { return described.Read(strings.NewReader(s)) }

@@ -13,6 +13,7 @@ import (
 var longAway = aged.Copy{Life: aged.BusyKRaft, Name: "22-stopped"}
 
 func TestAReplicaThatMissedDeletionsIsNotSpread(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for _, damaged := range [][]int32{{1, 3}, {2, 3}} {
 		o := operator{t, longAway.Lay(t)}
 		for _, node := range damaged {
@@ -42,6 +43,7 @@ func TestAnOutvotedCopyIsNotRecommended(t *testing.T) {
 }
 
 func TestSnapshotsFollowACopiedLog(t *testing.T) {
+	fixture.OnlyWhole(t)
 	o := operator{t, longAway.Lay(t)}
 	r := o.Replica(1, "__consumer_offsets-0")
 	r.Zero("0.log", 512, 512)

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
 // The judge passes every partition without faults, and fails most after a fault in their leader.
 func TestJudge(t *testing.T) {
+	fixture.OnlyWhole(t)
 	hurt, failed := 0, 0
 	for i, each := range []aged.Copy{{Life: aged.Elections, Name: "diverged"}, {Life: aged.Elections, Name: "unclean"}, {Life: aged.BusyZooKeeper, Name: "09-stopped"}} {
 		c, dice := each.Lay(t), rand.New(rand.NewPCG(uint64(i), 1))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
@@ -68,6 +69,7 @@ func (o operator) isStatedLimit(r *aged.Replica, was *aged.Log, logs []string, r
 // Whichever file or directory is removed from a stopped broker, status says more than a plain yes,
 // or a consumer loses nothing.
 func TestNothingVanishesUnnoticed(t *testing.T) {
+	fixture.OnlyWhole(t)
 	copies := []aged.Copy{{Life: aged.Quiet1, Name: "02-stopped"}}
 	if chaos.Long() {
 		copies = slices.DeleteFunc(aged.Copies(t, aged.Quiet1, aged.Quiet2, aged.BusyKRaft, aged.BusyZooKeeper), func(c aged.Copy) bool {

@@ -222,6 +222,7 @@ func TestWithAllBrokersALossWithoutATraceIsNotElected(t *testing.T) {
 
 // No high watermark shows the loss, but the followers have records that only this broker can have written.
 func TestTheLastLeaderGetsBackWhatItWrote(t *testing.T) {
+	fixture.OnlyWhole(t)
 	ledLast := func(s situation) bool { return slices.Equal(s.state.LastKnownELR, []int32{s.harmed}) }
 	eachDay(t, []harm{lastSeconds}, ledLast, func(d *day) {
 		if o := d.repairAndJudge(true, d.lay(1, 2, 3)...); o.whole < len(d.topics) {
@@ -231,6 +232,7 @@ func TestTheLastLeaderGetsBackWhatItWrote(t *testing.T) {
 }
 
 func TestWithZooKeeperAReplicaIsFilled(t *testing.T) {
+	fixture.OnlyWhole(t)
 	hasNoELR := func(s situation) bool { return s.state.Kafka3 }
 	eachDay(t, slices.Concat(harms, []harm{endWithoutTrace}), hasNoELR, func(d *day) {
 		d.zooKeeper = true
@@ -293,6 +295,7 @@ func TestWhileOthersLeadEachReplicaIsFetchedAgain(t *testing.T) {
 
 // Where nothing bars the broker, the first choice of the decision is enough.
 func TestACopyOfTheLeadersReplicaFills(t *testing.T) {
+	fixture.OnlyWhole(t)
 	isLed := func(s situation) bool { return s.isLed() && s.state.Unclean }
 	eachDay(t, slices.Concat(harms, []harm{goneWithoutTrace}), isLed, func(d *day) {
 		other := int32(2)

@@ -29,6 +29,7 @@ func contents(l *batchtest.Layout) scanned {
 // Whatever the damage to the indexes, every lookup returns the right result, and
 // --verify reports the wrong entries.
 func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
+	fixture.OnlyWhole(t)
 	damages := slices.Concat(batchtest.IndexDamages(), batchtest.TimeIndexDamages())
 	told := 0
 	seeds := uint64(6)
@@ -110,7 +111,7 @@ func TestDamagedLogs(t *testing.T) {
 		}
 		for _, noIndex := range []bool{false, true} {
 			p := inMemory(s.Layout.BaseOffset, out, index, nil)
-			for b := range s.Layout.All() {
+			for _, b := range fixture.Sample(s.Layout.Batches) {
 				offset := b.BaseOffset
 				if lost[offset] || what.ChecksumRight {
 					continue

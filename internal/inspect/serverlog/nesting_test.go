@@ -47,6 +47,7 @@ func TestTheInnermostCauseDecides(t *testing.T) {
 }
 
 func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
+	fixture.OnlyWhole(t)
 	asks := regexp.MustCompile(`whole entry|exception (in or )?below|first exception in that`)
 	asked := 0
 	seen := map[*Reason]bool{}

@@ -122,6 +122,7 @@ func TestCommandsUseWhatTheMessageNames(t *testing.T) {
 }
 
 func TestWrappingChangesNoCause(t *testing.T) {
+	fixture.OnlyWhole(t)
 	for _, p := range patterns() {
 		if len(p.parts) > 1 || p.reason.weight() != weightOfCause {
 			continue

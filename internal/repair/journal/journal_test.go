@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -170,7 +171,7 @@ func (d day) repaired() map[string]string {
 
 func TestMain(m *testing.M) {
 	syscall.Umask(0o022)
-	m.Run()
+	fixture.RunUncached(m)
 }
 
 func TestApplyAndUndo(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // cold creates a file of a size that isn't in the page cache, and a guard to query
@@ -80,6 +82,7 @@ func usedUp(t *testing.T) {
 const scanned = 120 << 20
 
 func TestScanLeavesCacheAsItWas(t *testing.T) {
+	fixture.OnlyWhole(t)
 	usedUp(t)
 	path, ask := cold(t, scanned)
 	scan(t, path)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
@@ -39,6 +40,7 @@ func TestAFullRegistryTakesNoMore(t *testing.T) {
 }
 
 func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
+	fixture.OnlyWhole(t)
 	const count = 3 * maxInUse / (8 << 20)
 	var entries []entry
 	for id := range count { // each counts as 8 MiB

@@ -1,0 +1,9 @@
+package salvage
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+)
+
+func TestMain(m *testing.M) { fixture.RunUncached(m) }
