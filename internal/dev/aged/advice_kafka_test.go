@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +81,30 @@ func TestTheOrderOfStartsOfCombinedNodesLosesNothing(t *testing.T) {
 	up.Move(topic, slices.Insert(nodes, 0, lagging)...)
 	if got := up.Read(topic)[topic+"-0"]; got.Digest != chaos.Digest(committed) {
 		t.Errorf("after the order %v, a consumer gets %d records, not the %d committed ones", status.StartOrder, got.Records, len(committed))
+	}
+}
+
+// Broker 3 has led after an unclean election, and has lost the end of its log with its epochs. Once the
+// operator has left those offsets empty, the deposed broker 1 doesn't serve its own records there.
+func TestADeposedLeaderServesNoGivenUpOffsets(t *testing.T) {
+	const topic, controller, deposed, leader = "unclean", 7, 1, 3
+	d := newDay(t, aged.Copy{Life: aged.Elections, Name: "unclean"}.Lay(t), topic+"-0")
+	d.only = []string{"--topic", topic}
+	d.whim = &whim{dice: rand.New(rand.NewPCG(1, 1)), givesUp: true}
+	forgetFrom(d.Replica(leader, topic+"-0"), 6, 0)
+	d.mend()
+	committed := d.Replica(leader, topic+"-0").Load().Committed()
+	if len(committed) == 0 || d.told[topic+"-0"] == nil {
+		t.Fatalf("%d records are left, and %v are given up", len(committed), d.told)
+	}
+
+	up := oracle.Open(t).ClusterUp(oracle.BrokerOpts{Topics: []string{"none"}}, d.logDirs(controller))
+	up.Join(d.logDirs(leader))
+	up.Read(topic) // returns once the partition has a leader
+	up.Join(d.logDirs(deposed))
+	up.Move(topic, deposed, leader)
+	if got := up.Read(topic)[topic+"-0"]; got.Digest != chaos.Digest(committed) {
+		t.Errorf("a consumer gets %d records, not the %d that the repair has left", got.Records, len(committed))
 	}
 }
 

@@ -63,6 +63,20 @@ func (j *Judge) VerdictOnChoice(told offsets.Spans) error {
 	return h.hear(h.check)
 }
 
+// StayEmpty returns an error if a replica has a record at an offset that was given up, once it has
+// followed any leader.
+func (j *Judge) StayEmpty(told offsets.Spans) error {
+	h := j.newHearing(told)
+	return h.hear(func(_ int32, log []*batch, start int64) error {
+		for _, r := range consume(log, start).records {
+			if h.isTold(r.Offset) {
+				return fmt.Errorf("it has a record at offset %d, which was given up", r.Offset)
+			}
+		}
+		return nil
+	})
+}
+
 func (h *hearing) checkPreferred(node int32, log []*batch, start int64) error {
 	start = max(start, h.preferred.Start)
 	if start > max(h.start(), h.preferred.Start) {
