@@ -28,6 +28,9 @@ type Abort struct {
 	Emptied     bool  // the cleaner has removed all of its records
 	OfLater     bool  // the marker is that of a later transaction: a gap has swallowed the one between
 	Known       bool  // FirstOffset and Stable are certain: the log was read from its first record on
+	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
+	// may have thinned. It returns the first offset if that record is still there, or else −1.
+	LookBack func() int64
 }
 
 // names reports whether an .index of any Kafka release may have offset for this
