@@ -138,7 +138,7 @@ func TestNeeds(t *testing.T) {
 // Many files and a large one: files that are written, hashed and synced in parallel
 // are complete, and Commit reports failures in the background.
 func TestManyAndLarge(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	large := bytes.Repeat([]byte("0123456789abcde\n"), 40<<20/16)
 	putMany := func(dir string, f *placetest.Faults) (sum []byte, err error) {
 		d, err := place.Open(dir, place.Options{System: f.System})
