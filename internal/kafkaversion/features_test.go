@@ -41,3 +41,12 @@ func TestFeatures(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// Every release of Kafka since 3.3 has raised metadata.version. If Latest has no step of its own,
+// someone added a release and forgot its feature levels.
+func TestLatestHasItsFeatureLevels(t *testing.T) {
+	steps := featureSteps[MetadataVersion]
+	if newest := steps[len(steps)-1].release; newest != Latest {
+		t.Errorf("featureSteps ends with Kafka %s, but Latest is %s", newest.Name(), Latest.Name())
+	}
+}

@@ -9,12 +9,15 @@ import (
 // apply applies a record. It returns an error if the record refers to something
 // that doesn't exist, on which a controller fails.
 func (im *Image) apply(kind string, v *message.Value) error {
-	if f := appliers[kind]; f != nil {
-		return f(im, v)
+	applier, known := appliers[kind]
+	if !known {
+		return fmt.Errorf("kafsck can't apply a %s", kind)
 	}
-	return nil // records that affect nothing shown: no-ops, migration from ZooKeeper
+	return applier(im, v)
 }
 
+// appliers has a row for every metadata record, except those that begin and end a transaction,
+// which replay handles itself.
 var appliers = map[string]func(im *Image, v *message.Value) error{
 	"FEATURE_LEVEL_RECORD":               (*Image).feature,
 	"REGISTER_BROKER_RECORD":             (*Image).registerBroker,
@@ -44,7 +47,12 @@ var appliers = map[string]func(im *Image, v *message.Value) error{
 		delete(im.Tokens, v.Get("tokenId").Text())
 		return nil
 	},
+	"NO_OP_RECORD":              changeNothing,
+	"ZK_MIGRATION_STATE_RECORD": changeNothing,
 }
+
+// changeNothing applies a record that affects no part of an Image.
+func changeNothing(*Image, *message.Value) error { return nil }
 
 // feature sets a level; 0 removes the feature.
 func (im *Image) feature(v *message.Value) error {

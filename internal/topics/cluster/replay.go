@@ -12,6 +12,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// The types of the records that begin and end a metadata transaction.
+const (
+	beginTransaction = "BEGIN_TRANSACTION_RECORD"
+	endTransaction   = "END_TRANSACTION_RECORD"
+	abortTransaction = "ABORT_TRANSACTION_RECORD"
+)
+
 // replay applies records to an image. It holds back those of a metadata transaction
 // until its end.
 type replay struct {
@@ -42,14 +49,14 @@ func (p *replay) record(r *topiclog.Record) error {
 	}
 	p.records++
 	switch r.Type {
-	case "BEGIN_TRANSACTION_RECORD":
+	case beginTransaction:
 		wasOpen := p.open
 		p.open, p.name, p.pending = true, r.Value.Get("name").TextOrNil(), nil
 		if wasOpen {
 			return errOpen
 		}
-	case "END_TRANSACTION_RECORD", "ABORT_TRANSACTION_RECORD":
-		return p.end(r.Type == "END_TRANSACTION_RECORD")
+	case endTransaction, abortTransaction:
+		return p.end(r.Type == endTransaction)
 	default:
 		if p.open {
 			p.pending = append(p.pending, pendingRecord{r.Offset, bytes.Clone(r.RawValue)})

@@ -57,7 +57,7 @@ func TestAppendCheckpoint(t *testing.T) {
 
 // Many records are split into batches that are small enough for a controller.
 func TestAppendRecords(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	records := make([]cluster.Record, 100_000)
 	for i := range records {
 		records[i] = cluster.PartitionRecord(cluster.UUID{1}, int32(i), &cluster.Partition{Replicas: []int32{1, 2, 3}, ISR: []int32{1}})
