@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,7 +30,6 @@ func TestExamples(t *testing.T) {
 		commands = append(commands, c.Commands()...)
 	}
 	commands = append(commands, root)
-	tried := fixture.Sample(commands)
 	dir := exampleDir(t)
 	found := 0
 	for _, c := range commands {
@@ -47,9 +45,6 @@ func TestExamples(t *testing.T) {
 			t.Errorf("%s doesn't say what its exit status means", c.CommandPath())
 		}
 		found += len(lines)
-		if !slices.Contains(tried, c) {
-			continue
-		}
 		for _, line := range lines {
 			runExample(t, shellOf(c.CommandPath()), dir, line)
 		}

@@ -38,7 +38,7 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Files: fixture.Sample(scripts),
+		Files: scripts,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("TESTDATA", segments+"/testdata")
 			return nil

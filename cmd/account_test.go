@@ -189,8 +189,7 @@ func TestNoPassOverWhatWasNotRead(t *testing.T) {
 			m.apply(t, random, s.stem+extension)
 			for _, n := range namings {
 				for _, r := range readers {
-					sampled := fixture.Thorough || random.IntN(10) == 0
-					if !sampled || n.several && r.onePath || !r.owes(n, m, extension) {
+					if n.several && r.onePath || !r.owes(n, m, extension) {
 						continue
 					}
 					code, said := r.read(t, n, s)

@@ -75,7 +75,7 @@ func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, depth := range []string{"--full", "--quick"} {
-		for _, bit := range fixture.Seeds(32) {
+		for bit := range 32 {
 			data := slices.Clone(sound)
 			data[len(data)-1-int(bit/8)] ^= 1 << (bit % 8)
 			putFile(t, active, data)
@@ -105,7 +105,7 @@ func withoutMetadata(t *testing.T) string {
 
 // Where a setting can't be seen, all advisers take the interval from the intact indexes.
 func TestAdviceUsesTheIntervalOfTheIntactIndexes(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	zooKeeper, kraft, config := withoutMetadata(t), fixture.Copy(t, "kafka-4.4.0/closed"), filepath.Join(t.TempDir(), "server.properties")
 	putFile(t, config, []byte("log.index.interval.bytes=2000\nlog.dirs="+zooKeeper))
 	segments, _ := filepath.Glob(kraft + "/many-0/0*") // for a topic without an interval of its own

@@ -136,7 +136,7 @@ func adviceOn(t *testing.T, adviser, partition string, codes []finding.Code) str
 // Whoever advises on a faulty index: no other file is blamed, and one command replaces
 // that index and no other.
 func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for state, dir := range map[string]string{"deleterecords": "a/stopped/d1", "groups": "a/after-compaction/d1"} {
 		t.Run(state, func(t *testing.T) {
 			dir := filepath.Join(fixture.State(t, state, dir), dir)
@@ -163,7 +163,9 @@ func TestAdviceOnAnIndexReplacesOnlyThatIndex(t *testing.T) {
 func followIndexAdvice(t *testing.T) {
 	sound, others := indexesIn(t, "data"), faultsIn(t, "data")
 
-	advisers, seeds, mended := []string{"status", "sanity-check", "rebuild-index", "explain"}, fixture.Share(60), 0
+	advisers := []string{"status", "sanity-check", "rebuild-index", "explain"}
+	seeds := int(fixture.Seeds(t, 60))
+	mended := 0
 	for seed := range seeds {
 		victim, fault := spoilIndex(t, rand.New(rand.NewPCG(uint64(seed), 27)), "data")
 		adviser, partition := advisers[seed%len(advisers)], filepath.Dir(victim)

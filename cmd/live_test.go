@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -33,14 +32,14 @@ func TestFilesThatGoMeanwhile(t *testing.T) {
 		"00000000000000000001.log":   batchtest.NewBatch(1, 1000, batchtest.KV("k", "v")).Encode(),
 		"00000000000000000001.index": nil, "00000000000000000001.timeindex": nil,
 	}
-	for _, c := range fixture.Sample([]struct {
+	for _, c := range []struct {
 		args []string
 		goes string
 	}{
 		{[]string{"index"}, "00000000000000000001.timeindex"},
 		{[]string{"index", "--simulate", "4096"}, "00000000000000000001.log"},
 		{[]string{"dump"}, "00000000000000000001.timeindex"},
-	}) {
+	} {
 		for _, live := range []bool{true, false} {
 			for _, quiet := range []string{"--quiet", "--quiet=false"} {
 				files["00000000000000000000.log"] = first

@@ -83,8 +83,8 @@ func harm(t *testing.T, random *rand.Rand, partition string) {
 func TestFindingsDoNotDependOnTheName(t *testing.T) {
 	names := []string{"many-0", "compacted-0", "full-index-0", "__consumer_offsets-1", "__consumer_offsets-0"}
 	found := 0
-	seeds := fixture.Seeds(32)
-	for _, seed := range seeds {
+	seeds := fixture.Seeds(t, 32)
+	for seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 0))
 		dir := filepath.Join(t.TempDir(), "data")
 		files := append([]string{"__cluster_metadata-0", "meta.properties", "cleaner-offset-checkpoint", ".kafka_cleanshutdown"}[seed%2:3+seed/2%2], names...)
@@ -125,7 +125,7 @@ func TestFindingsDoNotDependOnTheName(t *testing.T) {
 			}
 		}
 	}
-	if found < len(seeds) {
+	if found < int(seeds) {
 		t.Errorf("only %d findings were compared", found)
 	}
 }

@@ -37,7 +37,7 @@ func TestAnArchiveIsADirectory(t *testing.T) {
 		}
 		return all
 	}
-	for _, packer := range fixture.Sample(packers) {
+	for _, packer := range packers {
 		seed := slices.Index(packers, packer)
 		t.Run(packer, func(t *testing.T) {
 			dir := t.TempDir()

@@ -41,7 +41,7 @@ func TestASwapIsJudgedAsTheStartLeavesIt(t *testing.T) {
 	stages := []string{"4-all-swap-old-present", "5-swap-first-old-deleted", "5b-swap-second-old-deleted-log-only", "6-swap-all-old-deleted", "7-log-final-rest-swap"}
 	kinds := []string{"*0.index.swap", "*0.timeindex.swap", "00000000000000000[0-3]*log*", "00000000000000000[0-3]*index*"}
 	faulty := 0
-	seeds := fixture.Share(40)
+	seeds := int(fixture.Seeds(t, 40))
 	for seed := range seeds {
 		random, stage := rand.New(rand.NewPCG(uint64(seed), 0)), "a/"+stages[seed%len(stages)]+"/before"
 		dir := filepath.Join(fixture.State(t, "interrupted-cleaner", stage), stage)

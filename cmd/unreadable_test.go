@@ -32,7 +32,7 @@ func TestUnreadableFilesDoNotDependOnTheName(t *testing.T) {
 		if name == "a closed file" && os.Getuid() == 0 {
 			continue
 		}
-		for _, file := range fixture.Sample(files) {
+		for _, file := range files {
 			t.Chdir(t.TempDir())
 			if err := errors.Join(fixture.CopyTo("data/eight-0", "kafka-4.4.0/closed/eight-0"), os.RemoveAll("data/"+file), obstruct("data/"+file)); err != nil {
 				t.Fatal(err)
@@ -63,7 +63,7 @@ func outcomeOf(t *testing.T, line string) (exit int, notes string) {
 // If log-start-offset-checkpoint doesn't parse, salvage and lookup fail: they would show
 // deleted records. An index is right without it, so rebuild-index only names the file.
 func TestMalformedLogStartsDoNotDependOnTheName(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const starts = "log-start-offset-checkpoint"
 	exits := map[string]int{"salvage --out-dir out": 1, "lookup --offset 0 --topic eight --partition 0": 1, "rebuild-index --all": 0, "rebuild-index --only-damaged --quick": 0}
 	for _, content := range []string{"garbage", "0\n2\neight 0 3\n", "0\n1\neight 0 x\n", "\x00\x00\x00\x00"} {

@@ -13,7 +13,7 @@ import (
 
 // Another module can name everything that a check and a rebuild need.
 func TestFromAnotherModule(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const name = "github.com/kafsck/kafsck"
 	ours, err := filepath.Abs("..")
 	if err != nil {

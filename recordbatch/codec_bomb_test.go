@@ -31,7 +31,7 @@ func zstdRLE(window byte, n int) []byte {
 // Payloads that expand far beyond the limit end at the limit. Neither the plain
 // bytes nor the payload's claims decide how much memory is used.
 func TestDecompressBombs(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const limit = 48 << 20
 	const mib = 1 << 20
 	block := lz4Framed(make([]byte, 4*mib), lz4.ChecksumOption(false))

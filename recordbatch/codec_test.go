@@ -193,7 +193,7 @@ func plains() map[string][]byte {
 }
 
 func TestDecompressRoundTrips(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	var reused Decompressor
 	for name, plain := range plains() {
 		for _, w := range writers {

@@ -89,11 +89,7 @@ func TestHolesChangeNothing(t *testing.T) {
 			batches = append(batches, slices.Clone(b.Data))
 		}
 	}
-	rounds := 100
-	if !fixture.Thorough {
-		rounds = 30
-	}
-	for seed := range uint64(rounds) {
+	for seed := range fixture.Seeds(t, 100) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		var data []byte
 		for range 1 + rng.IntN(8) {
@@ -145,7 +141,7 @@ func TestHoleIsNotRead(t *testing.T) {
 
 // The same with files, with the holes that the file system reports.
 func TestSparseFiles(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	log := fixture.ReadFile(t, "kafka-4.4.0/closed/codec-none-0/00000000000000000000.log")
 	log = log[:min(len(log), 64<<10)]
 	type piece struct {

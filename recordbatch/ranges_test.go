@@ -63,11 +63,8 @@ func sameVerdicts(t testing.TB, name string, data []byte) {
 }
 
 func TestVerdictsFromSumsAreTheSame(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	size, claim := 300_000, 40_000
-	if !fixture.Thorough {
-		size = 100_000
-	}
 	for name, log := range batchtest.ClaimLogs {
 		sameVerdicts(t, name, log(size, claim))
 		sameVerdicts(t, name+", short", log(size/10, 300))

@@ -119,7 +119,7 @@ func TestManyDamagesAreReadInProportion(t *testing.T) {
 // log's size: at most its read budget for checksums, the log once more, and
 // some pages for each damage.
 func TestClaimsAreReadInProportion(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const size, claim, granted, perByte, perDamage = 1_000_000, 400_000, 80 << 20, 16, 16 << 10
 	for name, log := range batchtest.ClaimLogs {
 		log := log(size, claim)

@@ -90,7 +90,7 @@ func hits(p *batchtest.Partition, d batchtest.Damage) (*batchtest.Segment, strin
 
 // TestDamageIsFound applies every damage of the tables to three partitions.
 func TestDamageIsFound(t *testing.T) {
-	for seed := range fixture.Share(uint64(3)) {
+	for seed := range fixture.Seeds(t, 3) {
 		for _, tables := range damageTables(seed) {
 			files := tables.p.Build()
 			for _, d := range tables.damages {

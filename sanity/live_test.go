@@ -53,7 +53,7 @@ func TestFilesThatAreCutWhileTheyAreRead(t *testing.T) {
 // moment later. The check looks for the entry again before it reports it as
 // missing.
 func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	m := newMemory(t, "small-0", smallV2().Build())
 	const index = "00000000000000000000.txnindex"
 	whole := m.files[m.path(index)]
@@ -93,7 +93,7 @@ func TestTxnIndexThatIsBehindTheLog(t *testing.T) {
 // A snapshot is written in place: an empty one is read again before it is
 // reported.
 func TestSnapshotThatIsBeingWritten(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	m := newMemory(t, "small-0", smallV2().Build())
 	const name = "00000000000000000008.snapshot"
 	check := func(live bool, comes int) int {

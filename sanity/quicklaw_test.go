@@ -65,7 +65,7 @@ func withContent(t *testing.T, path string, content []byte, test func()) {
 
 // A quick check and a full one name the same files, whichever page or index is lost.
 func TestQuickCheckAgreesOnLostPagesAndIndexes(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const page = 4096
 	for name, c := range map[string]struct {
 		profile           batchtest.Profile

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -18,9 +17,6 @@ import (
 // the release does not start.
 func TestReadersHideNoDamage(t *testing.T) {
 	versions := []string{"0.8.0", "0.8.2", "0.9", "0.10.2", "0.11", "2.2.2", "3.0", "4.3", "4.4"}
-	if !fixture.Thorough {
-		versions = []string{"0.8.2", "2.2.2", "4.4"}
-	}
 	more := map[finding.Code]bool{finding.BatchBadMagic: true, finding.BatchBadCodec: true, finding.BatchUnknownAttributes: true}
 	type place struct {
 		code           finding.Code

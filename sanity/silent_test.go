@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -86,10 +85,6 @@ func be32(b []byte) int64 {
 // finding, or has an explanation.
 func TestEveryFlipIsFoundOrExplained(t *testing.T) {
 	used := map[string]int{}
-	step := 1
-	if !fixture.Thorough {
-		step = 9
-	}
 	for _, p := range []*batchtest.Partition{smallV2(), smallV1()} {
 		files := p.Build()
 		m := newMemory(t, p.Dir(), files)
@@ -111,7 +106,7 @@ func TestEveryFlipIsFoundOrExplained(t *testing.T) {
 				}
 			}
 			flips, unseen := 0, 0
-			for position := 0; position < len(files[name]); position += step {
+			for position := range files[name] {
 				for _, changed := range variants(files[name], position) {
 					flips++
 					after, _ := m.check(Options{}, map[string][]byte{name: changed})
@@ -130,7 +125,7 @@ func TestEveryFlipIsFoundOrExplained(t *testing.T) {
 		}
 	}
 	for _, r := range allSilent {
-		if used[r.reason] == 0 && fixture.Thorough {
+		if used[r.reason] == 0 {
 			t.Errorf("no change is unseen because %s", r.reason)
 		}
 	}

@@ -16,9 +16,7 @@ import (
 // directory of many partitions are reported as they are found, and checked
 // partitions aren't kept in memory.
 func TestFirstFindingComesBeforeTheLastPartitionIsRead(t *testing.T) {
-	if !fixture.Thorough {
-		t.Skip("makes thousands of files")
-	}
+	fixture.SkipIfShort(t)
 	const partitions = 2000
 	root := t.TempDir()
 	for i := range partitions {

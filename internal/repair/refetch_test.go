@@ -86,7 +86,7 @@ func TestARunningLeadersRecordsAreNotGivenUpUnseen(t *testing.T) {
 
 // A broker may start after a killed repair.
 func TestTheEpochGoesBeforeTheReplica(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for killedAt, done := 1, false; !done; killedAt++ {
 		c, o := afterCleanStop(t, eligible)
 		writes := 0

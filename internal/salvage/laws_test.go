@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -17,7 +18,7 @@ import (
 // every intact record, and nothing that was taken away.
 func TestMergeLaws(t *testing.T) {
 	shapes := []chaos.Shape{{}, {Compacted: true}, {Diverged: true}, {Compacted: true, Diverged: true, ZooKeeper: true}, {Compacted: true, TwoDisks: true}}
-	for seed := range chaos.Days(t, 40) {
+	for seed := range fixture.Seeds(t, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			root := chaos.TempDir(t)
 			day := chaos.New(t, root, seed, shapes[seed%uint64(len(shapes))])
@@ -57,7 +58,7 @@ func TestMergeKeepsCompaction(t *testing.T) {
 		}
 		return byOffset
 	}
-	for seed := range chaos.Days(t, 15) {
+	for seed := range fixture.Seeds(t, 15) {
 		for _, p := range chaos.New(t, chaos.TempDir(t), seed, chaos.Shape{Compacted: true}).Partitions {
 			var c call
 			for _, r := range slices.Backward(p.Replicas) {

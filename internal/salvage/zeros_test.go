@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -16,12 +15,12 @@ import (
 // Wherever zeros fall after the header of an uncompressed batch, --heal --records gives
 // the records that they didn't touch, but for the one before them, and no other.
 func TestZerosAtEveryPosition(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, c := range []struct {
 		records, zeros, step int
 		last                 bool // of the log
 	}{{24, 96, 1, false}, {24, 96, 1, true}, {500, 4096, 211, false}} {
-		if chaos.Long() {
+		if fixture.SeedsAreSet() {
 			c.step = 1
 		}
 		records := make([]batchtest.Record, c.records)

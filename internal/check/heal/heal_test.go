@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -116,9 +116,9 @@ func overwrite(n int) func(*rand.Rand, []byte) []byte {
 // TestDamaged damages batches at random. The table in docs/salvage.md was made
 // with:
 //
-//	KAFSCK_TRIALS=1000 go test -run TestDamaged -v ./internal/check/heal
+//	KAFSCK_SEEDS=1000 go test -run TestDamaged -v ./internal/check/heal
 func TestDamaged(t *testing.T) {
-	n := trialCount(t)
+	n := int(fixture.Seeds(t, 60))
 	for _, trial := range trials {
 		var o outcome
 		for seed := range n {
@@ -137,18 +137,6 @@ func TestDamaged(t *testing.T) {
 			t.Errorf("%s: %+v", trial.name, o)
 		}
 	}
-}
-
-func trialCount(t testing.TB) int {
-	text := os.Getenv("KAFSCK_TRIALS")
-	if text == "" {
-		return 60
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
 }
 
 // If every batch is damaged, the last one is repaired as well as the first.
@@ -192,7 +180,7 @@ func BenchmarkFalseHeaders(b *testing.B) {
 }
 
 // Wherever 4,096 zeros fall among 500 records, at most one untouched record is lost, and
-// none is wrong. With KAFSCK_TRIALS, every position is tried.
+// none is wrong. With KAFSCK_SEEDS, every position is tried.
 func TestZerosAtEveryPosition(t *testing.T) {
 	const count, zeros = 500, 4096
 	original := sample(rand.New(rand.NewPCG(1, 1)), count, 38, batchtest.None)
@@ -204,7 +192,7 @@ func TestZerosAtEveryPosition(t *testing.T) {
 		return records
 	}
 	all, step, fewest, worst := split(original), 101, count, 0
-	if os.Getenv("KAFSCK_TRIALS") != "" {
+	if fixture.SeedsAreSet() {
 		step = 1
 	}
 	for at := recordbatch.HeaderSize; at < len(original)-1; at += step { // the last byte is a zero

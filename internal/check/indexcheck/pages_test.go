@@ -1,8 +1,3 @@
-//go:build kafka
-
-// A test inside this package makes go test compile the checks that import it once more.
-// The tag spares a plain run that time.
-
 package indexcheck
 
 import (

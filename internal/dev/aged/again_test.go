@@ -19,7 +19,7 @@ func (d *day) apply(dirs []string, flags ...string) answer {
 
 // What a broker has given up alone, it gets back once the other replicas are at hand.
 func TestALossOfOneBrokerEndsBesideTheOthers(t *testing.T) {
-	for _, c := range fixture.Sample([]struct {
+	for _, c := range []struct {
 		name, partition string
 		harm            func(*aged.Replica)
 		flags           []string
@@ -27,7 +27,7 @@ func TestALossOfOneBrokerEndsBesideTheOthers(t *testing.T) {
 		{"a marker that was guessed wrong", "txn-0", func(r *aged.Replica) { r.ZeroBatch(108); r.Remove("63.txnindex") }, []string{"--commit", "txn-0:100"}},
 		{"past the compacted part", "kv-0", func(r *aged.Replica) { r.ZeroBatch(850) }, nil},
 		{"in the compacted part", "kv-0", func(r *aged.Replica) { r.ZeroBatch(300) }, nil},
-	}) {
+	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newDay(t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t), c.partition)
 			c.harm(d.Replica(2, c.partition))
@@ -70,7 +70,7 @@ func TestTheUncommittedEndOfABackupNeedsADecision(t *testing.T) {
 
 // Without the cleaners' lines, a tombstone that two equal replicas lack may have expired.
 func TestACopyOfACompactedPartRaisesNoAlarm(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	d := newDay(t, aged.Copy{Life: aged.Elections, Name: "clean"}.Lay(t), "kvtx-0")
 	for _, r := range d.Replicas["kvtx-0"] {
 		r.Remove(filepath.Join("..", raw.CleanerOffsets))
@@ -82,7 +82,7 @@ func TestACopyOfACompactedPartRaisesNoAlarm(t *testing.T) {
 
 // Only the copy of broker 3 loads. Its damage doesn't hide that.
 func TestTheRecommendedCopyIsOneThatLoads(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const partition = "__consumer_offsets-0"
 	d := newDay(t, settledLives[0].Lay(t))
 	d.only = []string{"--topic", "__consumer_offsets", "--partition", "0"}

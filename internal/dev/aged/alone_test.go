@@ -13,7 +13,7 @@ import (
 // Without the checkpoints and the metadata, less is known about a replica. That is no reason
 // for a warning: not in a copy of its directory, and not once the broker has set it aside.
 func TestAReplicaAloneIsQuiet(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	o := operator{t, aged.Copy{Life: aged.BusyZooKeeper, Name: "09-stopped"}.Lay(t)}
 	for _, name := range o.Names() {
 		for _, r := range o.Replicas[name] {
@@ -43,7 +43,7 @@ func (o operator) requireNoWarning(path string) {
 
 // Operators delete cleaner-offset-checkpoint to revive a cleaner. The broker makes an empty one.
 func TestCleanersWithoutTheirLinesLoseNothing(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	o := operator{t, aged.Copy{Life: aged.BusyKRaft, Name: "22-stopped"}.Lay(t)}
 	o.emptyCleanerCheckpoints()
 	o.sanityCheckIsQuiet()

@@ -13,7 +13,7 @@ import (
 var longAway = aged.Copy{Life: aged.BusyKRaft, Name: "22-stopped"}
 
 func TestAReplicaThatMissedDeletionsIsNotSpread(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, damaged := range [][]int32{{1, 3}, {2, 3}} {
 		o := operator{t, longAway.Lay(t)}
 		for _, node := range damaged {
@@ -43,7 +43,7 @@ func TestAnOutvotedCopyIsNotRecommended(t *testing.T) {
 }
 
 func TestSnapshotsFollowACopiedLog(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	o := operator{t, longAway.Lay(t)}
 	r := o.Replica(1, "__consumer_offsets-0")
 	r.Zero("0.log", 512, 512)
@@ -56,7 +56,7 @@ func TestSnapshotsFollowACopiedLog(t *testing.T) {
 // Brokers 1 and 2 can't load __consumer_offsets, and only broker 1 may be elected. Whichever
 // log dirs are given, status and repair name one remedy, and after it the brokers may start.
 func TestAdviceAboutUnloadableReplicasEnds(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const leaders = "Topic: __consumer_offsets PartitionCount: 2 ReplicationFactor: 3 Configs: \n" +
 		"Topic: __consumer_offsets Partition: 0 Leader: 3 Replicas: 3,1,2 Isr: 3 Elr: LastKnownElr:\n" +
 		"Topic: __consumer_offsets Partition: 1 Leader: 3 Replicas: 1,2,3 Isr: 3 Elr: LastKnownElr:\n"

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
@@ -60,15 +59,15 @@ func hardDay(t *testing.T, each aged.Copy, seed uint64) *day {
 // Whichever choices the operator takes, the advice ends, no damage stays, no loss is invented,
 // and consumers get what the operator chose.
 func TestAnyChoice(t *testing.T) {
-	for seed := range chaos.Days(t, 32) {
+	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: electionStates[seed%uint64(len(electionStates))]}
 		t.Run(fmt.Sprint(each.Name, "/", seed), func(t *testing.T) { hardDay(t, each, seed).mend() })
 	}
 }
 
 func TestAnyChoiceInBusyLives(t *testing.T) {
-	fixture.OnlyWhole(t)
-	for seed := range chaos.Days(t, 2) {
+	fixture.SkipIfShort(t)
+	for seed := range fixture.Seeds(t, 2) {
 		each := settledLives[seed%2]
 		t.Run(fmt.Sprint(each.Life, "/", seed), func(t *testing.T) { hardDay(t, each, seed).mend() })
 	}

@@ -8,13 +8,12 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // dump --committed prints what a real consumer got from each replica while that led.
 func TestCommitted(t *testing.T) {
 	consumed := []aged.Copy{{Life: aged.Quiet2, Name: "02-stopped"}, {Life: aged.BusyZooKeeper, Name: "10-read"}, {Life: aged.BusyKRaft, Name: "23-read"}}
-	for _, each := range fixture.Sample(consumed) {
+	for _, each := range consumed {
 		t.Run(each.String(), func(t *testing.T) {
 			o := operator{t, each.Lay(t)}
 			if len(o.Consumed) == 0 {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/elections"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
@@ -19,7 +19,7 @@ import (
 func TestNoShortReplicaIsElected(t *testing.T) {
 	const topic, partition = "plain", "plain-0"
 	fetchedAgain := 0
-	for seed := range chaos.Days(t, 48) {
+	for seed := range fixture.Seeds(t, 48) {
 		dice := rand.New(rand.NewPCG(seed, 49))
 		state := []string{"clean", "killed", "zk-clean", "zk-killed"}[seed%4]
 		o := operator{t, aged.Copy{Life: aged.Elections, Name: state}.Lay(t)}

@@ -42,7 +42,7 @@ func (o operator) requireNamed(paths []string, lines []line) {
 }
 
 func TestEveryFlippedLastOffsetIsFoundAndHealed(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	o := operator{t, longAway.Lay(t)}
 	hurt := o.hurtAll(func(r *aged.Replica) bool { return r.FlipLastOffset(20) })
 	findings := o.on(o.Dirs(1), "sanity-check").of("finding")
@@ -135,7 +135,7 @@ func TestAnEmptyReplicaKeepsItsOffset(t *testing.T) {
 // After a truncation, Kafka 4 can write a producer snapshot without the last markers, and from it
 // wrong entries. A .txnindex that is rebuilt from that snapshot would be wrong again.
 func TestAStaleSnapshotIsRebuiltBeforeTheTxnIndex(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for name, damage := range map[string]func(*aged.Replica){
 		"the log is intact": func(r *aged.Replica) { r.Zero("127.txnindex", 0, 1<<20) },
 		"damage hides it":   func(r *aged.Replica) { r.Zero("127.log", 0, 512) },

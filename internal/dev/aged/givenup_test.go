@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
@@ -57,7 +57,7 @@ func amnesiaDay(t *testing.T, each aged.Copy, seed uint64) (d *day, name string)
 // ended, so none can bring one back by a later plan or by an election.
 func TestGivenUpOffsetsStayEmpty(t *testing.T) {
 	states := []string{"unclean", "diverged", "zk-diverged", "one"}
-	for seed := range chaos.Days(t, 32) {
+	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: states[seed%uint64(len(states))]}
 		t.Run(fmt.Sprint(each.Name, "/", seed), func(t *testing.T) {
 			d, name := amnesiaDay(t, each, seed)

@@ -13,7 +13,7 @@ import (
 
 // The judge passes every partition without faults, and fails most after a fault in their leader.
 func TestJudge(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	hurt, failed := 0, 0
 	for i, each := range []aged.Copy{{Life: aged.Elections, Name: "diverged"}, {Life: aged.Elections, Name: "unclean"}, {Life: aged.BusyZooKeeper, Name: "09-stopped"}} {
 		c, dice := each.Lay(t), rand.New(rand.NewPCG(uint64(i), 1))

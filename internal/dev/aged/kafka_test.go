@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
@@ -80,7 +81,7 @@ func cleanerEntry(logDir string) string {
 // what the judge reads in that replica, and the judge still passes the partitions.
 func TestBrokersAgree(t *testing.T) {
 	states := []string{"diverged", "killed", "unclean", "one", "clean"}
-	for seed := range chaos.Days(t, 1) {
+	for seed := range fixture.Seeds(t, 1) {
 		each := aged.Copy{Life: aged.Elections, Name: states[seed%uint64(len(states))]}
 		t.Run(each.Name, func(t *testing.T) {
 			d := randomDay(t, each, 100+seed, 8)

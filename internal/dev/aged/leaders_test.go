@@ -74,7 +74,7 @@ func (a alone) requireStart(want string) line {
 
 // Whether the last replica in sync is damaged or on a new disk, the advice is a copy of another one.
 func TestAnOfflinePartitionTakesItsRecordsFromARunningReplica(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, state := range []string{"zk-killed", "killed"} {
 		for name, harm := range map[string]func(alone){
 			"a bad sector": func(a alone) { a.hitSector() },
@@ -172,7 +172,7 @@ func TestADeletedTopicEndsInAYes(t *testing.T) {
 
 // The old replica is nobody's loss, and the advice ends although a checkpoint still names it.
 func TestATopicThatWasCreatedAgainEndsInAYes(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	summary := func(topic, id string) string {
 		return "Topic: " + topic + " TopicId: " + id + " PartitionCount: 1 ReplicationFactor: 3 Configs: \n"
 	}

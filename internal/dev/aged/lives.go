@@ -66,17 +66,16 @@ func Copies(tb testing.TB, lives ...string) (copies []Copy) {
 	return copies
 }
 
-// Sample returns the small copies, and of the busy ones those that once showed the most faults,
-// or a fixture.Sample of these. With the build tag kafka or KAFSCK_DAYS, it returns all.
-func Sample(tb testing.TB) []Copy {
-	if fixture.Thorough || os.Getenv("KAFSCK_DAYS") != "" {
+// UnharmedCopies returns the copies on which the laws of undamaged clusters are tried: every copy
+// of the two quiet lives, and one of each other situation. With KAFSCK_SEEDS it returns all copies.
+func UnharmedCopies(tb testing.TB) []Copy {
+	if fixture.SeedsAreSet() {
 		return Copies(tb, Quiet1, Quiet2, Elections, BusyZooKeeper, BusyKRaft)
 	}
-	chosen := append(Copies(tb, Quiet1, Quiet2),
+	return append(Copies(tb, Quiet1, Quiet2),
 		Copy{Elections, "diverged"}, Copy{Elections, "zk-diverged"},
 		Copy{BusyZooKeeper, "07-stopped-under-load"},
 		Copy{BusyKRaft, "07-long-away"}, Copy{BusyKRaft, "20-stopped-under-load"})
-	return fixture.Sample(chosen)
 }
 
 // file is an entry of an archive. Its content lacks the zeros at its end.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/elections"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 )
 
@@ -29,7 +29,7 @@ type onCall struct {
 // decision for a person, and no command comes up twice with the same answer.
 func TestTheAdviceForOneBrokerEnds(t *testing.T) {
 	started := 0
-	for seed := range chaos.Days(t, 32) {
+	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: []string{"clean", "killed", "zk-clean", "zk-killed"}[seed%4]}
 		t.Run(fmt.Sprint(each.Name, "/", seed), func(t *testing.T) {
 			if newOnCall(t, each, seed).followNext() {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // laws hold for every cluster that nobody has harmed. The last one may change files.
@@ -27,7 +27,7 @@ var laws = []struct {
 }
 
 func TestUnharmed(t *testing.T) {
-	for _, each := range aged.Sample(t) {
+	for _, each := range aged.UnharmedCopies(t) {
 		t.Run(each.String(), func(t *testing.T) { checkLaws(t, each.Lay(t)) })
 	}
 }
@@ -108,7 +108,7 @@ func (o operator) subsetsAreQuiet() {
 	subsets := rand.New(rand.NewPCG(uint64(len(o.Replicas)), 40)).Perm(1<<len(all) - 2)
 	switch {
 	case o.Life == aged.Quiet1 || o.Life == aged.Quiet2:
-	case chaos.Long():
+	case fixture.SeedsAreSet():
 		subsets = subsets[:min(len(subsets), 14)]
 	default:
 		subsets = subsets[:1]

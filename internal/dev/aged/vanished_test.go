@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
@@ -69,9 +68,9 @@ func (o operator) isStatedLimit(r *aged.Replica, was *aged.Log, logs []string, r
 // Whichever file or directory is removed from a stopped broker, status says more than a plain yes,
 // or a consumer loses nothing.
 func TestNothingVanishesUnnoticed(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	copies := []aged.Copy{{Life: aged.Quiet1, Name: "02-stopped"}}
-	if chaos.Long() {
+	if fixture.SeedsAreSet() {
 		copies = slices.DeleteFunc(aged.Copies(t, aged.Quiet1, aged.Quiet2, aged.BusyKRaft, aged.BusyZooKeeper), func(c aged.Copy) bool {
 			return !strings.HasSuffix(c.Name, "-stopped")
 		})

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -85,7 +84,7 @@ const noise = 200
 
 func TestTenTimesTheInputCostsTenTimesTheReading(t *testing.T) {
 	const most = mostRatio
-	for _, g := range fixture.Sample(ofLogDirs) {
+	for _, g := range ofLogDirs {
 		t.Run(g.title, func(t *testing.T) {
 			tenth, _ := counter(t, input{g.shape, g.small / 10})
 			whole, _ := counter(t, input{g.shape, g.small})
@@ -140,14 +139,11 @@ func workOn(t *testing.T, in input) func(line string) work {
 func TestTenTimesTheTroubleCostsTenTimesTheWork(t *testing.T) {
 	// A small input may need no buffer that a larger one does.
 	const buffers = 32 << 20
-	for _, g := range fixture.Sample(ofRepairs) {
+	for _, g := range ofRepairs {
 		t.Run(g.title, func(t *testing.T) {
 			tenth := workOn(t, input{g.shape, g.small / 10})
 			whole := workOn(t, input{g.shape, g.small})
 			for _, line := range g.lines {
-				if !strings.HasPrefix(line, "repair -f json") && !fixture.Thorough {
-					continue
-				}
 				a, b := tenth(line), whole(line)
 				if b.read > mostRatio*a.read || b.allocated > mostRatio*a.allocated+buffers || b.output > mostRatio*a.output {
 					t.Errorf("%s: %+v, and for ten times the input %+v", line, a, b)

@@ -106,7 +106,7 @@ func label(line string) string {
 
 func (b *bench) printWorkloads() error {
 	franzProgram := filepath.Join(b.dir, "franz")
-	if err := goBuild("-tags", "kafka", "-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
+	if err := goBuild("-o", franzProgram, "github.com/kafsck/kafsck/internal/dev/bench/franz"); err != nil {
 		return err
 	}
 	fmt.Println("|input|command|CPU s|MiB|CPU to earlier|\n|---|---|---|---|---|")

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // runs says how often each block of code has run, by its place in the source.
@@ -26,53 +24,53 @@ type counting struct {
 	dir string
 }
 
-func buildCounting(t *testing.T) counting {
+func buildCounting(b *testing.B) counting {
 	const module = "github.com/kafsck/kafsck"
-	kafsck := filepath.Join(t.TempDir(), "kafsck")
+	kafsck := filepath.Join(b.TempDir(), "kafsck")
 	build := exec.Command("go", "build", "-covermode=count", "-coverpkg=slices,"+module+"/...", "-o", kafsck, module)
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
+		b.Fatalf("go build: %v\n%s", err, out)
 	}
 	covdata, err := exec.Command("go", "tool", "-n", "covdata").Output()
 	if err != nil {
-		t.Skipf("no covdata: %v", err)
+		b.Skipf("no covdata: %v", err)
 	}
-	return counting{kafsck, strings.TrimSpace(string(covdata)), t.TempDir()}
+	return counting{kafsck, strings.TrimSpace(string(covdata)), b.TempDir()}
 }
 
 // count runs command lines on an input, and returns the sum of their runs.
-func (c counting) count(t *testing.T, in input, lines []string) runs {
-	root := filepath.Join(t.TempDir(), "data")
+func (c counting) count(b *testing.B, in input, lines []string) runs {
+	root := filepath.Join(b.TempDir(), "data")
 	if err := shapeOf(in.shape)(root, in.n); err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	counters := c.dir
 	if err := errors.Join(os.RemoveAll(counters), os.Mkdir(counters, 0o700)); err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	for _, line := range lines {
-		args, err := prepare(line, root, t.TempDir())
+		args, err := prepare(line, root, b.TempDir())
 		if err != nil {
-			t.Fatal(err)
+			b.Fatal(err)
 		}
 		process := exec.Command(c.kafsck, args...)
 		process.Env = append(os.Environ(), "GOCOVERDIR="+counters, "GOMAXPROCS=1") // no two threads share a counter
 		err = process.Run()
 		if process.ProcessState == nil || !answered(in, line, process.ProcessState.ExitCode()) {
-			t.Fatalf("%s: %s: %v", in, line, err)
+			b.Fatalf("%s: %s: %v", in, line, err)
 		}
 	}
-	profile := filepath.Join(t.TempDir(), "profile")
+	profile := filepath.Join(b.TempDir(), "profile")
 	if out, err := exec.Command(c.covdata, "textfmt", "-i", counters, "-o", profile).CombinedOutput(); err != nil {
-		t.Fatalf("covdata: %v\n%s", err, out)
+		b.Fatalf("covdata: %v\n%s", err, out)
 	}
-	return readProfile(t, profile)
+	return readProfile(b, profile)
 }
 
-func readProfile(t *testing.T, path string) runs {
+func readProfile(b *testing.B, path string) runs {
 	f, err := os.Open(path)
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	defer f.Close()
 	counted := runs{}
@@ -84,7 +82,7 @@ func readProfile(t *testing.T, path string) runs {
 		}
 	}
 	if len(counted) == 0 {
-		t.Fatal("nothing was counted")
+		b.Fatal("nothing was counted")
 	}
 	return counted
 }
@@ -99,27 +97,26 @@ func isExcused(block string) bool {
 	return sorts || screens
 }
 
-// A quadratic loop is cheap on a small input, but its count gives it away. The test names it.
-func TestNoBlockRunsWithTheSquareOfTheInput(t *testing.T) {
-	if !fixture.Thorough {
-		t.Skip("builds kafsck with counters; use -tags kafka")
-	}
+// BenchmarkGrowthOfBlocks measures how often each block of code runs for two sizes of an input, and
+// names the blocks that run with its square. Such a loop is cheap on a small input, but its count
+// gives it away. The counts don't vary, so run it with -benchtime 1x.
+func BenchmarkGrowthOfBlocks(b *testing.B) {
 	const steep = 60 // ten times the input: sorting takes about 20 times the steps, a square 100
-	program := buildCounting(t)
+	program := buildCounting(b)
 	for _, g := range growths {
 		if g.shape == "bad-replicas" {
 			continue // each copy is held against each other one, but a partition has few
 		}
-		t.Run(g.title, func(t *testing.T) {
+		b.Run(g.title, func(b *testing.B) {
 			n := max(g.small, 100)
-			tenth := program.count(t, input{g.shape, n / 10}, g.lines)
-			whole := program.count(t, input{g.shape, n}, g.lines)
-			byRuns := func(a, b string) int { return cmp.Compare(whole[b], whole[a]) }
+			tenth := program.count(b, input{g.shape, n / 10}, g.lines)
+			whole := program.count(b, input{g.shape, n}, g.lines)
+			byRuns := func(x, y string) int { return cmp.Compare(whole[y], whole[x]) }
 			for _, block := range slices.SortedFunc(maps.Keys(whole), byRuns) {
 				isSteep := tenth[block] > 0 && whole[block] > steep*tenth[block]
 				isFrequent := whole[block] > int64(n*n/5)
 				if isSteep && isFrequent && !isExcused(block) {
-					t.Errorf("%s runs %d times for %d, and %d times for a tenth", block, whole[block], n, tenth[block])
+					b.Errorf("%s runs %d times for %d, and %d times for a tenth", block, whole[block], n, tenth[block])
 				}
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
 )
 
@@ -17,8 +18,8 @@ import (
 // the judge has predicted. The two kinds of the usual run have every trait between them.
 func TestBrokersAgree(t *testing.T) {
 	eachDay(t, 1, func(o *operator, k kind) {
-		if !chaos.Long() && !strings.HasPrefix(k.name, "all-") {
-			o.Skip("only with KAFSCK_DAYS")
+		if !fixture.SeedsAreSet() && !strings.HasPrefix(k.name, "all-") {
+			o.Skip("only with KAFSCK_SEEDS")
 		}
 		o.Hurt()
 		if left := o.repair(k); left != nil {

@@ -41,13 +41,13 @@ var kinds = []kind{
 }
 
 func eachDay(t *testing.T, days uint64, test func(*operator, kind)) {
-	eachDayOf(t, fixture.Sample(kinds), days, test)
+	eachDayOf(t, kinds, days, test)
 }
 
 func eachDayOf(t *testing.T, some []kind, days uint64, test func(*operator, kind)) {
 	for _, k := range some {
 		i := slices.Index(kinds, k)
-		for seed := range chaos.Days(t, days) {
+		for seed := range fixture.Seeds(t, days) {
 			t.Run(fmt.Sprint(k.name, "/", seed), func(t *testing.T) { test(newOperator(t, uint64(i)<<32|seed, k.Shape), k) })
 		}
 	}
@@ -151,7 +151,7 @@ func (o *operator) mayAsk(d decision, apart, stays bool) bool {
 // After a kill or a full disk at any write, a broker would lose nothing more than before,
 // and the next run goes on to the same result, or back.
 func TestRepairSurvivesFaults(t *testing.T) {
-	eachDayOf(t, fixture.Sample(kinds), 1, func(o *operator, _ kind) {
+	eachDayOf(t, kinds, 1, func(o *operator, _ kind) {
 		o.Hurt()
 		before, served := o.state(), o.served()
 		writes, err := o.applyUntil(0, false)
@@ -159,7 +159,7 @@ func TestRepairSurvivesFaults(t *testing.T) {
 		repaired := o.state()
 		o.undo()
 		step := max(1, writes/4)
-		if chaos.Long() {
+		if fixture.SeedsAreSet() {
 			step = 1
 		}
 		for n, at := 0, 1+len(o.Faults)%step; at <= writes; n, at = n+1, at+step {

@@ -125,17 +125,13 @@ func (s situation) renamed() *elections.State {
 }
 
 // eachDay calls test after a clean stop and after a crash. The day has a topic for each row that
-// fits, or for a sample of them. The harms take turns.
+// fits. The harms take turns.
 func eachDay(t *testing.T, harms []harm, fits func(situation) bool, test func(*day)) {
-	const sampled = 16
 	rows := rowsOf(fits)
 	for turn, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean stop ", clean), func(t *testing.T) {
 			d := &day{T: t, clean: clean}
 			order := rand.New(rand.NewPCG(uint64(turn), 49)).Perm(len(rows))
-			if !fixture.Whole() {
-				order = order[:min(sampled, len(order))]
-			}
 			for i := range max(len(order), len(harms)) {
 				d.add(rows[order[i%len(order)]], harms[i%len(harms)])
 			}
@@ -222,7 +218,7 @@ func TestWithAllBrokersALossWithoutATraceIsNotElected(t *testing.T) {
 
 // No high watermark shows the loss, but the followers have records that only this broker can have written.
 func TestTheLastLeaderGetsBackWhatItWrote(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	ledLast := func(s situation) bool { return slices.Equal(s.state.LastKnownELR, []int32{s.harmed}) }
 	eachDay(t, []harm{lastSeconds}, ledLast, func(d *day) {
 		if o := d.repairAndJudge(true, d.lay(1, 2, 3)...); o.whole < len(d.topics) {
@@ -232,7 +228,7 @@ func TestTheLastLeaderGetsBackWhatItWrote(t *testing.T) {
 }
 
 func TestWithZooKeeperAReplicaIsFilled(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	hasNoELR := func(s situation) bool { return s.state.Kafka3 }
 	eachDay(t, slices.Concat(harms, []harm{endWithoutTrace}), hasNoELR, func(d *day) {
 		d.zooKeeper = true
@@ -295,7 +291,7 @@ func TestWhileOthersLeadEachReplicaIsFetchedAgain(t *testing.T) {
 
 // Where nothing bars the broker, the first choice of the decision is enough.
 func TestACopyOfTheLeadersReplicaFills(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	isLed := func(s situation) bool { return s.isLed() && s.state.Unclean }
 	eachDay(t, slices.Concat(harms, []harm{goneWithoutTrace}), isLed, func(d *day) {
 		other := int32(2)

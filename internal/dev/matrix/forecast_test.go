@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 func kafsck(t *testing.T, args ...string) (stdout []byte, exit int) {
@@ -81,7 +80,7 @@ func (b broker) eachCell(t *testing.T, test func(t *testing.T, c cell, o outcome
 	t.Helper()
 	table := b.table(t)
 	for _, stop := range stops {
-		for _, c := range fixture.Sample(cells(t, stop, b.unpack(t, stop)+"/data")) {
+		for _, c := range cells(t, stop, b.unpack(t, stop)+"/data") {
 			t.Run(c.String(), func(t *testing.T) {
 				o, recorded := table[c]
 				if !recorded {

@@ -76,17 +76,9 @@ func relative(t *testing.T, dir string, paths []string) (names []string) {
 	return names
 }
 
-// seeds returns how many days of a kind are tried.
-func seeds(t *testing.T, usual uint64) uint64 {
-	if chaos.Long() {
-		return chaos.Days(t, usual)
-	}
-	return usual
-}
-
 // chaosDays are generated clusters of any shape. One in three is on a disk with a trouble.
 func chaosDays(t *testing.T) (days []namedDay) {
-	for seed := range seeds(t, 72) {
+	for seed := range fixture.Seeds(t, 72) {
 		name := fmt.Sprint(seed)
 		var prepare func(*testing.T, string)
 		if troubled := seed/6%3 == 2; troubled {
@@ -134,7 +126,7 @@ func chaosDay(t *testing.T, seed uint64) day {
 // agedDays are real clusters that have lived. Most replicas of two partitions are hurt.
 func agedDays(t *testing.T) (days []namedDay) {
 	copies := append(aged.Copies(t, aged.Elections), aged.Copy{Life: aged.BusyZooKeeper, Name: "09-stopped"})
-	for seed := range seeds(t, uint64(len(copies))) {
+	for seed := range fixture.Seeds(t, uint64(len(copies))) {
 		each := copies[seed%uint64(len(copies))]
 		days = append(days, namedDay{fmt.Sprint(seed, "-", each.Name), func(t *testing.T) day {
 			c := each.Lay(t)

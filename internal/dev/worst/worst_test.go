@@ -7,7 +7,6 @@ package worst
 import (
 	"bytes"
 	"context"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,8 +21,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
-
-var all = flag.Bool("all", false, "every input with every command: minutes instead of a second")
 
 const (
 	// maxMemory is 256 MiB, plus some for garbage that wasn't collected yet.
@@ -72,12 +69,9 @@ var commands = []string{
 }
 
 func TestWorstInputs(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, in := range inputs {
 		t.Run(in.name, func(t *testing.T) {
-			if !*all && in.name != inputs[0].name {
-				t.Skip("only with -all")
-			}
 			base := t.TempDir()
 			dir := filepath.Join(base, "data")
 			if err := os.Mkdir(dir, 0o700); err != nil {
@@ -88,9 +82,6 @@ func TestWorstInputs(t *testing.T) {
 			logs, _ := filepath.Glob(filepath.Join(partitions[0], "*.log"))
 			other := otherTimes(t, partitions[0])
 			for _, command := range commands {
-				if !*all && !strings.HasPrefix(command, "dump") {
-					continue
-				}
 				args := []string{"--workers", "16"}
 				for word := range strings.FieldsSeq(command) {
 					switch word {

@@ -17,7 +17,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -214,9 +213,6 @@ func TestNoPayloadOfDamagedFiles(t *testing.T) {
 			damages = append(damages, batchtest.Overwrite(file, n, secret), batchtest.Insert(file, n, secret), batchtest.Insert(file, n, []byte(marker+"\n")))
 		}
 	}
-	if !fixture.Thorough {
-		damages = every(damages, 7)
-	}
 	for topic, log := range logs {
 		root := t.TempDir()
 		p := &batchtest.Partition{Topic: topic, TopicID: [16]byte{1, 2}, Segments: []*batchtest.Segment{log}, IndexInterval: -1}
@@ -259,13 +255,6 @@ func apply(d batchtest.Damage, data []byte, layout *batchtest.Layout) (damaged [
 	defer func() { ok = recover() == nil }()
 	damaged, _ = d.Apply(data, layout)
 	return damaged, true
-}
-
-func every(list []batchtest.Damage, n int) (some []batchtest.Damage) {
-	for i := 0; i < len(list); i += n {
-		some = append(some, list[i])
-	}
-	return some
 }
 
 func find(root, suffix string) (found string) {

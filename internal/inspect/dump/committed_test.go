@@ -13,6 +13,7 @@ import (
 	"testing/fstest"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
@@ -111,7 +112,7 @@ func committedBy(t *testing.T, path string) (dumped, salvaged []string) {
 // logs, and call only committed records committed. Without damage, they give all of those.
 func TestCommittedHasOneRule(t *testing.T) {
 	seeds := []uint64{2306} // a wrong offset fits a hole
-	for seed := range chaos.Days(t, 150) {
+	for seed := range fixture.Seeds(t, 150) {
 		seeds = append(seeds, seed)
 	}
 	for _, seed := range seeds {

@@ -123,7 +123,7 @@ func TestWorkersDoNotShow(t *testing.T) {
 	if len(data) < 256<<10 {
 		t.Fatalf("%d bytes are worked on by one", len(data))
 	}
-	for _, name := range fixture.Sample(slices.Sorted(maps.Keys(modes))) {
+	for _, name := range slices.Sorted(maps.Keys(modes)) {
 		set := modes[name]
 		t.Run(name, func(t *testing.T) {
 			out, errOut, summary := dumped(t, data, set)
@@ -354,7 +354,7 @@ func TestDumpEnds(t *testing.T) {
 
 // Rendering a batch or a record allocates nothing once the buffers are warm.
 func TestRenderingAllocatesNothing(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for name, set := range modes {
 		if strings.Contains(name, "hex") {
 			continue // only for debugging

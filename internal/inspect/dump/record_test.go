@@ -19,7 +19,7 @@ import (
 // Records of any size are rendered in pieces, and joined they equal the text in one
 // piece.
 func TestLargeRecordsComeInPieces(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	text := bytes.Repeat([]byte("ü€😀 \"quoted\" \\ \t\x7f line\n"), 60_000)
 	large := map[string]batchtest.Record{
 		"text":    {Key: []byte("k"), Value: text},

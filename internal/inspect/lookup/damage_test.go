@@ -29,14 +29,10 @@ func contents(l *batchtest.Layout) scanned {
 // Whatever the damage to the indexes, every lookup returns the right result, and
 // --verify reports the wrong entries.
 func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	damages := slices.Concat(batchtest.IndexDamages(), batchtest.TimeIndexDamages())
 	told := 0
-	seeds := uint64(6)
-	if !fixture.Thorough {
-		seeds = 2
-	}
-	for seed := range seeds {
+	for seed := range fixture.Seeds(t, 6) {
 		profile := batchtest.Plain()
 		if seed%2 == 1 {
 			profile = batchtest.Compacted()
@@ -96,7 +92,7 @@ func TestDamagedLogs(t *testing.T) {
 	s := batchtest.Generate(1, batchtest.Plain())
 	entries, _ := s.Layout.RebuiltIndexes(1000)
 	index := batchtest.AppendIndex(nil, 0, entries...)
-	for _, d := range fixture.Sample(batchtest.LogDamages()) {
+	for _, d := range batchtest.LogDamages() {
 		out, what := d.Apply(s.Data, &s.Layout)
 		lost := map[int64]bool{}
 		for b := range s.Layout.All() {
@@ -111,7 +107,7 @@ func TestDamagedLogs(t *testing.T) {
 		}
 		for _, noIndex := range []bool{false, true} {
 			p := inMemory(s.Layout.BaseOffset, out, index, nil)
-			for _, b := range fixture.Sample(s.Layout.Batches) {
+			for _, b := range s.Layout.Batches {
 				offset := b.BaseOffset
 				if lost[offset] || what.ChecksumRight {
 					continue

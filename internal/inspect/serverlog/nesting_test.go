@@ -21,9 +21,8 @@ func causedBy(p *pattern) string {
 func TestTheInnermostCauseDecides(t *testing.T) {
 	all, random := patterns(), rand.New(rand.NewPCG(1, 2))
 	judged := 0
-	sample := fixture.Sample(all)
-	for i := range sample {
-		inner := &sample[i]
+	for i := range all {
+		inner := &all[i]
 		log := "ERROR It failed\n"
 		if !inner.reason.saysWhy() || diagnose(t, log+causedBy(inner)).Reason != inner.reason {
 			continue
@@ -41,13 +40,13 @@ func TestTheInnermostCauseDecides(t *testing.T) {
 			t.Errorf("%sgot %q, want %q", log, got.Title, inner.reason.Title)
 		}
 	}
-	if judged < len(sample)/3 {
+	if judged < len(all)/3 {
 		t.Errorf("only %d of %d messages were judged", judged, len(sample))
 	}
 }
 
 func TestNoAnswerAsksForTheExceptionThatItWasGiven(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	asks := regexp.MustCompile(`whole entry|exception (in or )?below|first exception in that`)
 	asked := 0
 	seen := map[*Reason]bool{}

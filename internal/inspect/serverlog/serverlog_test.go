@@ -56,7 +56,7 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 		"docker":   func(l string) string { return fmt.Sprintf(`{"log":%s,"stream":"stdout"}`, asJSON(l+"\n")) },
 		"journal":  func(l string) string { return fmt.Sprintf(`{"PRIORITY":"6","MESSAGE":%s}`, asJSON(l)) },
 	}
-	for _, sample := range fixture.Sample(samples(t)) {
+	for _, sample := range samples(t) {
 		for name, carry := range carriers {
 			var log strings.Builder
 			for line := range strings.Lines(string(sample.Data)) {
@@ -71,7 +71,7 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 }
 
 func TestNoMessageHidesAnother(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		message := fmt.Sprintf("%s: %s", p.exception, p.parts)
 		if got := diagnose(t, message); got.Reason != p.reason {
@@ -81,7 +81,7 @@ func TestNoMessageHidesAnother(t *testing.T) {
 }
 
 func TestNoSurvivedErrorHidesTheFatalOne(t *testing.T) {
-	for _, p := range fixture.Sample(patterns()) {
+	for _, p := range patterns() {
 		for _, fatal := range []string{"No space left on device", "com.example.OddException"} {
 			log := fmt.Sprintf("[2024-05-02 10:00:00,000] ERROR %s\n[2024-05-09 10:00:00,000] ERROR Encountered fatal fault: %s\n", p.parts, fatal)
 			if got := diagnose(t, log); got.Line != 2 {
@@ -122,7 +122,7 @@ func TestCommandsUseWhatTheMessageNames(t *testing.T) {
 }
 
 func TestWrappingChangesNoCause(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		if len(p.parts) > 1 || p.reason.weight() != weightOfCause {
 			continue

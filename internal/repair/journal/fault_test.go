@@ -13,7 +13,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
@@ -33,9 +32,6 @@ func (f *fault) options() journal.Options {
 	return journal.Options{Fault: func(operation, path string) error {
 		if operation == "link" && f.noLinks {
 			return syscall.EXDEV
-		}
-		if operation == "sync" && !fixture.Thorough {
-			return nil // it leaves the same files as a fault of the next write
 		}
 		if f.writes++; f.writes == f.at && operation == "write" {
 			if file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0); err == nil {
@@ -76,12 +72,9 @@ func (d day) requireHarmless(when string) {
 // After a kill or a full disk at any write of a repair or of its undo, the next run
 // can go on, and it can go back.
 func TestFaultAtEveryWrite(t *testing.T) {
-	for _, kind := range fixture.Sample([]fault{{killed: true}, {noLinks: true}}) {
+	for _, kind := range []fault{{killed: true}, {noLinks: true}} {
 		for _, inUndo := range []bool{false, true} {
 			for _, forward := range []bool{false, true} {
-				if !kind.killed && forward == inUndo && !fixture.Thorough {
-					continue
-				}
 				t.Run(fmt.Sprintf("killed=%v,undo=%v,forward=%v", kind.killed, inUndo, forward), func(t *testing.T) {
 					d := newDayIn(t, inMemory(t))
 					for kind.at = 1; d.survives(kind, inUndo, forward); {

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -97,16 +96,12 @@ func (d fullDay) requireRepaired(when string) {
 // After a kill at any write, the next run goes on or back.
 func TestFullDisk(t *testing.T) {
 	for _, ofInodes := range []bool{false, true} {
-		for _, killed := range fixture.Sample([]string{"repair, then resumed", "repair, then undone", "undo"}) {
+		for _, killed := range []string{"repair, then resumed", "repair, then undone", "undo"} {
 			t.Run(fmt.Sprintf("inodes=%v/%s", ofInodes, killed), func(t *testing.T) {
 				d := newFullDay(t, ofInodes)
-				stride := 4
-				if fixture.Whole() {
-					stride = 1
-				}
 				at := 1
 				for d.survivesKill(at, killed) {
-					at += stride
+					at++
 				}
 				if at < 20 {
 					t.Errorf("only %d writes", at)

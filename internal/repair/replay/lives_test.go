@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/aged"
-	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
@@ -58,7 +58,7 @@ func unchanged(c *aged.Cluster, r *aged.Replica) Repair {
 
 // What Kafka itself has made of a replica is never refused.
 func TestUnharmedReplicasPass(t *testing.T) {
-	for _, each := range aged.Sample(t) {
+	for _, each := range aged.UnharmedCopies(t) {
 		t.Run(each.String(), func(t *testing.T) {
 			c := each.Lay(t)
 			for _, name := range c.Names() {
@@ -77,7 +77,7 @@ func TestUnharmedReplicasPass(t *testing.T) {
 func TestGeneratedResults(t *testing.T) {
 	states := []string{"killed", "diverged", "unclean", "one", "zk-clean", "zk-diverged"}
 	noticed := 0
-	for seed := range chaos.Days(t, 6) {
+	for seed := range fixture.Seeds(t, 6) {
 		c, dice := aged.Copy{Life: aged.Elections, Name: states[seed%6]}.Lay(t), rand.New(rand.NewPCG(seed, 41))
 		for _, name := range c.Names() {
 			judge := c.NewJudge(name)

@@ -154,7 +154,7 @@ func find(t testing.TB, image []byte) []Partition {
 // partitions, and everything that is whole is found. If nothing is lost, each
 // partition is in one piece.
 func TestFindRandomDisks(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	for seed := range uint64(60) {
 		d := &disk{rng: rand.New(rand.NewPCG(7, seed))}
 		producers, shared := d.rng.IntN(4), d.rng.IntN(2) == 0

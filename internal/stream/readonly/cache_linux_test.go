@@ -82,7 +82,7 @@ func usedUp(t *testing.T) {
 const scanned = 120 << 20
 
 func TestScanLeavesCacheAsItWas(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	usedUp(t)
 	path, ask := cold(t, scanned)
 	scan(t, path)

@@ -1,5 +1,3 @@
-//go:build kafka
-
 // Command franz decodes a log with franz-go, for the benchmark to compare kafsck with.
 package main
 

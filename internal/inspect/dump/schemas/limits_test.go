@@ -40,7 +40,7 @@ func TestAFullRegistryTakesNoMore(t *testing.T) {
 }
 
 func TestDroppedSchemasAreCompiledAgain(t *testing.T) {
-	fixture.OnlyWhole(t)
+	fixture.SkipIfShort(t)
 	const count = 3 * maxInUse / (8 << 20)
 	var entries []entry
 	for id := range count { // each counts as 8 MiB
