@@ -22,6 +22,8 @@ type Known struct {
 	// Unended are producer snapshots after a gap. Each has ended a transaction that is
 	// still open in the log.
 	Unended []finding.Claim
+	// Producers means that the caller has seen a batch with a producer id.
+	Producers bool
 }
 
 // Fate is what the broker does with a partition directory at its next start.
@@ -103,7 +105,7 @@ type account struct {
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
-	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, swaps: swaps}
+	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, producers: known.Producers, swaps: swaps}
 	var errs []error
 	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {

@@ -70,3 +70,48 @@ func TestALogThatBeginsLate(t *testing.T) {
 		})
 	}
 }
+
+// checkInLogDir writes a log dir of a ZooKeeper broker with one partition, and checks that partition.
+func checkInLogDir(t *testing.T, p *batchtest.Partition, files map[string][]byte) *evidence.Account {
+	t.Helper()
+	dir := t.TempDir()
+	files["meta.properties"] = []byte("version=0\nbroker.id=1\n")
+	logDir := batchtest.LogDir{Partitions: []*batchtest.Partition{p}, Clean: true, Files: files}
+	must(t, logDir.Write(dir))
+	s := storetest.Open(t, dir)
+	listing, err := s.Dirs()[0].Partitions[0].Open()
+	must(t, err)
+	account, err := s.Evidence(listing).Partition(listing, evidence.Known{})
+	must(t, err)
+	return account
+}
+
+// The segment had the base offset 0, and batches at the offsets 100 and 2^31+200.
+func TestASegmentThatTheBrokerHasSplitIsNoLoss(t *testing.T) {
+	p := &batchtest.Partition{Topic: "t", Files: map[string][]byte{"leader-epoch-checkpoint": []byte("0\n1\n0 0\n")}}
+	for _, offset := range []int64{100, 1<<31 + 200} {
+		p.Segments = append(p.Segments, batchtest.NewSegment(offset, batchtest.NewBatch(offset, time.Now().UnixMilli(), batchtest.KV("k", "v"))))
+	}
+	for _, f := range checkInLogDir(t, p, map[string][]byte{}).Findings {
+		if f.Severity > finding.Info {
+			t.Errorf("%s: %s", f.Code, f.Message)
+		}
+	}
+}
+
+func TestOnlyRecordsAboveTheLogStartNeedASnapshot(t *testing.T) {
+	batch := batchtest.NewBatch(0, time.Now().UnixMilli(), batchtest.KV("a", "1"), batchtest.KV("b", "2"))
+	batch.ProducerID, batch.ProducerEpoch, batch.BaseSequence = 7, 0, 0
+	p := &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{batchtest.NewSegment(0, batch)}}
+	p.Files = map[string][]byte{batchtest.FileName(2, ".snapshot"): nil}
+	for logStart, want := range []int64{2, 1, 0} {
+		starts := batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: "t", Offset: int64(logStart)})
+		var atStake int64
+		for _, f := range checkInLogDir(t, p, map[string][]byte{"log-start-offset-checkpoint": starts}).Findings {
+			atStake += f.Records()
+		}
+		if atStake != want {
+			t.Errorf("log start %d: the findings are about %d records, want %d", logStart, atStake, want)
+		}
+	}
+}

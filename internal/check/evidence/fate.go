@@ -110,19 +110,6 @@ func (a *account) unknown() string {
 	return ""
 }
 
-// snapshots reports that the broker will forget the producers: after a clean
-// stop it doesn't replay the log (UnifiedLog.rebuildProducerState).
-func (a *account) snapshots() {
-	clean := a.dir.Clean && !a.known.Unclean
-	if !clean || a.dir.Live || !a.producers || len(a.p.Snapshots) > 0 || a.p.Dir.IsMetadata() || a.Fate != Stays || a.p.Dir.Marker != logdir.NoMarker {
-		return
-	}
-	f := a.at(finding.SnapshotMissing)
-	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
-	f.Broker = "forgets all producers and open transactions at the next start: aborted records can become visible"
-	a.Findings = append(a.Findings, f)
-}
-
 // knowsTopics reports whether the metadata at hand proves that a topic doesn't exist. A
 // broker's own copy may have been emptied: then it lacks even the broker's registration.
 func (d *Dir) knowsTopics() bool {

@@ -1,0 +1,83 @@
+package evidence
+
+import (
+	"math"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// lateBeginning describes a log whose first segment begins after its first leader epoch.
+type lateBeginning struct {
+	// inLogDir is false for a partition directory that was copied out of its log dir.
+	inLogDir bool
+	// topicKnown means that the cluster's metadata has the topic, and so its settings.
+	topicKnown bool
+	// logStart is the partition's line in log-start-offset-checkpoint, if logStartListed.
+	logStartListed bool
+	logStart       int64
+	// tieringPossible means that the broker is able to use tiered storage.
+	tieringPossible bool
+
+	// overSize and overAge mean that the absent offsets exceeded that limit of the retention.
+	retention         Retention
+	overSize, overAge bool
+	// deletedElsewhere means that another replica's broker has deleted the same offsets.
+	deletedElsewhere bool
+	// mayBeSplit is the result of firstSegments.mayBeSplit.
+	mayBeSplit bool
+}
+
+// explanation says why the offsets before the first segment may be no loss, or returns "". The
+// severity is a warning if the explanation depends on topic settings that kafsck hasn't seen.
+func (b lateBeginning) explanation() (why string, severity finding.Severity) {
+	const (
+		due      = "retention was due to delete them"
+		mayBeDue = "retention was due to delete them, unless it is longer than the settings at hand say"
+	)
+	mayBeTiered := !b.topicKnown && b.logStartListed
+	overLimit := b.overSize || b.overAge
+	switch {
+	case !b.inLogDir:
+		return "without its log dir, this may be a part of a partition, or a tiered one", finding.Info
+	case mayBeTiered && b.logStart == 0: // a broker lists no other partition with that start
+		return "the topic seems to be tiered", finding.Info
+	case b.overSize && b.retention.BytesKnown, b.overAge && b.retention.MsKnown:
+		return due, finding.Info
+	case b.deletedElsewhere:
+		return "another broker has deleted them on purpose", finding.Info
+	case b.mayBeSplit:
+		return "the broker seems to have split the first segment because its offsets overflowed, which renames it", finding.Info
+	case overLimit && b.topicKnown: // only the broker's own configuration is unknown
+		return mayBeDue, finding.Info
+	case overLimit:
+		return mayBeDue, finding.Warning
+	case mayBeTiered && b.tieringPossible:
+		return "the topic may be tiered", finding.Warning
+	}
+	return "", finding.Error
+}
+
+// firstSegments describes the first two segments of a log that begins after its first leader epoch.
+type firstSegments struct {
+	epochStart int64 // where the first leader epoch begins
+	baseOffset int64 // of the first segment
+	lastOffset int64 // of the second segment, or of the first if there is no other
+	// compacted means that the topic is known to be compacted.
+	compacted bool
+	// hadProducers means that the snapshot at baseOffset has producers. The broker then rolled
+	// a segment there, after earlier records.
+	hadProducers bool
+}
+
+// mayBeSplit reports whether these segments may be the result of LocalLog.splitOverflowedSegment.
+//
+// The offsets in a segment must be less than 2^31 above its base offset. A broker splits a segment
+// that breaks this rule, names each part after its first batch, and leaves the leader epochs alone.
+// For example, segment 0 with the offsets 100 and 2^31+200 becomes the segments 100 and 2^31+200,
+// while the first epoch still begins at 0.
+func (s firstSegments) mayBeSplit() bool {
+	overflows := func(offset int64) bool { return offset-s.epochStart > math.MaxInt32 }
+	// Without compaction, such a segment can't have begun with 2^31 offsets that had no record.
+	couldBeginThere := s.compacted || !overflows(s.baseOffset)
+	return overflows(s.lastOffset) && couldBeginThere && !s.hadProducers
+}

@@ -1,0 +1,45 @@
+package evidence
+
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// producerFiles describes what a broker has to restore the producers of a partition from.
+type producerFiles struct {
+	cleanShutdown bool
+	hasSnapshot   bool
+	// hasProducers means that the log has batches of idempotent or transactional producers.
+	hasProducers bool
+	// logStart is the offset below which records were deleted, and logEnd the one after the last.
+	logStart, logEnd int64
+}
+
+// forgetsProducers reports whether startup loses producers that the broker should know. After a
+// clean shutdown without a snapshot, it doesn't replay the log (UnifiedLog.rebuildProducerState).
+//
+// If all records are below the log start, nothing is lost. The broker itself deletes the last
+// snapshot of such a partition, for example of a repartition topic that Kafka Streams has purged.
+func (f producerFiles) forgetsProducers() bool {
+	return f.cleanShutdown && !f.hasSnapshot && f.hasProducers && f.logStart < f.logEnd
+}
+
+// snapshots reports that the broker will forget the producers.
+func (a *account) snapshots() {
+	willBeServed := !a.dir.Live && !a.p.Dir.IsMetadata() && a.Fate == Stays && a.p.Dir.Marker == logdir.NoMarker
+	files := producerFiles{
+		cleanShutdown: a.dir.Clean && !a.known.Unclean,
+		hasSnapshot:   len(a.p.Snapshots) > 0,
+		hasProducers:  a.producers,
+		logStart:      a.logStart(),
+		logEnd:        a.End,
+	}
+	if !willBeServed || !files.forgetsProducers() {
+		return
+	}
+	f := a.at(finding.SnapshotMissing)
+	f.Offset = max(f.Offset, files.logStart)
+	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
+	f.Broker = "forgets all producers and open transactions at the next start: aborted records can become visible"
+	a.Findings = append(a.Findings, f)
+}
