@@ -41,7 +41,7 @@ func TestTheInnermostCauseDecides(t *testing.T) {
 		}
 	}
 	if judged < len(all)/3 {
-		t.Errorf("only %d of %d messages were judged", judged, len(sample))
+		t.Errorf("only %d of %d messages were judged", judged, len(all))
 	}
 }
 
