@@ -109,8 +109,12 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 	if p.LacksSettings() {
 		return "the file of --leaders lacks the topic's settings", again("save the whole output, without a filter")
 	}
+	turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
+	if p.UncleanDespiteOutput() {
+		return "unclean elections are on in the dynamic settings of a controller",
+			advice.Do("turn unclean elections off for the topic. The file of --leaders can't show that this overrides the controller, so then add the digest of a node that was stopped after the change", turnOff)
+	}
 	if p.MayElectUncleanly() {
-		turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
 		return "unclean elections are on",
 			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}

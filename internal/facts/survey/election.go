@@ -11,7 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // This file gathers what package election needs to know, from every source.
@@ -24,36 +23,17 @@ func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
 
 // electionIn returns a line of --leaders, with the settings that the files of a log dir add.
 func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *election.State {
-	state := &election.State{
+	return &election.State{
 		Leader: line.Leader, Replicas: line.Replicas, ISR: line.ISR,
 		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown,
+		MinISR:  c.Leaders.Topics[line.Topic].MinISR(),
+		Unclean: c.uncleanSourcesOf(line, d).mayBeOn(),
 	}
-	topic := c.Leaders.Topics[line.Topic]
-	state.MinISR = topic.MinISR()
-	if enabled, named := topic.UncleanElections(); named { // the newest word on it
-		state.Unclean = enabled
-		return state
-	}
-	name := logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
-	setting := c.Store.Config(d.Says.Listing.Absent(name)).UncleanElection
-	byDefault := setting.Source == store.FromDefault && isBefore011(d)
-	state.Unclean = setting.Value || byDefault || c.lacksSettings(topic, d)
-	return state
 }
 
-// lacksSettings reports whether the answer should have the summary of a topic, and doesn't. With
-// ZooKeeper it may have none at all: the tool of Kafka 0.8.0 prints only rows.
-func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
-	onlyRows := d.Says.Broker.Mode == evidence.ZooKeeper && !c.Leaders.HasSummaries
-	return topic.LacksSettings() && !onlyRows
-}
-
-// isBefore011 reports whether a broker is older than Kafka 0.11, which turned unclean elections
-// off by default. Later ones write the checkpoint of the log starts beside that of the recovery points.
-func isBefore011(d *facts.LogDir) bool {
-	broker, files := &d.Says.Broker, d.Says.Listing
-	lacksLogStarts := files.RecoveryPoints != nil && files.LogStarts == nil
-	return broker.Release.Before(0, 11) || broker.Mode == evidence.ZooKeeper && lacksLogStarts
+// nameOf returns the name of the directory of a line's partition.
+func nameOf(line *described.Partition) logdir.PartitionDir {
+	return logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 }
 
 // knowsMetadataOf reports whether the metadata of a partition's cluster includes all that a node
@@ -74,19 +54,9 @@ func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return led && r.Dir != nil && r.MayLead() && !p.sinceStopOf(r).MayLead(r.Node, false)
 }
 
-// MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
-func (p *Partition) MayElectUncleanly() bool {
-	return p.unclean || p.newest != nil && p.newest.Unclean
-}
-
 // Reassigned reports whether the answer of the cluster no longer gives the partition to a replica's broker.
 func (p *Partition) Reassigned(r *Replica) bool {
 	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
-}
-
-// LacksSettings reports whether the answer of the cluster has the partition without the summary of its topic.
-func (p *Partition) LacksSettings() bool {
-	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
 }
 
 // NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a

@@ -31,7 +31,7 @@ type Leadership struct {
 	leaderEpoch int32 // −1 if unknown
 	// lastLeader is the broker that led last by that metadata, −1 if unknown, and ledEpoch its epoch.
 	lastLeader, ledEpoch int32
-	unclean              bool // some source has unclean.leader.election.enable=true
+	unclean              uncleanSources
 	// newest is the controller's state by the newest source, which may still be stale; nil if unknown.
 	newest *election.State
 }
@@ -70,13 +70,13 @@ func (p *Partition) ledLast(r *Replica) bool {
 // use, and the answer of the running cluster.
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
-		p.unclean = p.unclean || r.Config.UncleanElection.Value
+		p.unclean.add(r.Config.UncleanElection)
 		if r.Dir.Says.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
 	}
 	if p.newest != nil {
-		p.newest.Unclean = p.unclean
+		p.newest.Unclean = p.unclean.isOn()
 	}
 	if p.cluster.Leaders != nil {
 		p.learnDescribed()
@@ -120,7 +120,7 @@ func (p *Partition) mayBeUncleanLeader(r *Replica) bool {
 	yetToLead := len(p.Eligible) == 1 && p.leaderEpoch > r.Epochs.Latest()
 	showsNoLoss := !r.EndLost() && r.End() > 0 && r.HighWatermark == r.End()
 	hasMore := func(o *Replica) bool { return !o.Backup && o.Reached() > r.End() }
-	return p.unclean && yetToLead && showsNoLoss && slices.ContainsFunc(p.Replicas, hasMore)
+	return p.unclean.isOn() && yetToLead && showsNoLoss && slices.ContainsFunc(p.Replicas, hasMore)
 }
 
 // sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,

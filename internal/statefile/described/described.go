@@ -24,6 +24,8 @@ type Cluster struct {
 	// Cut means that the output ends within a row, which is left out, or that the tool failed
 	// after some rows.
 	Cut bool
+	// UncleanUnsetSomewhere means that the summary of some topic lacks unclean.leader.election.enable.
+	UncleanUnsetSomewhere bool
 }
 
 // Topic is a topic of which the output has the summary, or at least one partition.

@@ -68,6 +68,7 @@ func Read(input io.Reader) (*Cluster, error) {
 		return nil, err
 	case c.hasPartitions():
 		c.Cut = c.Cut || failure != ""
+		c.compareSettings()
 		return c.Cluster, nil
 	case failure != "":
 		return nil, fmt.Errorf("%w, which failed: %q", ErrNoPartitions, failure)

@@ -5,11 +5,43 @@ import (
 	"strings"
 )
 
-// UncleanElections returns the unclean.leader.election.enable of a topic, and whether its
-// summary names that setting. Kafka prints only those that somebody has set.
-func (t *Topic) UncleanElections() (enabled, named bool) {
-	value, named := t.Configs["unclean.leader.election.enable"]
-	return named && !strings.EqualFold(strings.TrimSpace(value), "false"), named
+// Switch is what the output says about a boolean setting of a topic. Kafka prints the settings that
+// somebody has set, whether for the topic or for the broker that answers.
+type Switch uint8
+
+// The states of a switch.
+const (
+	Unset Switch = iota
+	On
+	// Off may be inherited from a broker.
+	Off
+	// OffForTopic is the topic's own value: another topic lacks the setting, so it isn't inherited.
+	OffForTopic
+)
+
+const uncleanKey = "unclean.leader.election.enable"
+
+// UncleanElections returns the unclean.leader.election.enable of a topic in the output.
+func (c *Cluster) UncleanElections(topic string) Switch {
+	value, named := c.Topics[topic].Configs[uncleanKey]
+	switch {
+	case !named:
+		return Unset
+	case !strings.EqualFold(strings.TrimSpace(value), "false"):
+		return On
+	case c.UncleanUnsetSomewhere:
+		return OffForTopic
+	}
+	return Off
+}
+
+// compareSettings notes what only the summaries of all topics together show.
+func (c *Cluster) compareSettings() {
+	for _, t := range c.Topics {
+		if _, named := t.Configs[uncleanKey]; !named && !t.LacksSettings() {
+			c.UncleanUnsetSomewhere = true
+		}
+	}
 }
 
 // MinISR returns the min.insync.replicas of a topic, or 0 if its summary doesn't name it.

@@ -9,18 +9,30 @@ Topic: cut	PartitionCount: 1	ReplicationFactor: 1	Configs: unclean.leader.electi
 Topic: default	PartitionCount: 1	ReplicationFactor: 1	Configs:
 	Topic: omitted	Partition: 0	Leader: 1	Replicas: 1	Isr: 1
 `)
-	type settings struct{ enabled, named, lacking bool }
+	type settings struct {
+		unclean Switch
+		lacking bool
+	}
 	for name, want := range map[string]settings{
-		"on":      {enabled: true, named: true},
-		"off":     {named: true},
-		"cut":     {enabled: true, named: true},
-		"default": {},
-		"omitted": {lacking: true},
+		"on":      {unclean: On},
+		"off":     {unclean: OffForTopic},
+		"cut":     {unclean: On},
+		"default": {unclean: Unset},
+		"omitted": {unclean: Unset, lacking: true},
 	} {
-		got := settings{lacking: c.Topics[name].LacksSettings()}
-		got.enabled, got.named = c.Topics[name].UncleanElections()
-		if got != want {
+		if got := (settings{c.UncleanElections(name), c.Topics[name].LacksSettings()}); got != want {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// A topic without a summary doesn't show that the broker lacks the setting.
+func TestASettingThatEveryTopicHasMayBeInherited(t *testing.T) {
+	c := mustRead(t, `Topic: on	PartitionCount: 1	ReplicationFactor: 1	Configs: unclean.leader.election.enable=true
+Topic: off	PartitionCount: 1	ReplicationFactor: 1	Configs: unclean.leader.election.enable=false
+	Topic: omitted	Partition: 0	Leader: 1	Replicas: 1	Isr: 1
+`)
+	if got := c.UncleanElections("off"); got != Off {
+		t.Errorf("got %v", got)
 	}
 }

@@ -1,0 +1,101 @@
+package survey
+
+import (
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// uncleanSources is what the sources say about the unclean.leader.election.enable of one topic.
+type uncleanSources struct {
+	// output is the value in the file of --leaders, which is newer than the broker's files.
+	output described.Switch
+	// onInFiles means that the metadata log or --config has the setting on. onController means
+	// that this value comes from the dynamic settings of a controller.
+	onInFiles, onController bool
+	// onByDefault means that nobody has set it, and the release has it on by default.
+	onByDefault bool
+	// summaryMissing means that the output lacks the line with the settings of the topic.
+	summaryMissing bool
+}
+
+// isOn reports whether a source has the setting on, and no newer source overrides that.
+//
+// The output shows what a topic inherits from a broker, but never what it inherits from a
+// controller. So "false" in the output overrides a controller only if it is the topic's own value.
+func (s uncleanSources) isOn() bool {
+	switch s.output {
+	case described.On:
+		return true
+	case described.OffForTopic:
+		return false
+	case described.Off:
+		return s.onController
+	}
+	return s.onInFiles
+}
+
+// mayBeOn reports whether the setting is on, or the sources leave that open.
+func (s uncleanSources) mayBeOn() bool {
+	unknown := s.output == described.Unset && (s.onByDefault || s.summaryMissing)
+	return s.isOn() || unknown
+}
+
+// add notes the setting that the files of one broker have.
+func (s *uncleanSources) add(setting store.Setting[bool]) {
+	if setting.Value {
+		s.onInFiles = true
+		s.onController = s.onController || setting.Source == store.FromController
+	}
+}
+
+// uncleanByDefault reports whether a broker is older than Kafka 0.11, which turned unclean elections
+// off by default. Later releases write the checkpoint of the log starts beside that of the recovery points.
+func uncleanByDefault(release kafkaversion.Version, mode evidence.Mode, hasRecoveryPoints, hasLogStarts bool) bool {
+	writtenBefore011 := mode == evidence.ZooKeeper && hasRecoveryPoints && !hasLogStarts
+	return release.Before(0, 11) || writtenBefore011
+}
+
+// lacksSummary reports whether the output should have the summary of a topic, and doesn't. With
+// ZooKeeper it may have none at all, because the tool of Kafka 0.8.0 prints only rows.
+func lacksSummary(mode evidence.Mode, topicHasSummary, anyTopicHasSummary bool) bool {
+	onlyRows := mode == evidence.ZooKeeper && !anyTopicHasSummary
+	return !topicHasSummary && !onlyRows
+}
+
+func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
+	return lacksSummary(d.Says.Broker.Mode, !topic.LacksSettings(), c.Leaders.HasSummaries)
+}
+
+// uncleanSourcesOf returns what the output and the files of a log dir say about the topic of a line.
+func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) uncleanSources {
+	broker, files := &d.Says.Broker, d.Says.Listing
+	setting := c.Store.Config(files.Absent(nameOf(line))).UncleanElection
+	sources := uncleanSources{
+		output:         c.Leaders.UncleanElections(line.Topic),
+		summaryMissing: c.lacksSettings(c.Leaders.Topics[line.Topic], d),
+	}
+	if setting.Source == store.FromDefault {
+		sources.onByDefault = uncleanByDefault(broker.Release, broker.Mode, files.RecoveryPoints != nil, files.LogStarts != nil)
+	}
+	sources.add(setting)
+	return sources
+}
+
+// MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
+func (p *Partition) MayElectUncleanly() bool {
+	return p.unclean.isOn() || p.newest != nil && p.newest.Unclean
+}
+
+// UncleanDespiteOutput reports whether unclean elections count as on because of a controller's
+// settings, although the file of --leaders has them off. Saving that file again can't change this.
+func (p *Partition) UncleanDespiteOutput() bool {
+	return p.unclean.output == described.Off && p.unclean.isOn()
+}
+
+// LacksSettings reports whether the file of --leaders has the partition without the summary of its topic.
+func (p *Partition) LacksSettings() bool {
+	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
+}

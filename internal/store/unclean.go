@@ -1,0 +1,46 @@
+package store
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+// uncleanKey is the name of the setting for topics and for nodes.
+const uncleanKey = "unclean.leader.election.enable"
+
+// controllerLayers returns the dynamic settings of each node that may be the active controller.
+func controllerLayers(metadata *evidence.Cluster) (all layers) {
+	if metadata == nil {
+		return nil
+	}
+	for _, node := range metadata.PossibleControllers() {
+		values := metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
+		all = append(all, layer{source: FromController, values: values, broker: true, seen: true})
+	}
+	return all
+}
+
+// uncleanElection resolves unclean.leader.election.enable. Elections are made by the active
+// controller, which uses the dynamic settings of its own node in place of the broker's
+// (ConfigurationControlManager.getTopicConfig). Any controller may become the active one, so the
+// setting is on if it is on for one of them, or for the broker.
+func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) Setting[bool] {
+	at := slices.IndexFunc(brokerLayers, func(l layer) bool { return l.source == FromBroker })
+	setting := ofBroker
+	for _, controller := range controllers {
+		asked := slices.Clone(brokerLayers)
+		asked[at] = controller
+		theirs := resolve(&resolver{layers: asked}, false, boolean, uncleanKey, uncleanKey)
+		switch {
+		case !theirs.Value:
+		case theirs.Source == FromController:
+			return theirs
+		default:
+			setting = theirs
+		}
+	}
+	return setting
+}
