@@ -90,6 +90,7 @@ const (
 
 	RecordsMissing    = finding.RecordsMissing
 	RecordsUncertain  = finding.RecordsUncertain
+	CoordinatorHangs  = finding.CoordinatorHangs
 	PartitionStray    = finding.PartitionStray
 	PartitionDelete   = finding.PartitionDelete
 	ReplicaIncomplete = finding.ReplicaIncomplete

@@ -7,7 +7,7 @@ type Class uint8
 const (
 	_              Class = iota
 	Informs              // nothing has to be done
-	BrokenBytes          // a log has bytes that are no batch
+	BrokenBytes          // a log has bytes that are no batch, or a batch that must be written again
 	LacksBatches         // a log lacks batches that it had, or that another copy has
 	Misplaced            // the offsets of a batch don't fit its place
 	Lagging              // the log is intact, but another one goes further

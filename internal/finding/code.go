@@ -127,6 +127,7 @@ const (
 
 	RecordsMissing    Code = "records-missing"
 	RecordsUncertain  Code = "records-uncertain"
+	CoordinatorHangs  Code = "coordinator-hangs"
 	PartitionStray    Code = "partition-stray"
 	PartitionDelete   Code = "partition-deleting"
 	ReplicaIncomplete Code = "replica-incomplete"

@@ -138,6 +138,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 		a.known.Damage = a.Damage
 	}
 	a.converted()
+	a.unsafeFillers()
 	a.fate()
 	a.snapshots()
 	a.quorumState()

@@ -21,6 +21,8 @@ type End struct {
 	Producers bool
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
+
+	emptyFiller bool // that batch is a filler without a record
 }
 
 // readEnd reads the end of a log: from the batch that the last matching entry
@@ -72,6 +74,7 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 		return
 	}
 	e.Next, e.Position = max(e.Next, b.LastOffset()+1), b.EndPosition()
+	e.emptyFiller = !damaged && isEmptyFiller(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
 }
 

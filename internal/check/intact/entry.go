@@ -81,7 +81,7 @@ func Rewritten(b *recordbatch.Batch) bool {
 // MarkerSize is the size of a batch with an end marker.
 const MarkerSize = 78
 
-// StandsIn reports whether kafsck wrote the batch in place of lost ones: an empty batch that
+// StandsIn reports whether kafsck wrote the batch in place of lost ones: a filler that
 // closes a loss, or a marker. A broker gives a marker's record the base timestamp of its
 // batch; kafsck's is a millisecond later. With LogAppendTime, a broker's may look like that too.
 // Any real batch at these offsets is better.
@@ -187,6 +187,15 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 	e.Last += offset - e.First
 	e.First = offset
 	return nil
+}
+
+// ReplaceUnsafeFiller makes the batch fit to be written into a partition directory with this
+// name. It changes only the fillers that would hang the transaction coordinator.
+func (e *Entry) ReplaceUnsafeFiller(directory string) {
+	if evidence.IsUnsafeFiller(directory, &e.Batch) {
+		e.setData(evidence.Filler(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)
+		e.Records = int64(e.Batch.Count)
+	}
 }
 
 // setData replaces the bytes of the batch. The stored checksum becomes the computed

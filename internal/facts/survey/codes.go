@@ -21,3 +21,6 @@ func SpoilsMetadata(f *finding.Finding) bool {
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent
 	return spoils && f.Severity == finding.Error
 }
+
+// HangsCoordinator reports whether a finding is about a filler that has to be replaced.
+func HangsCoordinator(f *finding.Finding) bool { return f.Code == finding.CoordinatorHangs }

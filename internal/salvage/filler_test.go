@@ -1,0 +1,43 @@
+package salvage
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// The transaction coordinator of Kafka 3.x hangs at an empty batch, which earlier repairs wrote.
+func TestEmptyFillersAreReplacedOnlyInTheTransactionLog(t *testing.T) {
+	state := func(offset int64) batchtest.Batch {
+		return batchtest.NewBatch(offset, 1000, batchtest.Record{Key: []byte{0, 0, 0, 1, 'a'}})
+	}
+	empty := func(offset int64) batchtest.Batch { return batchtest.EmptyBatch(offset, 0, -1) }
+	tombstone := func(offset int64) batchtest.Batch {
+		return batchtest.NewBatch(offset, -1, batchtest.Record{Key: []byte{0, 0, 0, 0}})
+	}
+	for topic, filler := range map[string]func(int64) batchtest.Batch{"__transaction_state": tombstone, "orders": empty} {
+		p := &batchtest.Partition{Topic: topic, Segments: []*batchtest.Segment{batchtest.NewSegment(0, state(0), empty(2), state(3), empty(6))}}
+		dir, err := p.Write(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := salvage(t, call{Paths: []string{dir}})
+		want := [][]byte{state(0).Encode(), filler(2).Encode(), state(3).Encode(), filler(6).Encode()}
+		if got := batches(t, r.dir); !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("%s: got %x, want %x", topic, got, want)
+		}
+		// The manifest says where each range of the source is in the result.
+		source, result := p.Build()[batchtest.FileName(0, ".log")], bytes.Join(want, nil)
+		for _, kept := range r.kept {
+			const offsetField = 8
+			if !bytes.HasPrefix(result[kept.WrittenPosition:], source[kept.Position:][:offsetField]) {
+				t.Errorf("%s: the manifest has %+v", topic, kept)
+			}
+		}
+		if split := len(r.kept) > 1; split != (topic != "orders") {
+			t.Errorf("%s: the manifest has %d ranges", topic, len(r.kept))
+		}
+	}
+}
