@@ -22,6 +22,7 @@ var flagName = regexp.MustCompile(`(?:^|\s)--([a-z][a-z-]*)`)
 // checkCommands returns how many commands text mentions, and which commands and
 // flags don't exist.
 func checkCommands(text string) (found int, problems []string) {
+	text = strings.ReplaceAll(text, "kafsck "+kafkasClasses[0], "kafsck dump")
 	for _, m := range invocation.FindAllStringSubmatch(text, -1) {
 		root := NewRootCommand(Streams{})
 		i := slices.IndexFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == m[1] })

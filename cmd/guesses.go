@@ -19,7 +19,7 @@ import (
 // so that no guess makes a command write.
 
 // synonyms work in a command that lacks the first flag and has the second.
-var synonyms = [][2]string{{"timestamp", "from-time"}, {"from-time", "timestamp"}, {"all", "notes"}}
+var synonyms = [][2]string{{"timestamp", "from-time"}, {"from-time", "timestamp"}, {"time", "timestamp"}, {"all", "notes"}, {"last", "tail"}}
 
 // meantFlags are the flags that a guess may mean. The hint names those that the command has.
 var meantFlags = []struct{ guesses, flags []string }{
@@ -33,6 +33,7 @@ var meantFlags = []struct{ guesses, flags []string }{
 	{[]string{"time", "since", "timestamp", "from-time"}, []string{"from-time", "timestamp", "at", "modified-since"}},
 	{[]string{"until"}, []string{"to-time"}},
 	{[]string{"count", "max-messages", "head", "n", "c"}, []string{"limit"}},
+	{[]string{"n", "lines"}, []string{"tail"}},
 	{[]string{"grep", "search", "filter"}, []string{"key", "value"}},
 	{[]string{"payload", "data", "print-data", "values"}, []string{"print-data-log"}},
 	{[]string{"deep", "thorough", "full", "fast", "quick"}, []string{"full", "quick", "depth", "deep-iteration"}},

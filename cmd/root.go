@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kafsck/kafsck/internal/inspect/dump"
 	"github.com/kafsck/kafsck/internal/ui"
 )
 
@@ -26,7 +27,7 @@ func (g *globalOptions) declare(f *flagSet) {
 	o := &g.printing
 	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
 	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", "choice",
-		certain(func(s string) (ui.Format, error) { return ui.Format(strings.ToLower(s)), nil })). // each command checks it
+		certain(parseFormat)).
 		shows(string(o.Format)).completes(g.completeFormat)
 	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
 	choice(f, &o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)
@@ -34,6 +35,15 @@ func (g *globalOptions) declare(f *flagSet) {
 	f.number(&g.workers, "workers", "use `N` cores").between(1, maxWorkers).shows("all cores")
 	f.bool(&o.Quiet, "quiet,q", "print no notes and no progress, only data and errors")
 	f.declareCommonGuesses()
+}
+
+// parseFormat accepts any value, because each command checks it. Only in a format string
+// of dump does case matter.
+func parseFormat(s string) (ui.Format, error) {
+	if dump.IsTemplate(s) {
+		return ui.Format(s), nil
+	}
+	return ui.Format(strings.ToLower(s)), nil
 }
 
 func (g *globalOptions) completeFormat(of *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {

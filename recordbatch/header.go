@@ -128,6 +128,15 @@ func (b *Batch) DeleteHorizonMs() (ms int64, ok bool) {
 	return b.BaseTimestamp, true
 }
 
+// FirstTimestamp returns the timestamp of the first record, as far as the header shows it.
+// Where it doesn't, as in a wrapper or with a delete horizon, that is MaxTimestamp.
+func (b *Batch) FirstTimestamp() int64 {
+	if b.IsLegacy() || b.Attributes.HasDeleteHorizon() || b.TimestampType() == LogAppendTime {
+		return b.MaxTimestamp
+	}
+	return b.BaseTimestamp
+}
+
 // Valid reports whether the checksum was computed and matches the stored one.
 // As with Kafka's isValid, a v2 batch shorter than its header is never valid.
 func (b *Batch) Valid() bool {

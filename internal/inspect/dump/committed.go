@@ -20,9 +20,6 @@ func (r *run) consume(v *logdir.View) error {
 	if c.Last < r.ToOffset {
 		r.sink.out.Note("note: %s: a consumer stops at offset %d, where a transaction is open; kafsck transactions shows it", v.Path, max(c.First, v.FirstBase(), c.Last+1))
 	}
-	r.consumer, r.consumed, r.served = c, v.Path, map[string]bool{}
-	for _, log := range v.Logs() {
-		r.served[log.Name] = true
-	}
+	r.consumer, r.consumed, r.served = c, v.Path, servedNames(v)
 	return v.Unread()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/packed"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // Output receives a dump: its bytes, and what is said about them.
@@ -24,17 +25,6 @@ type Output interface {
 	Flush()
 }
 
-// Summary counts the contents of one file.
-type Summary struct {
-	File, Kind  string
-	Bytes       int64
-	Batches     int64
-	Records     int64
-	FirstOffset int64 // −1 if there is no batch
-	LastOffset  int64
-	Findings    int64 // damage
-}
-
 // run is one dump.
 type run struct {
 	*Options
@@ -44,9 +34,12 @@ type run struct {
 	rows  []Summary
 
 	registries registries
-	consumed   string          // the path of the last partition, with Committed
-	served     map[string]bool // the names of its logs
-	consumer   *consumer       // of that
+	consumed   string            // the path of the last partition, with Committed
+	served     map[string]bool   // the names of its logs
+	consumer   *consumer         // of that
+	listed     map[string]bool   // the served logs of the directory that is being dumped; nil for a named file
+	obsolete   []string          // the paths that a selection of records has left out
+	tailStarts map[string]*place // where the dump of a log begins with Tail, by path
 	judge      judge
 	sheet      store.Sheet // of the directory or the file that is being dumped
 }
@@ -70,6 +63,10 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 		default:
 			r.logDir(t.Dir)
 		}
+	}
+	r.noteObsolete()
+	if n := r.sink.unverified; n > 0 {
+		out.Note("note: the output has %s whose transaction marker may be lost, and which may have been aborted; --format json marks them", text.Count(n, "record"))
 	}
 	if o.searches() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
@@ -98,7 +95,13 @@ func (r *run) named(e *logdir.Entry) error {
 			return nil
 		}
 	}
-	if !e.File.Kind.HasBatches() && (r.onlyLogs() || r.Limit >= 0) {
+	switch hasBatches := e.File.Kind.HasBatches(); {
+	case hasBatches && r.Tail > 0:
+		r.lastRecords([]logdir.Entry{*e})
+	case !hasBatches && r.Format == Formatted:
+		r.sink.out.Note("note: %s is left out: a format string prints records, and this file has none", e.Path)
+		return nil
+	case !hasBatches && r.Format != Overview && (r.onlyLogs() || r.Limit >= 0):
 		r.sink.out.Note("note: %s is printed whole: the filters choose only among batches and records", e.Path)
 	}
 	return r.file(e)
@@ -106,13 +109,20 @@ func (r *run) named(e *logdir.Entry) error {
 
 func (r *run) logDir(d *logdir.Dir) {
 	r.sheet = store.Sheet{}
-	if !r.onlyLogs() || r.byOffset() && !r.searches() && !r.Committed {
+	isPlainRange := r.byOffset() && !r.searches() && !r.Committed && r.Tail == 0 && r.Format != Formatted
+	if !r.onlyLogs() || isPlainRange {
 		r.files(d.Files())
 	}
 	r.store.Account().Settle(d.Files(), r.sheet, store.NotNeeded)
 	r.failed(d.Unread())
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
-		if r.ended() != nil || r.Committed && ref.Dir.Marker != logdir.NoMarker {
+		if r.ended() != nil {
+			return
+		}
+		if r.onlyLogs() && ref.Dir.Marker != logdir.NoMarker {
+			if !r.Committed {
+				r.obsolete = append(r.obsolete, ref.Path)
+			}
 			continue
 		}
 		p, err := ref.Open()
@@ -138,28 +148,17 @@ func (r *run) partition(p *logdir.Partition) error {
 		chosen := r.store.Filter().Chosen(v.Partition)
 		r.judge = judge{view: v}
 		r.sheet = store.Sheet{}
-		r.files(slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) }))
+		files := slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) })
+		if r.Tail > 0 {
+			files = r.lastRecords(files)
+		}
+		r.listed = servedNames(v)
+		r.files(files)
+		r.listed = nil
 		r.judge = judge{}
 		r.store.Settle(v.Partition, r.sheet, store.NotChosen)
 		return v.Unread()
 	})
-}
-
-// filesOf returns the files of a partition that may hold what is asked for.
-func (o *Options) filesOf(v *logdir.View) (files []logdir.Entry) {
-	if !o.Committed && !o.byOffset() {
-		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool {
-			replaced := e.File.Suffix == logdir.Backup // its damage was repaired; it is dumped only by its name
-			return replaced || o.onlyLogs() && !e.File.Kind.HasBatches()
-		})
-	}
-	logs := v.Logs()
-	for i, log := range logs {
-		if log.File.BaseOffset <= o.ToOffset && (i+1 == len(logs) || logs[i+1].File.BaseOffset > o.FromOffset) {
-			files = append(files, log)
-		}
-	}
-	return files
 }
 
 // files dumps listed files, and skips those of unknown kinds.
@@ -178,7 +177,7 @@ var errUnknownKind = errors.New("unknown kind of file: the name is none that a b
 
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open
-	r.rows = append(r.rows, Summary{File: e.Path, Kind: kind.String(), FirstOffset: -1, LastOffset: -1})
+	r.rows = append(r.rows, r.newSummary(e))
 	mayBeSilent := r.searches() && kind.HasBatches() || r.OnlyDamaged && !kind.HasBatches()
 	r.sink.begin(e, &r.rows[len(r.rows)-1], mayBeSilent)
 	if kind == logdir.KindProducerSnapshot {
@@ -204,7 +203,6 @@ func (r *run) file(e *logdir.Entry) error {
 	case kind == logdir.KindUnknown:
 		err = errUnknownKind
 	case kind.HasBatches():
-		r.consumer.In(e.Path)
 		return r.log(e, f, size)
 	case kind.IsSegment():
 		err = r.index(e, shown, f, size)

@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -84,7 +85,7 @@ func dumped(t testing.TB, data []byte, set func(*Options)) (out, errOut string, 
 		t.Fatal(r.failure)
 	}
 	// The path differs between runs.
-	r.rows[0].File = logName
+	r.rows[0].File, r.rows[0].Partition = logName, ""
 	return strings.ReplaceAll(r.String(), path, logName), strings.ReplaceAll(string(r.messages), path, logName), r.rows[0]
 }
 
@@ -114,7 +115,7 @@ var modes = map[string]func(*Options){
 	"key":          func(o *Options) { o.Format, o.Key = JSON, regexp.MustCompile("1") },
 	"damaged":      func(o *Options) { o.OnlyDamaged = true },
 	"damaged data": func(o *Options) { o.Format, o.PrintData, o.OnlyDamaged = JSON, true, true },
-	"quiet":        func(o *Options) { o.Format, o.Deep = Quiet, true },
+	"overview":     func(o *Options) { o.Format, o.Deep = Overview, true },
 }
 
 // The output doesn't depend on the number of workers.
@@ -127,12 +128,12 @@ func TestWorkersDoNotShow(t *testing.T) {
 		set := modes[name]
 		t.Run(name, func(t *testing.T) {
 			out, errOut, summary := dumped(t, data, set)
-			if summary.Findings == 0 || summary.Batches == 0 {
+			if summary.Findings == 0 || !summary.Read {
 				t.Errorf("%+v", summary)
 			}
 			for _, workers := range []int{2, 5} {
 				out2, errOut2, summary2 := dumped(t, data, func(o *Options) { set(o); o.Workers = workers })
-				if out2 != out || errOut2 != errOut || summary2 != summary {
+				if out2 != out || errOut2 != errOut || !reflect.DeepEqual(summary2, summary) {
 					t.Errorf("%d workers write %d and %d bytes, one %d and %d; %+v, %+v",
 						workers, len(out2), len(errOut2), len(out), len(errOut), summary2, summary)
 				}

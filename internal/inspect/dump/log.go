@@ -24,9 +24,11 @@ type logDump struct {
 	base     int64  // base offset from the name; −1 for a checkpoint
 
 	keyText, valueText, headerText Decoder
+	template                       boundTemplate
 
 	decoding
 	consumer *consumer // nil unless only its records are dumped
+	start    *place    // nil unless Tail begins within the log
 
 	left  int64 // what is left of Limit
 	order orderCheck
@@ -36,11 +38,9 @@ type logDump struct {
 type rendered struct {
 	text     []byte
 	findings []placedFinding
-	batches  int64
-	records  int64
 	shown    int64 // records that passed the filters
-	first    int64 // offsets; −1 if there is no batch
-	last     int64
+	// unverified counts records whose marker may be lost, if the format can't mark them.
+	unverified int64
 }
 
 // placedFinding is a finding and its position in the text.
@@ -57,7 +57,7 @@ var renderedPool = sync.Pool{New: func() any { return new(rendered) }}
 
 func newRendered() *rendered {
 	r := renderedPool.Get().(*rendered)
-	if r.first, r.last = -1, -1; r.text == nil {
+	if r.text == nil {
 		r.text = make([]byte, 0, pieceSize+pieceSize/8) // growing would touch five times the memory
 	}
 	return r
@@ -94,22 +94,43 @@ func (s *share) release() {
 	}
 }
 
-// log dumps a .log or .checkpoint file, with its first line.
-func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) (err error) {
-	d := &logDump{
+// newLogDump prepares the dump of a .log or .checkpoint file.
+func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
+	d = &logDump{
 		Options: r.Options, sink: &r.sink, file: e.Path, fileJSON: appendText(nil, e.Path),
 		keyText: r.ValueFormat.text(r.KeyText), valueText: r.ValueFormat.text(r.ValueText), headerText: StringText,
-	}
-	if d.decoding, err = r.decodingOf(e); err != nil {
-		return err
 	}
 	if r.Terminal {
 		d.keyText, d.valueText, d.headerText = quoted(d.keyText), quoted(d.valueText), quoted(d.headerText)
 	}
+	if e.File.Kind == logdir.KindLog {
+		d.base, d.consumer = e.File.BaseOffset, r.consumer
+		d.consumer.In(e.Path)
+	}
+	switch r.Format {
+	case Overview:
+		d.Options = r.unfiltered()
+		return d, nil
+	case Formatted:
+		if d.template, err = r.bindTemplate(e.Partition()); err != nil {
+			return nil, fmt.Errorf("%s: %w", e.Partition().Path, err)
+		}
+	}
+	d.decoding, err = r.decodingOf(e)
+	return d, err
+}
+
+// log dumps a .log or .checkpoint file, with its first line.
+func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
+	d, err := r.newLogDump(e)
+	if err != nil {
+		return err
+	}
+	d.start = r.tailStarts[e.Path]
+	r.sink.summary.Read = true
 	first := "KRaft bootstrap snapshot"
 	switch e.File.Kind {
 	case logdir.KindLog:
-		d.base, d.consumer = e.File.BaseOffset, r.consumer
 		first = fmt.Sprintf("Log starting offset: %d", d.base)
 	case logdir.KindKRaftCheckpoint:
 		first = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
@@ -120,9 +141,9 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) (err error) {
 	if r.Format == Text {
 		r.sink.title("%s\n", first)
 	}
-	from, end := r.seek(e, f, size), size
-	if r.MaxBytes >= 0 {
-		end = min(end, r.MaxBytes)
+	from, end := d.seek(e, f, size), size
+	if d.MaxBytes >= 0 {
+		end = min(end, d.MaxBytes)
 	}
 	if from >= end {
 		return nil
@@ -130,6 +151,10 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) (err error) {
 	chunks := r.judgedChunks
 	if !r.judge.waitsFor(e) {
 		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
+	}
+	if r.Format == Overview {
+		counted := tally{Figures: &r.sink.summary.Figures, exact: r.Deep}
+		chunks = counted.observe(r.ctx, chunks)
 	}
 	return d.run(r.ctx, chunks, from, end, size)
 }

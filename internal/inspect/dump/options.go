@@ -17,13 +17,15 @@ type Format uint8
 const (
 	Text Format = iota
 	JSON
-	Hex   // batch headers byte by byte
-	Quiet // only the summaries and findings
+	Hex       // batch headers byte by byte
+	Overview  // only the summaries and findings
+	Formatted // records in the shape of Options.Template
 )
 
 // Options are the flags of dump.
 type Options struct {
 	Format   Format
+	Template *Template // for the format Formatted
 	Workers  int
 	Terminal bool // stdout is a terminal: control characters are quoted
 
@@ -48,8 +50,10 @@ type Options struct {
 
 	// Flags of kafsck.
 	FromOffset, ToOffset int64 // both inclusive
+	HasFromOffset        bool  // FromOffset was given, even if it is 0
 	FromTime, ToTime     int64 // epoch milliseconds, both inclusive
 	Limit                int64 // batches, or records with Deep; −1 means all
+	Tail                 int64 // only the last records of each partition or named log; 0 means all
 	ProducerID           int64
 	HasProducerID        bool
 	Key, Value           *regexp.Regexp
@@ -78,10 +82,26 @@ func (o *Options) searches() bool {
 	return o.Key != nil || o.Value != nil || o.Headers != nil || o.OnlyUndecodable
 }
 
-func (o *Options) byOffset() bool { return o.FromOffset > 0 || o.ToOffset < math.MaxInt64 }
+func (o *Options) byOffset() bool {
+	return o.HasFromOffset || o.FromOffset > 0 || o.ToOffset < math.MaxInt64
+}
+
+// needsOffsets reports whether records are chosen by their place in the partition, which
+// only those in its segments have.
+func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.Tail > 0 }
 
 // onlyLogs reports whether records are chosen in a way that says nothing about a
 // directory's other files. These are only dumped if they are named.
 func (o *Options) onlyLogs() bool {
-	return o.searches() || o.Committed || o.HasProducerID || o.byOffset() || o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
+	byTime := o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
+	return o.searches() || o.needsOffsets() || byTime || o.HasProducerID || o.Format == Formatted
+}
+
+// unfiltered returns the options with which an overview reads each log: all of it counts.
+func (o *Options) unfiltered() *Options {
+	all := DefaultOptions()
+	all.Format = o.Format
+	all.Workers = o.Workers
+	all.Deep = o.Deep
+	return &all
 }

@@ -13,17 +13,19 @@ const smallLog = 256 << 10
 
 // seek returns the position from which to scan a log. Indexes are only believed where
 // the log confirms them.
-func (o *Options) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
-	// A table counts all batches of a file.
-	byTime := o.FromTime > 0 && size > smallLog && o.Format != Quiet
-	if e.File.Kind != logdir.KindLog || !byTime && o.FromOffset <= e.File.BaseOffset {
+func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
+	if d.start != nil {
+		return d.start.position
+	}
+	byTime := d.FromTime > 0 && size > smallLog
+	if e.File.Kind != logdir.KindLog || !byTime && d.FromOffset <= e.File.BaseOffset {
 		return 0
 	}
 	segment := e.Partition().SegmentOf(e)
 	if byTime {
-		position = seekTime(&segment, log, size, o.FromTime)
+		position = seekTime(&segment, log, size, d.FromTime)
 	}
-	return max(position, segment.Position(log, size, o.FromOffset))
+	return max(position, segment.Position(log, size, d.FromOffset))
 }
 
 // seekTime returns a position before which all batches are older than a time. An entry

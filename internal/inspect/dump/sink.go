@@ -17,6 +17,8 @@ type sink struct {
 	err      error // of the first write that failed
 	failed   bool  // something could not be read
 	matches  int64 // records that were shown
+	// unverified counts records whose marker may be lost, if the format can't mark them.
+	unverified int64
 
 	entry   *logdir.Entry
 	summary *Summary
@@ -63,15 +65,8 @@ func (s *sink) path(p string) string {
 }
 
 func (s *sink) count(r *rendered) {
-	s.summary.Batches += r.batches
-	s.summary.Records += r.records
 	s.matches += r.shown
-	if r.first >= 0 && s.summary.FirstOffset < 0 {
-		s.summary.FirstOffset = r.first
-	}
-	if r.last >= 0 {
-		s.summary.LastOffset = r.last
-	}
+	s.unverified += r.unverified
 }
 
 // faults reports the faults of an index, which count as one.

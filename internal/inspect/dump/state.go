@@ -19,7 +19,7 @@ func (r *run) state(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	content, sink := e.File.Kind.About().Content, &r.sink
 	err := content.Scan(f, size, func(entry any) error {
 		switch {
-		case r.Format == Quiet, r.OnlyDamaged:
+		case r.Format == Overview, r.OnlyDamaged:
 			return nil
 		case r.Format == JSON:
 			return sink.write(appendObject(nil, content.Entry, e.Path, entry))

@@ -37,6 +37,12 @@ func (p *Partition) settle(r *Result, named bool) {
 
 // mayHaveHeld reports whether the answer may have been in a segment whose log is absent.
 func (p *Partition) mayHaveHeld(absent *logdir.Segment, r *Result) bool {
+	switch r.Target.Special {
+	case MaxTimestamp:
+		return true
+	case Latest:
+		return p.listing.Next(absent.BaseOffset) < 0
+	}
 	if r.Found != nil && r.Found.BatchBaseOffset < absent.BaseOffset {
 		return false
 	}

@@ -25,14 +25,25 @@ type Options struct {
 // Lookup looks up target. The error is a read error or the context's; all other
 // problems are in the result.
 func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Result, error) {
-	l := &lookup{ctx: ctx, partition: p, options: o, result: Result{Target: target, LogEnd: -1, LargestTimestamp: -1}}
+	l := p.newLookup(ctx, target, o)
 	defer l.close()
-	l.decoder.Within(ctx)
-	err := l.run()
+	var err error
+	if target.Special != NotSpecial {
+		err = l.resolve()
+	}
+	if err == nil {
+		err = l.run()
+	}
 	if err == nil && o.Verify {
 		err = l.verify()
 	}
 	return &l.result, l.inLog(err)
+}
+
+func (p *Partition) newLookup(ctx context.Context, target Target, o Options) *lookup {
+	l := &lookup{ctx: ctx, partition: p, options: o, result: Result{Target: target, LogEnd: -1, LargestTimestamp: -1}}
+	l.decoder.Within(ctx)
+	return l
 }
 
 // inLog adds the path of the log to a read error. If the log was truncated

@@ -105,7 +105,9 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 // the log pays for reading the metadata.
 func (p *Partition) remote(s *store.Store, r *Result) {
 	empty := len(p.Segments) == 1 && p.Segments[0].Log.Size == 0
-	first := r.Target.ByTime && (empty || r.Found != nil && r.Found.Offset <= p.LogStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
+	anywhere := r.Target.Special == MaxTimestamp // the largest timestamp may be in any segment
+	atStart := empty || r.Found != nil && r.Found.Offset <= p.LogStart
+	first := r.Target.ByTime && (anywhere || atStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
 	if r.Why != BeforeStart && !first {
 		return
 	}

@@ -13,6 +13,8 @@ type Target struct {
 	ByTime    bool
 	Offset    int64
 	Timestamp int64
+	// Special, if it is set, decides the other fields. The target of a Result has them filled in.
+	Special Special
 }
 
 // Result describes a lookup step by step.
@@ -30,6 +32,10 @@ type Result struct {
 
 	Found *Found
 	Why   Absence // why Found is nil
+
+	// Missed is the first record that is late enough although a broker doesn't find it,
+	// if Why is NoTimeInside; else nil.
+	Missed *Missed
 
 	// LogEnd is the offset after the last batch, if it was needed for Why; else −1.
 	LogEnd int64
@@ -50,6 +56,12 @@ type Result struct {
 
 	// Findings are the problems found: damage, missing indexes, wrong entries.
 	Findings []finding.Finding
+}
+
+// Missed is a record in a later segment than the only one that a broker searches by time.
+type Missed struct {
+	Segment *logdir.Segment
+	Found
 }
 
 // Absence is the reason why nothing was found.

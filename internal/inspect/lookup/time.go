@@ -15,7 +15,9 @@ func (l *lookup) byTime() error {
 		if err != nil {
 			return err
 		}
-		c.Chosen = c.Timestamp >= target
+		// For the largest timestamp, a broker doesn't go by the times of files.
+		counts := c.Source != FromModTime || l.result.Target.Special != MaxTimestamp
+		c.Chosen = counts && c.Timestamp >= target
 		l.result.Considered = append(l.result.Considered, c)
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)
@@ -28,11 +30,44 @@ func (l *lookup) byTime() error {
 		}
 		if l.result.Found == nil {
 			l.result.Why = NoTimeInside
+			return l.findMissed(p.Segments[i+1:])
 		}
 		return nil
 	}
 	l.result.Why, l.result.LargestTimestamp = NoSuchTime, largest
 	return nil
+}
+
+// findMissed searches the segments after the one in which a broker gives up. That happens
+// if the only records that are late enough in it are below the log start offset, or if it
+// was chosen by its modification time.
+func (l *lookup) findMissed(later []logdir.Segment) error {
+	target, walks := l.result.Target.Timestamp, l.result.Walks
+	defer func() { l.result.Walks, l.result.Found = walks, nil }() // the result shows what a broker does
+	for i := range later {
+		s := &later[i]
+		c, err := l.largest(s, target)
+		if err == nil && c.Source != FromModTime && c.Timestamp >= target {
+			err = l.walkTime(s, target)
+		}
+		if err != nil {
+			return err
+		}
+		if l.result.Found != nil {
+			l.result.Missed = &Missed{s, *l.result.Found}
+			break
+		}
+	}
+	return nil
+}
+
+// lowestOffset returns the offset below which a lookup by time ignores records. For the
+// largest timestamp, a broker also considers deleted records that are still on its disk.
+func (l *lookup) lowestOffset() int64 {
+	if l.result.Target.Special == MaxTimestamp {
+		return l.partition.Segments[0].BaseOffset
+	}
+	return l.partition.LogStart
 }
 
 // largest returns the largest timestamp of a segment, or one that is large enough.
@@ -88,10 +123,10 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	}
 	search := l.searchTime(target)
 	w := Walk{Segment: s, LogSize: f.size, Time: &search}
-	w.FromOffset = max(search.Entry.Offset, l.partition.LogStart)
+	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())
 	w.Offset = l.searchOffset(w.FromOffset)
 	w.StartPosition = l.start(&w.Offset, w.FromOffset)
-	proof := &timeProof{entry: search.Entry, open: search.Used() && search.Entry.Offset >= l.partition.LogStart}
+	proof := &timeProof{entry: search.Entry, open: search.Used() && search.Entry.Offset >= l.lowestOffset()}
 	if err := l.scanTime(&w, target, proof); err != nil {
 		return err
 	}
@@ -100,7 +135,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 			l.blame()
 		}
 		search.State = IndexLies
-		w.FromOffset = max(s.BaseOffset, l.partition.LogStart)
+		w.FromOffset = max(s.BaseOffset, l.lowestOffset())
 		w.StartPosition, w.Batches, w.Records, w.Scanned = 0, 0, 0, nil
 		l.result.Found = nil
 		if err := l.scanTime(&w, target, nil); err != nil {
@@ -128,7 +163,7 @@ func (l *lookup) scanTime(w *Walk, target int64, proof *timeProof) error {
 			w.FetchPosition = b.Position
 		}
 		found, decoded, err := l.land(b, func(r *recordbatch.Record) bool {
-			return r.Timestamp >= target && r.Offset >= l.partition.LogStart
+			return r.Timestamp >= target && r.Offset >= l.lowestOffset()
 		})
 		w.Records += decoded
 		l.result.Found = found

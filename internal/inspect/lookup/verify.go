@@ -25,7 +25,7 @@ func (l *lookup) verify() error {
 			truthful = false
 		}
 	}
-	plain := &lookup{ctx: l.ctx, partition: l.partition, options: Options{NoIndex: true}, result: Result{Target: l.result.Target, LogEnd: -1, LargestTimestamp: -1}}
+	plain := l.partition.newLookup(l.ctx, l.result.Target, Options{NoIndex: true})
 	defer plain.close()
 	if err := plain.run(); err != nil {
 		return err
@@ -43,6 +43,7 @@ func (l *lookup) verify() error {
 		f.Broker = "a broker answers wrongly"
 		l.report(f)
 		l.result.Found, l.result.Why = without, plain.result.Why
+		l.result.Missed = plain.result.Missed
 		l.result.LogEnd, l.result.LargestTimestamp = plain.result.LogEnd, plain.result.LargestTimestamp
 	}
 	if judged || !truthful {

@@ -54,6 +54,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 			g.bytes += sizes[e.Name]
 		}
 		u.Codecs = withCodecs(u.Codecs, g.codecs...)
+		u.CodecsSampled = u.CodecsSampled || g.codecsSampled
 		u.Oldest = earlier(u.Oldest, jsonvalue.Offset(g.oldest))
 		if whole == "" {
 			u.why.add(reasons[i], g.bytes)

@@ -49,6 +49,8 @@ type Topic struct {
 	Why        []Share          `json:"why"`         // largest first
 	Segments   int              `json:"segments"`
 	Codecs     []string         `json:"codecs"` // of its partitions
+	// CodecsSampled means that the topic may have other codecs too.
+	CodecsSampled bool `json:"codecsSampled"`
 
 	numbers map[int32]bool // of its partitions
 	why     shares
@@ -66,6 +68,8 @@ type Partition struct {
 	Segments  int              `json:"segments"`
 	Settings
 	Codecs []string `json:"codecs"` // of the batches at the start of each log, by name
+	// CodecsSampled means that a log has more batches than were read, so Codecs may be incomplete.
+	CodecsSampled bool `json:"codecsSampled"`
 
 	name logdir.PartitionDir
 	why  shares
@@ -143,6 +147,7 @@ func (r *Report) total() {
 		t.numbers[p.name.Partition] = true
 		t.Bytes += p.Bytes
 		t.Codecs = withCodecs(t.Codecs, p.Codecs...)
+		t.CodecsSampled = t.CodecsSampled || p.CodecsSampled
 		t.Segments += p.Segments
 		t.Oldest = earlier(t.Oldest, p.Oldest)
 		if p.BytesADay >= 0 {

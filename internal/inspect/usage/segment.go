@@ -22,6 +22,8 @@ type segment struct {
 	largest int64 // largest time of a record, as a broker determines it
 	// codecs are those of the batches in its first bytes.
 	codecs []string
+	// codecsSampled means that more batches follow, which may have other codecs.
+	codecsSampled bool
 	// inherited means that it is due by the broker's settings, but not by the topic's own.
 	inherited bool
 }
@@ -32,12 +34,15 @@ const headBytes = 64 << 10
 // newSegment reads the times of a segment.
 func newSegment(s *logdir.Segment) (segment, error) {
 	g := segment{Segment: s, size: s.Log.Size, end: endOfLog, oldest: -1}
+	read := int64(0)
 	err := headers(s.Log, headBytes, func(b *recordbatch.Batch) {
-		g.oldest = earlier(g.oldest, firstTime(b))
+		read = b.EndPosition()
+		g.oldest = earlier(g.oldest, b.FirstTimestamp())
 		if !b.IsControl() && b.Count != 0 { // no broker compresses a marker or an emptied batch
 			g.codecs = withCodecs(g.codecs, b.Codec().String())
 		}
 	})
+	g.codecsSampled = read < g.size
 	if err == nil {
 		g.largest, err = retention.Largest(s)
 	}
@@ -73,14 +78,6 @@ func headers(log *logdir.Entry, before int64, visit func(*recordbatch.Batch)) er
 		visit(b)
 	}
 	return nil
-}
-
-// firstTime returns the time of the first record of a batch, from its header.
-func firstTime(b *recordbatch.Batch) int64 {
-	if _, horizon := b.DeleteHorizonMs(); horizon || b.IsLegacy() || b.TimestampType() == recordbatch.LogAppendTime {
-		return b.MaxTimestamp
-	}
-	return b.BaseTimestamp
 }
 
 // endOfLog is the end of the active segment, whose real last offset isn't needed.

@@ -1,0 +1,50 @@
+package cmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/inspect/lookup"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/text/typed"
+)
+
+// tieredSpecials are the values of kafka-get-offsets.sh --time that only remote storage can answer.
+var tieredSpecials = []string{"latest-tiered", "-5", "earliest-pending-upload", "-6"}
+
+// parseLookupOffset parses --offset: a number, or the name of a special timestamp.
+func parseLookupOffset(s string) (lookup.Target, error) {
+	if special := lookup.SpecialByName(strings.ToLower(s)); special != lookup.NotSpecial {
+		return lookup.Target{Special: special}, nil
+	}
+	offset, err := typed.Number(s)
+	if err == nil && offset < 0 {
+		err = errors.New("0 or more, earliest or latest")
+	}
+	return lookup.Target{Offset: offset}, err
+}
+
+// parseLookupTime parses --timestamp: a time, or a special timestamp by its name or its number.
+func parseLookupTime(s string) (lookup.Target, string, error) {
+	word := strings.ToLower(s)
+	for _, special := range lookup.Specials {
+		if word == special.String() || word == text.Int(int64(special)) {
+			return lookup.Target{Special: special}, "", nil
+		}
+	}
+	if slices.Contains(tieredSpecials, word) {
+		return lookup.Target{}, "", errors.New("only a running broker knows which segments it has uploaded; earliest-local gives the first offset on this disk")
+	}
+	specials := text.List(namesOf(lookup.Specials), "or")
+	ms, note, err := typed.Time(s, time.Now())
+	switch {
+	case err != nil:
+		err = fmt.Errorf("%w; or else %s", err, specials)
+	case ms < 0:
+		err = fmt.Errorf("a time from 1970 on, or else %s", specials)
+	}
+	return lookup.Target{ByTime: true, Timestamp: ms}, note, err
+}

@@ -1,0 +1,127 @@
+package dump
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text/javatext"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// rawText prints bytes as they are. It splits between characters, because a terminal gets
+// the parts quoted.
+var rawText = Decoder{append: func(dst, b []byte) []byte { return append(dst, b...) }, cut: javatext.Boundary}
+
+// boundTemplate is a Template that is ready for the records of one file.
+type boundTemplate struct {
+	parts                   []templatePart
+	key, value, headerValue Decoder
+	plain                   Decoder // for all else that comes from the files
+	// cutsHeaders means that names and values of headers end at their first zero byte, as in kcat.
+	cutsHeaders bool
+}
+
+// bindTemplate prepares the format string for the records of a partition.
+func (o *Options) bindTemplate(p *logdir.Partition) (t boundTemplate, err error) {
+	t.plain = o.templateText(ValueDecoded, StringText)
+	t.key = o.templateText(o.ValueFormat, o.KeyText)
+	t.value = o.templateText(o.ValueFormat, o.ValueText)
+	t.headerValue = o.templateText(o.ValueFormat, StringText)
+	t.cutsHeaders = !o.Terminal && o.ValueFormat == ValueDecoded
+	t.parts, err = o.Template.partsFor(p, t.plain)
+	return t, err
+}
+
+// templateText returns the decoder for a token. Where Kafka's tool would replace invalid
+// UTF-8, a format string keeps the bytes.
+func (o *Options) templateText(format ValueFormat, class Decoder) Decoder {
+	if class.verbatim {
+		class = rawText
+	}
+	if o.Terminal {
+		return quoted(format.text(class))
+	}
+	return format.text(class)
+}
+
+// formatted appends a record in the shape of the format string.
+func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) []byte {
+	t := &w.template
+	for i := range t.parts {
+		part := &t.parts[i]
+		dst = append(dst, part.text...)
+		switch part.token {
+		case offsetToken:
+			dst = appendNumber(dst, r.Offset)
+		case timestampToken:
+			dst = appendNumber(dst, r.Timestamp)
+		case keySizeToken:
+			dst = appendNumber(dst, int64(r.KeySize()))
+		case valueSizeToken:
+			dst = appendNumber(dst, int64(r.ValueSize()))
+		case binarySizeToken:
+			w.part = binary.BigEndian.AppendUint32(w.part[:0], uint32(r.ValueSize()))
+			dst = t.plain.append(dst, w.part)
+		case keyToken:
+			if r.HasKey {
+				dst = w.formattedKey(dst, r, d)
+			}
+		case valueToken:
+			if r.HasValue {
+				dst = w.formattedValue(dst, r, d)
+			}
+		case headersToken:
+			dst = w.formattedHeaders(dst, r)
+		}
+	}
+	return dst
+}
+
+// formattedKey appends the decoded key, or else its bytes.
+func (w *recordWriter) formattedKey(dst []byte, r *recordbatch.Record, d decoded) []byte {
+	meaning := cmp.Or(d.schema, &noSchema).Key.JSON
+	if d.internal != nil && d.internal.Err == nil {
+		w.part, _ = d.internal.AppendKey(w.part[:0])
+		meaning = w.part
+	}
+	if len(meaning) > 0 {
+		return w.value(dst, meaning, &w.template.plain)
+	}
+	return w.value(dst, r.Key, &w.template.key)
+}
+
+// formattedValue appends the decoded value, or else its bytes.
+func (w *recordWriter) formattedValue(dst []byte, r *recordbatch.Record, d decoded) []byte {
+	meaning := cmp.Or(d.schema, &noSchema).Value.JSON
+	if d.internal != nil && d.internal.Err == nil {
+		w.part, _ = d.internal.AppendPayload(w.part[:0])
+		meaning = w.part
+	}
+	if len(meaning) > 0 {
+		return w.value(dst, meaning, &w.template.plain)
+	}
+	return w.value(dst, r.Value, &w.template.value)
+}
+
+// formattedHeaders appends name=value for each header, separated by commas.
+func (w *recordWriter) formattedHeaders(dst []byte, r *recordbatch.Record) []byte {
+	t, comma := &w.template, ""
+	for h := range r.Headers() {
+		if t.cutsHeaders {
+			h.Key, _, _ = bytes.Cut(h.Key, []byte{0})
+			h.Value, _, _ = bytes.Cut(h.Value, []byte{0})
+		}
+		dst = w.value(append(dst, comma...), h.Key, &t.plain)
+		dst = append(dst, '=')
+		if h.HasValue {
+			dst = w.value(dst, h.Value, &t.headerValue)
+		} else {
+			dst = append(dst, "NULL"...)
+		}
+		dst = w.room(dst)
+		comma = ","
+	}
+	return dst
+}

@@ -1,0 +1,63 @@
+package dump
+
+import (
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Summary describes one file that was dumped. Unless the format is Overview, its figures
+// have only Bytes and Findings.
+type Summary struct {
+	File string
+	// Partition is the directory of a segment. It is empty for any other file, such as a
+	// KRaft snapshot or a deleted log.
+	Partition  string
+	BaseOffset int64 // of a segment
+	// Read means that the file has batches, and that they were counted.
+	Read bool
+	Figures
+}
+
+// Group is the segments of one partition with their total, or one file that is no segment.
+type Group struct {
+	Path        string
+	IsPartition bool
+	Logs        []Summary
+	Total       Figures
+}
+
+// Groups returns the overview of the files that a dump has counted, in their order.
+func Groups(files []Summary) (groups []Group) {
+	partitions := map[string]int{}
+	seen := map[string]bool{} // a file may be named twice
+	for _, f := range files {
+		if !f.Read || seen[f.File] {
+			continue
+		}
+		seen[f.File] = true
+		at, known := partitions[f.Partition]
+		switch {
+		case f.Partition == "":
+			at = len(groups)
+			groups = append(groups, Group{Path: f.File, Total: noFigures()})
+		case !known:
+			at = len(groups)
+			partitions[f.Partition] = at
+			groups = append(groups, Group{Path: f.Partition, IsPartition: true, Total: noFigures()})
+		}
+		groups[at].Logs = append(groups[at].Logs, f)
+		groups[at].Total.add(&f.Figures)
+	}
+	return groups
+}
+
+// newSummary returns the summary of a file that is about to be dumped.
+func (r *run) newSummary(e *logdir.Entry) Summary {
+	s := Summary{File: e.Path, Figures: noFigures()}
+	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
+	isServed := r.listed == nil && e.File.Suffix == logdir.NoSuffix || r.listed[e.Name]
+	if isSegment && isServed {
+		s.Partition = e.Partition().Path
+		s.BaseOffset = e.File.BaseOffset
+	}
+	return s
+}

@@ -1,0 +1,137 @@
+package dump
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/stream/ratelimit"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// place is a record in a log: the position of its batch, and its offset. The offset alone
+// would not do, because a damaged log can have it twice.
+type place struct {
+	position, offset int64
+}
+
+// skips reports whether a record is in the batch of the place, but before it.
+func (p *place) skips(b *recordbatch.Batch, r *recordbatch.Record) bool {
+	return p != nil && b.Position == p.position && r.Offset < p.offset
+}
+
+// lastRecords returns those of a partition's logs that hold the last Options.Tail records,
+// and enters the first of these in r.tailStarts. It counts only records that pass the
+// filters, and no transaction markers. Damage is reported later, when the logs are dumped.
+func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {
+	r.tailStarts = map[string]*place{}
+	search := tailSearch{run: r, missing: r.Tail}
+	search.renderer.decoder.Within(r.ctx)
+	for i := range slices.Backward(logs) {
+		start, err := search.in(&logs[i])
+		if err != nil {
+			// The records before an unreadable log are not the last ones. Its dump reports the error.
+			return logs[i:]
+		}
+		if start != nil {
+			r.tailStarts[logs[i].Path] = start
+			return logs[i:]
+		}
+	}
+	return logs
+}
+
+// tailSearch counts records from the end of a partition backwards.
+type tailSearch struct {
+	*run
+	renderer renderer
+	missing  int64 // records that are still to be found
+}
+
+// window is a range of positions in an open log. It begins with a batch.
+type window struct {
+	log      io.ReaderAt
+	from, to int64
+}
+
+// in searches one log. It returns nil if records are still missing afterwards.
+//
+// A log can only be read forwards, so the search takes the part after the last index entry,
+// and then the parts before it, each twice as many offsets long as the one before.
+func (s *tailSearch) in(e *logdir.Entry) (start *place, err error) {
+	f, size, err := e.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if s.renderer.logDump, err = s.newLogDump(e); err != nil {
+		return nil, err
+	}
+	segment := e.Partition().SegmentOf(e)
+	w := window{log: ratelimit.Until(s.ctx, f), from: size}
+	for offset, step := s.ToOffset, s.missing; w.from > 0; step = min(step, math.MaxInt64/2) * 2 {
+		w.to = w.from
+		w.from = segment.Position(f, w.to, offset)
+		found := int64(0)
+		for _, err := range s.selected(w) {
+			if err != nil {
+				return nil, err
+			}
+			found++
+		}
+		if found >= s.missing {
+			return s.after(w, found-s.missing)
+		}
+		s.missing -= found
+		offset = max(w.firstOffset(), 0) - step
+	}
+	return nil, nil
+}
+
+// firstOffset returns the offset in the first header of the window, or 0 without one.
+func (w window) firstOffset() int64 {
+	for b, err := range recordbatch.Headers(w.log, w.to, w.from) {
+		if err == nil {
+			return b.BaseOffset()
+		}
+	}
+	return 0
+}
+
+// after returns the place of the record in a window that follows the first n.
+func (s *tailSearch) after(w window, n int64) (*place, error) {
+	for p, err := range s.selected(w) {
+		if err != nil || n == 0 {
+			return &p, err
+		}
+		n--
+	}
+	return &place{position: w.from}, nil // a running broker has truncated the log
+}
+
+// selected yields the records of a window that the dump would print.
+func (s *tailSearch) selected(in window) iter.Seq2[place, error] {
+	return func(yield func(place, error) bool) {
+		w := &s.renderer
+		options := recordbatch.Options{From: in.from, Base: max(w.base, 0)}
+		for b, err := range recordbatch.NewScanner(in.log, in.to, options).Batches() {
+			if _, damage := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damage {
+				yield(place{}, cmp.Or(s.ctx.Err(), err))
+				return
+			}
+			if b == nil || b.IsControl() || !b.HasContent() || !w.selectsBatch(b) {
+				continue
+			}
+			for w.decoder.Reset(b); w.decoder.Next(); {
+				r := w.decoder.Record()
+				if _, selected := w.selects(b, r); selected && !yield(place{b.Position, r.Offset}, nil) {
+					return
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package lookup
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Special is a timestamp with a meaning of its own in a ListOffsets request. The values are
+// Kafka's (ListOffsetsRequest), and the names are those of kafka-get-offsets.sh.
+type Special int8
+
+// The special timestamps that a partition's files can answer.
+const (
+	NotSpecial    Special = 0
+	Latest        Special = -1 // the offset that the next record will have
+	Earliest      Special = -2 // the log start offset
+	MaxTimestamp  Special = -3 // the first record with the largest timestamp
+	EarliestLocal Special = -4 // the first offset that is not only in remote storage
+)
+
+// Specials lists the special timestamps.
+var Specials = []Special{Earliest, Latest, MaxTimestamp, EarliestLocal}
+
+func (s Special) String() string {
+	return [...]string{"", "latest", "earliest", "max-timestamp", "earliest-local"}[-s]
+}
+
+// SpecialByName returns the special timestamp of a name, or NotSpecial.
+func SpecialByName(name string) Special {
+	if i := slices.IndexFunc(Specials, func(s Special) bool { return s.String() == name }); i >= 0 {
+		return Specials[i]
+	}
+	return NotSpecial
+}
+
+// resolve replaces a special timestamp by the offset or the time that it stands for, so
+// that an ordinary lookup can follow.
+func (l *lookup) resolve() (err error) {
+	target := &l.result.Target
+	target.ByTime = target.Special == MaxTimestamp
+	switch target.Special {
+	case Earliest:
+		target.Offset = l.partition.earliest()
+	case EarliestLocal:
+		target.Offset = l.partition.LogStart
+	case Latest:
+		target.Offset, err = l.logEnd()
+	case MaxTimestamp:
+		target.Timestamp, err = l.maxTimestamp()
+	}
+	return err
+}
+
+// earliest returns the log start offset, which may be in remote storage.
+func (p *Partition) earliest() int64 {
+	isFirstSegment := p.Segments[0].BaseOffset == p.listing.FirstBase()
+	if bounds := p.store.Bounds(p.listing); bounds.Tiered() && isFirstSegment {
+		return bounds.LogStart
+	}
+	return p.LogStart
+}
+
+// logEnd returns the offset after the last batch. A broker whose log start is beyond its
+// last batch begins a new segment there.
+func (l *lookup) logEnd() (int64, error) {
+	p := l.partition
+	last, err := l.walkOffset(&p.Segments[len(p.Segments)-1], math.MaxInt64)
+	l.result.Walks, l.result.Found = nil, nil
+	return max(last+1, p.LogStart), err
+}
+
+// maxTimestamp returns the largest timestamp of all segments, or 0 if none has any.
+func (l *lookup) maxTimestamp() (largest int64, err error) {
+	for i := range l.partition.Segments {
+		c, err := l.largest(&l.partition.Segments[i], math.MaxInt64)
+		if err != nil {
+			return 0, err
+		}
+		if c.Source != FromModTime {
+			largest = max(largest, c.Timestamp)
+		}
+	}
+	return largest, nil
+}
+
+// Answer returns the offset with which a broker answers a lookup by time or a special
+// timestamp. It returns false if the broker has none, or the files don't show which.
+func (r *Result) Answer() (offset int64, ok bool) {
+	switch {
+	case r.Target.Special != NotSpecial && !r.Target.ByTime:
+		return r.Target.Offset, true
+	case r.Target.ByTime && r.Found != nil && r.Found.HasRecord:
+		return r.Found.Offset, true
+	}
+	return 0, false
+}
+
+// HighWatermark returns the partition's entry in replication-offset-checkpoint, if it has one.
+func (p *Partition) HighWatermark() (offset int64, ok bool) {
+	return p.listing.Checkpointed(logdir.KindHighWatermarks)
+}
