@@ -75,13 +75,17 @@ func (s *source) unchanged() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrChanged, err)
 	}
-	if os.SameFile(now, s.info) && now.Size() == s.size && now.ModTime().Equal(s.info.ModTime()) && (s.tail == nil || s.sameTail()) {
-		return nil
+	if !os.SameFile(now, s.info) || now.Size() != s.size || !now.ModTime().Equal(s.info.ModTime()) || !s.sameTail() {
+		return fmt.Errorf("%s: %w", s.log.Path, ErrChanged)
 	}
-	return fmt.Errorf("%s: %w", s.log.Path, ErrChanged)
+	return nil
 }
 
+// sameTail reports whether the end of the log still has the bytes that it had. A dry run doesn't check that.
 func (s *source) sameTail() bool {
+	if s.tail == nil {
+		return true
+	}
 	f, _, err := s.log.Open()
 	if err != nil {
 		return false
