@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -17,17 +18,13 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	if s.joins(&f) {
 		return
 	}
-	// A base offset begins with zeros, so such a short tail is a torn header.
-	if f.Code == finding.LogZeroTail && f.EndPosition-f.Position < 8 {
-		f.Code, f.Message = finding.LogTornTail, text(f.EndPosition-f.Position)+" bytes of a batch"
-	}
 	// Recovery reads a magic above 2 as v2 and keeps the batch. If a smaller
 	// magic replaces 2, the checksum no longer matches. The same is true for
 	// any magic above 1 before there was v2.
 	keeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.c.reads.before(0, 11)
 	switch {
 	case f.Code.IsTail():
-		s.tail(&f)
+		s.place.RateTail(&f, logcheck.Broker{Running: p.env.live, CleanShutdown: p.env.closedCleanly, Deletes: p.env.marker == logdir.Delete})
 	case s.next < 0 && p.env.live && p.p.Excuse(&f):
 		// The zeros were preallocated, and the broker was writing over them.
 	case keeps:
@@ -61,19 +58,4 @@ func (s *segmentCheck) joins(f *finding.Finding) bool {
 		last.finding.Message += "; then " + text(f.EndPosition-f.Position) + " bytes, the rest of a batch"
 	}
 	return true
-}
-
-// tail rates a torn or zero tail: on the newest segment it is normal after a
-// crash, or while a broker is writing.
-func (s *segmentCheck) tail(f *finding.Finding) {
-	newest := s.next < 0
-	switch {
-	case newest && s.partition.env.live:
-		f.Severity = finding.Info
-		f.Broker = logdir.MidWrite
-	case newest && f.Code == finding.LogZeroTail && s.partition.env.marker == logdir.Delete:
-		f.Severity, f.Broker = finding.Info, "never read: the broker deletes the directory"
-	case newest && f.Code == finding.LogZeroTail, newest && !s.partition.env.closedCleanly:
-		f.Severity = finding.Warning
-	}
 }

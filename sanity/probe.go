@@ -117,7 +117,9 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		out.fault(p, b, finding.BatchLastOffsetMismatch, "the header's last offset is %d, but the last record has %d", b.LastOffset(), out.last)
 		out.lastDisproved = true
 	}
-	if checkTime && out.records > 0 && newest != b.MaxTimestamp {
+	// Kafka searches for the largest timestamp from −1 upwards, so it stores −1 if all are lower.
+	timestampFits := b.MaxTimestamp == newest || b.MaxTimestamp == max(newest, -1)
+	if checkTime && out.records > 0 && !timestampFits {
 		out.fault(p, b, finding.BatchMaxTimestampMismatch, "the header's largest timestamp is %d, but the records' largest is %d", b.MaxTimestamp, newest)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -22,6 +23,8 @@ type segmentCheck struct {
 	next      int64 // base offset of the next segment, −1 if this is the newest
 	size      int64
 	fold      *folder
+	place     logcheck.Segment  // the same place, for the rules about offsets and the end
+	around    [3]logcheck.Batch // memory for the window of those rules
 
 	facts  [3]fact // take turns as the following three, so that none is copied
 	spare  *fact
@@ -49,6 +52,7 @@ type logFacts struct {
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
 	p.trust.segment = 0
 	s := &segmentCheck{partition: p, file: file, base: base, next: next, fold: newFolder(p.report), log: logFacts{maxTimestamp: -1}}
+	s.place = logcheck.Segment{File: file, Base: base, Next: next}
 	s.spare, s.held, s.before = &s.facts[0], &s.facts[1], &s.facts[2]
 	return s
 }
@@ -116,10 +120,10 @@ func (s *segmentCheck) settle(next *fact) {
 	}
 	s.holds = false
 	cur, p := s.held, s.partition
-	if cur.unopened { // only the previous batch limits its first offset
-		cur.base = min(cur.last, max(s.base, p.last+1))
+	if cur.unopened {
+		cur.base = s.place.WrapperFirst(p.last, cur.last)
 	}
-	if next == nil && s.next < 0 {
+	if next == nil {
 		s.correctLast(cur)
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2

@@ -64,10 +64,10 @@ func (p *partitionCheck) loadFails(plan *startup.Plan) {
 		case f.Severity == finding.Error && f.File != fails.File:
 			f.Broker = broker
 			return
-		case f.Severity == finding.Error:
-			return
-		case f.Severity == finding.Warning && f.Position == fails.Position:
+		case f.Position == fails.Position && (f.Severity == finding.Warning || f.Code == finding.LogZeroTail):
 			f.Severity, f.Broker = finding.Error, broker+": "+fails.Error()
+			return
+		case f.Severity == finding.Error:
 			return
 		}
 	}

@@ -31,6 +31,9 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 // segment reads one segment: its log, and its indexes in parallel.
 func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCheck {
 	s := newSegmentCheck(p, segment.Log.Path, segment.BaseOffset, next)
+	if segment.Log.File.Suffix == logdir.NoSuffix {
+		s.place.Partition = p.p
+	}
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
 	if f == nil {

@@ -43,7 +43,7 @@ func indexExhibits() []exhibit {
 		{code: finding.IndexSparse, name: "first entry alone", tree: built(long(), func(t tree) { index(t, func(b []byte) []byte { return b[:8] }) }), file: seg0 + ".index", position: -1, slot: -1, severity: finding.Info, quiet: true},
 		{code: finding.IndexSparse, name: "last entry alone", tree: built(long(), func(t tree) { index(t, func(b []byte) []byte { return b[len(b)-8:] }) }), file: seg0 + ".index", position: -1, slot: -1, severity: finding.Info, quiet: true},
 
-		{code: finding.TimeIndexMissing, name: "first segment", tree: small(func(t tree) { delete(t, seg0+".timeindex") }), file: seg0 + ".timeindex", position: -1, slot: -1, severity: finding.Warning, quiet: true},
+		{code: finding.TimeIndexMissing, name: "first segment", tree: small(func(t tree) { delete(t, seg0+".timeindex") }), file: seg0 + ".timeindex", position: -1, slot: -1, severity: finding.Error, quiet: true},
 		{code: finding.TimeIndexMissing, name: "newest segment", tree: small(func(t tree) { delete(t, seg8+".timeindex") }), file: seg8 + ".timeindex", position: -1, slot: -1, severity: finding.Warning, quiet: true},
 		{code: finding.TimeIndexMissing, name: "all", tree: small(func(t tree) { delete(t, seg0+".timeindex"); delete(t, seg8+".timeindex") }), file: seg8 + ".timeindex", position: -1, slot: -1, severity: finding.Warning},
 

@@ -90,7 +90,7 @@ var readingRows = [readings]readingRow{
 	LogDamaged:         {"log-damaged", CheckedInPart, Partial, "index", "beside a damaged .log"},
 	HeadersOnly:        {"headers-only", CheckedInPart, Partial, "log", "read by headers, not by checksums"},
 	ChecksumsOnly:      {"checksums-only", CheckedInPart, Partial, "log", "whose records were not decoded"},
-	EndsOnly:           {"ends-only", CheckedInPart, Partial, "index", "of which Kafka's short check reads only the ends"},
+	EndsOnly:           {"ends-only", CheckedInPart, Partial, "index", "of which Kafka's short check reads only the ends (--verify-index-only compares every entry with the log)"},
 	BaseInferred:       {"base-inferred", CheckedInPart, Partial, "index", "whose base offset is inferred from its own entries"},
 	NotChosen:          {"not-chosen", NotChecked, Asked, "file", "that you didn't choose"},
 	PartitionNotChosen: {"partition-not-chosen", NotChecked, Asked, "partition", "that you didn't choose"},

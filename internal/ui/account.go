@@ -49,8 +49,6 @@ func (p *Printer) noteLeftOut(a *store.Account) {
 	for _, t := range unreported(a) {
 		switch weight := t.Reading.Weight(); {
 		case weight == store.Asked:
-		case t.Reading == store.EndsOnly && p.Format == Text && p.asideWidth == 0:
-			// A script that was written for Kafka's tool may take any word on stderr for a failure.
 		case weight == store.Unproven, !p.Quiet:
 			p.asideWrapped("kafsck: ", leftOutText(t))
 		}

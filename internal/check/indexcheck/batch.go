@@ -33,12 +33,6 @@ type Abort struct {
 	LookBack func() int64
 }
 
-// names reports whether an .index of any Kafka release may have offset for this
-// batch.
-func (b *Batch) names(offset int64) bool {
-	return offset == b.Last || offset == b.First || b.Loose && offset > b.First && offset < b.Last
-}
-
 // End is what is known after the whole log was read.
 type End struct {
 	Size       int64 // of the log, in bytes

@@ -10,11 +10,12 @@
 //
 //   - An entry of an .index is right if a batch begins at its position and its
 //     offset is the first (up to 1.1) or the last one (since 2.0) of that
-//     batch, or of a later one that begins before the next entry's position
-//     (an append of several batches, 2.0 to 4.0.0).
+//     batch, or the last one of a later batch that begins before the next
+//     entry's position (an append of several batches, 2.0 to 4.0.0).
 //   - An entry of a .timeindex is right if the batch that holds its offset has
 //     its timestamp as the largest, and all earlier batches have smaller ones.
 //     Messages of format v0 have no timestamp, so their entries are not checked.
+//     The last entry of a closed segment must have its largest timestamp.
 //   - An entry of a .txnindex is right if its last offset is that of an abort
 //     marker of its producer, and the rest is what the transaction shows.
 //     Compaction may have removed the marker.

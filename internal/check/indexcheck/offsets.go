@@ -137,7 +137,7 @@ func (x *Offsets) resolve(b *Batch) {
 		switch offset := x.base + int64(x.entries[slot].offset); {
 		case offset > b.Last:
 			kept = append(kept, slot)
-		case b.names(offset):
+		case b.endsAppend(offset):
 			x.states[slot] = later
 		}
 	}

@@ -34,6 +34,7 @@ type Screen struct {
 	offsets, times, txns pages
 	index                []indexed // all of the .index
 	markers              []int64   // the last offsets in the .txnindex
+	preallocated         bool      // an active index ends in zeros, so the segment was not closed
 
 	// What the batches that were looked at show.
 	largest       int64 // timestamp
@@ -49,6 +50,10 @@ var indexBuffers = sync.Pool{New: func() any { return new([]indexed) }}
 // screenReach is how many bytes of the log the screen walks to find the batch
 // of an entry. It believes an entry whose batch is further away.
 const screenReach = 1 << 20
+
+// smallTail is how many bytes after the last entry of a .timeindex are all searched for a
+// larger timestamp. Of more, only those after the last entry of the .index are.
+const smallTail = 256 << 10
 
 // Passes reports whether nothing looks wrong.
 func (s *Screen) Passes() bool {
@@ -78,6 +83,7 @@ func readAll[E any](s *Screen, r *indexfile.Reader[E], p *pages, accept func(E) 
 	}
 	if s.active() && r.Slots() > 0 && r.Kind() != indexfile.Txn {
 		if zero, err := r.IsZero(r.Slots() - 1); zero || err != nil {
+			s.preallocated = true
 			return zero
 		}
 	}
@@ -152,7 +158,7 @@ func (s *Screen) offsetsFit() bool {
 
 func (s *Screen) timesFit() bool {
 	if s.times.slots == 0 {
-		return s.Times == nil || s.Next < 0 || !s.hasTimestamps()
+		return s.Times == nil || s.preallocated || !s.hasTimestamps()
 	}
 	return sampleFits(&s.Times.Reader, s.searchable(&s.times), s.timeFits) && !s.timesCut()
 }
@@ -184,23 +190,23 @@ func (s *Screen) searchable(p *pages) []int {
 }
 
 func (s *Screen) offsetFits(e indexfile.OffsetEntry) bool {
-	return s.batchFits(int64(e.Position), e.Offset, func(b *recordbatch.Batch) bool {
+	probe := s.probe()
+	probe.Visit = func(b *recordbatch.Batch) {
+		s.noteTransactional(b)
 		s.largest = max(s.largest, b.MaxTimestamp)
-		wrapper := b.IsLegacy() && b.Codec() != recordbatch.CodecNone
-		thinned := !b.IsLegacy() && b.Count <= b.LastOffsetDelta
-		return wrapper || (&Batch{First: b.Offset, Last: b.LastOffset(), Loose: thinned}).names(e.Offset)
-	})
+	}
+	return s.inSegment(e.Offset) && probe.OffsetFits(e)
 }
 
 // timesCut reports whether the .timeindex ends too early. A broker adds entries to it and
 // to the .index together, and a last one when it closes the segment.
 func (s *Screen) timesCut() bool {
-	last := s.times.last.value
-	if last <= 0 {
-		return false
-	}
-	if !s.active() {
-		from := s.positionBefore(math.MaxInt64)
+	if !s.preallocated {
+		// Timestamps need not rise, so the largest may be anywhere after the last entry.
+		from := s.positionBefore(s.times.last.offset)
+		if s.LogSize-from > smallTail {
+			from = s.positionBefore(math.MaxInt64)
+		}
 		for b, err := range recordbatch.Headers(s.Log, s.LogSize, from) {
 			if err != nil || b.Position-from > screenReach {
 				break
@@ -208,13 +214,11 @@ func (s *Screen) timesCut() bool {
 			s.largest = max(s.largest, b.MaxTimestamp)
 		}
 	}
-	return last < s.largest
+	return s.times.last.value < s.largest
 }
 
 func (s *Screen) timeFits(e indexfile.TimeEntry) bool {
-	return s.batchFits(s.positionBefore(e.Offset), e.Offset, func(b *recordbatch.Batch) bool {
-		return b.Magic == 0 || b.MaxTimestamp == e.Timestamp
-	})
+	return s.inSegment(e.Offset) && s.probe().TimeFits(e, s.positionBefore(e.Offset))
 }
 
 func (s *Screen) txnFits(e indexfile.TxnEntry) bool {
@@ -240,19 +244,15 @@ func (s *Screen) positionBefore(offset int64) int64 {
 // batchFits walks the log from a position to the first batch that doesn't end
 // before offset, and asks fits about it.
 func (s *Screen) batchFits(from, offset int64, fits func(*recordbatch.Batch) bool) bool {
-	if s.Next >= 0 && offset >= s.Next {
-		return false
-	}
-	for b, err := range recordbatch.Headers(s.Log, s.LogSize, from) {
-		if err != nil {
-			return false
-		}
-		switch s.transactional = s.transactional || b.IsTransactional(); {
-		case b.LastOffset() >= offset:
-			return fits(b)
-		case b.Position-from > screenReach:
-			return true
-		}
-	}
-	return false
+	return s.inSegment(offset) && s.probe().batchFits(from, offset, func(b *recordbatch.Batch, _ int64) bool { return fits(b) })
+}
+
+func (s *Screen) inSegment(offset int64) bool { return s.Next < 0 || offset < s.Next }
+
+func (s *Screen) probe() *Probe {
+	return &Probe{Log: s.Log, Size: s.LogSize, Reach: screenReach, Visit: s.noteTransactional}
+}
+
+func (s *Screen) noteTransactional(b *recordbatch.Batch) {
+	s.transactional = s.transactional || b.IsTransactional()
 }

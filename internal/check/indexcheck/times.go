@@ -50,6 +50,9 @@ func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 // Batch handles the next intact batch.
 func (x *Times) Batch(b *Batch) {
 	x.gap = x.gap || b.AfterGap
+	if b.Position == 0 && b.MaxTimestamp == 0 && b.First == x.base {
+		x.acceptZeroEntry()
+	}
 	if b.Suspect {
 		x.gap = true
 		return
@@ -67,6 +70,15 @@ func (x *Times) Batch(b *Batch) {
 	x.largest, x.end, x.batch = max(x.largest, b.MaxTimestamp), b.End, max(x.batch, b.End-b.Position)
 }
 
+// acceptZeroEntry takes a file of twelve zeros for an entry, and not for preallocated space. A
+// broker writes such a file if the segment begins with its largest timestamp, and that is 0.
+func (x *Times) acceptZeroEntry() {
+	if l := &x.Layout; l.Slots == 1 && l.Entries == 0 {
+		l.Entries, l.Used, l.Tail = 1, 1, indexfile.Run{First: 1}
+		x.states, x.entries = []state{unchecked}, []timeEntry{{before: math.MinInt64, last: -1}}
+	}
+}
+
 func (x *Times) meet(slot int, b *Batch) state {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
@@ -79,8 +91,7 @@ func (x *Times) meet(slot int, b *Batch) state {
 		return offsetRange
 	case x.gap && offset < b.First, b.Magic < 1, b.Doubtful && e.timestamp != b.MaxTimestamp:
 		return unchecked
-	case offset <= x.last, b.Magic == 2 && offset < b.First, e.timestamp != b.MaxTimestamp,
-		x.largest > e.timestamp, x.largest == e.timestamp && b.Magic == 2:
+	case offset <= x.last, !b.confirmsTime(offset, e.timestamp, x.largest):
 		return mismatch
 	}
 	return right
@@ -92,11 +103,15 @@ func (x *Times) Damage(int64, int64) { x.gap = true }
 // End checks the remaining entries, and compares the entries with each other.
 func (x *Times) End(end *End) []finding.Finding {
 	x.whole = *end
+	withoutLog := end.Size < 0
+	if withoutLog {
+		x.acceptZeroEntry()
+	}
 	for slot, ok := x.head(); ok; slot, ok = x.head() {
 		x.next++
 		e := &x.entries[slot]
 		switch {
-		case e.timestamp == 0 && e.offset == 0:
+		case e.timestamp == 0 && e.offset == 0 && (slot > 0 || !withoutLog):
 			x.states[slot] = zero
 		case e.offset < 0:
 			x.states[slot] = offsetRange
@@ -114,7 +129,7 @@ func (x *Times) End(end *End) []finding.Finding {
 	falls := func(a, b int) bool {
 		return x.entries[b].timestamp <= x.entries[a].timestamp || x.entries[b].offset < x.entries[a].offset
 	}
-	x.compareNeighbours(end.Size < 0, falls)
+	x.compareNeighbours(withoutLog, falls)
 	// If a wrong entry is also out of order, searches are affected by its
 	// order.
 	before := -1

@@ -21,6 +21,8 @@ type Output interface {
 	io.Writer
 	Findings(...finding.Finding)
 	Note(format string, args ...any)
+	// Stderr writes lines to stderr as they are.
+	Stderr(lines ...string)
 	Failed(error)
 	Flush()
 }
@@ -94,6 +96,9 @@ func (r *run) named(e *logdir.Entry) error {
 			r.sink.out.Note("note: %s is left out: a broker doesn't serve this file", e.Path)
 			return nil
 		}
+	}
+	if e.File.Kind == logdir.KindLog {
+		r.noteUncheckedIndexes(e)
 	}
 	switch hasBatches := e.File.Kind.HasBatches(); {
 	case hasBatches && r.Tail > 0:

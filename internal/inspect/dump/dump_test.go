@@ -46,6 +46,12 @@ func (r *recorder) Note(format string, args ...any) {
 	r.messages = fmt.Appendf(r.messages, format+"\n", args...)
 }
 
+func (r *recorder) Stderr(lines ...string) {
+	for _, line := range lines {
+		r.Note("%s", line)
+	}
+}
+
 func (r *recorder) Flush() {}
 
 func (r *recorder) Findings(list ...finding.Finding) {

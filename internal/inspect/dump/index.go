@@ -2,7 +2,6 @@ package dump
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"math"
 
@@ -19,11 +18,13 @@ type indexDump struct {
 	file     string
 	fileJSON []byte
 	base     int64
+	trimmed  bool // a broker has closed the segment, so zeros at the end are not preallocated space
 }
 
 // index dumps one of the three indexes, under the name that Kafka's tool shows.
 func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (err error) {
 	d := indexDump{Options: r.Options, sink: &r.sink, file: shown, fileJSON: appendText(nil, e.Path), base: e.File.BaseOffset}
+	d.trimmed = r.IndexSanityCheck && trimsIndexes(e.Partition(), d.base)
 	switch e.File.Kind {
 	case logdir.KindOffsetIndex:
 		err = d.offsets(f, size)
@@ -181,24 +182,29 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	return nil
 }
 
-// shape reports a size that isn't a whole number of entries.
-func (d *indexDump) shape(layout *indexfile.Layout, code finding.Code) error {
-	if layout.Remainder == 0 {
-		return nil
-	}
-	f := finding.At(code, d.file)
+// shape reports that Kafka's check fails at what follows the entries: an incomplete entry, or
+// else zeros, which only the check of a .timeindex notices.
+func (d *indexDump) shape(layout *indexfile.Layout, sizeCode finding.Code, thrown error) error {
+	f := finding.At(sizeCode, d.file)
 	f.Position, f.EndPosition = layout.FileBytes-int64(layout.Remainder), layout.FileBytes
-	f.Message = fmt.Sprintf("%d bytes are no whole number of entries of %d bytes", layout.FileBytes, layout.Kind.EntrySize())
+	if layout.Remainder == 0 {
+		f.Code, f.Position = finding.TimeIndexPreallocated, layout.UsedBytes()
+	}
+	f.Message = thrown.Error()
 	return d.sink.finding(&f)
 }
 
-// checkEnds reports the result of Kafka's own check, applied to the used entries: the
-// zero tail of a preallocated file is no fault. JSON only has the findings.
+// checkEnds reports the result of Kafka's own check. In an active segment it is applied to the
+// used entries, because the zero tail of a preallocated file is no fault. JSON only has the
+// findings.
 func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.Layout) error {
 	failure := kind.check(layout.UsedBytes())
+	if failure == nil && (layout.Remainder > 0 || d.trimmed && layout.Preallocated()) {
+		if failure = kind.check(layout.FileBytes); errors.As(failure, new(*indexfile.KafkaError)) {
+			return d.shape(layout, kind.size, failure)
+		}
+	}
 	switch {
-	case failure == nil && layout.Remainder > 0:
-		return d.shape(layout, kind.size)
 	case failure == nil && d.Format == Text && !d.OnlyDamaged:
 		return d.sink.printf("%s passed sanity check.\n", d.sink.path(d.file))
 	case failure == nil:

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/finding"
@@ -65,15 +66,20 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
 	}
 	if j.view == nil || segment.Log == nil || segment.Log != j.log {
-		x, err := sanity.CheckSegment(r.ctx, r.store, p, &segment, r.Workers)
+		check := sanity.CheckSegment
+		if j.view != nil && e.File.Suffix == logdir.NoSuffix {
+			check = sanity.CheckWholeSegment
+		}
+		x, err := check(r.ctx, r.store, p, &segment, r.Workers)
 		if err != nil {
 			return err
 		}
+		r.sink.out.Findings(x.Missing(&segment)...)
 		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
 	}
 	r.enterIndex(e, store.IndexReading(e, segment.Log, j.damage))
 	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {
-		return f.File != e.Path || f.Severity == finding.Info
+		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
 	})
 	r.sink.faults(faults)
 	logIsDumped := j.view != nil || r.store.IsNamed(segment.Log)
@@ -82,6 +88,10 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 			p.Excuse(&j.damage[i])
 		}
 		r.sink.out.Findings(j.damage...)
+	}
+	logIsDamaged := slices.ContainsFunc(j.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
+	if r.Format == Text && (len(faults) > 0 || logIsDamaged) {
+		return cmp.Or(r.sink.err, r.indexInKafkasWords(e, &segment))
 	}
 	return r.sink.err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -30,8 +29,8 @@ type logDump struct {
 	consumer *consumer // nil unless only its records are dumped
 	start    *place    // nil unless Tail begins within the log
 
-	left  int64 // what is left of Limit
-	order orderCheck
+	left   int64 // what is left of Limit
+	damage *logDamage
 }
 
 // rendered is the output of a worker for one unit of work, or for a part of it.
@@ -75,7 +74,7 @@ func (r *rendered) release() {
 // decoded. Their text is several times as large, and has to wait for its turn.
 const unitSize = 128 << 10
 
-// work is a run of batches, with the damage that only their order shows.
+// work is a run of batches, with their faults.
 type work struct {
 	*share
 	from, to int // items of the chunk
@@ -83,9 +82,9 @@ type work struct {
 
 // share is a chunk that several workers use.
 type share struct {
-	chunk *recordbatch.Chunk
-	order map[int]*finding.Finding // findings by item
-	users atomic.Int32
+	chunk  *recordbatch.Chunk
+	faults map[int]*finding.Finding // by item
+	users  atomic.Int32
 }
 
 func (s *share) release() {
@@ -148,6 +147,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if from >= end {
 		return nil
 	}
+	d.damage = r.newLogDamage(e, f, size, from)
 	chunks := r.judgedChunks
 	if !r.judge.waitsFor(e) {
 		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
@@ -167,8 +167,6 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 	}
 	renderers := make([]renderer, workers)
 	d.left = d.Limit
-	d.order = orderCheck{file: d.file, base: d.base, last: -1}
-	tail := int64(0)
 	results := ordered.Stream(ctx, workers, d.sequence(chunks), func(ctx context.Context, worker int, w work, emit func(*rendered) bool) {
 		defer w.release()
 		renderers[worker].decoder.Within(ctx)
@@ -180,14 +178,6 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return err
 		}
 		d.sink.count(result)
-		for _, f := range result.findings {
-			if f.finding.EndPosition == end && end < size {
-				continue // cut by --max-bytes, not by damage
-			}
-			if f.finding.EndPosition == end && f.finding.Position >= 0 && invisibleToKafka(&f.finding) {
-				tail = end - f.finding.Position
-			}
-		}
 		if err := d.write(result, end, size); err != nil {
 			return err
 		}
@@ -196,16 +186,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return nil
 		}
 	}
-	if tail > 0 && d.Format == Text && d.MaxBytes < 0 && !d.OnlyDamaged && !d.searches() {
-		return d.sink.write(fmt.Appendf(nil, "Found %d invalid bytes at the end of %s\n", tail, filepath.Base(d.file)))
-	}
-	return nil
-}
-
-// invisibleToKafka reports whether Kafka's iterator ends at such a tail without an
-// exception: an incomplete batch, or fewer bytes than a header.
-func invisibleToKafka(f *finding.Finding) bool {
-	return f.Code == finding.LogTornTail || (f.Code == finding.LogZeroTail && f.EndPosition-f.Position <= 17)
+	return d.damage.inKafkasWords(ctx)
 }
 
 // write writes the text, with the findings in their places.
@@ -218,17 +199,17 @@ func (d *logDump) write(result *rendered, end, size int64) error {
 		}
 		at = f.at
 		if f.finding.EndPosition == end && end < size {
-			continue
+			continue // cut by --max-bytes, not by damage
 		}
 		if err := d.sink.finding(&f.finding); err != nil {
 			return err
 		}
+		d.damage.reported(&f.finding)
 	}
 	return d.sink.write(result.text[at:])
 }
 
-// sequence yields the batches of the scan in units, together with the damage that
-// only their order shows.
+// sequence yields the batches of the scan in units, together with their faults.
 func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq2[work, error] {
 	return func(yield func(work, error) bool) {
 		for chunk, err := range chunks {
@@ -236,19 +217,13 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 				yield(work{}, err)
 				return
 			}
-			w := &share{chunk: chunk}
+			w := &share{chunk: chunk, faults: d.damage.inChunk(chunk)}
 			past := true
 			for i := range chunk.Items {
 				item := &chunk.Items[i]
 				if !item.IsBatch() {
 					past = false
 					continue
-				}
-				if f := d.order.next(&item.Batch); f != nil {
-					if w.order == nil {
-						w.order = map[int]*finding.Finding{}
-					}
-					w.order[i] = f
 				}
 				past = past && item.Batch.BaseOffset() > d.ToOffset
 			}
@@ -277,30 +252,4 @@ func (d *logDump) units(s *share, yield func(work, error) bool) bool {
 		from = to
 	}
 	return true
-}
-
-// orderCheck finds damage that the checksum of a v2 batch doesn't cover: base
-// offsets that don't increase from batch to batch.
-type orderCheck struct {
-	file string
-	base int64
-	last int64
-}
-
-func (o *orderCheck) next(b *recordbatch.Batch) (f *finding.Finding) {
-	first, last := b.BaseOffset(), o.last
-	o.last = b.LastOffset()
-	switch {
-	case o.base >= 0 && first < o.base:
-		f = new(finding.At(finding.OffsetBelowBase, o.file))
-		f.Message = fmt.Sprintf("base offset %d is below the segment's %d", first, o.base)
-	case last >= 0 && first <= last:
-		f = new(finding.At(finding.OffsetNotIncreasing, o.file))
-		f.Message = fmt.Sprintf("base offset %d follows offset %d", first, last)
-	default:
-		return nil
-	}
-	f.Position, f.EndPosition = b.Position, b.EndPosition()
-	f.Offset, f.LastOffset = first, b.LastOffset()
-	return f
 }

@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
@@ -46,13 +47,10 @@ func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
 	if position == 0 {
 		return 0
 	}
-	for b, err := range recordbatch.Headers(log, size, position) {
-		switch {
-		case err != nil || b.IsLegacy() || b.MaxTimestamp > entry.Timestamp || b.BaseOffset() > entry.Offset:
-			return 0
-		case b.LastOffset() >= entry.Offset && b.MaxTimestamp == entry.Timestamp:
-			return position
-		}
+	legacy := false // such messages may have no timestamp that could confirm the entry
+	probe := indexcheck.Probe{Log: log, Size: size, Visit: func(b *recordbatch.Batch) { legacy = legacy || b.IsLegacy() }}
+	if fits := probe.TimeFits(entry, position); !fits || legacy {
+		return 0
 	}
-	return 0
+	return position
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/recordbatch"
 )
 
 // index is an open index, with the number of slots that are entries.
@@ -48,7 +48,7 @@ func (l *lookup) offsets() *offsetIndex {
 	if x.openFile(l) {
 		x.r = indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
-			l.cutStaleOffsets(x)
+			x.excludeStale(l, l.leads)
 		}
 	}
 	return x
@@ -66,7 +66,7 @@ func (l *lookup) times() *timeIndex {
 	if x.openFile(l) {
 		x.r = indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
-			l.cutStaleTimes(x)
+			x.excludeStale(l, l.holds)
 		}
 	}
 	return x
@@ -150,6 +150,37 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 	return x.zeros > 0 && x.state == IndexUsed
 }
 
+// excludeStale excludes the entries that a truncation has left in a preallocated index. The
+// broker knows how many entries count, but on disk only the check of the whole segment can show
+// it. That check isn't needed if the last entry fits the log.
+func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
+	last, err := x.reader.Entry(x.entries - 1)
+	if err != nil {
+		x.unreadable(l, err)
+		return
+	}
+	if l.partition.listing.Running() { // the index may have entries for batches that are newer than the view
+		l.open.size = l.open.log.Grow()
+	}
+	if fits(last) {
+		return
+	}
+	var count indexcheck.Count
+	switch checked := l.judgement(); {
+	case checked != nil && x.kind == indexfile.Offset && checked.Offsets != nil:
+		count = checked.Offsets.Count()
+	case checked != nil && x.kind == indexfile.Time && checked.Times != nil:
+		count = checked.Times.Count()
+	default:
+		return
+	}
+	current := min(x.entries, count.Entries-count.Stale)
+	x.entries, x.stale = current, x.entries-current
+	if current == 0 {
+		x.state = IndexEmpty
+	}
+}
+
 // search finds the entry to start from with find, a search of package indexfile,
 // and returns what it compared. none is the entry that a broker uses if there is
 // none.
@@ -223,23 +254,16 @@ func (l *lookup) start(s *Search[indexfile.OffsetEntry], target int64) int64 {
 	return 0
 }
 
-// leads reports whether a lookup can start at an entry: a batch must begin at its
-// position, with a base offset that isn't above the entry's.
-func (l *lookup) leads(e indexfile.OffsetEntry) bool {
-	if e.Position <= 0 || int64(e.Position) >= l.open.size {
-		return false
-	}
-	b := l.headerAt(int64(e.Position))
-	return b != nil && l.firstOffset(b) <= e.Offset
+// leads reports whether an entry of the .index fits the log, so that a lookup can start at it.
+func (l *lookup) leads(e indexfile.OffsetEntry) bool { return l.probe().OffsetFits(e) }
+
+// holds reports whether an entry of the .timeindex fits the log.
+func (l *lookup) holds(e indexfile.TimeEntry) bool {
+	s := l.searchOffset(e.Offset)
+	from := l.start(&s, e.Offset)
+	return l.probe().TimeFits(e, from)
 }
 
-// headerAt returns the batch that begins at position, or nil.
-func (l *lookup) headerAt(position int64) *recordbatch.Batch {
-	for b, err := range recordbatch.Headers(l.open.log, l.open.size, position) {
-		if err != nil || b.Offset < l.open.segment.BaseOffset {
-			return nil
-		}
-		return b
-	}
-	return nil
+func (l *lookup) probe() *indexcheck.Probe {
+	return &indexcheck.Probe{Log: l.open.log, Size: l.open.size, WrapperFirst: l.firstOffset}
 }

@@ -1,12 +1,14 @@
 package lookup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
@@ -103,9 +105,10 @@ type fault struct {
 }
 
 // damaged reports damage of the log.
-func (l *lookup) damaged(e *recordbatch.CorruptError) {
-	f := finding.FromCorrupt(e)
-	f.Broker = "a fetch that gets here fails, and so does a search by timestamp"
+func (l *lookup) damaged(e *recordbatch.CorruptError) { l.brokenBytes(finding.FromCorrupt(e)) }
+
+func (l *lookup) brokenBytes(f finding.Finding) {
+	f.Broker = cmp.Or(f.Broker, "a fetch that gets here fails, and so does a search by timestamp")
 	l.report(f)
 }
 
@@ -157,15 +160,20 @@ func (l *lookup) headers(from int64, visit func(b *recordbatch.Batch) (bool, err
 	f := l.open
 	scanner := recordbatch.NewScanner(f.log, f.size, recordbatch.Options{
 		File: f.segment.Log.Path, From: from, Base: f.segment.BaseOffset})
+	listing := l.partition.listing
+	mayBeCompacted := func() bool { return l.partition.store.Compaction(listing).Possible() }
+	walk := logcheck.NewWalk(logcheck.SegmentOf(f.segment.Log, listing), f.log, f.size, from, mayBeCompacted)
 	n := 0
 	for b, err := range scanner.Headers() {
 		if n++; n%1024 == 0 && l.ctx.Err() != nil {
 			return l.ctx.Err()
 		}
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.damaged(e)
+			l.brokenBytes(walk.Damage(e))
 		} else if err != nil {
 			return err
+		} else if misplaced := walk.Batch(b, nil); misplaced != nil {
+			l.report(*misplaced)
 		}
 		if b == nil {
 			continue

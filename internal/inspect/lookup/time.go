@@ -126,34 +126,24 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())
 	w.Offset = l.searchOffset(w.FromOffset)
 	w.StartPosition = l.start(&w.Offset, w.FromOffset)
-	proof := &timeProof{entry: search.Entry, open: search.Used() && search.Entry.Offset >= l.lowestOffset()}
-	if err := l.scanTime(&w, target, proof); err != nil {
-		return err
-	}
-	if proof.failed() {
-		if !l.logDamaged() { // otherwise the batch that would prove it may be damaged
-			l.blame()
-		}
+	needsProof := search.Used() && search.Entry.Offset >= l.lowestOffset()
+	if needsProof && !l.probe().TimeFits(search.Entry, w.StartPosition) {
+		l.blame()
 		search.State = IndexLies
-		w.FromOffset = max(s.BaseOffset, l.lowestOffset())
-		w.StartPosition, w.Batches, w.Records, w.Scanned = 0, 0, 0, nil
-		l.result.Found = nil
-		if err := l.scanTime(&w, target, nil); err != nil {
-			return err
-		}
+		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
+	}
+	if err := l.scanTime(&w, target); err != nil {
+		return err
 	}
 	l.result.Walks = append(l.result.Walks, w)
 	return nil
 }
 
-// scanTime scans from w.StartPosition until it finds the record or the proof fails.
-func (l *lookup) scanTime(w *Walk, target int64, proof *timeProof) error {
+// scanTime scans from w.StartPosition until it finds the record.
+func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
 	err := l.headers(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
 		w.pass(b)
-		if proof != nil && !proof.pass(b) {
-			return false, nil
-		}
 		if b.MaxTimestamp < target {
 			n, err := l.records(b)
 			w.Records += n
@@ -169,35 +159,8 @@ func (l *lookup) scanTime(w *Walk, target int64, proof *timeProof) error {
 		l.result.Found = found
 		return found == nil, err
 	})
-	if l.result.Found == nil && !proof.failed() {
+	if l.result.Found == nil {
 		w.EndPosition = max(w.EndPosition, w.LogSize)
 	}
 	return err
 }
-
-// timeProof checks an entry of a .timeindex during a scan: the batch with its
-// offset must have its timestamp as the largest, and all batches before it smaller
-// ones.
-type timeProof struct {
-	entry indexfile.TimeEntry
-	open  bool // not proved yet
-	wrong bool
-}
-
-// pass checks the next batch, and returns false if it disproves the entry.
-func (p *timeProof) pass(b *recordbatch.Batch) bool {
-	if !p.open {
-		return true
-	}
-	if b.LastOffset() >= p.entry.Offset {
-		p.open = false
-		p.wrong = b.Magic > 0 && b.MaxTimestamp != p.entry.Timestamp
-		return !p.wrong
-	}
-	p.wrong = b.MaxTimestamp >= p.entry.Timestamp
-	return !p.wrong
-}
-
-// failed reports whether the entry is disproved, at the end of the scan. It is also
-// disproved if its offset is not in the log.
-func (p *timeProof) failed() bool { return p != nil && (p.wrong || p.open) }

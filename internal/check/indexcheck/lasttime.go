@@ -1,0 +1,114 @@
+package indexcheck
+
+import (
+	"time"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// A broker takes the last entry of a .timeindex for the largest timestamp of the segment, and
+// never compares it with the log. It chooses the segment for a lookup by time with that value,
+// and retention deletes the segment by it. So a file that was cut, emptied or deleted has only
+// right entries, and still changes the broker's answers.
+
+// Use is what a broker is going to do with the indexes of a segment.
+type Use uint8
+
+// The uses.
+const (
+	// Trusted indexes are read as they are.
+	Trusted Use = iota
+	// Rebuilt indexes are those of a rolled segment that recovery reads after a crash.
+	Rebuilt
+	// Active indexes are those of the newest segment of a broker that runs or has crashed.
+	Active
+	// Copied indexes are those of the newest segment outside a log dir, where nothing shows
+	// how the broker was stopped.
+	Copied
+)
+
+// SegmentState is what decides the Use of a segment's indexes.
+type SegmentState struct {
+	Newest bool
+	// Growing means that no clean shutdown has closed the newest segment of the partition.
+	Growing bool
+	// Unflushed means that the broker has crashed, and the segment ends after the recovery point.
+	Unflushed bool
+	InLogDir  bool
+}
+
+// Use returns what a broker is going to do with the indexes.
+func (s SegmentState) Use() Use {
+	switch {
+	case s.Newest && s.Growing && s.InLogDir:
+		return Active
+	case s.Newest && s.Growing:
+		return Copied
+	case s.Unflushed:
+		return Rebuilt
+	}
+	return Trusted
+}
+
+// MissingTimesSeverity returns the severity for a segment of format v2 that has timestamps, but
+// no .timeindex. A broker replaces that file by an empty one, unless the .index is missing too:
+// then it rebuilds both.
+func MissingTimesSeverity(use Use, hasOffsetIndex bool) finding.Severity {
+	if use == Trusted && hasOffsetIndex {
+		return finding.Error
+	}
+	return finding.Warning
+}
+
+// lastTimeSeverity returns the severity for a .timeindex that lacks the largest timestamp.
+//
+// For a copied segment, the .index shows whether the entry was due. A broker writes entries of
+// both kinds together, so indexedLater, an entry of the .index at or after the first batch whose
+// timestamp is missing, proves that the file was cut. looksClosed means that both files are
+// trimmed to their entries. That is no proof, because a copy may have dropped the zeros.
+func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity {
+	switch {
+	case use == Trusted, use == Copied && indexedLater:
+		return finding.Error
+	case use == Rebuilt, use == Copied && looksClosed:
+		return finding.Warning
+	}
+	return finding.Info
+}
+
+// lacksLastTime reports after End whether the only fault of the file is that it ends too early.
+func (x *Times) lacksLastTime() bool {
+	count := x.Count()
+	otherFault := count.Right < count.Entries || x.Layout.Preallocated() || x.Layout.Remainder != 0
+	// Brokers create an empty index for the segments of 0.10.0, which had none.
+	fromBeforeTimeIndexes := !x.v2 && count.Entries == 0
+	return x.largest > x.Last() && !otherFault && !fromBeforeTimeIndexes
+}
+
+// LastTime returns a finding if no entry has the largest timestamp of the log, or else nil. It
+// must be called after End, and only for an undamaged log. offsets may be nil.
+func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
+	if !x.lacksLastTime() {
+		return nil
+	}
+	indexedLater := x.whole.Unindexed > max(x.due, 1)
+	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
+	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
+	f.Severity = lastTimeSeverity(use, indexedLater, looksClosed)
+	f.Message = "no entry has the log's largest timestamp, " + time.UnixMilli(x.largest).UTC().Format(time.RFC3339)
+	last := x.Last()
+	switch {
+	case f.Severity == finding.Info:
+		f.Broker = "the broker adds the entry when it closes or recovers the segment"
+	case use == Rebuilt:
+		f.Broker = "the broker was not stopped cleanly, so its next start rebuilds this index"
+	case last < 0:
+		f.Broker = "retention and lookups by time use the file's modification time, so lookups may skip the segment, and retention may delete it early"
+	default:
+		f.Broker = "lookups of later times than the last entry skip the segment, and retention may delete it early"
+	}
+	if f.Severity > finding.Info && last >= 0 {
+		f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(x.largest)
+	}
+	return &f
+}

@@ -1,0 +1,140 @@
+package indexcheck
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestUse(t *testing.T) {
+	for state, want := range map[SegmentState]Use{
+		{InLogDir: true}:                                               Trusted, // rolled, after a clean shutdown
+		{Newest: true, InLogDir: true}:                                 Trusted,
+		{Growing: true, InLogDir: true}:                                Trusted, // below the recovery point
+		{Growing: true}:                                                Trusted, // rolled, in a copy
+		{Growing: true, Unflushed: true, InLogDir: true}:               Rebuilt,
+		{Newest: true, Growing: true, InLogDir: true}:                  Active,
+		{Newest: true, Growing: true, Unflushed: true, InLogDir: true}: Active,
+		{Newest: true, Growing: true}:                                  Copied,
+	} {
+		if got := state.Use(); got != want {
+			t.Errorf("%+v: %d, want %d", state, got, want)
+		}
+	}
+}
+
+func TestMissingTimesSeverity(t *testing.T) {
+	for _, use := range []Use{Trusted, Rebuilt, Active, Copied} {
+		if got := MissingTimesSeverity(use, false); got != finding.Warning {
+			t.Errorf("use %d, without any index: %v", use, got)
+		}
+		if got := MissingTimesSeverity(use, true); (got == finding.Error) != (use == Trusted) {
+			t.Errorf("use %d, with an .index: %v", use, got)
+		}
+	}
+}
+
+func timeIndex(entries ...batchtest.TimeEntry) []byte {
+	return batchtest.AppendTimeIndex([]byte{}, 0, entries...)
+}
+
+// offsetIndex returns an .index with an entry for one batch of ruleLog.
+func offsetIndex(batch int64) []byte {
+	return batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 10*batch + 9, Position: batch * ruleSize})
+}
+
+var (
+	earlyTime = batchtest.TimeEntry{Timestamp: 2000, Offset: 19}
+	lastTime  = batchtest.TimeEntry{Timestamp: 3000, Offset: 49}
+)
+
+func TestLastTime(t *testing.T) {
+	const none = "none"
+	cut, unused := timeIndex(earlyTime), make([]byte, 24)
+	for _, c := range []struct {
+		name           string
+		use            Use
+		times, offsets []byte
+		old            bool    // the batches have format v1
+		timestamps     []int64 // nil means ruleTimes
+		want           string
+	}{
+		{name: "complete", times: timeIndex(earlyTime, lastTime), want: none},
+		{name: "only the last entry", times: timeIndex(lastTime), want: none},
+		{name: "cut", times: cut, want: "error"},
+		{name: "emptied", times: timeIndex(), want: "error"},
+		{name: "emptied, with timestamp 0", times: timeIndex(), timestamps: []int64{0}, want: "error"},
+		{name: "no timestamps", times: timeIndex(), timestamps: []int64{-1, -5}, want: none},
+		{name: "cut, in format v1", times: cut, old: true, want: "error"},
+		{name: "a segment of Kafka 0.10.0", times: timeIndex(), old: true, want: none},
+		{name: "zeros are the fault", times: slices.Concat(cut, unused), want: none},
+		{name: "the size is the fault", times: slices.Concat(cut, []byte{1}), want: none},
+		{name: "an entry is the fault", times: timeIndex(batchtest.TimeEntry{Timestamp: 7, Offset: 9}), want: none},
+		{name: "recovery rebuilds it", use: Rebuilt, times: cut, want: "warning"},
+		{name: "active", use: Active, times: cut, offsets: offsetIndex(4), want: "info"},
+		{name: "a copy whose .index goes further", use: Copied, times: cut, offsets: offsetIndex(4), want: "error"},
+		{name: "an emptied copy whose .index has an entry", use: Copied, times: timeIndex(), offsets: offsetIndex(1), want: "error"},
+		{name: "a trimmed copy", use: Copied, times: cut, offsets: offsetIndex(3), want: "warning"},
+		{name: "a copy of an open segment", use: Copied, times: cut, offsets: slices.Concat(offsetIndex(3), unused), want: "info"},
+		{name: "a copy without entries", use: Copied, times: timeIndex(), offsets: []byte{}, want: "info"},
+		{name: "a copy without its .index", use: Copied, times: cut, want: "info"},
+	} {
+		magic, timestamps := int8(2), ruleTimes
+		if c.old {
+			magic = 1
+		}
+		if c.timestamps != nil {
+			timestamps = c.timestamps
+		}
+		x := timesOf(t, c.times)
+		end := feed(x, magic, timestamps)
+		var offsets *Offsets
+		if c.offsets != nil {
+			offsets = offsetsOf(t, c.offsets)
+			offsets.End(feed(offsets, magic, timestamps))
+			end.Unindexed = offsets.Unindexed()
+		}
+		x.End(end)
+		got := none
+		if f := x.LastTime(c.use, offsets); f != nil {
+			got = f.Severity.String()
+		}
+		if got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+// The quick check must send every segment to the whole check in which that finds a short .timeindex.
+func TestScreenFailsShortTimeIndex(t *testing.T) {
+	preallocated := slices.Concat(offsetIndex(1), make([]byte, 80))
+	for _, c := range []struct {
+		name           string
+		times, offsets []byte
+		next           int64
+		growing        bool
+		passes         bool
+	}{
+		{"complete", timeIndex(earlyTime, lastTime), offsetIndex(1), 50, false, true},
+		{"cut", timeIndex(earlyTime), offsetIndex(1), 50, false, false},
+		{"emptied", timeIndex(), offsetIndex(1), 50, false, false},
+		{"the newest is cut", timeIndex(earlyTime), offsetIndex(1), -1, false, false},
+		{"the newest is emptied", timeIndex(), offsetIndex(1), -1, false, false},
+		{"the newest of a copy is cut", timeIndex(earlyTime), offsetIndex(1), -1, true, false},
+		{"the newest is open", timeIndex(earlyTime), preallocated, -1, true, true},
+		{"the newest is open and has no entry", timeIndex(), preallocated, -1, true, true},
+	} {
+		s := Screen{
+			Log: bytes.NewReader(ruleLog), LogSize: int64(len(ruleLog)), Next: c.next, Growing: c.growing,
+			Offsets: indexfile.NewOffsetReader(bytes.NewReader(c.offsets), int64(len(c.offsets)), 0),
+			Times:   indexfile.NewTimeReader(bytes.NewReader(c.times), int64(len(c.times)), 0),
+		}
+		if got := s.Passes(); got != c.passes {
+			t.Errorf("%s: passes %v", c.name, got)
+		}
+	}
+}

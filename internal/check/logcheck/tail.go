@@ -1,0 +1,46 @@
+package logcheck
+
+import (
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Broker is what the log dir shows about the broker of a partition.
+type Broker struct {
+	Running       bool
+	CleanShutdown bool // it has closed the files, so the next startup doesn't recover them
+	Deletes       bool // the directory of the partition waits for its deletion
+}
+
+// offsetFieldSize is the size of the base offset, with which a batch begins.
+const offsetFieldSize = 8
+
+// RateTail sets the severity of a finding about a torn batch or zeros at the end of the log. It
+// leaves other findings as they are.
+//
+// Such an end is expected in the newest segment while a broker writes to it, and after a crash,
+// where recovery removes it. Anywhere else it is an error: a broker fails at it, or appends
+// batches after it that nobody can read.
+func (s *Segment) RateTail(f *finding.Finding, broker Broker) {
+	if !f.Code.IsTail() {
+		return
+	}
+	// Most base offsets begin with zeros, so a few zeros are the start of a header.
+	if size := f.EndPosition - f.Position; f.Code == finding.LogZeroTail && size < offsetFieldSize {
+		f.Code, f.Message = finding.LogTornTail, fmt.Sprintf("%d bytes of a batch", size)
+	}
+	switch {
+	case s.Next >= 0:
+		f.Severity = finding.Error
+	case broker.Running:
+		f.Severity, f.Broker = finding.Info, logdir.MidWrite
+	case broker.Deletes && f.Code == finding.LogZeroTail:
+		f.Severity, f.Broker = finding.Info, "never read: the broker deletes the directory"
+	case broker.CleanShutdown:
+		f.Severity = finding.Error
+	default:
+		f.Severity = finding.Warning
+	}
+}

@@ -1,0 +1,146 @@
+package logcheck
+
+import (
+	"io"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Walk applies the rules to the batches of one log, which the caller passes to it in order. It
+// decides about each batch at once. If it needs the following batch for that, and the caller
+// doesn't have it yet, it reads it from the file.
+type Walk struct {
+	segment        Segment
+	log            io.ReaderAt
+	size           int64
+	mayBeCompacted func() bool
+
+	previous    int64
+	before      Batch // its End is 0 before the first batch
+	afterDamage bool  // the offset at which the next batch should begin is unknown
+	skippedHead bool  // the walk begins inside the file, and has not seen a batch yet
+
+	gap       int64 // see Gap
+	gapsLegal bool  // a batch was compacted, or has a format in which gaps can't be seen
+}
+
+// NewWalk returns a walk that begins at position from of a log. mayBeCompacted reports whether
+// the settings or the files of the partition allow for gaps.
+func NewWalk(s Segment, log io.ReaderAt, size, from int64, mayBeCompacted func() bool) *Walk {
+	return &Walk{segment: s, log: log, size: size, mayBeCompacted: mayBeCompacted, previous: -1, skippedHead: from > 0, gap: -1}
+}
+
+// Damage returns the finding for bytes that are not an intact batch. The end that a crash has
+// left is an error here too: the broker recovers from it, but the caller wanted to read those
+// bytes and can't. A running broker may have rolled the segment since the walk began, so the
+// caller passes the finding to [logdir.Partition.Excuse], which looks at the directory again.
+func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
+	w.afterDamage = true
+	f := finding.FromCorrupt(e)
+	p := w.segment.Partition
+	w.segment.RateTail(&f, Broker{Deletes: p != nil && p.Dir.Marker == logdir.Delete})
+	if f.Severity == finding.Warning {
+		f.Severity = finding.Error
+	}
+	return f
+}
+
+// Batch returns what is wrong with the offsets of an intact batch, or nil. next is the item that
+// follows it in the scan, or nil if the caller doesn't have it.
+func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Finding {
+	if w.skippedHead {
+		w.skippedHead, w.previous = false, b.Offset-1
+	}
+	first, last := w.offsetsOf(b, w.previous)
+	if b.IsLegacy() || b.Count <= b.LastOffsetDelta && !evidence.IsFiller(b) {
+		w.gapsLegal = true
+	}
+	var f *finding.Finding
+	if w.segment.Continues(w.previous, first, last) {
+		w.previous = last
+	} else {
+		f = w.check(b, next)
+	}
+	w.before.set(b, first, last)
+	w.afterDamage = f != nil
+	return f
+}
+
+// check handles a batch that doesn't simply continue the log.
+func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Finding {
+	var batch, following Batch
+	first, last := w.offsetsOf(b, w.previous)
+	batch.set(b, first, last)
+	window := Window{Previous: w.previous, Batch: &batch}
+	if w.before.End > 0 {
+		window.Before = &w.before
+	}
+	if successor := w.successor(b, next); successor != nil {
+		following.set(successor, successor.Offset, successor.LastOffset())
+		window.Next = &following
+	}
+	if window.Next == nil && !w.afterDamage && !evidence.IsFiller(b) {
+		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
+		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
+			w.previous = f.LastOffset
+			return f
+		}
+	}
+	var fault Fault
+	if fault, w.previous = w.segment.Order(window); fault != InOrder {
+		return new(w.segment.Describe(fault, window))
+	}
+	if w.gap < 0 && !w.afterDamage {
+		w.gap = w.before.Position
+	}
+	return nil
+}
+
+// Gap returns the position of the batch before the first gap in the offsets, or 0 if the file
+// begins with the gap. It returns false if there is no gap, or if damage or the batches
+// themselves explain all gaps.
+func (w *Walk) Gap() (position int64, ok bool) { return w.gap, w.gap >= 0 && !w.gapsLegal }
+
+func (w *Walk) offsetsOf(b *recordbatch.Batch, previous int64) (first, last int64) {
+	last = max(b.Offset, b.LastOffset())
+	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {
+		return w.segment.WrapperFirst(previous, last), last
+	}
+	return b.Offset, last
+}
+
+// successor returns the batch directly after b, or nil if damage or the end of the file follows.
+func (w *Walk) successor(b *recordbatch.Batch, next *recordbatch.Item) *recordbatch.Batch {
+	if next != nil {
+		if next.Err != nil {
+			return nil
+		}
+		return &next.Batch
+	}
+	for header, err := range recordbatch.Headers(w.log, w.size, b.EndPosition()) {
+		// A header that overlaps b counts against b only if its batch is intact.
+		if err != nil || header.Offset <= b.LastOffset() && !w.isIntact(header) {
+			return nil
+		}
+		return new(*header)
+	}
+	return nil
+}
+
+func (w *Walk) isIntact(header *recordbatch.Batch) bool {
+	options := recordbatch.Options{From: header.Position, To: header.EndPosition()}
+	for _, err := range recordbatch.NewScanner(w.log, w.size, options).Batches() {
+		return err == nil
+	}
+	return false
+}
+
+func (b *Batch) set(header *recordbatch.Batch, first, last int64) {
+	b.Position, b.End = header.Position, header.EndPosition()
+	b.First, b.Last, b.LastRecord = first, last, -1
+	b.CRC, b.Magic = header.CRC, header.Magic
+	b.ProducerID, b.ProducerEpoch, b.BaseSequence = header.ProducerID, header.ProducerEpoch, header.BaseSequence
+}

@@ -1,0 +1,193 @@
+package dump
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/check/logcheck"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/inspect/dump/kafkatool"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// logDamage finds the damage in one log while it is dumped, and afterwards repeats it in the
+// words of Kafka's tool.
+type logDamage struct {
+	run *run
+	log *logdir.Entry
+	// file is the content of log.
+	file kafkatool.File
+
+	// The goroutine that scans the log writes these fields.
+	walk         *logcheck.Walk
+	lastIntact   int64 // position of the last batch without a fault
+	before       int64 // position of the batch before the first fault, −1 if there is no fault
+	invalidShown bool  // a batch with a wrong checksum was printed
+
+	// first is the position of the first damage that was reported, or −1.
+	first int64
+}
+
+func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
+	p := e.Partition()
+	mayBeCompacted := func() bool { return r.store.Compaction(p).Possible() }
+	return &logDamage{
+		run: r, log: e, file: kafkatool.File{ReaderAt: f, Size: size, Path: e.Path},
+		walk:       logcheck.NewWalk(logcheck.SegmentOf(e, p), f, size, from, mayBeCompacted),
+		lastIntact: from, before: -1, first: -1,
+	}
+}
+
+// inChunk returns the faults in the next chunk of the log, by the number of their item.
+func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.Finding) {
+	for i := range chunk.Items {
+		item := &chunk.Items[i]
+		var f *finding.Finding
+		switch {
+		case item.Err != nil:
+			f = new(d.walk.Damage(item.Err))
+			d.invalidShown = d.invalidShown || item.IsBatch() && !item.Batch.Valid()
+		case i+1 < len(chunk.Items):
+			f = d.walk.Batch(&item.Batch, &chunk.Items[i+1])
+		default:
+			f = d.walk.Batch(&item.Batch, nil)
+		}
+		if f == nil {
+			d.lastIntact = item.Batch.Position
+			continue
+		}
+		if d.before < 0 {
+			d.before = d.lastIntact
+		}
+		if faults == nil {
+			faults = map[int]*finding.Finding{}
+		}
+		faults[i] = f
+	}
+	return faults
+}
+
+// reported records a finding that was written. Kafka's tool also mentions the incomplete batch
+// that a running broker is writing.
+func (d *logDamage) reported(f *finding.Finding) {
+	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
+	if d.first < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
+		d.first = f.Position
+	}
+}
+
+// inKafkasWords writes what Kafka's tool says about the damage. It must be called after the
+// scan has ended.
+func (d *logDamage) inKafkasWords(ctx context.Context) error {
+	r := d.run
+	if r.Format != Text || r.OnlyDamaged || r.searches() {
+		return nil
+	}
+	from := d.first
+	if from >= 0 && d.before >= 0 {
+		from = min(from, d.before)
+	}
+	if gap, ok := d.suspiciousGap(); ok && (from < 0 || gap < from) {
+		from = gap
+	}
+	if from < 0 {
+		return nil
+	}
+	report, err := kafkatool.Log(ctx, d.file, kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.deep(), InvalidShown: d.invalidShown})
+	return r.writeReport(report, d.log, err)
+}
+
+// suspiciousGap returns the position of the batch before the first gap in the offsets, unless
+// compaction explains it. Kafka's tool only notices gaps if it decodes the records.
+func (d *logDamage) suspiciousGap() (position int64, ok bool) {
+	r := d.run
+	position, ok = d.walk.Gap()
+	if !ok || !r.deep() || r.onlyLogs() {
+		return 0, false
+	}
+	return position, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact
+}
+
+// isUntrimmed reports whether a finding is about zeros at the end of an .index that its broker
+// should have trimmed. They only slow lookups down, but Kafka's tool may take them for an entry.
+func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segment) bool {
+	return f.Code == finding.IndexPreallocated && trimsIndexes(p, segment.BaseOffset)
+}
+
+// trimsIndexes reports whether a broker has closed a segment, and so has trimmed its indexes. A
+// shutdown leaves those of the metadata log and of directories that were set aside as they are.
+func trimsIndexes(p *logdir.Partition, base int64) bool {
+	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
+	return p.Next(base) >= 0 || trimmedAtShutdown
+}
+
+// noteUncheckedIndexes says that a flag for indexes does nothing for a named log. Kafka's tool
+// silently ignores it.
+func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
+	flag := "--verify-index-only"
+	if r.IndexSanityCheck {
+		flag = "--index-sanity-check"
+	} else if !r.VerifyIndexOnly {
+		return
+	}
+	segment := log.Segment()
+	if !slices.ContainsFunc(segment.Indexes(), r.store.IsNamed) {
+		r.sink.out.Note("note: %s checks no index when it is given a .log. To check the indexes of %s, give the .index and the .timeindex to --verify-index-only", flag, log.Path)
+	}
+}
+
+// indexInKafkasWords writes what Kafka's tool says about an index of a segment.
+func (r *run) indexInKafkasWords(e *logdir.Entry, segment *logdir.Segment) error {
+	kind := e.File.Kind
+	needed := []*logdir.Entry{e}
+	if kind != logdir.KindTxnIndex {
+		needed = append(needed, segment.Log)
+	}
+	if kind == logdir.KindTimeIndex {
+		needed = append(needed, segment.Index)
+	}
+	var files []kafkatool.File
+	for _, entry := range needed {
+		if entry == nil {
+			return nil // the run reports that the index was not checked
+		}
+		f, size, err := entry.Open()
+		if err != nil {
+			return nil // the check has reported it
+		}
+		defer f.Close()
+		files = append(files, kafkatool.File{ReaderAt: f, Size: size, Path: entry.Path})
+	}
+	var report kafkatool.Report
+	var err error
+	switch kind {
+	case logdir.KindOffsetIndex:
+		report, err = kafkatool.OffsetIndex(r.ctx, files[0], files[1], segment.BaseOffset)
+	case logdir.KindTimeIndex:
+		report, err = kafkatool.TimeIndex(r.ctx, files[0], files[2], files[1], segment.BaseOffset)
+	default:
+		report, err = kafkatool.TxnIndex(files[0], segment.BaseOffset)
+	}
+	return r.writeReport(report, e, err)
+}
+
+// writeReport writes the lines of Kafka's tool about a file to the streams on which that tool
+// prints them. err is the error of reading the file for them.
+func (r *run) writeReport(report kafkatool.Report, e *logdir.Entry, err error) error {
+	if err != nil && e.Partition().Running() {
+		return r.ctx.Err() // the broker has truncated the file since it was dumped
+	}
+	if err != nil {
+		return err
+	}
+	for _, line := range report.Stdout {
+		if err := r.sink.printf("%s\n", r.sink.path(line)); err != nil {
+			return err
+		}
+	}
+	r.sink.out.Stderr(report.Stderr...)
+	return nil
+}
