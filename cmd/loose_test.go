@@ -67,7 +67,7 @@ func TestOtherCommandsNameWhatTheyLeaveOut(t *testing.T) {
 		os.WriteFile("fixtures/00000000000000000000.log", nil, 0o644), os.WriteFile("fixtures/bad/case.tgz", nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range []string{"status", "recovery", "dump", "index", "transactions"} {
+	for _, command := range []string{"status", "recovery", "transactions"} {
 		var out, notes bytes.Buffer
 		Run(t.Context(), []string{command, "fixtures"}, Streams{Out: &out, Err: &notes})
 		if !strings.Contains(notes.String(), "not read: 00000000000000000000.log") || !strings.Contains(notes.String(), "case.tgz") {
@@ -102,8 +102,8 @@ func TestALooseFolderIsNoPartitionOfABroker(t *testing.T) {
 	}
 }
 
-// A real archive, whatever its name, is unread until it is named, and then it is checked.
-func TestAZipFileIsUnreadOrChecked(t *testing.T) {
+// A real archive is checked once, whatever its name, and whether it is named or not.
+func TestAZipFileIsChecked(t *testing.T) {
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
 	damaged := fstest.MapFS{"t-0/00000000000000009000.log": {Data: bytes.Repeat([]byte("no batch "), 20)}}
@@ -120,8 +120,7 @@ func TestAZipFileIsUnreadOrChecked(t *testing.T) {
 		for _, paths := range [][]string{{"top"}, {"top", file}} {
 			var out bytes.Buffer
 			Run(t.Context(), append([]string{"sanity-check"}, paths...), Streams{Out: &out, Err: &out})
-			named := len(paths) > 1
-			if strings.Contains(out.String(), "file-unread") == named || strings.Contains(out.String(), "log-garbage") != named {
+			if strings.Contains(out.String(), "file-unread") || strings.Count(out.String(), "log-garbage at") != 1 {
 				t.Errorf("%v:\n%s", paths, &out)
 			}
 		}

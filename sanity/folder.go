@@ -10,14 +10,12 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // report collects the findings of one unit of work.
 type report struct {
 	findings []*finding.Finding
 	summary  Summary
-	sheet    store.Sheet // nil until a file is entered
 	// places has those of the first findings, as many as placed says.
 	places map[place]bool
 	placed int

@@ -84,7 +84,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		return
 	}
 	defer f.Close()
-	p.looked(e.Path, size)
+	p.looked(size)
 	fold := newFolder(p.report)
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)

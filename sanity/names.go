@@ -19,6 +19,10 @@ func (p *partitionCheck) names() {
 	p.directoryName()
 	p.snapshotNames()
 	for _, issue := range p.p.Issues {
+		isSubfolder := issue.Kind == logdir.NotAFile && logdir.ParseName(baseName(issue.Path)).Kind == logdir.KindUnknown
+		if isSubfolder && !p.c.isForBroker(p.p.LogDir()) {
+			continue
+		}
 		if issue.Kind != logdir.NotAFile || !p.opens(issue.Path) {
 			p.report.issue(issue, p.env.live)
 			continue

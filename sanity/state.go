@@ -14,9 +14,9 @@ import (
 func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Code, broker string) bool {
 	switch {
 	case file.OK():
-		p.looked(file.Path, file.Size)
+		p.looked(file.Size)
 	case errors.As(file.Err, new(*statefile.Error)):
-		p.looked(file.Path, file.Size)
+		p.looked(file.Size)
 		p.report.stateFault(code, file.Path, file.Err, broker)
 	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)): // issues come with the listing
 		p.cantOpen(file.Path, file.Err)

@@ -1,8 +1,6 @@
 package sanity
 
 import (
-	"slices"
-
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -12,7 +10,6 @@ import (
 func (p *partitionCheck) afterSwaps(check func()) {
 	listed := p.p
 	p.p = listed.AfterSwaps()
-	p.replaced = replacedFiles(listed, p.p)
 	check()
 	p.p = listed
 	for _, f := range p.report.findings {
@@ -20,16 +17,4 @@ func (p *partitionCheck) afterSwaps(check func()) {
 			f.Broker = "replaces the old file at the next start; " + f.Broker
 		}
 	}
-}
-
-// replacedFiles returns the files of a listing that are gone after the swaps.
-func replacedFiles(listed, swapped *logdir.Partition) []logdir.Entry {
-	if listed == swapped {
-		return nil
-	}
-	stays := map[string]bool{}
-	for _, e := range swapped.Files() {
-		stays[e.Path] = true
-	}
-	return slices.DeleteFunc(listed.Files(), func(e logdir.Entry) bool { return stays[e.Path] })
 }

@@ -24,7 +24,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 	if p.env.live {
 		size = f.Grow() // the indexes show what was appended since the view began
 	}
-	p.looked(e.Path, size)
+	p.looked(size)
 	return &file{f, size}
 }
 
@@ -42,7 +42,6 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	}
 	defer f.close()
 	s.size = f.size
-	p.report.enter(s.file, readingAt[p.c.options.Depth])
 	s.tooLarge()
 	if err := p.scan(s, f); err != nil {
 		if p.ctx.Err() != nil {

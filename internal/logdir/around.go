@@ -23,7 +23,7 @@ func (e *Entry) Partition() *Partition {
 	case in.fs == nil:
 		return list()
 	case in.fs.isMount(e.Path):
-		return newPartition(dir, listing{fs: in.fs, files: []Entry{*e}})
+		return newPartition(dir, listing{fs: in.fs, files: e.withUnpackedSiblings()})
 	}
 	return in.fs.around.get(dir, list)
 }

@@ -38,6 +38,18 @@ func (r PartitionRef) Open() (*Partition, error) {
 	return p, l.fs.Listed(r.Path, err)
 }
 
+// Outline is Open for a caller that already has the names of the partition's files. It doesn't
+// look at the disk, so the entries have no sizes and times.
+func (r PartitionRef) Outline(names []string) *Partition {
+	l := listing{fs: r.logDir.FS(), files: make([]Entry, len(names))}
+	for i, name := range names {
+		l.files[i] = Entry{Name: name, Path: filepath.Join(r.Path, name), File: ParseName(name)}
+	}
+	p := newPartition(r.Path, l)
+	p.in.logDir = r.logDir
+	return p
+}
+
 // Dir is the listing of a log directory (one of a broker's log.dirs).
 type Dir struct {
 	Path string
@@ -100,6 +112,10 @@ func newDir(path string, l listing) *Dir {
 	d.ofBroker = d.Lock != nil || l.namesLogDirFile() || d.Has(MetadataTopic, 0)
 	return d
 }
+
+// OfBroker reports whether the directory has something that only a broker writes. Without that,
+// it is a folder in which somebody has collected partitions. It is false for a nil Dir.
+func (d *Dir) OfBroker() bool { return d != nil && d.ofBroker }
 
 // Alone returns a log directory that has only this file.
 func (e *Entry) Alone() *Dir {

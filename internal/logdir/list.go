@@ -96,7 +96,7 @@ type listing struct {
 // before it are returned too.
 func (fsys *FS) readDir(dir string) (listing, error) {
 	l := listing{fs: fsys}
-	entries, err := os.ReadDir(fsys.Actual(dir))
+	entries, err := fsys.dirEntries(dir)
 	files := 0
 	for _, e := range entries {
 		if e.Type().IsRegular() {
@@ -138,7 +138,7 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 		return
 	}
 	entry.Size, entry.ModTime, entry.Access = info.Size(), info.ModTime(), accessOf(info)
-	if l.fs.Packed(dir) {
+	if l.fs.Packed(entry.Path) {
 		entry.Access = Access{} // that of the unpacked copy says nothing
 	}
 	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)

@@ -19,6 +19,12 @@ func (p *Partition) Running() bool {
 	return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path))
 }
 
+// MayOutliveLog reports whether it is normal for an index to have no log. A broker renames and
+// deletes the files of a segment one by one, and its cache of remote indexes has no logs at all.
+func (e *Entry) MayOutliveLog() bool {
+	return e.File.Suffix != NoSuffix || e.File.RemoteID != "" || e.Partition().Running()
+}
+
 // RunningNear is Dir.Running for any path: a log directory, a partition directory, a
 // file in one, or a file next to them.
 func (fsys *FS) RunningNear(path string) bool {

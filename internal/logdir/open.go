@@ -19,6 +19,10 @@ type Target struct {
 	File      *Entry
 	Partition *Partition
 	Dir       *Dir
+
+	// Stray means that the user didn't name it, and that it is below a path without being
+	// a part of the log directories and partitions there.
+	Stray bool
 }
 
 // FS returns the FS from which the target comes.
@@ -116,6 +120,17 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	return nil, fmt.Errorf("%s: %w: neither segments, nor a meta.properties, nor partition directories (TOPIC-PARTITION) with Kafka's files are in it", path, ErrNotKafka)
 }
 
+// OpenLog is Open for a file whose content has shown that it is a log. Open itself only believes
+// that of a name such as seg.bin if the first batch is intact.
+func (fsys *FS) OpenLog(path string) (*Target, error) {
+	t, err := fsys.Open(path)
+	if err == nil && t.File != nil && t.File.File.Kind == KindUnknown {
+		t.File.File.Kind = KindLog
+		t.File.recognise()
+	}
+	return t, err
+}
+
 // entryOf returns the entry of a file that no listing has.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	name := baseName(fsys.Actual(path))
@@ -184,9 +199,12 @@ func kindOfDir(path string, l *listing) dirKind {
 // count, since other programs write one too.
 func ofLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind != KindLock }
 
+// IsLogDirFile reports whether a name is that of such a file.
+func IsLogDirFile(name string) bool { return ofLogDir(Entry{File: ParseName(name)}) }
+
 // namesLogDirFile reports whether the name of such a file is in use, even if it can't be read.
 func (l *listing) namesLogDirFile() bool {
-	hidden := func(i Issue) bool { return i.hidesFile() && ofLogDir(Entry{File: ParseName(baseName(i.Path))}) }
+	hidden := func(i Issue) bool { return i.hidesFile() && IsLogDirFile(baseName(i.Path)) }
 	return slices.ContainsFunc(l.files, ofLogDir) || slices.ContainsFunc(l.dirs, ofLogDir) || slices.ContainsFunc(l.issues, hidden)
 }
 

@@ -94,6 +94,17 @@ func (p *Partition) Files() []Entry {
 	return all
 }
 
+// DropMisnamed removes the files without an offset in their names from the listing, such as a
+// server.log. They only matter in a directory that a broker is going to load.
+func (p *Partition) DropMisnamed() {
+	misnamed := func(e Entry) bool {
+		kind := e.File.Kind
+		return !e.File.HasOffset && (kind == KindUnknown || kind.Numbered())
+	}
+	p.Other = slices.DeleteFunc(p.Other, misnamed)
+	p.Leftovers = slices.DeleteFunc(p.Leftovers, misnamed)
+}
+
 // Unread joins the errors of everything in the directory that could not be read;
 // nil if there are none. Unless it is nil, the files that were read are not the
 // whole partition. Files that a running broker deleted meanwhile don't count.

@@ -84,11 +84,8 @@ func (e *Entry) renamedSegment() (s Segment) {
 		return s
 	}
 	*s.File(e.File.Kind) = e
-	if e.FS().isMount(e.Path) {
-		return s
-	}
 	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
-		path := filepath.Join(filepath.Dir(e.Path), e.renamedSibling(kind))
+		path := e.renamedSiblingPath(kind)
 		info, err := e.FS().Stat(path)
 		if err == nil && info.Mode().IsRegular() && kind != e.File.Kind {
 			sibling := e.FS().entryOf(path, info)
@@ -107,6 +104,22 @@ func (e *Entry) renamedSibling(kind Kind) string {
 	}
 	at := all[len(all)-1]
 	return e.Name[:at[2]] + kind.String() + e.Name[at[3]:]
+}
+
+// renamedSiblingPath returns where the segment's file of another kind is, if it exists. Often
+// only some files are compressed, as in zstd.log.gz beside zstd.index. If both forms exist,
+// the one that is like e counts.
+func (e *Entry) renamedSiblingPath(kind Kind) string {
+	fsys := e.FS()
+	plain := filepath.Join(filepath.Dir(e.Path), e.renamedSibling(kind))
+	compressed, isUnpacked := fsys.compressedForm(plain)
+	if !isUnpacked {
+		return plain
+	}
+	if _, err := fsys.Stat(plain); err == nil && !fsys.isMount(e.Path) {
+		return plain
+	}
+	return compressed
 }
 
 // Sibling is the function Sibling, but it also knows files that were renamed.

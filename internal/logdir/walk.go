@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -17,7 +16,7 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 		if skip(dir) || fsys.ctx.Err() != nil {
 			return
 		}
-		entries, _ := os.ReadDir(fsys.Actual(dir)) // whoever reads the directory reports it
+		entries, _ := fsys.dirEntries(dir) // whoever reads the directory reports it
 		var files, dirs, links []string
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())

@@ -4,6 +4,7 @@ package offsets
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 
@@ -15,6 +16,9 @@ type Span struct {
 	First int64 `json:"first"`
 	Last  int64 `json:"last"`
 }
+
+// All has every offset that a record can have.
+var All = Span{First: 0, Last: math.MaxInt64 - 1}
 
 // Has reports whether an offset belongs to the span.
 func (s Span) Has(offset int64) bool { return s.First <= offset && offset <= s.Last }

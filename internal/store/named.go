@@ -48,13 +48,44 @@ func (s *Store) setForeignAside() {
 	}
 }
 
+// setForeignFoldersAside does the same for directories, such as expected/ beside the partitions
+// of fixtures/*. Beside a log dir, a directory without Kafka's files may be a disk that isn't
+// mounted, and so it stays an error.
+func (s *Store) setForeignFoldersAside() {
+	s.failed = slices.DeleteFunc(s.failed, func(err error) bool {
+		failed, _ := errors.AsType[*PathError](err)
+		if !holdsOtherFiles(err) {
+			return false
+		}
+		besideFixture := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
+			isFixture := t.Dir == nil && !s.IsLogDirOfBroker(t.LogDir())
+			return isFixture && logdir.Parent(t.Path) == logdir.Parent(failed.Path)
+		})
+		if besideFixture {
+			s.foreign = append(s.foreign, failed.Path)
+		}
+		return besideFixture
+	})
+}
+
+// holdsOtherFiles reports whether a directory could not be opened only because it is neither a
+// log dir nor a partition.
+func holdsOtherFiles(err error) bool {
+	_, otherFormat := errors.AsType[logdir.TransformedError](err)
+	return errors.Is(err, logdir.ErrNotKafka) && !errors.Is(err, logdir.ErrEmpty) && !otherFormat
+}
+
 // documents are the extensions of binary files that people keep beside their fixtures.
 var documents = []string{".gif", ".jpeg", ".jpg", ".pdf", ".png", ".webp"}
 
 // isForeign reports whether both the name and the content show that no broker wrote a file.
 // Other bytes under an unknown name may be a damaged log.
 func (s *Store) isForeign(e *logdir.Entry) bool {
-	if e == nil || e.File.Kind != logdir.KindUnknown {
+	if e == nil {
+		return false
+	}
+	likeServerLog := e.File.Kind == logdir.KindLog && !e.File.HasOffset && e.Size > 0
+	if e.File.Kind != logdir.KindUnknown && !likeServerLog {
 		return false
 	}
 	if slices.Contains(documents, strings.ToLower(filepath.Ext(e.Name))) {

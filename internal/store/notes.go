@@ -2,7 +2,9 @@ package store
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/text"
@@ -20,7 +22,8 @@ func (s *Store) Notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s: %s left out", a.Path, text.Count(n, "link or device")))
 		}
 	}
-	notes = append(notes, s.leftOutNotes()...)
+	notes = append(notes, s.unpacker.notes()...)
+	notes = append(notes, s.strayNotes()...)
 	if len(s.foreign) > 0 {
 		notes = append(notes, "not Kafka's, so left out: "+firstFew(s.foreign))
 	}
@@ -49,6 +52,45 @@ func (s *Store) Notes() (notes []string) {
 		}
 	}
 	return notes
+}
+
+// strayNotes names the stray files that the command doesn't look for, or that belong to no
+// partition that the user chose.
+func (s *Store) strayNotes() (notes []string) {
+	left := s.inventory.strays
+	if !s.options.Scope.readsSegments() {
+		left = s.straysByName()
+	}
+	for _, root := range s.searched {
+		var segments, others []string
+		for _, file := range left {
+			name, _ := filepath.Rel(root, file.path)
+			switch {
+			case file.root != root, file.reading != NotChosen:
+			case file.form == plainSegment:
+				segments = append(segments, name)
+			default:
+				others = append(others, name)
+			}
+		}
+		if len(segments) > 0 {
+			notes = append(notes, fmt.Sprintf("%s: loose segments in it are not read: %s", root, firstFew(segments)))
+		}
+		if len(others) > 0 && s.options.Archives {
+			notes = append(notes, fmt.Sprintf("%s: archives in it are only read if you name them: %s", root, firstFew(others)))
+		}
+	}
+	return notes
+}
+
+// firstFew lists some names, and counts the others.
+func firstFew(names []string) string {
+	const most = 3
+	list := strings.Join(names[:min(len(names), most)], ", ")
+	if more := len(names) - most; more > 0 {
+		list += ", and " + text.Count(more, "more file")
+	}
+	return list
 }
 
 // fileNotes says that the filter has no effect if all targets are single files.
@@ -81,6 +123,7 @@ func (s *Store) unchosen(t *logdir.Target) string {
 	const nothingNew = "no segment in it was written since then"
 	f, p := s.Filter(), t.Partition
 	switch {
+	case t.Stray:
 	case t.Dir != nil:
 		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.Dir.Partitions), func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()

@@ -23,7 +23,7 @@ import (
 // RebuildIndex prints the plans of a run as they come. flags are those that the
 // run needs if it is repeated.
 func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
-	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), account: s.Account(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
+	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
 	v.chooses = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
 	for plan, err := range plans {
 		switch {
@@ -37,10 +37,9 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		}
 	}
 	p.StopProgress()
-	if !o.InPlace && o.OutDir == "" { // a run that writes has done what can be done
-		p.settle(s.Account())
-	}
-	p.noteLeftOut(s.Account())
+	v.coverage = s.Coverage()
+	p.exitByCoverage(v.coverage)
+	p.noteLeftOut(v.coverage)
 	if p.JSON() && o.Quick {
 		p.Object(rebuildQuickJSON{"rebuild-quick", v.segments, v.segments - v.unread})
 	}
@@ -64,24 +63,24 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 // rebuildView is what rebuild-index has printed so far.
 type rebuildView struct {
 	*Printer
-	options *rebuild.Options
-	fsys    *logdir.FS
-	account *store.Account
-	chooses bool // flags choose among partitions or segments
-	rows    [][]string
+	options  *rebuild.Options
+	fsys     *logdir.FS
+	coverage store.Coverage
+	chooses  bool // flags choose among partitions or segments
+	rows     [][]string
 
 	// The current partition.
 	partition         string
 	settings          rebuild.Settings
 	headed, suggested bool
 
-	sources                                    map[rebuild.Source]int // partitions by the source of their interval
-	partitions                                 []string
-	byInterval                                 map[int64][]string // partitions that need a file, by the interval that they suggest
-	segments, unread, files                    int
-	identical, sound, needed, written, refused int
-	backups                                    bool
-	damagedLog                                 string // the first partition with one
+	sources                                              map[rebuild.Source]int // partitions by the source of their interval
+	partitions                                           []string
+	byInterval                                           map[int64][]string // partitions that need a file, by the interval that they suggest
+	segments, unread, files                              int
+	identical, valid, optional, needed, written, refused int
+	backups                                              bool
+	damagedLog                                           string // the first partition with one
 
 	neededFiles []string
 	sparse      []string // the partitions with an .index that is intact, but sparse
@@ -155,8 +154,10 @@ func (v *rebuildView) file(plan *rebuild.Plan, x *rebuild.Index) {
 	case needed:
 		v.need()
 		v.neededFiles = append(v.neededFiles, x.File)
+	case x.Before == nil:
+		v.optional++
 	default:
-		v.sound++
+		v.valid++
 	}
 	if x.Sparse && !slices.Contains(v.sparse, v.partition) {
 		v.sparse = append(v.sparse, v.partition)
@@ -257,8 +258,11 @@ func (v *rebuildView) summary() {
 		v.Wrap("", "  ", "index.interval.bytes: "+strings.Join(sources, ", "))
 	}
 	others := ""
-	if v.sound > 0 {
-		others = fmt.Sprintf(", %d different but sound", v.sound)
+	if v.valid > 0 {
+		others = fmt.Sprintf(", %d different but sound", v.valid)
+	}
+	if v.optional > 0 {
+		others += fmt.Sprintf(", %d absent but not needed", v.optional)
 	}
 	if v.needed > 0 && v.written == 0 {
 		others += fmt.Sprintf(", %d to rebuild", v.needed)
@@ -295,13 +299,15 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 		return step.Because("no index is damaged, but some are sparse: " + step.Reason)
 	case v.needed == 0:
 		return advice.Step{}
-	case v.Packed:
+	case v.Packed, !slices.ContainsFunc(v.neededFiles, v.isWritable):
 		return advice.Do("run it with --only-damaged --in-place on the broker's own files")
 	case v.readOnly && o.OutDir != "":
 		return v.copyBack()
 	}
 	return v.again(flags)
 }
+
+func (v *rebuildView) isWritable(path string) bool { return !v.fsys.Packed(path) }
 
 // allClear says that nothing has to be done, and what that holds for.
 func (v *rebuildView) allClear() {
@@ -311,7 +317,7 @@ func (v *rebuildView) allClear() {
 		v.Line("nothing was checked: there is no log")
 	case v.unread > 0:
 		v.Line("no index looks damaged")
-	case v.account.Worst() >= store.Partial, v.unsure:
+	case v.coverage.Worst() >= store.Partial, v.unsure:
 		v.Line("no index is damaged, as far as it could be checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")

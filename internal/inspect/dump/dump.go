@@ -43,7 +43,6 @@ type run struct {
 	obsolete   []string          // the paths that a selection of records has left out
 	tailStarts map[string]*place // where the dump of a log begins with Tail, by path
 	judge      judge
-	sheet      store.Sheet // of the directory or the file that is being dumped
 }
 
 // Run dumps the targets of a store. What can't be read is reported to out, and the
@@ -57,9 +56,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 		switch {
 		case r.ended() != nil:
 		case t.File != nil:
-			r.sheet = store.Sheet{}
 			r.failed(r.named(t.File))
-			s.Account().Settle([]logdir.Entry{*t.File}, r.sheet, store.NotChosen)
 		case t.Partition != nil:
 			r.failed(logdir.Named(r.partition(t.Partition)))
 		default:
@@ -113,12 +110,11 @@ func (r *run) named(e *logdir.Entry) error {
 }
 
 func (r *run) logDir(d *logdir.Dir) {
-	r.sheet = store.Sheet{}
 	isPlainRange := r.byOffset() && !r.searches() && !r.Committed && r.Tail == 0 && r.Format != Formatted
 	if !r.onlyLogs() || isPlainRange {
-		r.files(d.Files())
+		// The store has made targets of the segments among them.
+		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool { return e.File.Kind.IsSegment() && e.File.Suffix == logdir.NoSuffix }))
 	}
-	r.store.Account().Settle(d.Files(), r.sheet, store.NotNeeded)
 	r.failed(d.Unread())
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
 		if r.ended() != nil {
@@ -152,7 +148,6 @@ func (r *run) partition(p *logdir.Partition) error {
 		}
 		chosen := r.store.Filter().Chosen(v.Partition)
 		r.judge = judge{view: v}
-		r.sheet = store.Sheet{}
 		files := slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) })
 		if r.Tail > 0 {
 			files = r.lastRecords(files)
@@ -161,15 +156,17 @@ func (r *run) partition(p *logdir.Partition) error {
 		r.files(files)
 		r.listed = nil
 		r.judge = judge{}
-		r.store.Settle(v.Partition, r.sheet, store.NotChosen)
 		return v.Unread()
 	})
 }
 
-// files dumps listed files, and skips those of unknown kinds.
+// files dumps listed files, and skips those of unknown kinds. A name such as server.log has no
+// offset: if such a file is a segment, the store has made a target of it.
 func (r *run) files(list []logdir.Entry) {
 	for i := range list {
-		if e := &list[i]; r.ended() == nil && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
+		e := &list[i]
+		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
+		if r.ended() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
 			r.failed(e.FS().Listed(e.Path, r.file(e)))
 			r.failed(r.judgeWaiting(e))
 		}
@@ -193,7 +190,6 @@ func (r *run) file(e *logdir.Entry) error {
 		return err
 	}
 	defer f.Close()
-	r.sheet[e.Path] = store.Whole
 	if kind.IsIndex() && !e.File.HasOffset {
 		r.sink.out.Note("note: %s: neither its name nor a .log shows the base offset: the offsets are relative to it", e.Path)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // indexDump writes an index file.
@@ -37,7 +36,6 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 		return err
 	}
 	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
-		r.enterIndex(e, store.EndsOnly)
 		return nil
 	}
 	return r.judgeSoon(e)

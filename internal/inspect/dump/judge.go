@@ -6,7 +6,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -77,7 +76,6 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		r.sink.out.Findings(x.Missing(&segment)...)
 		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
 	}
-	r.enterIndex(e, store.IndexReading(e, segment.Log, j.damage))
 	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {
 		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
 	})
@@ -94,29 +92,4 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		return cmp.Or(r.sink.err, r.indexInKafkasWords(e, &segment))
 	}
 	return r.sink.err
-}
-
-// enterIndex notes how far an index was checked. Kafka's tool fails to check an index without
-// its log, and a .timeindex without its .index. Only to print one, kafsck needs neither.
-func (r *run) enterIndex(e *logdir.Entry, reading store.Reading) {
-	p := e.Partition()
-	segment := p.SegmentOf(e)
-	inView := r.judge.view != nil
-	if !inView {
-		segment = p.SegmentOfNamed(e)
-	}
-	checks := (r.VerifyIndexOnly || r.IndexSanityCheck) && e.File.Kind != logdir.KindTxnIndex
-	switch {
-	case inView && e.File.Suffix != logdir.NoSuffix:
-		reading = store.NotNeeded
-	case segment.Log == nil && !checks:
-		reading = store.IndexAlone
-	case segment.Log == nil && inView:
-		reading = store.OrphanReading(p, &segment)
-	case segment.Log == nil:
-		reading = store.LogAbsent
-	case checks && e.File.Kind == logdir.KindTimeIndex && segment.Index == nil:
-		reading = store.OffsetIndexAbsent
-	}
-	r.sheet[e.Path] = reading
 }

@@ -72,7 +72,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	})
 	if err = cmp.Or(logdir.Named(gone), err); err == nil {
 		p.remote(s, r)
-		p.settle(r, in.File != nil)
+		r.Unread = s.Narrow(p.passedOver(r))
 	}
 	return p, r, err
 }

@@ -32,6 +32,9 @@ type Result struct {
 
 	Found *Found
 	Why   Absence // why Found is nil
+	// Unread names files of segments that were not read, and that may have a better answer. With
+	// any of them, Found and Why only describe the other segments.
+	Unread []string
 
 	// Missed is the first record that is late enough although a broker doesn't find it,
 	// if Why is NoTimeInside; else nil.

@@ -70,6 +70,32 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 	return lines, ctx.Err()
 }
 
+// withLineFeeds converts a text whose lines end in a bare CR, as some terminals and editors save it.
+// In a text that has line feeds, a CR belongs to its line.
+func withLineFeeds(r io.Reader) io.Reader {
+	in := bufio.NewReaderSize(r, mostText)
+	head, _ := in.Peek(mostText) // the next read meets the error again
+	// A tool may have added a line feed at the very end.
+	head = bytes.TrimRight(head, "\r\n")
+	if has(head, "\n") || !has(head, "\r") {
+		return in
+	}
+	return carriageReturns{in}
+}
+
+// carriageReturns reads a line feed for each CR.
+type carriageReturns struct{ from io.Reader }
+
+func (c carriageReturns) Read(p []byte) (int, error) {
+	n, err := c.from.Read(p)
+	for i := range p[:n] {
+		if p[i] == '\r' {
+			p[i] = '\n'
+		}
+	}
+	return n, err
+}
+
 // fatal reports whether the entry ends the broker or one of its log dirs.
 func (e *entry) fatal() bool {
 	header, _, _ := bytes.Cut(e.text, []byte("\n"))

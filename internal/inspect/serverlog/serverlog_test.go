@@ -70,6 +70,18 @@ func TestFirstCauseWhateverCarriesTheLog(t *testing.T) {
 	}
 }
 
+func TestLinesMayEndInABareCR(t *testing.T) {
+	for _, sample := range samples(t) {
+		want := diagnose(t, string(sample.Data))
+		for _, end := range []string{"", "\n"} {
+			got := diagnose(t, strings.ReplaceAll(string(sample.Data), "\n", "\r")+end)
+			if summary(got) != sample.Name || got.Line != want.Line {
+				t.Errorf("got %s in line %d, want %s in line %d", summary(got), got.Line, sample.Name, want.Line)
+			}
+		}
+	}
+}
+
 func TestNoMessageHidesAnother(t *testing.T) {
 	fixture.SkipIfShort(t)
 	for _, p := range patterns() {

@@ -38,6 +38,7 @@ func beyondLimit(format string, args ...any) error {
 type meter struct {
 	ctx          context.Context
 	input        int64 // the size of a file, or what came from a pipe so far
+	quota        int64 // the caller's limit for data
 	data         int64
 	preallocated int64
 	members      int
@@ -57,6 +58,9 @@ func (m *meter) pipe(r io.Reader) io.Reader {
 
 // room returns an error if so many more bytes of data would be too many.
 func (m *meter) room(bytes int64) error {
+	if bytes > m.quota-m.data {
+		return ErrQuota
+	}
 	if most := limits.spare + limits.ratio*m.input; bytes > most-m.data {
 		return beyondLimit("unpacks to more than %s (%d MiB and %s times its size)", text.Size(most), limits.spare>>20, text.Number(limits.ratio))
 	}

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -67,6 +68,8 @@ type Unpacked struct {
 	Path string
 	// Archive means that Path is a directory.
 	Archive bool
+	// Bytes is the size of the content, in which zeros count less or not at all.
+	Bytes int64
 	// LeftOut counts devices, and links that lead to nothing in the archive.
 	LeftOut int
 	// Missing are those among them that are named like a partition or a broker's file.
@@ -82,19 +85,32 @@ func (u *Unpacked) Close() error { return u.scratch.Close() }
 
 // Open unpacks a file for which Is returns true. stdin is read for the path "-".
 func Open(ctx context.Context, fsys *logdir.FS, name string, stdin io.Reader) (*Unpacked, error) {
+	return openMetered(meter{ctx: ctx, quota: math.MaxInt64}, fsys, name, stdin)
+}
+
+// ErrQuota means that a file has more content than the caller of OpenWithin allows.
+var ErrQuota error = refusal("is too large to be unpacked unless you name it")
+
+// OpenWithin is Open for a file that may unpack to at most quota bytes.
+func OpenWithin(ctx context.Context, fsys *logdir.FS, name string, quota int64) (*Unpacked, error) {
+	return openMetered(meter{ctx: ctx, quota: quota}, fsys, name, nil)
+}
+
+func openMetered(m meter, fsys *logdir.FS, name string, stdin io.Reader) (*Unpacked, error) {
 	scratch, err := place.NewScratch()
 	if err != nil {
 		return nil, err
 	}
-	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: meter{ctx: ctx}, buffer: make([]byte, 64<<10)}
+	u := &unpacker{Unpacked: &Unpacked{scratch: scratch}, meter: m, buffer: make([]byte, 64<<10)}
 	err = u.open(fsys, name, stdin)
 	if err == nil {
+		u.Bytes = u.data
 		return u.Unpacked, nil
 	}
 	if name == Stdin {
 		name = "standard input"
 	}
-	return nil, errors.Join(cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, blamed(err))), u.Close())
+	return nil, errors.Join(cmp.Or(m.ctx.Err(), fmt.Errorf("%s: %w", name, blamed(err))), u.Close())
 }
 
 // refusal is why input that may be intact isn't unpacked.
@@ -102,11 +118,15 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
+// IsRefusal reports whether an error of Open says what the input is, rather than that it is damaged.
+func IsRefusal(err error) bool {
+	_, refused := errors.AsType[refusal](err)
+	return refused
+}
+
 // blamed makes an error of a decoder say that the fault is the archive's.
 func blamed(err error) error {
-	_, refused := errors.AsType[refusal](err)
-	_, system := errors.AsType[*fs.PathError](err)
-	if refused || system {
+	if _, system := errors.AsType[*fs.PathError](err); system || IsRefusal(err) {
 		return err
 	}
 	state := "damaged"
@@ -149,6 +169,9 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 		return err
 	}
 	defer f.Close()
+	if size > u.quota {
+		return ErrQuota
+	}
 	u.name, u.file, u.written, u.input = info.Name(), io.NewSectionReader(f, 0, size), info.ModTime(), size
 	return u.unpack(u.file)
 }
@@ -224,8 +247,11 @@ func NamedArchive(name string) bool {
 	return archive
 }
 
-// NamedCompressed reports whether a name has the extension of a compressor or an archive.
-func NamedCompressed(name string) bool { return slices.Contains(Extensions, extension(name)) }
+// Stem returns a name without the extensions of compressors and archives.
+func Stem(name string) string {
+	stem, _ := cutExtensions(name)
+	return stem
+}
 
 func extension(name string) string {
 	return strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))

@@ -9,8 +9,10 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -99,19 +101,22 @@ func beginsLikeBatch(head []byte) bool {
 
 // beginsLikeText asks only the start, because a dump may show binary values later.
 func beginsLikeText(head []byte) bool {
-	const firstWords = 64
-	return !slices.Contains(head[:min(len(head), firstWords)], 0)
+	const (
+		firstWords = 64
+		// A rotation that truncates an open server.log leaves zeros in place of the old lines.
+		// Logs and indexes begin with fewer zeros, or have nothing else.
+		rotatedZeros = 32
+	)
+	if rest := bytes.TrimLeft(head, "\x00"); len(head)-len(rest) >= rotatedZeros && len(rest) >= firstWords {
+		head = rest
+	}
+	words, _ := io.ReadAll(io.LimitReader(text.Decode(bytes.NewReader(head)), firstWords)) // memory can't fail
+	isBinary := func(c byte) bool { return c < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1b", rune(c)) }
+	return !slices.ContainsFunc(words, isBinary)
 }
 
 // hasIntactBatch recognises a log whose first header is damaged.
 func hasIntactBatch(head []byte) bool {
 	_, position := logdir.FirstBatch(io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))))
 	return position >= 0
-}
-
-// NamedPackedSegment reports whether a name is that of a segment's file, but for the
-// extensions of packers.
-func NamedPackedSegment(name string) bool {
-	stem, _ := cutExtensions(name)
-	return isSegmentFile(stem)
 }

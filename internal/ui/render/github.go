@@ -7,6 +7,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // GitHub writes annotations as workflow commands of GitHub Actions, one line per
@@ -39,7 +40,7 @@ func (g *GitHub) Finding(f *finding.Finding) error {
 }
 
 // EndUnit writes nothing.
-func (g *GitHub) EndUnit(string) error { return g.err }
+func (g *GitHub) EndUnit(string, []sanity.LeftOut) error { return g.err }
 
 // Close writes the outcome as a line of the log.
 func (g *GitHub) Close(o Outcome) error {

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 // suiteLimit is how many findings of one suite are written individually. A suite
@@ -18,8 +20,8 @@ const suiteLimit = 5000
 // JUnit writes JUnit XML, which CI systems show as test results. Each partition
 // directory is a testsuite, with a failed testcase for each finding that fails the
 // check (an error, in JUnit's terms, if something could not be checked). Other
-// findings are in the suite's system-out. A suite without failures has one testcase
-// that passed.
+// findings are in the suite's system-out. Files that were not read are an error, or
+// skipped if they don't fail the check. Any other suite has one testcase that passed.
 type JUnit struct {
 	lines
 	fails  Fails
@@ -33,6 +35,7 @@ type suite struct {
 	count            int // all findings, including those left out
 	written          int
 	failures, errors int
+	skipped          int
 	leftOut          int // number of failing ones beyond the limit
 	dir              string
 }
@@ -84,22 +87,48 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	return j.err
 }
 
+// unread adds the testcase for files that were left out for one reason.
+func (s *suite) unread(files sanity.LeftOut) {
+	message := files.String()
+	if files.Cause != "" {
+		message += "; " + files.Cause
+	}
+	outcome := "skipped"
+	if files.Fails {
+		outcome = fmt.Sprintf("error type=%q", files.Reading)
+		s.errors++
+	} else {
+		s.skipped++
+	}
+	path := escapeXML(files.First)
+	fmt.Fprintf(&s.cases, "    <testcase name=\"%s\" classname=\"%s\" file=\"%s\">\n      <%s message=\"%s\"/>\n    </testcase>\n",
+		files.Reading, path, path, outcome, escapeXML(message))
+}
+
 // EndUnit writes the suite for path.
-func (j *JUnit) EndUnit(path string) error {
+func (j *JUnit) EndUnit(path string, leftOut []sanity.LeftOut) error {
 	j.open()
 	s := &j.suite
+	for _, files := range leftOut {
+		if files.Reading.Weight() >= store.Incomplete {
+			s.unread(files)
+		}
+	}
 	if s.leftOut > 0 {
 		fmt.Fprintf(&s.cases, "    <testcase name=\"more findings\" classname=\"%s\">\n      <failure message=\"%d more findings are not listed; --format json lists all\"/>\n    </testcase>\n",
 			escapeXML(path), s.leftOut)
 		s.failures++
 	}
-	tests := s.failures + s.errors
+	tests := s.failures + s.errors + s.skipped
 	if tests == 0 {
 		fmt.Fprintf(&s.cases, "    <testcase name=\"sanity-check\" classname=\"%s\"/>\n", escapeXML(path))
 		tests = 1
 	}
-	j.write(fmt.Sprintf("  <testsuite name=\"%s\" tests=\"%d\" failures=\"%d\" errors=\"%d\">\n",
-		escapeXML(path), tests, s.failures, s.errors), s.cases.String())
+	counts := fmt.Sprintf(`tests="%d" failures="%d" errors="%d"`, tests, s.failures, s.errors)
+	if s.skipped > 0 {
+		counts += fmt.Sprintf(` skipped="%d"`, s.skipped)
+	}
+	j.write(fmt.Sprintf("  <testsuite name=\"%s\" %s>\n", escapeXML(path), counts), s.cases.String())
 	if s.notes.Len() > 0 {
 		j.write("    <system-out>", escapeXMLText(s.notes.String()), "</system-out>\n")
 	}
@@ -113,7 +142,7 @@ func (j *JUnit) EndUnit(path string) error {
 func (j *JUnit) Close(Outcome) error {
 	j.open()
 	if j.suite.count > 0 {
-		_ = j.EndUnit(j.suite.dir) // j keeps the error
+		_ = j.EndUnit(j.suite.dir, nil) // j keeps the error
 	}
 	j.write("</testsuites>\n")
 	return j.err

@@ -17,7 +17,8 @@ type Renderer interface {
 	// Finding writes one finding, or keeps it until EndUnit.
 	Finding(f *finding.Finding) error
 	// EndUnit reports that the check of path is complete, with or without findings.
-	EndUnit(path string) error
+	// leftOut are the files of the unit that were not read completely.
+	EndUnit(path string, leftOut []sanity.LeftOut) error
 	// Close ends the document. It is called once, also after an interrupt, so that
 	// the output is always well-formed.
 	Close(o Outcome) error

@@ -58,7 +58,7 @@ func all(t *testing.T, fails Fails, findings []*finding.Finding) (junit, sarif, 
 				t.Fatal(err)
 			}
 		}
-		if err := r.EndUnit("orders-0"); err != nil {
+		if err := r.EndUnit("orders-0", nil); err != nil {
 			t.Fatal(err)
 		}
 		if err := r.Close(Outcome{Exit: 3, Summary: sanity.Summary{Files: 12, Errors: 1}}); err != nil {
@@ -147,7 +147,7 @@ func TestWriteErrorsSurface(t *testing.T) {
 		for after := 0; !clean && after < 100; after++ {
 			r := make(&failing{after: after})
 			_ = r.Finding(sample(finding.LogGarbage, "a", 1, 2))
-			_ = r.EndUnit("a-0")
+			_ = r.EndUnit("a-0", nil)
 			err := r.Close(Outcome{})
 			clean = err == nil
 			if err != nil && !errors.Is(err, errFull) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/sanity"
 )
 
 const (
@@ -133,7 +134,7 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 }
 
 // EndUnit writes nothing.
-func (s *SARIF) EndUnit(string) error { return s.err }
+func (s *SARIF) EndUnit(string, []sanity.LeftOut) error { return s.err }
 
 // Close ends the document with the outcome of the check.
 func (s *SARIF) Close(o Outcome) error {

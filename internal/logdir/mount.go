@@ -1,0 +1,113 @@
+package logdir
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// mounts are the unpacked files of a run. Each memo is keyed by a path that the user sees.
+type mounts struct {
+	actual memo[string] // where the system has the content
+	// compressed leads from a path such as zstd.log to the mounted zstd.log.gz.
+	compressed memo[string]
+	// replacements lead from a compressed file to the path that listings show in its place.
+	replacements memo[string]
+	replacing    memo[bool] // has the values of replacements
+}
+
+// Mount shows the file or directory at actual under another path, such as that of
+// the archive from which it was unpacked.
+func (fsys *FS) Mount(path, actual string) {
+	path = filepath.Clean(path)
+	fsys.mounts.actual.get(path, func() string { return actual })
+	fsys.mounts.compressed.get(unpackedPath(path, actual), func() string { return path })
+}
+
+// Replace makes a directory look as if a compressed file in it had been decompressed there:
+// listings have the file at actual, under its own name, and not the compressed one.
+func (fsys *FS) Replace(compressed, actual string) {
+	path := unpackedPath(compressed, actual)
+	fsys.mounts.actual.get(path, func() string { return actual })
+	fsys.mounts.replacements.get(filepath.Clean(compressed), func() string { return path })
+	fsys.mounts.replacing.get(path, func() bool { return true })
+}
+
+func unpackedPath(compressed, actual string) string {
+	return filepath.Join(filepath.Dir(compressed), filepath.Base(actual))
+}
+
+// Actual returns where the system has the file at path. It is for system calls, never
+// for output.
+func (fsys *FS) Actual(path string) string {
+	if fsys == nil || !fsys.mounts.actual.used.Load() {
+		return path
+	}
+	clean := filepath.Clean(path)
+	for at := clean; at != filepath.Dir(at); at = filepath.Dir(at) {
+		if actual, ok := fsys.mounts.actual.find(at); ok {
+			return actual + clean[len(at):]
+		}
+	}
+	return path
+}
+
+// Packed reports whether path is an archive or in one: no command can change it.
+func (fsys *FS) Packed(path string) bool { return fsys.Actual(path) != path }
+
+// isMount reports whether path is an archive itself. What lies beside an archive has
+// nothing to do with its content.
+func (fsys *FS) isMount(path string) bool {
+	if !fsys.Packed(path) {
+		return false
+	}
+	_, mounted := fsys.mounts.actual.find(filepath.Clean(path))
+	_, partOfListing := fsys.mounts.replacing.find(filepath.Clean(path))
+	return mounted && !partOfListing
+}
+
+// compressedForm returns the mounted file that would be at path if it were decompressed.
+func (fsys *FS) compressedForm(path string) (string, bool) {
+	if fsys == nil {
+		return "", false
+	}
+	return fsys.mounts.compressed.find(path)
+}
+
+// withUnpackedSiblings returns a compressed file, and the other files of its segment that are
+// compressed and mounted too. Uncompressed ones may be newer, so they don't belong to it.
+func (e *Entry) withUnpackedSiblings() []Entry {
+	fsys := e.FS()
+	files := []Entry{*e}
+	for _, kind := range []Kind{KindLog, KindOffsetIndex, KindTimeIndex, KindTxnIndex} {
+		path, ok := fsys.compressedForm(filepath.Join(filepath.Dir(e.Path), Sibling(e.Name, kind)))
+		if !ok || kind == e.File.Kind {
+			continue
+		}
+		if info, err := fsys.Stat(path); err == nil && info.Mode().IsRegular() {
+			files = append(files, *fsys.entryOf(path, info))
+		}
+	}
+	return files
+}
+
+// dirEntries is os.ReadDir with the mounts applied.
+func (fsys *FS) dirEntries(dir string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(fsys.Actual(dir))
+	if fsys == nil || !fsys.mounts.replacements.used.Load() {
+		return entries, err
+	}
+	for i, e := range entries {
+		path, replaced := fsys.mounts.replacements.find(filepath.Join(dir, e.Name()))
+		if !replaced {
+			continue
+		}
+		if info, err := fsys.Stat(path); err == nil {
+			entries[i] = fs.FileInfoToDirEntry(info)
+		}
+	}
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
+	return entries, err
+}

@@ -1,0 +1,208 @@
+package store
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// audit works out a Coverage. It collects the facts about each file of the inventory, and the
+// rules in scope.go decide what they mean.
+type audit struct {
+	store     *Store
+	scope     *Scope
+	inventory *inventory
+	coverage  Coverage
+}
+
+// audited returns the coverage of the files that list passes to an audit. A run without a scope
+// leaves nothing out.
+func (s *Store) audited(list func(*audit)) Coverage {
+	a := &audit{store: s, scope: &s.options.Scope, inventory: &s.inventory}
+	if a.scope.readsSegments() {
+		list(a)
+	}
+	return a.coverage
+}
+
+func (a *audit) add(path string, r Reading) { a.addWithCause(path, r, "") }
+
+func (a *audit) addWithCause(path string, r Reading, cause string) {
+	interrupted := r == NotRead && a.store.ctx.Err() != nil // the exit code says that
+	if r.Weight() == Harmless || interrupted {
+		return
+	}
+	nothingToWrite := a.scope.Writes && (r == LogAbsent || r == NoLog)
+	fails := r.Weight() == Unproven && !nothingToWrite && !a.inventory.isAccepted(path)
+	a.coverage.tallies[r].add(Tally{Reading: r, Count: 1, First: path, Cause: cause, Fails: fails})
+}
+
+func (a *audit) target(t *logdir.Target) {
+	switch {
+	case t.File != nil:
+		a.file(t)
+	case t.Partition != nil:
+		a.partition(t.Partition)
+	default:
+		for _, ref := range t.Dir.Partitions {
+			if a.store.Filter().Match(ref.Dir) {
+				a.partition(a.listing(ref))
+			} else {
+				a.add(ref.Path, PartitionNotChosen)
+			}
+		}
+	}
+}
+
+// listing returns a partition of a log dir as it was when the run began. It only lists the
+// directory again if the inventory doesn't have what the filter needs.
+func (a *audit) listing(ref logdir.PartitionRef) *logdir.Partition {
+	names, listed := a.inventory.names[filepath.Clean(ref.Path)]
+	if listed && a.store.Filter().ModifiedSince.IsZero() {
+		return ref.Outline(names)
+	}
+	p, _ := ref.Open() // its reader has reported the error
+	return p
+}
+
+func (a *audit) partition(listed *logdir.Partition) {
+	filter := a.store.Filter()
+	p := listed.AfterSwaps()
+	chosen := map[int64]bool{}
+	for _, segment := range filter.Segments(p.Segments) {
+		chosen[segment.BaseOffset] = true
+	}
+	chosenBeforeSwaps := filter.Chosen(listed)
+	for i := range p.Segments {
+		segment := &p.Segments[i]
+		for _, e := range append(segment.Indexes(), segment.Log) {
+			switch {
+			case e == nil:
+			case !chosen[segment.BaseOffset], !chosenBeforeSwaps(*e):
+				a.add(e.Path, NotChosen)
+			case e == segment.Log:
+				a.log(p, segment)
+			case segment.Log == nil:
+				a.orphan(p, e, false)
+			default:
+				a.index(p, segment, e, false)
+			}
+		}
+	}
+	if lacksSegments(p) {
+		a.add(p.Path, NoLog)
+	}
+}
+
+// file audits a file that is a target by itself.
+func (a *audit) file(t *logdir.Target) {
+	e := t.File
+	if !e.File.Kind.IsSegment() {
+		return
+	}
+	p := e.Partition()
+	segment := p.SegmentOfNamed(e)
+	switch {
+	case e.File.Kind == logdir.KindLog:
+		a.log(p, &segment)
+		a.indexesBeside(p, &segment)
+	case segment.Log == nil:
+		a.orphan(p, e, !t.Stray)
+	default:
+		a.index(p, &segment, e, false)
+		if a.scope.LogDepth == HeadersOnly && !a.store.IsNamed(segment.Log) {
+			a.add(segment.Log.Path, HeadersOnly) // so the entries were compared with unverified batches
+		}
+	}
+}
+
+// indexesBeside audits the indexes of a log that is a target by itself.
+func (a *audit) indexesBeside(p *logdir.Partition, segment *logdir.Segment) {
+	unnamed := slices.DeleteFunc(segment.Indexes(), a.store.IsNamed)
+	for _, e := range unnamed {
+		a.index(p, segment, e, true)
+	}
+	checksAllIndexes := a.scope.Indexes == IndexesChecked && !a.scope.Selects
+	if checksAllIndexes && len(unnamed) > 0 {
+		a.add(segment.Log.Path, NotNamed)
+	}
+}
+
+func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
+	state := a.inventory.state(segment.Log)
+	a.add(segment.Log.Path, a.scope.logReading(logFacts{
+		state:      state,
+		expendable: a.isExpendable(p, state),
+		lacksIndex: !a.scope.Logs && lacksIndex(p, segment),
+	}))
+}
+
+func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, besideNamedLog bool) {
+	state := a.inventory.state(e)
+	a.add(e.Path, a.scope.indexReading(indexFacts{
+		kind:           e.File.Kind,
+		state:          state,
+		log:            a.inventory.state(segment.Log),
+		expendable:     a.isExpendable(p, state),
+		besideNamedLog: besideNamedLog,
+		baseInferred:   e.File.Inferred,
+		noOffsetIndex:  segment.Index == nil,
+	}))
+}
+
+func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
+	base := e.File.BaseOffset
+	olderThanAllLogs := !named && base < p.Next(-1)
+	a.add(e.Path, a.scope.orphanReading(orphanFacts{
+		kind:          e.File.Kind,
+		offsets:       gapAt(p, base),
+		named:         named,
+		beingDeleted:  p.Interrupted(base) || p.Dir.Marker == logdir.Delete,
+		mayBeLeftOver: olderThanAllLogs || e.MayOutliveLog(),
+	}))
+}
+
+// isExpendable asks for a running broker only if that can matter, because it takes a system call.
+func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
+	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
+}
+
+func (a *audit) stray(file *stray) {
+	if file.reading == NotChosen || a.scope.dependsOn(file.offsets) {
+		a.addWithCause(file.path, file.reading, file.cause)
+	}
+}
+
+// gapAt returns the offsets from a base offset up to the partition's next log.
+func gapAt(p *logdir.Partition, base int64) offsets.Span {
+	if next := p.Next(base); next >= 0 {
+		return offsets.Span{First: base, Last: next - 1}
+	}
+	return offsets.Span{First: base, Last: offsets.All.Last}
+}
+
+// lacksIndex reports whether a log with batches has no .index, or no .timeindex although a
+// broker with such indexes has closed it.
+func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
+	if segment.Index != nil && segment.TimeIndex != nil || segment.Log.File.Suffix == logdir.Swap {
+		return false
+	}
+	if info, err := p.FS().Stat(segment.Log.Path); err != nil || info.Size() == 0 {
+		return false
+	}
+	if segment.Index == nil {
+		return true
+	}
+	hasTimes := p.LeaderEpochs != nil || slices.ContainsFunc(p.Segments, func(s logdir.Segment) bool { return s.TimeIndex != nil })
+	return hasTimes && !p.LeftOpen(segment.BaseOffset)
+}
+
+// lacksSegments reports whether a partition has only small files, as in a clone that ignores
+// *.log. A broker always has an active segment, except in a metadata log that never ran.
+func lacksSegments(p *logdir.Partition) bool {
+	hasSmallFiles := p.LeaderEpochs != nil || p.Metadata != nil || len(p.Snapshots) > 0
+	inUse := p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata()
+	return hasSmallFiles && inUse && len(p.Segments)+len(p.Leftovers) == 0 && !p.Running()
+}

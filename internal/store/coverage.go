@@ -1,0 +1,96 @@
+package store
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// Coverage counts the files that a run should have read, and didn't read completely. The last
+// line and the exit code of a command follow from it. The zero value leaves nothing out.
+type Coverage struct {
+	tallies [readings]Tally
+}
+
+// Tally counts the files with one reading.
+type Tally struct {
+	Reading Reading
+	Count   int64
+	First   string // the smallest path, so that the order of the workers doesn't show
+	Cause   string // why First was left out, if the reading doesn't say it
+	// Fails means that one of the files fails a run that finds no damage.
+	Fails bool
+}
+
+// String returns words such as "not checked: 2 indexes without a .log".
+func (t Tally) String() string {
+	row := &readingRows[t.Reading]
+	extent := "not checked"
+	if row.inPart {
+		extent = "checked in part"
+	}
+	return extent + ": " + text.Count(t.Count, row.noun) + " " + row.why
+}
+
+// MarshalJSON returns an element of "leftOut".
+func (t Tally) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Reason  string `json:"reason"`
+		InPart  bool   `json:"inPart"`
+		Count   int64  `json:"count"`
+		Example string `json:"example"`
+	}{t.Reading.String(), t.Reading.InPart(), t.Count, t.First})
+}
+
+func (t *Tally) add(o Tally) {
+	if o.Count == 0 {
+		return
+	}
+	if t.Count == 0 || o.First < t.First {
+		t.Reading = o.Reading
+		t.First = o.First
+		t.Cause = o.Cause
+	}
+	t.Count += o.Count
+	t.Fails = t.Fails || o.Fails
+}
+
+// Add adds what another part of a run has left out.
+func (c *Coverage) Add(o Coverage) {
+	for i := range c.tallies {
+		c.tallies[i].add(o.tallies[i])
+	}
+}
+
+// Fails reports whether the run could not check what it was asked to. A missing log
+// doesn't outrank damage, because it is usually a part of that damage.
+func (c Coverage) Fails(damage bool) bool {
+	unproven := slices.ContainsFunc(c.tallies[:], func(t Tally) bool { return t.Fails })
+	return c.Worst() == Failed || unproven && !damage
+}
+
+// Worst returns the largest weight of what was left out.
+func (c Coverage) Worst() Weight {
+	worst := Harmless
+	for _, t := range c.tallies {
+		worst = max(worst, t.Reading.Weight())
+	}
+	return worst
+}
+
+// LeftOut returns the tallies that limit the verdict. It omits the files that can't be read,
+// because an error or a finding names each of them.
+func (c Coverage) LeftOut() []Tally {
+	return slices.DeleteFunc(c.tallies[:], func(t Tally) bool { return t.Count == 0 || t.Reading == Unreadable })
+}
+
+// ForPeople is LeftOut with one tally for all indexes without a log, which JSON distinguishes
+// by whether a broker may have deleted the log.
+func (c Coverage) ForPeople() []Tally {
+	if absent := &c.tallies[LogAbsent]; absent.Count > 0 {
+		absent.Count += c.tallies[IndexAlone].Count
+		c.tallies[IndexAlone] = Tally{}
+	}
+	return c.LeftOut()
+}

@@ -1,0 +1,109 @@
+package store
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// form is what a file looks like that belongs to no partition.
+type form uint8
+
+const (
+	notKafkas    form = iota
+	plainSegment      // a log or an index with the name that a broker gives it
+	otherLog          // a renamed or compressed log, or an archive
+	otherIndex        // a renamed or compressed index
+)
+
+// clues are the facts that decide the form of a file.
+type clues struct {
+	// name is parsed without the extensions of compressors: "7.log.gz" is a log with an offset.
+	name       logdir.Name
+	compressed bool
+	archive    bool // by its extension
+	// numbered is the kind of a name that has 20 digits and, anywhere after them, the extension
+	// of a segment's file, as in "00000000000000000450 (1).log" or "00000000000000000450.index.old".
+	numbered logdir.Kind
+	// content returns what the first bytes show. It reads the file.
+	content func() packed.Content
+	// besideLog reports whether a renamed log has the same name, apart from the extension.
+	besideLog func() bool
+}
+
+func (c clues) form() form {
+	kind := c.name.Kind
+	switch {
+	case c.archive:
+		return otherLog
+	case c.name.Canonical && (!kind.IsSegment() || c.name.Suffix != logdir.NoSuffix):
+		return notKafkas // a broker's file, but none with records that count
+	case c.name.Canonical && !c.compressed && c.name.RemoteID == "":
+		return plainSegment
+	case c.numbered != logdir.KindUnknown && kind == c.numbered:
+		return formOfKind(kind) // text under such a name is damage
+	}
+	content := c.content()
+	// Databases have binary files such as 000003.log too.
+	namedByPerson := kind.IsSegment() && !c.name.HasOffset
+	switch {
+	case content == packed.Segments:
+		return otherLog
+	case content == packed.Text:
+		if kind.IsIndex() && c.besideLog() { // an empty index passes for a text
+			return otherIndex
+		}
+	case c.numbered != logdir.KindUnknown:
+		return formOfKind(c.numbered)
+	case namedByPerson, kind.IsIndex() && c.besideLog():
+		return formOfKind(kind)
+	}
+	return notKafkas
+}
+
+func formOfKind(kind logdir.Kind) form {
+	if kind == logdir.KindLog {
+		return otherLog
+	}
+	return otherIndex
+}
+
+var numberedName = regexp.MustCompile(`(?i)(?:^|\D)\d{20}(?:\D.*?)??(\.(?:log|index|timeindex|txnindex))(?:[^a-z]|$)`)
+
+// cluesOf returns the clues of one of the files of a directory.
+func (s *Store) cluesOf(dir, name string, names []string) clues {
+	stem := packed.Stem(name)
+	c := clues{name: logdir.ParseName(stem), compressed: stem != name, archive: packed.NamedArchive(name)}
+	if match := numberedName.FindStringSubmatch(name); match != nil {
+		c.numbered = logdir.ParseName(strings.ToLower(match[1])).Kind
+	}
+	c.content = func() packed.Content {
+		path := filepath.Join(dir, name)
+		if info, err := s.fs.Stat(path); err != nil || !info.Mode().IsRegular() {
+			return packed.Text // a pipe or a broken link has no segment
+		}
+		return packed.Sniff(s.fs, path)
+	}
+	c.besideLog = func() bool {
+		log := strings.TrimSuffix(stem, filepath.Ext(stem)) + logdir.KindLog.String()
+		i := slices.IndexFunc(names, func(other string) bool { return packed.Stem(other) == log })
+		return i >= 0 && s.cluesOf(dir, names[i], names).form() == otherLog
+	}
+	return c
+}
+
+// isBackupName reports whether a name is that of another file of the directory with something
+// appended, as in "00000000000000000450.log.orig". names are sorted.
+func isBackupName(name string, names []string) bool {
+	at := numberedName.FindStringSubmatchIndex(name)
+	if at == nil {
+		return false
+	}
+	original := name[:at[3]]
+	_, exists := slices.BinarySearch(names, original)
+	return exists && original != name && logdir.ParseName(original).Canonical
+}

@@ -1,0 +1,183 @@
+package store
+
+import (
+	"errors"
+	"hash/maphash"
+	"io/fs"
+	"path/filepath"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// inventory is the list of the files below the PATHs, and what the run has done with them. It is
+// made before the command begins. The FS reports each file that is opened, so a command can't
+// pass over a file unnoticed.
+type inventory struct {
+	// names has the files of each partition, by its clean path.
+	names map[string][]string
+	// strays are the files that belong to no partition, and that the store didn't open.
+	strays []stray
+
+	mutex sync.Mutex
+	seed  maphash.Seed
+	// states is keyed by the hash of a path, because a broker may have a million files. It
+	// is nil if the run has no scope.
+	states   map[uint64]fileState
+	accepted map[string]bool
+}
+
+// takeInventory lists the files below the PATHs, and makes targets of the strays that the
+// command can read.
+func (s *Store) takeInventory() {
+	s.inventory.names = map[string][]string{}
+	search := s.newStraySearch()
+	for _, root := range s.searched {
+		search.adoptBelow(root)
+	}
+	if s.options.SkipForeign {
+		s.setForeignFoldersAside()
+	}
+	for _, t := range s.targets {
+		if p := t.Partition; p != nil && !p.HasName && p.LogDir() == nil {
+			p.DropMisnamed()
+		}
+	}
+	s.watchOpens()
+}
+
+// Declare sets the Scope of a command that learns only from its targets what it is going to read.
+// It doesn't search for strays. Call it before the first file is read.
+func (s *Store) Declare(scope Scope) {
+	s.options.Scope = scope
+	s.watchOpens()
+}
+
+func (s *Store) watchOpens() {
+	if !s.options.Scope.readsSegments() {
+		return
+	}
+	v := &s.inventory
+	v.seed = maphash.MakeSeed()
+	v.states = map[uint64]fileState{}
+	s.fs.OnOpen(func(path string, err error) {
+		// A file that has vanished is an error of its reader, unless a running broker deleted it.
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			v.raise(path, unreadable)
+		} else {
+			v.raise(path, opened)
+		}
+	})
+}
+
+func (v *inventory) key(path string) uint64 { return maphash.String(v.seed, filepath.Clean(path)) }
+
+// raise records the state of a file, unless a worse one is known.
+func (v *inventory) raise(path string, state fileState) {
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	if v.states != nil {
+		key := v.key(path)
+		v.states[key] = max(v.states[key], state)
+	}
+}
+
+func (v *inventory) state(e *logdir.Entry) fileState {
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	return v.states[v.key(e.Path)]
+}
+
+// LogFault records a fault that was found in a log while its indexes were compared with it.
+// The log can't confirm all their entries then.
+func (s *Store) LogFault(f *finding.Finding) {
+	switch {
+	case f.Code.Unchecked():
+		s.inventory.raise(f.File, unreadable)
+	case f.Severity == finding.Error:
+		s.inventory.raise(f.File, damaged)
+	}
+}
+
+// Accept keeps a file and its directory from failing the run, because a baseline knows of
+// the file, or the user ignores its finding. They stay unchecked.
+func (s *Store) Accept(path string) {
+	v := &s.inventory
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	if v.accepted == nil {
+		v.accepted = map[string]bool{}
+	}
+	v.accepted[filepath.Clean(path)] = true
+	v.accepted[logdir.Parent(path)] = true
+}
+
+func (v *inventory) isAccepted(path string) bool {
+	v.mutex.Lock()
+	defer v.mutex.Unlock()
+	return v.accepted[filepath.Clean(path)]
+}
+
+// Narrow sets Scope.Offsets for a command that learns only from its answer which offsets that
+// depends on. It returns the files that may have one of them, and that fail the run because they
+// were not read. No other goroutine may use the store meanwhile.
+func (s *Store) Narrow(span offsets.Span) (unread []string) {
+	s.options.Scope.Offsets = &span
+	for _, t := range s.Coverage().LeftOut() {
+		if t.Reading == NotRead || t.Reading == LogAbsent {
+			unread = append(unread, t.First)
+		}
+	}
+	return unread
+}
+
+// Unread is a stray file that the store didn't open, although the command should read it.
+type Unread struct {
+	Path  string
+	Cause string // a clause such as "it is too large to be unpacked unless you name it"
+
+	stray *stray
+}
+
+// Unread returns those files in the order of the search.
+func (s *Store) Unread() (files []Unread) {
+	for i := range s.inventory.strays {
+		if file := &s.inventory.strays[i]; file.reading.Weight() >= Incomplete {
+			files = append(files, Unread{file.path, file.cause, file})
+		}
+	}
+	return files
+}
+
+// Coverage compares the inventory with the files that were opened so far.
+func (s *Store) Coverage() Coverage {
+	return s.audited(func(a *audit) {
+		for _, err := range s.failed {
+			failed, _ := errors.AsType[*PathError](err)
+			a.add(failed.Path, Unreadable)
+		}
+		for _, t := range s.targets {
+			a.target(t)
+		}
+		for i := range s.inventory.strays {
+			a.stray(&s.inventory.strays[i])
+		}
+	})
+}
+
+// CoverageOf is Coverage for one file or partition among the targets.
+func (s *Store) CoverageOf(t *logdir.Target) Coverage {
+	return s.audited(func(a *audit) { a.target(t) })
+}
+
+// CoverageOfMember is Coverage for one partition of a log dir.
+func (s *Store) CoverageOfMember(ref logdir.PartitionRef) Coverage {
+	return s.audited(func(a *audit) { a.partition(a.listing(ref)) })
+}
+
+// CoverageOfUnread is Coverage for one of the Unread files.
+func (s *Store) CoverageOfUnread(file Unread) Coverage {
+	return s.audited(func(a *audit) { a.stray(file.stray) })
+}

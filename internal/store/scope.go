@@ -1,0 +1,164 @@
+package store
+
+import (
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// Scope says which files a command is going to read. It is all that a command contributes to
+// its Coverage: the store lists the files, and sees which of them are opened. A command with
+// the zero Scope doesn't answer for single segments, and has no coverage.
+type Scope struct {
+	// Logs means that the command reads the logs. LogDepth says how far.
+	Logs     bool
+	LogDepth Reading // Whole, ChecksumsOnly or HeadersOnly
+	Indexes  IndexUse
+
+	// Selects means that the command passes over the segments of a partition that can't
+	// contain its answer. It still answers for those that it can't see.
+	Selects bool
+	// Offsets, if not nil, are the only ones on which the answer depends.
+	Offsets *offsets.Span
+
+	// AsBroker means that the answer is the one that a broker gives, so stray files are not
+	// opened. They only count if they may have offsets that their partition lacks.
+	AsBroker bool
+	// Writes means that the command's job is to write something for each log. Where there is no
+	// log, it has done all that can be done, so that doesn't fail the run.
+	Writes bool
+	// InPlace means that it writes beside the files that it reads. It doesn't open
+	// stray files that are packed, or that somebody has put into a broker's log dir.
+	InPlace bool
+}
+
+// IndexUse is what a command does with indexes.
+type IndexUse uint8
+
+// The uses.
+const (
+	IndexesOptional IndexUse = iota // it can answer without them
+	IndexesListed                   // it prints them, and compares them with the log if that is there
+	IndexesChecked                  // it compares them with the log
+	// IndexesVerified is Kafka's --verify-index-only, and IndexEndsVerified its
+	// --index-sanity-check. Both only list a .txnindex.
+	IndexesVerified
+	IndexEndsVerified
+)
+
+func (sc *Scope) readsSegments() bool { return sc.Logs || sc.Indexes != IndexesOptional }
+
+// dependsOn reports whether one of these offsets matters to the answer.
+func (sc *Scope) dependsOn(span offsets.Span) bool {
+	return sc.Offsets == nil || sc.Offsets.First <= sc.Offsets.Last && sc.Offsets.Overlaps(span)
+}
+
+// fileState is what the run has seen of a file.
+type fileState uint8
+
+const (
+	unopened fileState = iota
+	opened
+	damaged    // a log that is damaged, by a check of its indexes
+	unreadable // it can't be opened or decoded
+)
+
+// logFacts are the facts that decide the reading of a log.
+type logFacts struct {
+	state fileState
+	// expendable means that a broker is deleting the partition, or is running and may have
+	// deleted the file.
+	expendable bool
+	lacksIndex bool
+}
+
+func (sc *Scope) logReading(log logFacts) Reading {
+	switch {
+	case !sc.Logs && log.lacksIndex:
+		return IndexAbsent
+	case !sc.Logs:
+		return NotNeeded
+	case log.state == unreadable:
+		return Unreadable
+	case log.state != unopened:
+		return sc.LogDepth
+	case sc.Selects, log.expendable:
+		return NotNeeded
+	}
+	return NotRead
+}
+
+// indexFacts are the facts that decide the reading of an index that has its log.
+type indexFacts struct {
+	kind       logdir.Kind
+	state, log fileState
+	expendable bool // as in logFacts
+	// besideNamedLog means that the user named only the log of the segment.
+	besideNamedLog bool
+	baseInferred   bool
+	noOffsetIndex  bool // the segment has no .index
+}
+
+func (sc *Scope) indexReading(index indexFacts) Reading {
+	use := sc.useOf(index.kind)
+	likeKafka := use == IndexesVerified || use == IndexEndsVerified
+	switch {
+	case index.state == unopened:
+		if use == IndexesOptional || sc.Selects || index.expendable || index.besideNamedLog {
+			return NotNeeded
+		}
+		if index.log == unreadable {
+			return LogUnreadable
+		}
+		return NotRead
+	case use == IndexesOptional: // only a wrong base offset could make the answer wrong
+	case index.state == unreadable:
+		return Unreadable
+	case likeKafka && index.noOffsetIndex:
+		return OffsetIndexAbsent
+	case use == IndexEndsVerified:
+		return EndsOnly
+	case index.log == unreadable:
+		return LogUnreadable
+	case index.log == damaged:
+		return LogDamaged
+	}
+	if index.baseInferred {
+		return BaseInferred
+	}
+	return Whole
+}
+
+// orphanFacts are the facts that decide the reading of an index without its log.
+type orphanFacts struct {
+	kind    logdir.Kind
+	offsets offsets.Span // that the log may have had
+	named   bool
+	// beingDeleted means that a broker has begun to delete or replace the segment.
+	beingDeleted bool
+	// mayBeLeftOver means that a broker may have deleted the log on purpose. It deletes the
+	// oldest segments file by file, and its cache of remote indexes has no logs.
+	mayBeLeftOver bool
+}
+
+func (sc *Scope) orphanReading(orphan orphanFacts) Reading {
+	onlyListed := orphan.named && sc.useOf(orphan.kind) == IndexesListed
+	switch {
+	case orphan.named && orphan.mayBeLeftOver, onlyListed:
+		return IndexAlone
+	case orphan.named:
+		return LogAbsent
+	case orphan.beingDeleted, !sc.dependsOn(orphan.offsets):
+		return NotNeeded
+	case orphan.mayBeLeftOver:
+		return IndexAlone
+	}
+	return LogAbsent
+}
+
+func (sc *Scope) useOf(kind logdir.Kind) IndexUse {
+	likeKafka := sc.Indexes == IndexesVerified || sc.Indexes == IndexEndsVerified
+	if likeKafka && kind == logdir.KindTxnIndex {
+		return IndexesListed
+	}
+	return sc.Indexes
+}

@@ -1,0 +1,347 @@
+package store
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// The search below a PATH finds log dirs and partitions, as a broker would load them. A folder of
+// fixtures also has strays: loose and renamed segments, archives, and partitions in odd places.
+// The store makes a target of each, or keeps it in the inventory as unread.
+
+// stray is a file that looks like a segment, an index or an archive, and belongs to no target.
+type stray struct {
+	path string
+	root string // the PATH below which it is
+	form form
+
+	reading Reading
+	cause   string
+	offsets offsets.Span // that it may have
+}
+
+// strayFacts are the facts that decide whether the store opens a stray.
+type strayFacts struct {
+	index  bool
+	packed bool
+	// backup means that its name is that of a partition's file with something appended.
+	backup bool
+	// duplicate means that its partition has a log with the same base offset.
+	duplicate   bool
+	inPartition bool // it is in or below a partition that the run reads
+	inLogDir    bool // it is in or below the log dir of a broker
+	// topicsChosen means that the user chose partitions, and a file outside of them has no topic.
+	topicsChosen bool
+}
+
+// strayReading returns Whole for a stray to open. For another one, it also says why it isn't read.
+func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
+	switch {
+	case f.topicsChosen && !f.inPartition:
+		return NotChosen, ""
+	case f.backup && f.index: // an operator has kept it during a repair, as rebuild-index does
+		return NotNeeded, ""
+	case sc.AsBroker && (f.index || f.duplicate):
+		return NotNeeded, ""
+	case sc.AsBroker && f.inLogDir && !f.inPartition:
+		return OnlyIfNamed, "it is in none of the broker's partitions"
+	case sc.AsBroker:
+		return NotRead, "a broker doesn't load it, so name it as the PATH to read it"
+	case f.backup && f.inLogDir:
+		return OnlyIfNamed, "it looks like a backup of one of the broker's logs"
+	case sc.InPlace && f.inLogDir:
+		return OnlyIfNamed, "it is not one of the broker's files"
+	case sc.InPlace && f.packed:
+		return NotRead, "kafsck can't write into a packed file, so unpack it first"
+	}
+	return Whole, ""
+}
+
+// deepestArchive is how many archives may lie within each other below a PATH.
+const deepestArchive = 4
+
+// straySearch looks for strays below the PATHs.
+type straySearch struct {
+	*Store
+	// covered has the partitions, log dirs and files that the run reads, by their clean paths.
+	covered map[string]*logdir.Target
+	// unchosen has the partitions of log dirs that the filter leaves out.
+	unchosen map[string]bool
+	real     map[string]bool // see isRead; nil until it is needed
+	root     string
+	depth    int // in archives that were found
+}
+
+func (s *Store) newStraySearch() *straySearch {
+	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}}
+	for _, t := range s.targets {
+		search.cover(t)
+	}
+	return search
+}
+
+// cover notes that the run reads a target. A partition of a log dir leads to the log dir.
+func (s *straySearch) cover(t *logdir.Target) {
+	paths := []string{t.Path}
+	if t.Dir != nil {
+		for _, ref := range t.Dir.Partitions {
+			paths = append(paths, ref.Path)
+			s.unchosen[filepath.Clean(ref.Path)] = !s.Filter().Match(ref.Dir)
+		}
+	}
+	for _, path := range paths {
+		if path = filepath.Clean(path); s.covered[path] == nil {
+			s.covered[path] = t
+		}
+	}
+}
+
+// isPartition reports whether the run reads a directory as a partition, under this spelling.
+func (s *straySearch) isPartition(dir string) bool {
+	dir = filepath.Clean(dir)
+	t := s.covered[dir]
+	return t != nil && (t.Partition != nil || t.Dir != nil && dir != filepath.Clean(t.Path))
+}
+
+// isRead reports whether the PATHs lead to a file or a partition by any spelling.
+func (s *straySearch) isRead(path string) bool {
+	if s.real == nil {
+		s.real = map[string]bool{}
+		for known, t := range s.covered {
+			if t.File != nil || s.isPartition(known) {
+				s.real[realPath(known)] = true
+			}
+		}
+	}
+	return s.real[realPath(path)]
+}
+
+func (s *Store) isNamedArchive(path string) bool {
+	return slices.ContainsFunc(s.archives, func(a Archive) bool { return a.Path == path || logdir.Same(a.Path, path) })
+}
+
+func realPath(path string) string {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	path, _ = filepath.Abs(path)
+	return path
+}
+
+// straysIn returns the strays among the files of a directory.
+func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) form) (strays []stray) {
+	inPartition := s.isPartition(dir)
+	for _, name := range names {
+		parsed := logdir.ParseName(name)
+		if inPartition && (parsed.HasOffset || parsed.Canonical) {
+			continue
+		}
+		file := stray{path: filepath.Join(dir, name), root: s.root, offsets: offsets.All}
+		if s.covered[file.path] != nil {
+			continue
+		}
+		if file.form = formOf(s.cluesOf(dir, name, names)); file.form == notKafkas {
+			continue
+		}
+		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || parsed.HasOffset && s.isRead(dir)
+		if !readByAnotherPath {
+			strays = append(strays, file)
+		}
+	}
+	return strays
+}
+
+// straysByName is the search of a command without a scope. It goes by the names, and doesn't look
+// into partitions, because that would list each of them a second time.
+func (s *Store) straysByName() (strays []stray) {
+	search := s.newStraySearch()
+	byName := func(c clues) form {
+		if c.numbered == logdir.KindUnknown && !c.archive {
+			return notKafkas
+		}
+		return c.form()
+	}
+	for _, search.root = range s.searched {
+		s.fs.Walk(search.root, search.isPartition, func(dir string, names []string) {
+			for _, file := range search.straysIn(dir, names, byName) {
+				file.reading = NotChosen
+				strays = append(strays, file)
+			}
+		})
+	}
+	return strays
+}
+
+// adoptBelow searches a PATH. If that is a folder with nothing but strays, it is no error.
+func (s *straySearch) adoptBelow(root string) {
+	failedAt := slices.IndexFunc(s.failed, func(err error) bool {
+		failed, _ := errors.AsType[*PathError](err)
+		return failed.Path == root
+	})
+	if failedAt >= 0 && !holdsOtherFiles(s.failed[failedAt]) {
+		return
+	}
+	before := len(s.targets)
+	s.root = root
+	s.search(root)
+	if failedAt >= 0 && len(s.targets) > before {
+		s.failed = slices.Delete(s.failed, failedAt, failedAt+1)
+	}
+}
+
+func (s *straySearch) search(top string) {
+	isUnchosen := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] }
+	s.fs.Walk(top, isUnchosen, func(dir string, names []string) {
+		if s.isPartition(dir) {
+			s.inventory.names[filepath.Clean(dir)] = names
+		}
+		s.adoptIn(dir, names)
+	})
+}
+
+// adoptIn opens the strays of one directory. It unpacks them all first, so that a compressed
+// index finds its compressed log.
+func (s *straySearch) adoptIn(dir string, names []string) {
+	var files []*stray
+	var archives []string
+	strays := s.straysIn(dir, names, clues.form)
+	for i := range strays {
+		file := &strays[i]
+		facts := s.factsOf(file, names)
+		file.reading, file.cause = s.options.Scope.strayReading(facts)
+		isArchive := false
+		if file.reading == Whole && facts.packed {
+			isArchive = s.mount(file)
+		}
+		switch {
+		case file.reading != Whole:
+			s.inventory.strays = append(s.inventory.strays, *file)
+		case isArchive:
+			archives = append(archives, file.path)
+		default:
+			files = append(files, file)
+		}
+	}
+	s.adoptFiles(dir, files)
+	for _, path := range archives {
+		s.adoptArchive(path)
+	}
+}
+
+func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
+	name := filepath.Base(file.path)
+	facts := strayFacts{
+		index:        file.form == otherIndex || file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex(),
+		packed:       packed.Is(s.fs.Actual(file.path)),
+		backup:       isBackupName(name, names),
+		topicsChosen: s.Filter().ChoosesPartitions(),
+	}
+	dir := s.enclosing(file.path)
+	if t := s.covered[dir]; t != nil {
+		facts.inPartition = s.isPartition(dir)
+		facts.inLogDir = s.IsLogDirOfBroker(t.LogDir())
+	}
+	if s.options.Scope.AsBroker && facts.inPartition && !facts.index {
+		facts.duplicate = s.place(file, dir)
+	}
+	return facts
+}
+
+// enclosing returns the nearest partition or log dir around a path that the run reads, or "".
+func (s *straySearch) enclosing(path string) string {
+	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
+		if t := s.covered[dir]; t != nil && (t.Partition != nil || t.Dir != nil) {
+			return dir
+		}
+		if dir == filepath.Dir(dir) {
+			return ""
+		}
+	}
+}
+
+// place narrows the offsets of a stray log to the gap that it may fill in a partition. It reports
+// whether the partition has a log with the same base offset.
+func (s *straySearch) place(file *stray, partition string) (duplicate bool) {
+	t, err := s.fs.OpenLog(file.path)
+	if err != nil || t.File == nil || !t.File.File.HasOffset {
+		return false
+	}
+	p, _ := s.fs.Partition(partition) // its reader reports the error
+	base := t.File.File.BaseOffset
+	file.offsets = gapAt(p, base)
+	return p.Next(base-1) == base
+}
+
+// mount unpacks a stray, and reports whether it is an archive. If it can't, the stray stays unread.
+func (s *straySearch) mount(file *stray) (isArchive bool) {
+	if s.depth == deepestArchive {
+		file.reading = NotRead
+		file.cause = "it is within too many other archives, so unpack these first"
+		return false
+	}
+	unpacked, err := s.unpackFound(file.path)
+	if err != nil {
+		file.reading = NotRead
+		file.cause = causeOf(file.path, err)
+		return false
+	}
+	s.fs.Mount(file.path, unpacked.Path)
+	s.reportBrokenLinks(file.path, unpacked)
+	return unpacked.Archive
+}
+
+// adoptFiles makes targets of the strays of a directory. Plain segments make it a partition,
+// unless it is a log dir.
+func (s *straySearch) adoptFiles(dir string, files []*stray) {
+	isPlain := func(file *stray) bool { return file.form == plainSegment }
+	if slices.ContainsFunc(files, isPlain) {
+		if t, err := s.fs.Open(dir); err == nil && t.Partition != nil {
+			s.adopt(dir)
+			files = slices.DeleteFunc(files, func(file *stray) bool { return logdir.ParseName(filepath.Base(file.path)).HasOffset })
+		}
+	}
+	for _, file := range files {
+		path := file.path
+		if s.options.IndexMeansLog {
+			path = s.logFor(path)
+		}
+		if s.covered[filepath.Clean(path)] == nil {
+			s.adopt(path)
+		}
+	}
+}
+
+// adoptArchive searches an archive as if it were a PATH. One without Kafka's files is no error.
+func (s *straySearch) adoptArchive(path string) {
+	s.unpackInPlace(path)
+	found, err := s.fs.Find(path)
+	if err != nil {
+		s.failed = append(s.failed, &PathError{path, err})
+		return
+	}
+	for _, inside := range found {
+		if _, err := s.fs.Open(inside); !errors.Is(err, logdir.ErrNotKafka) {
+			s.adopt(inside)
+		}
+	}
+	s.depth++
+	s.search(path)
+	s.depth--
+}
+
+// adopt makes a target of a directory, or of a file that is a log unless its name says otherwise.
+func (s *straySearch) adopt(path string) {
+	t, err := s.fs.OpenLog(path)
+	if err != nil {
+		s.failed = append(s.failed, &PathError{path, err})
+		return
+	}
+	t.Stray = true
+	s.targets = append(s.targets, t)
+	s.cover(t)
+}

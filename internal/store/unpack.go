@@ -1,0 +1,116 @@
+package store
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store/packed"
+)
+
+// unnamedQuota is how many bytes a run unpacks from files that the user didn't name. It is ample
+// for fixtures, and keeps the backup of a broker from filling $TMPDIR.
+var unnamedQuota int64 = 1 << 30
+
+// unpacker unpacks the files that the search finds below the PATHs.
+type unpacker struct {
+	unpacked []*packed.Unpacked
+	bytes    int64
+	failed   map[string]error
+	// inPlace are the compressed files that the listings show as decompressed.
+	inPlace []string
+}
+
+// unpackFound unpacks a file within what is left of the quota.
+func (s *Store) unpackFound(path string) (*packed.Unpacked, error) {
+	u := &s.unpacker
+	if err := u.failed[path]; err != nil {
+		return nil, err
+	}
+	unpacked, err := packed.OpenWithin(s.ctx, s.fs, path, unnamedQuota-u.bytes)
+	if err != nil {
+		if u.failed == nil {
+			u.failed = map[string]error{}
+		}
+		u.failed[path] = err
+		return nil, err
+	}
+	u.unpacked = append(u.unpacked, unpacked)
+	u.bytes += unpacked.Bytes
+	return unpacked, nil
+}
+
+// unpackInPlace lets the compressed files below root take their places in their partitions, so
+// that a fixture reads the same after gzip -r. It leaves a broker's log dir as it is, because
+// the broker would not see these files.
+func (s *Store) unpackInPlace(root string) {
+	if scope := &s.options.Scope; !scope.readsSegments() || scope.InPlace {
+		return
+	}
+	ofBroker := map[string]bool{}
+	isPartitionOfBroker := func(dir string) bool {
+		_, named := logdir.ParsePartitionDir(filepath.Base(dir))
+		return named && ofBroker[logdir.Parent(dir)]
+	}
+	s.fs.Walk(root, isPartitionOfBroker, func(dir string, names []string) {
+		var compressed []string
+		for _, name := range names {
+			if logdir.IsLogDirFile(name) {
+				ofBroker[filepath.Clean(dir)] = true
+				return
+			}
+			if hasFreePlace(name, names) {
+				compressed = append(compressed, filepath.Join(dir, name))
+			}
+		}
+		if len(compressed) == 0 || dir == root && s.isInLogDir(root) {
+			return
+		}
+		for _, path := range compressed {
+			s.replaceCompressed(path)
+		}
+	})
+}
+
+// hasFreePlace reports whether a file has the name of a broker's file and the extension of a
+// compressor, and whether no file before it has the same name without that. names are sorted.
+func hasFreePlace(name string, names []string) bool {
+	stem := packed.Stem(name)
+	if stem == name || packed.NamedArchive(name) || !logdir.ParseName(stem).Canonical {
+		return false
+	}
+	from, _ := slices.BinarySearch(names, stem)
+	first := slices.IndexFunc(names[from:], func(other string) bool { return packed.Stem(other) == stem })
+	return names[from+first] == name
+}
+
+func (s *Store) isInLogDir(partition string) bool {
+	p, _ := s.fs.Partition(partition) // its reader reports the error
+	return s.IsLogDirOfBroker(p.LogDir())
+}
+
+// replaceCompressed leaves a file that it can't unpack to the search for strays, which reports it.
+func (s *Store) replaceCompressed(path string) {
+	unpacked, err := s.unpackFound(path)
+	if err == nil && !unpacked.Archive {
+		s.fs.Replace(path, unpacked.Path)
+		s.unpacker.inPlace = append(s.unpacker.inPlace, path)
+	}
+}
+
+// causeOf turns the error about a file into a clause about it.
+func causeOf(path string, err error) string {
+	clause := strings.TrimPrefix(err.Error(), path+": ")
+	if packed.IsRefusal(err) {
+		return "it " + clause
+	}
+	return clause
+}
+
+func (u *unpacker) notes() []string {
+	if len(u.inPlace) == 0 {
+		return nil
+	}
+	return []string{"a broker ignores compressed files, but kafsck reads these as if they were decompressed: " + firstFew(u.inPlace)}
+}
