@@ -49,19 +49,34 @@ const (
 	mostRuns   = 9
 )
 
-// best lets programs take turns on an input until enough CPU time is spent. It returns
-// the least time and the most memory of each.
+// call is a program with a command line.
+type call struct {
+	program []string
+	line    string
+}
+
+// best lets programs with the same command line take turns on an input.
 func (b *bench) best(in input, line string, enough time.Duration, programs ...[]string) ([]cost, error) {
+	var calls []call
+	for _, program := range programs {
+		calls = append(calls, call{program, line})
+	}
+	return b.inTurns(in, enough, calls...)
+}
+
+// inTurns repeats calls on an input until enough CPU time is spent. It returns the least
+// time and the most memory of each.
+func (b *bench) inTurns(in input, enough time.Duration, calls ...call) ([]cost, error) {
 	root, err := b.built(in)
 	if err != nil {
 		return nil, err
 	}
-	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(programs))
+	costs := slices.Repeat([]cost{{cpu: math.MaxInt64}}, len(calls))
 	for run := 0; run < fewestRuns || run < mostRuns && enough > 0; run++ {
-		for i, program := range programs {
-			c, code, err := b.once(program, line, root)
-			if err != nil || !answered(in, line, code) {
-				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", program[0], line, root, code))
+		for i, next := range calls {
+			c, code, err := b.once(next.program, next.line, root)
+			if err != nil || !answered(in, next.line, code) {
+				return nil, errors.Join(err, fmt.Errorf("%s %s on %s: exit %d", next.program[0], next.line, root, code))
 			}
 			enough -= c.cpu
 			c.cpu = min(c.cpu, costs[i].cpu)
@@ -70,7 +85,7 @@ func (b *bench) best(in input, line string, enough time.Duration, programs ...[]
 		}
 	}
 	if b.verbose {
-		log.Printf("%s: %s: %.2f s, %d MiB, read %d, output %d", in, line, costs[0].cpu.Seconds(), costs[0].memory>>20, costs[0].read, costs[0].output)
+		log.Printf("%s: %s: %.2f s, %d MiB, read %d, output %d", in, calls[0].line, costs[0].cpu.Seconds(), costs[0].memory>>20, costs[0].read, costs[0].output)
 	}
 	return costs, nil
 }

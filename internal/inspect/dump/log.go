@@ -24,6 +24,8 @@ type logDump struct {
 
 	keyText, valueText, headerText Decoder
 	template                       boundTemplate
+	// plainJSON means that objects have keys and values as they are, and no further fields.
+	plainJSON bool
 
 	decoding
 	consumer *consumer // nil unless only its records are dumped
@@ -106,6 +108,7 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 		d.base, d.consumer = e.File.BaseOffset, r.consumer
 		d.consumer.In(e.Path)
 	}
+	d.plainJSON = r.PrintData && r.ValueFormat == ValueDecoded && d.consumer == nil
 	switch r.Format {
 	case Overview:
 		d.Options = r.unfiltered()

@@ -3,6 +3,7 @@ package dump
 import (
 	"encoding/base64"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/internal/topics/message"
@@ -62,6 +63,11 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 			`,"offset":`, `,"timestamp":`, `,"sequence":`, `,"keySize":`, `,"valueSize":`, `,"key":`)
 	}
 	dst = w.object.append(dst, b.Position, r.Offset, r.Timestamp, int64(r.Sequence), int64(r.KeySize()), int64(r.ValueSize()))
+	if w.plainJSON && d == (decoded{}) {
+		if with, ok := appendTextContents(dst, r); ok {
+			return with
+		}
+	}
 	dst = w.content(dst, "", r.Key, r.HasKey && w.PrintData, w.ValueFormat, `,"keyEncoding":`)
 	dst = w.content(dst, `,"value":`, r.Value, r.HasValue && w.PrintData, w.ValueFormat, `,"valueEncoding":`)
 	dst = append(dst, `,"headers":[`...)
@@ -80,6 +86,23 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		dst = append(dst, `,"aborted":false`...)
 	}
 	return append(dst, "}\n"...)
+}
+
+// appendTextContents is a short cut for the end of the most common object, which has no headers,
+// and a short key and value in UTF-8. For any other record, it returns false.
+func appendTextContents(dst []byte, r *recordbatch.Record) (with []byte, ok bool) {
+	if !r.HasValue || r.HeaderCount > 0 || len(r.Key)+len(r.Value) > longValue {
+		return nil, false
+	}
+	if !r.HasKey {
+		dst = append(dst, `null,"value":"`...)
+	} else if with, ascii := jsonvalue.AppendEscaped(append(dst, '"'), r.Key); ascii || utf8.Valid(r.Key) {
+		dst = append(with, `","value":"`...)
+	} else {
+		return nil, false
+	}
+	dst, ascii := jsonvalue.AppendEscaped(dst, r.Value)
+	return append(dst, `","headers":[]}`+"\n"...), ascii || utf8.Valid(r.Value)
 }
 
 func (w *recordWriter) headers(dst []byte, r *recordbatch.Record) []byte {

@@ -21,6 +21,7 @@ type boundTemplate struct {
 	plain                   Decoder // for all else that comes from the files
 	// cutsHeaders means that names and values of headers end at their first zero byte, as in kcat.
 	cutsHeaders bool
+	raw         bool // keys and values without a meaning are printed as they are
 }
 
 // bindTemplate prepares the format string for the records of a partition.
@@ -30,6 +31,7 @@ func (o *Options) bindTemplate(p *logdir.Partition) (t boundTemplate, err error)
 	t.value = o.templateText(o.ValueFormat, o.ValueText)
 	t.headerValue = o.templateText(o.ValueFormat, StringText)
 	t.cutsHeaders = !o.Terminal && o.ValueFormat == ValueDecoded
+	t.raw = t.cutsHeaders && o.KeyText.verbatim && o.ValueText.verbatim
 	t.parts, err = o.Template.partsFor(p, t.plain)
 	return t, err
 }
@@ -51,7 +53,11 @@ func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) [
 	t := &w.template
 	for i := range t.parts {
 		part := &t.parts[i]
-		dst = append(dst, part.text...)
+		if len(part.text) == 1 { // as most separators; a longer text needs a call
+			dst = append(dst, part.text[0])
+		} else if part.text != "" {
+			dst = append(dst, part.text...)
+		}
 		switch part.token {
 		case offsetToken:
 			dst = appendNumber(dst, r.Offset)
@@ -65,11 +71,15 @@ func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) [
 			w.part = binary.BigEndian.AppendUint32(w.part[:0], uint32(r.ValueSize()))
 			dst = t.plain.append(dst, w.part)
 		case keyToken:
-			if r.HasKey {
+			if t.raw && d == (decoded{}) && len(r.Key) <= longValue {
+				dst = append(dst, r.Key...)
+			} else if r.HasKey {
 				dst = w.formattedKey(dst, r, d)
 			}
 		case valueToken:
-			if r.HasValue {
+			if t.raw && d == (decoded{}) && len(r.Value) <= longValue {
+				dst = append(dst, r.Value...)
+			} else if r.HasValue {
 				dst = w.formattedValue(dst, r, d)
 			}
 		case headersToken:

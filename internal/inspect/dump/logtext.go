@@ -77,7 +77,7 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		line := w.line(b.TimestampType())
 		dst = line.append(dst, r.Offset, r.Timestamp, int64(r.KeySize()), int64(r.ValueSize()), int64(r.Sequence))
 		if r.Legacy {
-			dst = dst[:len(dst)-len(line.text)+line.values[3].end]
+			dst = dst[:len(dst)-len(line.text)+line.values[3].last+1]
 			dst = appendBool(dst, " isValid: ", r.Valid())
 			dst = appendInt(dst, " crc: ", int64(r.CRC))
 		} else {

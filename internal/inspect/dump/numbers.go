@@ -7,20 +7,27 @@ import (
 	"strconv"
 )
 
-// numbers is a part of a line that contains numbers. Most of them are the same as
-// in the previous line, or slightly larger. Only the changes are written: for a
-// large number, only its last digits.
+// numbers is a part of a line that contains numbers. Most of them are the same as in the
+// previous line, or slightly larger. So it copies an earlier text, and writes only the last
+// digit of each number. The earlier text changes when a number leaves its group of ten.
 type numbers struct {
 	labels []string // the text before each number, and after the last
 	text   []byte
 	values []number
 }
 
+// number describes one number in the text.
 type number struct {
 	value int64
+	// The text fits count values from first on, apart from its last digit, which is
+	// lastDigit for the first. For 1234 these are 10 values from 1230 on; a negative
+	// number fits only itself.
+	first     int64
+	count     uint64
+	lastDigit byte
 	// from and to are the values that are as long; none for a negative one.
 	from, to int64
-	end      int // position in the text
+	last     int // the position of the last digit
 }
 
 func newNumbers(labels ...string) *numbers {
@@ -31,53 +38,86 @@ func newNumbers(labels ...string) *numbers {
 
 // append appends the part with these numbers.
 func (n *numbers) append(dst []byte, values ...int64) []byte {
-	for i := range n.values {
-		last, value := &n.values[i], values[i]
-		if value == last.value {
-			continue
+	start := len(dst)
+	dst = append(dst, n.text...)
+	line := dst[start:]
+	for i := n.writeLastDigits(line, values, 0); i < len(values); i = n.writeLastDigits(line, values, i+1) {
+		if v := &n.values[i]; values[i] < v.from || values[i] >= v.to {
+			// The numbers before this one are complete in the copy, but not in the text.
+			kept := n.rewrite(i, values)
+			return append(dst[:start+kept], n.text[kept:]...)
 		}
-		if digit := &n.text[last.end-1]; value == last.value+1 && value > 0 && *digit < '9' {
-			*digit++ // as most offsets
-			last.value = value
-			continue
-		}
-		if value < last.from || value >= last.to {
-			n.rewrite(i, values)
-			break
-		}
-		for now, before, at := uint64(value), uint64(last.value), last.end; now != before; now, before, at = now/100, before/100, at-2 {
-			if now < 10 {
-				n.text[at-1] = '0' + byte(now)
-				break
-			}
-			binary.LittleEndian.PutUint16(n.text[at-2:], twoDigits[now%100])
-		}
-		last.value = value
+		n.change(&n.values[i], values[i], line)
 	}
-	return append(dst, n.text...)
+	return dst
 }
 
-// rewrite writes the numbers again, starting with the given one, with their labels.
-func (n *numbers) rewrite(from int, values []int64) {
-	start := 0
-	if from > 0 {
-		start = n.values[from-1].end
+// writeLastDigits completes the numbers in a copy of the text, starting with the given one. It
+// returns the index of the first number for which its last digit isn't enough.
+func (n *numbers) writeLastDigits(line []byte, values []int64, i int) int {
+	for known := n.values[:len(values)]; i < len(known); i++ {
+		v := &known[i]
+		step := uint64(values[i] - v.first)
+		if step >= v.count {
+			break
+		}
+		line[v.last] = v.lastDigit + byte(step)
 	}
-	n.text = n.text[:start]
+	return i
+}
+
+// change replaces a number by one of the same length, in the text and in its copy.
+func (n *numbers) change(v *number, value int64, line []byte) {
+	text := n.text
+	for now, before, at := uint64(value), uint64(v.value), v.last; now != before; now, before, at = now/100, before/100, at-2 {
+		if now < 10 {
+			text[at] = '0' + byte(now)
+			line[at] = '0' + byte(now)
+			break
+		}
+		digits := twoDigits[now%100]
+		binary.LittleEndian.PutUint16(text[at-1:], digits)
+		binary.LittleEndian.PutUint16(line[at-1:], digits)
+	}
+	v.value = value
+	v.first = groupOf(value)
+}
+
+// rewrite writes the numbers again, starting with the given one, with their labels. It
+// returns the length of the text before them.
+func (n *numbers) rewrite(from int, values []int64) (kept int) {
+	if from > 0 {
+		kept = n.values[from-1].last + 1
+	}
+	n.text = n.text[:kept]
 	for i := from; i < len(values); i++ {
+		value := values[i]
 		n.text = append(n.text, n.labels[i]...)
 		start := len(n.text)
-		n.text = appendNumber(n.text, values[i])
-		n.values[i] = number{value: values[i], end: len(n.text)}
-		if digits := len(n.text) - start; values[i] >= 0 {
-			n.values[i].from, n.values[i].to = smallestOf[digits-1], smallestOf[digits]
+		n.text = appendNumber(n.text, value)
+		last := len(n.text) - 1
+		if value < 0 || value >= lastGroup {
+			n.values[i] = number{value: value, first: value, count: 1, lastDigit: n.text[last], last: last}
+			continue
+		}
+		n.values[i] = number{
+			value: value, first: groupOf(value), count: 10, lastDigit: '0',
+			from: smallestOf[last-start], to: smallestOf[last-start+1], last: last,
 		}
 	}
 	n.text = append(n.text, n.labels[len(values)]...)
+	return kept
 }
 
+// groupOf returns the first of the ten numbers that differ from a positive one only in the last digit.
+func groupOf(value int64) int64 { return value - int64(uint64(value)%10) }
+
+// lastGroup begins the group of ten that an int64 can't hold completely. Like negative numbers,
+// those in it are always rewritten.
+const lastGroup = math.MaxInt64 / 10 * 10
+
 // smallestOf has the smallest number of one digit, of two, and so on.
-var smallestOf = [...]int64{0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, math.MaxInt64}
+var smallestOf = [...]int64{0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, lastGroup}
 
 var twoDigits = func() (all [100]uint16) {
 	for i := range uint16(len(all)) {

@@ -14,7 +14,7 @@ func TestNumbersChangeInPlace(t *testing.T) {
 	for range 100_000 {
 		v := &values[random.IntN(len(values))]
 		*v = []int64{*v + 1, *v - 1, *v + random.Int64N(2000), -*v, random.Int64() >> random.IntN(64),
-			smallestOf[random.IntN(len(smallestOf))], math.MinInt64}[random.IntN(7)]
+			smallestOf[random.IntN(len(smallestOf))], math.MinInt64, math.MaxInt64 - random.Int64N(20)}[random.IntN(8)]
 		want := fmt.Sprintf("a: %d b: %d c: %d.", values[0], values[1], values[2])
 		if got := line.append(nil, values[:]...); string(got) != want {
 			t.Fatalf("got %s, want %s", got, want)

@@ -35,6 +35,7 @@ type Block struct {
 type Reader struct {
 	r       io.ReaderAt
 	at, end int64
+	small   bool          // all fits into one small buffer
 	room    *atomic.Int64 // for future blocks
 	ahead   chan Block
 	done    chan struct{}
@@ -46,7 +47,7 @@ func New(r io.ReaderAt, from, end int64) *Reader {
 }
 
 func start(r io.ReaderAt, from, end, room int64) *Reader {
-	b := &Reader{r: r, at: from, end: end, room: new(atomic.Int64)}
+	b := &Reader{r: r, at: from, end: end, small: end-from <= maxSmall, room: new(atomic.Int64)}
 	b.room.Store(room)
 	if end-from > 2*Size {
 		b.ahead = make(chan Block, 1)
@@ -86,7 +87,12 @@ func (b *Reader) stopped() bool {
 }
 
 func (b *Reader) read(position int64) Block {
-	buffer := newBuffer(b.room.Load())
+	var buffer *Buffer
+	if b.small {
+		buffer = newSmall(b.end - position)
+	} else {
+		buffer = newBuffer(b.room.Load())
+	}
 	data := buffer.bytes[buffer.room:]
 	if left := b.end - position; left < int64(len(data)) {
 		data = data[:left]

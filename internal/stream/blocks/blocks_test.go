@@ -139,3 +139,23 @@ func TestShorterFile(t *testing.T) {
 		r.Stop()
 	}
 }
+
+// A caller may hold the blocks of hundreds of small files, so each takes little more than its size.
+func TestSmallFileGetsASmallBuffer(t *testing.T) {
+	const from = 100
+	for power := 1; power <= blocks.Size; power *= 2 {
+		for _, size := range []int{power, power + 1} {
+			f := &file{data: random(from+size, 1)}
+			r := blocks.New(f, from, int64(len(f.data)))
+			block, err := r.Next(nil, from, 0)
+			if want := f.data[from:][:min(size, blocks.Size)]; err != nil || !bytes.Equal(block.Data, want) {
+				t.Fatalf("%d bytes: got %d, %v", size, len(block.Data), err)
+			}
+			if cap(block.Data) > max(2*size, 4<<10) {
+				t.Errorf("%d bytes are in a buffer of %d", size, cap(block.Data))
+			}
+			block.Buffer.Release()
+			r.Stop()
+		}
+	}
+}

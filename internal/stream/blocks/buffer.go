@@ -19,11 +19,18 @@ var (
 	// rooms pool the buffers of blocks by their room: 128 KiB, and so on up to 2
 	// MiB.
 	rooms [5]sync.Pool
+	// smalls pool the buffers for a whole small file by size: 4 to 512 KiB. With the
+	// buffers of blocks, a reader that holds the batches of 200 tiny logs would need 200 MiB.
+	smalls [8]sync.Pool
 	// sizes pool the buffers for joined blocks by size: 4 to 32 MiB.
 	sizes [4]sync.Pool
 )
 
-const minJoined = 4 << 20
+const (
+	minJoined = 4 << 20
+	minSmall  = 4 << 10
+	maxSmall  = Size / 2
+)
 
 // roomFor returns a room that holds all but the last byte of a batch.
 func roomFor(size int64) int64 {
@@ -39,6 +46,17 @@ func newBuffer(room int64) *Buffer {
 	b, ok := home.Get().(*Buffer)
 	if !ok {
 		b = &Buffer{bytes: make([]byte, room+max(Size, room)), room: room, home: home}
+	}
+	b.users.Store(1)
+	return b
+}
+
+// newSmall returns a buffer without room for up to maxSmall bytes.
+func newSmall(size int64) *Buffer {
+	class := bits.Len64(uint64((max(size, 1) - 1) / minSmall))
+	b, ok := smalls[class].Get().(*Buffer)
+	if !ok {
+		b = &Buffer{bytes: make([]byte, minSmall<<class), home: &smalls[class]}
 	}
 	b.users.Store(1)
 	return b

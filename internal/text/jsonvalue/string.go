@@ -2,7 +2,6 @@ package jsonvalue
 
 import (
 	"encoding/binary"
-	"math/bits"
 	"slices"
 	"unicode/utf8"
 )
@@ -33,103 +32,101 @@ func verbatim(b []byte) bool {
 	return all < utf8.RuneSelf || utf8.Valid(b)
 }
 
-// escapedAtOnce is how many bytes are escaped at a time, each to at most six.
-const escapedAtOnce = 256
-
 // AppendEscaped appends b as it is written inside a JSON string, and reports
-// whether all of it is ASCII. It copies eight bytes at a time, up to the first that
-// needs escaping.
+// whether all of it is ASCII.
 func AppendEscaped(dst, b []byte) (with []byte, ascii bool) {
-	if plain(b) {
-		return append(dst, b...), true
+	if len(b) < 8 {
+		return appendEscapes(dst, b)
 	}
-	all := uint64(0)
-	for len(b) > 0 {
-		part := b[:min(len(b), escapedAtOnce)]
-		b = b[len(part):]
-		dst = slices.Grow(dst, 6*len(part)+8)
-		to := dst[len(dst):cap(dst)]
-		i, n := 0, 0
-		for left := len(part); left > 0; left = len(part) - i {
-			word := uint64(0)
-			switch {
-			case left >= 8:
-				word = binary.LittleEndian.Uint64(part[i:])
-			case len(part) >= 8: // the end of the last eight bytes
-				word = binary.LittleEndian.Uint64(part[len(part)-8:]) >> (64 - 8*left)
-			default:
-				for k, c := range part[i:] {
-					word |= uint64(c) << (8 * k)
-				}
-			}
-			all |= word
-			binary.LittleEndian.PutUint64(to[n:], word)
-			marks := escaped(word)
-			if marks == 0 {
-				i, n = i+8, n+8
-				continue
-			}
-			plain := bits.TrailingZeros64(marks) / 8
-			if plain >= left {
-				n += left
-				break
-			}
-			n += plain
-			n += escape(to[n:], part[i+plain])
-			i += plain + 1
-		}
-		dst = dst[:len(dst)+n]
+	marks := notPlain(b[len(b)-8:]) // the last word may overlap the one before it
+	rest := b
+	for ; len(rest) > 32 && marks&highBits == 0; rest = rest[32:] {
+		marks = notPlain(rest) | notPlain(rest[8:]) | notPlain(rest[16:]) | notPlain(rest[24:])
 	}
-	return dst, all&highBits == 0
+	for ; len(rest) > 8 && marks&highBits == 0; rest = rest[8:] {
+		marks = notPlain(rest)
+	}
+	if marks&highBits != 0 {
+		return appendEscapes(dst, b)
+	}
+	return append(dst, b...), true
 }
 
-// plain reports whether b has at least eight bytes, all of them ASCII, and none that
-// needs escaping.
-func plain(b []byte) bool {
-	if len(b) < 8 {
-		return false
-	}
-	last := binary.LittleEndian.Uint64(b[len(b)-8:])
-	for ; len(b) >= 8; b = b[8:] {
-		if word := binary.LittleEndian.Uint64(b); (escaped(word)|word)&highBits != 0 {
-			return false
+const (
+	// escapedAtOnce is how many bytes are escaped at a time, each to at most six.
+	escapedAtOnce = 80
+	// escapedRoom is a power of two that holds them, so that a mask replaces checks of bounds.
+	escapedRoom = 512
+)
+
+// appendEscapes is AppendEscaped for bytes of which some may need escaping.
+func appendEscapes(dst, b []byte) (with []byte, ascii bool) {
+	all := byte(0)
+	for len(b) > 0 {
+		dst = slices.Grow(dst, escapedRoom+8)
+		to, n := (*[escapedRoom + 8]byte)(dst[len(dst):cap(dst)]), uint64(0)
+		part := b[:min(len(b), escapedAtOnce)]
+		b = b[len(part):]
+		for len(part) > 0 {
+			if len(part) >= 8 && notPlain(part)&highBits == 0 {
+				binary.LittleEndian.PutUint64(to[n%escapedRoom:], binary.LittleEndian.Uint64(part))
+				part = part[8:]
+				n += 8
+				continue
+			}
+			word := part[:min(len(part), 16)]
+			part = part[len(word):]
+			for _, c := range word { // without a branch, since quotes come at random places
+				text := escapes[c]
+				binary.LittleEndian.PutUint64(to[n%escapedRoom:], text)
+				n += text >> 56
+				all |= c
+			}
 		}
+		dst = dst[:len(dst)+int(n)]
 	}
-	return (escaped(last)|last)&highBits == 0
+	return dst, all < utf8.RuneSelf
 }
 
 const highBits = 0x8080808080808080
 
-// escaped marks, in its high bit, the first byte of a word that needs escaping in a
-// JSON string. Marks after the first one may be wrong.
-func escaped(word uint64) uint64 {
+// notPlain sets one of highBits if any of the first eight bytes needs escaping or isn't ASCII.
+func notPlain(b []byte) uint64 {
 	const ones = 0x0101010101010101
-	low := word - ones*' '
-	quote := (word ^ ones*'"') - ones
+	word := binary.LittleEndian.Uint64(b)
+	// Flipping one bit swaps the quote with the space, so that it follows the control characters.
+	controlOrQuote := (word ^ ones*('"'^' ')) - ones*(' '+1)
 	backslash := (word ^ ones*'\\') - ones
-	del := (word ^ ones*0x7f) - ones
-	return (low | quote | backslash | del) &^ word & highBits
+	delOrAbove := word + ones
+	return controlOrQuote | backslash | delOrAbove
 }
 
-// escape writes c as it is written inside a JSON string, and returns the number of
-// bytes.
-func escape(to []byte, c byte) int {
+// escapes has the text of each byte inside a JSON string, from the lowest byte on, and the
+// length of that text in the highest byte.
+var escapes = func() (all [256]uint64) {
+	for c := range all {
+		var word [8]byte
+		word[7] = byte(copy(word[:], escape(byte(c))))
+		all[c] = binary.LittleEndian.Uint64(word[:])
+	}
+	return all
+}()
+
+// escape returns c as it is written inside a JSON string.
+func escape(c byte) []byte {
 	switch {
 	case c == '"' || c == '\\':
-		return copy(to, []byte{'\\', c})
+		return []byte{'\\', c}
 	case c >= ' ' && c != 0x7f:
-		to[0] = c
-		return 1
+		return []byte{c}
 	case c == '\n':
-		return copy(to, `\n`)
+		return []byte(`\n`)
 	case c == '\r':
-		return copy(to, `\r`)
+		return []byte(`\r`)
 	case c == '\t':
-		return copy(to, `\t`)
+		return []byte(`\t`)
 	}
-	_ = to[5]
-	to[0], to[1], to[2], to[3], to[4], to[5] = '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&0xf]
-	return 6
+	return []byte{'\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&0xf]}
 }
 
 // OrNull returns a text that is null if it is empty.

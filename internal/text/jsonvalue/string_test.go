@@ -51,6 +51,20 @@ func TestJSONStringOfEveryByte(t *testing.T) {
 	}
 }
 
+// A long text is checked and escaped in parts, so one odd byte must be found wherever it is.
+func TestJSONStringOfLongTexts(t *testing.T) {
+	for _, odd := range []byte{0, '"', '\\', 0x7f, 0x80, 0xdc, 0xff} {
+		for length := range 2*escapedAtOnce + 10 {
+			checkJSON(t, bytes.Repeat([]byte{odd}, length))
+			for at := range length {
+				b := bytes.Repeat([]byte{'a'}, length)
+				b[at] = odd
+				checkJSON(t, b)
+			}
+		}
+	}
+}
+
 func FuzzJSONString(f *testing.F) {
 	f.Add([]byte("a \"quoted\" text\n, \x7f and \x00, ü and \xff"))
 	f.Add([]byte(`{"id":1,"name":"kafka"}`))
