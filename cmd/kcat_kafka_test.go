@@ -1,0 +1,207 @@
+//go:build kafka
+
+package cmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kafsck/kafsck/internal/dev/oracle"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+const kcatEpoch = 1_700_000_000_000
+
+// kcatFormats use every token and every kind of escape.
+var kcatFormats = []string{
+	`%s`,
+	`%t [%p] at %o, %T: %k (%K) = %s (%S)\n`,
+	`%R%s`,
+	`%o\t%h\r\n`,
+	`100%% \x41\x1f \65 \011 \\ \q %o\`,
+}
+
+// timeQuestion is a ListOffsets request for partition 0 of a topic.
+type timeQuestion struct {
+	topic     string
+	timestamp int64
+}
+
+// The real kcat reads partitions from a real broker, and the broker answers ListOffsets.
+// Then dump and lookup read the files of that broker, and must give the same bytes and offsets.
+func TestFormatStringsAndSpecialTimestampsMatchABroker(t *testing.T) {
+	if _, err := exec.LookPath("kcat"); err != nil {
+		t.Fatal("this test needs kcat: ", err)
+	}
+	root := filepath.Join(t.TempDir(), "data")
+	// A segment rolls when a timestamp is a second later than its first one.
+	config := map[string]string{"segment.ms": "1000", "retention.ms": "-1"}
+	topics := []string{"mixed", "trimmed", "empty"}
+	options := oracle.BrokerOpts{Format: true}
+	for _, name := range topics {
+		options.Create = append(options.Create, oracle.Topic{Name: name, Partitions: 1, Config: config})
+	}
+	broker := oracle.Open(t).BrokerUp(root, options)
+	produceMixed(t, broker.Address)
+	// The largest timestamp of the first segment is deleted, and so is that of the partition.
+	client := kcatClient(t, broker.Address)
+	for _, ms := range []int64{100, 900, 200} {
+		produceAt(t, client, &kgo.Record{Topic: "trimmed"}, ms)
+	}
+	deleteRecords(t, client, "trimmed", 2)
+
+	consumed := map[[2]string][]byte{}
+	for _, format := range kcatFormats {
+		consumed[[2]string{"mixed", format}] = kcat(t, broker.Address, "-t", "mixed", "-f", format)
+	}
+	consumed[[2]string{"trimmed", `%o\n`}] = kcat(t, broker.Address, "-t", "trimmed", "-f", `%o\n`)
+	const whole = `%o %k %s\n`
+	uncommitted := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-X", "isolation.level=read_uncommitted")
+	lastFive := kcat(t, broker.Address, "-t", "mixed", "-f", whole, "-o", "-5")
+	answers := map[timeQuestion]int64{}
+	for _, topic := range topics {
+		for _, timestamp := range []int64{-1, -2, -3, -4, kcatEpoch + 500} {
+			q := timeQuestion{topic, timestamp}
+			answers[q] = listOffsets(t, client, q)
+		}
+	}
+	broker.Stop()
+
+	same := func(want []byte, args ...string) {
+		t.Helper()
+		got, stderr, code := run(t, append([]string{"dump"}, args...)...)
+		if !bytes.Equal(got, want) || len(want) == 0 || code != exitOK {
+			g, w := firstDifference(got, want)
+			t.Errorf("%q: exit %d, %s\n got %q\nkcat %q", args, code, stderr, g, w)
+		}
+	}
+	for c, want := range consumed {
+		same(want, "--committed", "-f", c[1], filepath.Join(root, c[0]+"-0"))
+	}
+	same(uncommitted, "-f", whole, filepath.Join(root, "mixed-0"))
+	same(lastFive, "--tail", "5", "-f", whole, filepath.Join(root, "mixed-0"))
+	for q, want := range answers {
+		if got := lookedUp(t, root, q); got != want {
+			t.Errorf("%+v: lookup gives %d, the broker %d", q, got, want)
+		}
+	}
+}
+
+// lookedUp returns the offset that lookup gives, or −1 as a broker does.
+func lookedUp(t *testing.T, root string, q timeQuestion) int64 {
+	t.Helper()
+	stdout, stderr, _ := run(t, "lookup", "-f", "json", "--timestamp", strconv.FormatInt(q.timestamp, 10), filepath.Join(root, q.topic+"-0"))
+	var result struct{ Special, Found struct{ Offset *int64 } }
+	if err := json.Unmarshal(stdout, &result); err != nil {
+		t.Fatalf("%+v: %v\n%s%s", q, err, stdout, stderr)
+	}
+	offset := result.Found.Offset
+	if q.timestamp < 0 {
+		offset = result.Special.Offset
+	}
+	if offset == nil {
+		return -1
+	}
+	return *offset
+}
+
+func kcat(t *testing.T, address string, args ...string) []byte {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), "kcat", slices.Concat([]string{"-b", address, "-C", "-p", "0", "-e", "-q", "-o", "beginning"}, args)...)
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
+	out, err := command.Output()
+	if err != nil {
+		t.Fatalf("kcat %q: %v\n%s", args, err, &stderr)
+	}
+	return out
+}
+
+func kcatClient(t *testing.T, address string, options ...kgo.Opt) *kgo.Client {
+	t.Helper()
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return client
+}
+
+func produceAt(t *testing.T, client *kgo.Client, r *kgo.Record, ms int64) {
+	t.Helper()
+	r.Timestamp = time.UnixMilli(kcatEpoch + ms)
+	if err := client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// produceMixed writes a committed and an aborted transaction, and then batches of each codec
+// with null, empty and binary contents. The largest timestamp is in several records.
+func produceMixed(t *testing.T, address string) {
+	transactional := kcatClient(t, address, kgo.TransactionalID("kcat"))
+	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
+		if err := transactional.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		produceAt(t, transactional, &kgo.Record{Topic: "mixed", Value: fmt.Append(nil, "committed: ", end)}, 0)
+		if err := transactional.EndTransaction(t.Context(), end); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// The markers have the broker's time, so the other records must be later to hold the largest.
+	oracle.Wait(t, "the markers", func() bool { return listOffsets(t, transactional, timeQuestion{"mixed", -1}) == 4 })
+	later := time.Now().UnixMilli()
+	random := rand.New(rand.NewPCG(1, 2))
+	content := func() []byte {
+		return [][]byte{nil, {}, []byte("größe %s,=\n"), []byte("a\x00b"), batchtest.Noise(random.Uint64(), 300), bytes.Repeat([]byte("xy"), 200)}[random.IntN(6)]
+	}
+	for i, codec := range []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()} {
+		var records []*kgo.Record
+		for range 20 {
+			r := &kgo.Record{Topic: "mixed", Key: content(), Value: content()}
+			r.Timestamp = time.UnixMilli(later + 2000*min(int64(i), 3) + random.Int64N(5))
+			for h := range random.IntN(4) {
+				r.Headers = append(r.Headers, kgo.RecordHeader{Key: fmt.Sprint("h", h), Value: content()})
+			}
+			records = append(records, r)
+		}
+		client := kcatClient(t, address, kgo.ProducerBatchCompression(codec))
+		if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func deleteRecords(t *testing.T, client *kgo.Client, topic string, before int64) {
+	t.Helper()
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: before}}}}
+	response, err := request.RequestWith(t.Context(), client)
+	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
+		t.Fatalf("DeleteRecords: %+v, %v", response, err)
+	}
+}
+
+func listOffsets(t *testing.T, client *kgo.Client, q timeQuestion) int64 {
+	t.Helper()
+	partition := kmsg.NewListOffsetsRequestTopicPartition()
+	partition.Timestamp = q.timestamp
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: q.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
+	response, err := request.RequestWith(t.Context(), client)
+	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
+		t.Fatalf("ListOffsets %+v: %+v, %v", q, response, err)
+	}
+	return response.Topics[0].Partitions[0].Offset
+}
