@@ -30,7 +30,7 @@ func (f *flagSet) retyped(names ...string) (words advice.Command) {
 // forPlan sets the typed flags that the commands of a plan repeat.
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.Choosing = f.retyped("topic", "partition")
-	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum")
+	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")
 	o.Deciding = f.retyped("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit")
 	if f.changed("allow-newer") {
 		o.Deciding = o.Deciding.Args("--allow-newer")

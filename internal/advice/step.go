@@ -4,6 +4,7 @@ package advice
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice/shell"
@@ -19,6 +20,9 @@ type Step struct {
 	Stopped bool
 	// ReadOnly is set if the step takes the place of one that would change read-only files.
 	ReadOnly bool
+	// More are alternatives, and commands that show more. They are printed below the step, and
+	// are no part of its Line.
+	More []Step
 }
 
 // Command is a program and its arguments.
@@ -148,6 +152,12 @@ func (s Step) Line(given ...string) string {
 
 // IsZero reports whether the step advises nothing.
 func (s Step) IsZero() bool { return s.Reason == "" && len(s.Commands) == 0 }
+
+// Then returns the step with the commands of another one after its own.
+func (s Step) Then(next Step) Step {
+	s.Commands = slices.Concat(s.Commands, next.Commands)
+	return s
+}
 
 // Because returns the step with another reason.
 func (s Step) Because(reason string) Step {

@@ -16,6 +16,9 @@ type Tools struct {
 	Local bool
 }
 
+// LeadersFile is the name that advice gives to the saved output of DescribeTopics.
+const LeadersFile = "topics.txt"
+
 // zooKeeper is the broker's setting zookeeper.connect.
 var zooKeeper = Placeholder("ZOOKEEPER-CONNECT")
 
@@ -47,6 +50,21 @@ func (t Tools) DescribeTopic(topic string) Command { return t.DescribeTopics().F
 // DescribeQuorum lists how far each controller has replicated the metadata log.
 func (t Tools) DescribeQuorum() Command {
 	return t.viaBroker("kafka-metadata-quorum.sh").Args("describe", "--replication")
+}
+
+// RemoveController takes a voter out of a dynamic quorum.
+func (t Tools) RemoveController(node int32, directoryID Word) Command {
+	command := t.viaBroker("kafka-metadata-quorum.sh").Args("remove-controller").Flag("--controller-id", text.Int(node))
+	if directoryID.text == "" {
+		return command.Args("--controller-directory-id").With(directoryID)
+	}
+	return command.Flag("--controller-directory-id", directoryID.text) // an id may begin with a dash
+}
+
+// AddController makes a running controller a voter. It must be run on that controller's machine,
+// because the tool reads its configuration and its meta.properties.
+func (t Tools) AddController(config Word) Command {
+	return t.viaBroker("kafka-metadata-quorum.sh").Args("--command-config").With(config).Args("add-controller")
 }
 
 func (t Tools) configuresViaZooKeeper() bool { return t.mayBeBefore(2, 5) }

@@ -41,6 +41,14 @@ func (s *Report) Doubt(d *LogDir, f finding.Finding) {
 	s.Doubts = append(s.Doubts, f)
 }
 
+// Withdraw removes the doubts that a later source has answered.
+func (s *Report) Withdraw(answered func(finding.Finding) bool) {
+	s.Doubts = slices.DeleteFunc(s.Doubts, answered)
+	for _, d := range s.Dirs {
+		d.doubts = slices.DeleteFunc(slices.Clone(d.doubts), answered)
+	}
+}
+
 // Census is what shows which partitions belong in a log dir.
 type Census uint8
 
@@ -50,6 +58,7 @@ const (
 	ByCheckpoints               // its broker has run on it, and has listed them
 	ByMetadata                  // of a cluster that has run
 	ByLeaders                   // the answer of the running cluster
+	ByQuorum                    // it has only the metadata log, which the running controllers supply
 	OnlyChosen                  // the question was about some partitions, not about the log dir
 )
 
@@ -59,4 +68,14 @@ func (s *Report) Forecasts() bool { return s.options.Forecast }
 // Stopped reports whether no process holds any log dir of this one's broker.
 func (d *LogDir) Stopped() bool {
 	return !slices.ContainsFunc(d.Says.Broker.Dirs, (*logdir.Dir).Running)
+}
+
+// HasRecords reports whether a chosen partition of a topic in the log dir has any.
+func (d *LogDir) HasRecords() bool {
+	return slices.ContainsFunc(d.Replicas, func(r *Replica) bool {
+		if r.Partition == nil || r.Name.IsMetadata() {
+			return false
+		}
+		return slices.ContainsFunc(r.Partition.Logs(), func(log logdir.Entry) bool { return log.Size > 0 })
+	})
 }

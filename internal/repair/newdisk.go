@@ -4,24 +4,77 @@ import (
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
 // This file has the advice for a log dir without history, whose partitions nothing shows.
 
 // askNewDisk gives the decision about such a log dir its choices.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
+	switch {
+	case dir.Says.Node() < 0:
+		plan.askWhoseDisk(d, dir)
+	case dir.Says.OnlyController():
+		plan.askNewController(d, dir)
+	case plan.mayBeOnlyController(dir):
+		d.Choices = nil
+		if plan.options.Leaders != nil {
+			d.Choices = []advice.Step{startUnlisted}
+		}
+		d.recommend(advice.NoAction, plan.statusWithConfig().Because("give the node's configuration, which shows whether it is a broker or only a controller"))
+		d.next.More = d.Choices[1:]
+	default:
+		plan.askNewBroker(d, dir)
+	}
+}
+
+// startUnlisted is the advice for a broker that the output of the cluster doesn't mention.
+var startUnlisted = advice.Do("no partition is assigned to this broker. If you saved the complete output of kafka-topics.sh for this cluster, it is safe to start it")
+
+// askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
+func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
+	step := plan.statusWithConfig().Because("if the disk is new, give the broker's configuration, which has its id")
+	if dir.Says.Broker.Configured {
+		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and ask again")
+		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
+	}
+	d.recommend(advice.NoAction, step)
+}
+
+// mayBeOnlyController reports whether a node's role is unknown, and the answers of the cluster
+// suggest a controller: it is a voter, or it has no partition.
+func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
+	node, broker := dir.Says.Node(), &dir.Says.Broker
+	if broker.Mode != evidence.KRaft || broker.Config != nil || broker.Role == evidence.RoleBroker || dir.HasRecords() {
+		return false
+	}
+	if plan.options.Leaders != nil {
+		return !plan.cluster.Lists(node)
+	}
+	isNode := func(voter described.Member) bool { return voter.Node == node }
+	return plan.options.Quorum != nil && slices.ContainsFunc(plan.options.Quorum.Voters, isNode)
+}
+
+func (plan *Plan) statusWithConfig() advice.Step {
+	if plan.store.ConfigPath() != "" { // it doesn't name this log dir
+		return plan.Status()
+	}
+	return plan.Status(advice.Run("--config", "server.properties")...)
+}
+
+func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.brief = "find out which partitions wait for it"
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Says.Node()) {
 		// The same question would only get the same answer.
 		d.Choices = nil
-		d.recommend(advice.NoAction, advice.Do("if that output is whole and of this cluster, the broker is new, or has nothing to lose: start it"))
+		d.recommend(advice.NoAction, startUnlisted)
 		return
 	}
-	ask := advice.Do("if it replaces a disk, ask the running brokers who leads", plan.describeCommand())
-	ask.Commands = append(ask.Commands, plan.statusWithLeaders().Commands...)
+	ask := advice.Do("if it replaces a disk, ask the running brokers who leads", plan.describeCommand()).Then(plan.statusWithLeaders())
 	if lacking := plan.cluster.Undescribed(dir); lacking != nil {
 		d.brief = "find out whether that output is whole"
 		d.next = advice.Step{}
@@ -39,13 +92,12 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 // besideLeaders returns what to do about a new disk if no running broker can be asked.
 func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	first := advice.Do("if this is the first start of a new broker or cluster, that is ordinary: start it")
-	if len(dir.Replicas) > 1 { // it has more than the metadata log of a format
+	if len(dir.Replicas) > 1 || dir.HasRecords() { // it has more than the metadata log of a format
 		first = advice.Do("if this disk replaces no other one, start the broker")
 	}
 	stopped := advice.Do("if all brokers are stopped, start the others first; then ask")
 	if dir.Says.PastMetadata() != nil && !dir.Says.Broker.Configured {
-		withConfig := plan.Status(advice.Run("--config", "server.properties")...)
-		stopped = withConfig.Because("if all brokers are stopped, give the log dirs of all, and the configuration of this one")
+		stopped = plan.statusWithConfig().Because("if all brokers are stopped, give the log dirs of all, and the configuration of this one")
 	}
 	return []advice.Step{first, stopped}
 }
@@ -62,6 +114,9 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 	i := slices.IndexFunc(plan.Decisions, func(d *Decision) bool { return d.newDisk != nil })
 	if i < 0 || plan.hasOtherWork() {
 		return nil
+	}
+	if plan.Decisions[i].newDisk.Says.OnlyController() {
+		return plan.newControllerQuestion()
 	}
 	return &advice.Question{
 		Ask:       advice.Do("find out who leads", plan.describeCommand()),

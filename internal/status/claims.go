@@ -119,6 +119,8 @@ func (s *Report) showAllPartitions() grounds {
 			all = append(all, "the cluster's metadata")
 		case facts.ByLeaders:
 			all = append(all, "the "+text.Count(s.DescribedTopics, "topic")+" in the file of --leaders")
+		case facts.ByQuorum:
+			all = append(all, "the file of --quorum")
 		case facts.OnlyChosen:
 			all = append(all, onlyChosen)
 		default:
@@ -139,7 +141,14 @@ func (s *Report) showNoShortLeader() grounds {
 	if !s.Judged {
 		return lacking("the replicas were not compared")
 	}
-	return shownBy("no replica here that may lead is known to lack committed records")
+	if open := s.AwaitedWith(facts.NoEvidence); len(open) > 0 {
+		return lacking(facts.AwaitedText(open))
+	}
+	shown := "no replica here that may lead is known to lack committed records"
+	if assumed := s.AwaitedWith(facts.ByOperator); len(assumed) > 0 {
+		shown += "; --assume-complete stands for the comparison of " + text.Count(len(assumed), "partition")
+	}
+	return shownBy(shown)
 }
 
 // distinct lists each text once.

@@ -59,6 +59,11 @@ func (s *Report) allRunning() bool {
 	return s.Live && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
 }
 
+// onlyRunning reports whether a running broker is the reason against the start, and no damage.
+func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damaged }
+
+func (s *Report) runsOrMayStart() bool { return s.Start == facts.Yes || s.onlyRunning() }
+
 // objectionsOf returns what a problem means for the start.
 func objectionsOf(p *repair.Remedy) []*objection {
 	reason, refutes := reasonOf(p)

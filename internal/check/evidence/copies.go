@@ -44,11 +44,25 @@ func Election(p *cluster.Partition) *election.State {
 	return &election.State{Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, LastKnownELR: p.LastKnownELR}
 }
 
-// Node returns the id of the broker that the log dir belongs to, −1 if it is
-// unknown.
+// Node returns the id of the broker that the log dir belongs to, −1 if it is unknown.
 func (d *Dir) Node() int32 {
-	if d.Meta == nil {
-		return -1
+	switch {
+	case d.Meta != nil:
+		return d.Meta.ID()
+	case d.Broker.Mode == ZooKeeper && d.Broker.Configured && d.Listing.Meta().Absent():
+		return d.Broker.configuredID()
 	}
-	return d.Meta.ID()
+	return -1
+}
+
+// configuredID returns the id that a ZooKeeper broker writes into a log dir without meta.properties.
+// If its configuration has none, it takes that of its other log dirs (KafkaServer.getOrGenerateBrokerId).
+func (b *Broker) configuredID() int32 {
+	id := b.Config.NodeID
+	for _, d := range b.Dirs {
+		if id < 0 {
+			id = d.Node()
+		}
+	}
+	return id
 }

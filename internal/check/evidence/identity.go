@@ -40,7 +40,7 @@ func (f *fit) formatted() {
 // and against the registrations (ClusterControlManager.registerBroker).
 func (f *fit) nodeID() {
 	node := f.Node()
-	if b := &f.Broker; node < 0 {
+	if b := &f.Broker; f.Meta == nil || node < 0 {
 		if b.generatesID() && f.first() && len(b.names()) > 0 {
 			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "takes a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
 		}
@@ -81,7 +81,7 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 func (f *fit) otherDisks() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
 		why := conflict(f.Listing, o)
-		if why == "" && slices.Contains(f.Broker.Dirs, o) && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node() && f.Broker.Config.NodeID < 0 {
+		if why == "" && slices.Contains(f.Broker.Dirs, o) && f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node() && f.Broker.Config.NodeID < 0 {
 			why = f.Meta.String()
 		}
 		if why != "" {

@@ -18,12 +18,19 @@ type Inside struct {
 	LogDir string
 	// OnlyHere is a partition in it that the broker doesn't have, or "".
 	OnlyHere string
+	// MayBeNewer means that a log dir in it may have committed records that the broker lacks.
+	MayBeNewer bool
 	// Err is why not all of it could be listed.
 	Err error
 }
 
 // Harmless reports whether the broker is known to miss nothing without the directory.
 func (i Inside) Harmless() bool { return i == Inside{} }
+
+// IsBackup reports whether the directory holds a log dir, and the broker has everything that this has.
+func (i Inside) IsBackup() bool {
+	return i.LogDir != "" && i == Inside{LogDir: i.LogDir}
+}
 
 // LookInto lists a directory within the log dir.
 func (d *Dir) LookInto(path string) (inside Inside) {
@@ -46,9 +53,26 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 		replacesOuter := hasTopics(inner) && !hasTopics(d.Listing)
 		if inner.MetaProperties != nil || used(inner) || replacesOuter {
 			inside.LogDir = cmp.Or(inside.LogDir, at)
+			inside.MayBeNewer = inside.MayBeNewer || !d.HasHistory() || !d.Broker.reaches(inner)
 		}
 	}
 	return inside
+}
+
+// reaches reports whether the broker's high watermarks are at least those of another log dir. A
+// broker that has run on the wrong directory has all its partitions too, but they may be empty.
+func (b *Broker) reaches(other *logdir.Dir) bool {
+	theirs := other.Checkpoint(logdir.KindHighWatermarks)
+	for _, entry := range theirs.Value.Sorted() {
+		reached := func(d *logdir.Dir) bool {
+			own, _ := d.Checkpoint(logdir.KindHighWatermarks).Value.Lookup(entry.Topic, entry.Partition)
+			return own >= entry.Offset
+		}
+		if !slices.ContainsFunc(b.Dirs, reached) {
+			return false
+		}
+	}
+	return theirs.OK()
 }
 
 // nested reports the log dirs within this one. It returns false if one of them is the real one.

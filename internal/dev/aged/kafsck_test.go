@@ -12,6 +12,7 @@ import (
 
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/aged"
+	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
 
 // operator types commands on a cluster.
@@ -36,7 +37,7 @@ type line struct {
 	Damaged, NewDisk                    bool
 	Recommended, Action                 string
 	GivenUp                             []struct{ FirstOffset, LastOffset int64 }
-	Choices                             []choice
+	Choices, MoreSteps                  []choice
 	Unloadable                          *struct{ Command string }
 	AskLeaders                          *struct{ Then string }
 
@@ -70,6 +71,9 @@ func (o operator) run(args ...string) (a answer) {
 	var out, errs bytes.Buffer
 	if a.exit = cmd.Run(o.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); a.exit != 0 && a.exit != 3 {
 		o.Fatalf("%s: exit %d: %s", o.short(strings.Join(args, " ")), a.exit, o.short(errs.String()))
+	}
+	if err := pasted.Check(out.Bytes()); err != nil {
+		o.Errorf("%s advises a command that can't be pasted: %s", args[0], o.short(err.Error()))
 	}
 	for text := range bytes.Lines(out.Bytes()) {
 		var l line

@@ -25,12 +25,15 @@ const (
 // alone is an operator who has only the files of broker 1, and the answer of the others.
 type alone struct {
 	operator
+	// logDir has plain-0. The operator gives logDirs and flags to every command.
 	logDir, leaders string
+	logDirs, flags  []string
 }
 
 func newAlone(t *testing.T, state, described string) alone {
 	o := operator{t, aged.Copy{Life: aged.Elections, Name: state}.Lay(t)}
-	a := alone{o, filepath.Dir(o.Replica(1, "plain-0").Path), filepath.Join(t.TempDir(), "topics.txt")}
+	a := alone{operator: o, logDir: filepath.Dir(o.Replica(1, "plain-0").Path), leaders: filepath.Join(t.TempDir(), "topics.txt")}
+	a.logDirs = []string{a.logDir}
 	a.ok(os.WriteFile(a.leaders, []byte(terminal.WithSummaries(described)), 0o644))
 	return a
 }
@@ -42,7 +45,7 @@ func (a alone) ok(err error) {
 }
 
 func (a alone) ask(args ...string) answer {
-	return a.on([]string{a.logDir}, append(args, "--leaders", a.leaders)...)
+	return a.on(a.logDirs, slices.Concat(args, a.flags, []string{"--leaders", a.leaders})...)
 }
 
 // hitSector damages a segment of plain-0 that is past the log start.
@@ -57,10 +60,7 @@ func (a alone) takeFromRunning(decision line) {
 	if i < 0 {
 		a.Fatalf("no choice copies a replica: %v", decision.Choices)
 	}
-	fetched := a.TempDir()
-	a.ok(os.CopyFS(filepath.Join(fetched, "plain-0"), os.DirFS(a.Replica(2, "plain-0").Path)))
-	_, repair, _ := strings.Cut(decision.Choices[i].Command, "kafsck ")
-	a.run(words(strings.NewReplacer("FETCHED", fetched, "OUT", a.TempDir()).Replace(repair))...)
+	a.run(lastCommand(decision.Choices[i].Command, "FETCHED", a.copyOfBroker2(), "OUT", a.TempDir())...)
 }
 
 func (a alone) requireStart(want string) line {

@@ -17,6 +17,7 @@ import (
 	"github.com/kafsck/kafsck/cmd"
 	"github.com/kafsck/kafsck/internal/dev/chaos"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/dev/pasted"
 )
 
 // operator types commands on a bad day.
@@ -66,6 +67,9 @@ func (o *operator) run(args ...string) (stdout []byte, exit int) {
 	var out, errs bytes.Buffer
 	if exit = cmd.Run(o.Context(), append(args, "--format", "json"), cmd.Streams{Out: &out, Err: &errs}); exit != 0 && exit != 3 {
 		o.Fatalf("%s: exit %d: %s", args[:2], exit, &errs)
+	}
+	if err := pasted.Check(out.Bytes()); err != nil {
+		o.Errorf("%s advises a command that can't be pasted: %v", args[0], err)
 	}
 	return out.Bytes(), exit
 }

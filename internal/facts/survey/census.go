@@ -38,8 +38,8 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 		for _, name := range slices.Sorted(maps.Keys(c.Leaders.Topics)) {
 			lines := c.Leaders.Topics[name].Partitions
 			for _, number := range slices.Sorted(maps.Keys(lines)) {
-				dir := logdir.PartitionDir{Topic: name, Partition: number, Canonical: true}
-				if slices.Contains(lines[number].Replicas, node) && !yield(dir, lines[number]) {
+				line := lines[number]
+				if slices.Contains(line.Replicas, node) && !yield(nameOf(line), line) {
 					return
 				}
 			}
@@ -54,7 +54,7 @@ func (g *gathering) addAwaited(d *facts.LogDir) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Says.Node()) {
-		// A line that is too old or lacks its summary proves nothing; againstLeaders says so.
+		// A line that is too old or lacks its summary proves nothing; leadersOutput says so.
 		usable := !line.InSync(d.Says.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
@@ -105,25 +105,53 @@ func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
 	return slices.DeleteFunc(slices.Clone(c.Report.Dirs), ofOther)
 }
 
+// unusedDisk is what is known about a log dir on which no broker has left a list of its partitions.
+type unusedDisk struct {
+	// onlyMetadata means that it gets no partition of a topic. usedSibling means that the broker has
+	// run on another of its log dirs.
+	onlyMetadata, usedSibling bool
+	// partitionsElsewhere means that the node has run on it, and has its partitions on other disks.
+	partitionsElsewhere bool
+	// The sources that are complete and current enough to show what the log dir lacks.
+	metadataSuffices, quorumSuffices, leadersSuffice bool
+}
+
+// census returns the source that shows which partitions belong in the log dir.
+func (u unusedDisk) census() facts.Census {
+	switch {
+	case u.onlyMetadata && u.usedSibling:
+		return facts.ByCheckpoints
+	case u.partitionsElsewhere, u.metadataSuffices: // countBroker asks for the other disks
+		return facts.ByMetadata
+	case u.onlyMetadata && u.quorumSuffices:
+		return facts.ByQuorum
+	case u.leadersSuffice:
+		return facts.ByLeaders
+	}
+	return facts.Uncounted
+}
+
 // countNew looks for what a log dir without history should have.
 func (c census) countNew(d *facts.LogDir) {
-	besideHistory := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Says.HasHistory() })
 	d.New = !d.Says.HasOwnPast()
-	againstLeaders := c.againstLeaders(d)
+	againstLeaders := c.leadersOutput(d).shortcoming()
+	d.Census = unusedDisk{
+		onlyMetadata:        c.IsMetadataLogDir(d.Says.Listing) || d.Says.OnlyController(),
+		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Says.HasHistory() }),
+		partitionsElsewhere: !d.New && d.Says.OnUnseenDisks() != nil,
+		metadataSuffices:    c.metadataAccountsFor(d) || d.Says.BootstrapsTopics(),
+		quorumSuffices:      c.MayRefetch(d),
+		leadersSuffice:      againstLeaders == "",
+	}.census()
 	switch {
-	case c.IsMetadataLogDir(d.Says.Listing) && besideHistory:
-		d.Census = facts.ByCheckpoints // of the log dirs with the topics
-	case !d.New && d.Says.OnUnseenDisks() != nil:
-		d.Census = facts.ByMetadata // countBroker asks for the other disks
-	case c.metadataAccountsFor(d), d.Says.BootstrapsTopics():
-		d.Census = facts.ByMetadata
-	case c.IsMetadataLogDir(d.Says.Listing) && c.MayRefetch(d):
-		d.Census = facts.ByMetadata // a controller has no other partition, and fetches this one
-	case c.Leaders != nil && againstLeaders == "":
-		d.Census = facts.ByLeaders
+	case d.Census == facts.ByLeaders:
 		c.acceptReplacement(d)
-	case !c.lacksKnownDisk(d) && !c.isAtWrongLevel(d):
-		c.doubtNew(d, againstLeaders)
+	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
+	case d.Says.OnlyController():
+		const unknown = "nothing here shows that a majority of the controllers is running without it"
+		c.doubtNew(d, "starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
+	default:
+		c.doubtNew(d, "creates the partitions of that again, empty", againstLeaders)
 	}
 }
 
@@ -157,29 +185,52 @@ func (c census) judgedWithout(d *facts.LogDir, name logdir.PartitionDir) bool {
 	})
 }
 
-// againstLeaders says why the file of --leaders doesn't show all partitions of a broker. It
-// returns "" if it does, and if there is none.
-func (c census) againstLeaders(d *facts.LogDir) string {
-	if c.Leaders == nil {
-		return ""
+// leadersOutput is what the file of --leaders shows about one broker.
+type leadersOutput struct {
+	node  int32
+	given bool
+	// incomplete are the topics that lack a line. cut means that the file ends within a line.
+	incomplete []string
+	cut        bool
+	// listsBroker means that a partition is assigned to the broker, and stillInSync that one with a
+	// leader has it in the ISR.
+	listsBroker, stillInSync bool
+	// undescribed is a partition that the broker's files name and the output lacks, or nil.
+	undescribed *logdir.PartitionDir
+}
+
+func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
+	output := leadersOutput{node: d.Says.Node(), given: c.Leaders != nil}
+	if !output.given {
+		return output
 	}
-	if incomplete := c.Leaders.Incomplete(); incomplete != nil {
-		return "the file of --leaders lacks lines of " + incomplete[0]
-	}
-	if c.Leaders.Cut {
-		return "the file of --leaders is cut short"
-	}
-	node := d.Says.Node()
-	for _, line := range c.linesOf(node) {
-		if line.Leader != described.NoLeader && line.InSync(node) {
-			return fmt.Sprintf("the file of --leaders still has broker %d in sync: wait ten seconds, and ask again", node)
+	output.incomplete = c.Leaders.Incomplete()
+	output.cut = c.Leaders.Cut
+	output.undescribed = c.Undescribed(d)
+	for _, line := range c.linesOf(output.node) {
+		output.listsBroker = true
+		if line.Leader != described.NoLeader && line.InSync(output.node) {
+			output.stillInSync = true
 		}
 	}
-	if !c.Lists(node) {
-		return fmt.Sprintf("the file of --leaders has no partition of broker %d", node)
-	}
-	if lacking := c.Undescribed(d); lacking != nil {
-		return fmt.Sprintf("the file of --leaders lacks %s, so it may be cut short", lacking)
+	return output
+}
+
+// shortcoming says why the output doesn't show all partitions of the broker, or returns "" if it does.
+func (o leadersOutput) shortcoming() string {
+	switch {
+	case !o.given:
+		return fmt.Sprintf("nothing here shows which partitions wait for broker %d", o.node)
+	case o.incomplete != nil:
+		return "the file of --leaders lacks lines of " + o.incomplete[0]
+	case o.cut:
+		return "the file of --leaders is cut short"
+	case o.stillInSync:
+		return fmt.Sprintf("the file of --leaders still has broker %d in sync: wait ten seconds, and ask again", o.node)
+	case !o.listsBroker:
+		return fmt.Sprintf("the file of --leaders has no partition of broker %d", o.node)
+	case o.undescribed != nil:
+		return fmt.Sprintf("the file of --leaders lacks %s, so it may be cut short", o.undescribed)
 	}
 	return ""
 }
@@ -226,22 +277,32 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // the in-sync replicas, so a majority without it has committed more than it ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
-	c.Report.Doubts = slices.DeleteFunc(c.Report.Doubts, func(f finding.Finding) bool {
-		return f.Code == finding.MetadataLogMissing && d.New && logdir.Same(logdir.Parent(f.File), d.Path)
-	})
+	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
+}
+
+// saysEmpty reports whether a doubt is the one about a log dir without any file, as with ZooKeeper.
+func saysEmpty(d *facts.LogDir, doubt finding.Finding) bool {
+	return doubt.Code == finding.LogDirMissing && doubt.File == d.Path
 }
 
 // doubtNew reports a new disk whose partitions are unknown. The first start of a broker looks the same.
-func (c *Cluster) doubtNew(d *facts.LogDir, againstLeaders string) {
-	f := finding.At(finding.LogDirMissing, d.Path)
-	f.Severity = finding.Warning
-	f.Broker = "if this disk replaces another one, creates the partitions of that again, empty"
-	unknown := fmt.Sprintf("nothing here shows which partitions wait for broker %d", d.Says.Node())
-	state := d.Path + " has no checkpoints"
-	if d.New {
+func (c *Cluster) doubtNew(d *facts.LogDir, effect, unknown string) {
+	var state string
+	switch {
+	case !d.New || d.HasRecords():
+		state = d.Path + " has no checkpoints"
+	case d.Says.Meta == nil:
+		state = d.Path + " is a new disk or isn't mounted"
+	case d.Says.OnlyController():
+		state = "no controller has run on " + d.Path
+	default:
 		state = "no broker has run on " + d.Path
 	}
-	f.Message = state + ", and " + cmp.Or(againstLeaders, unknown)
+	f := finding.At(finding.LogDirMissing, d.Path)
+	f.Severity = finding.Warning
+	f.Broker = "if this disk replaces another one, " + effect
+	f.Message = state + ", and " + unknown
+	c.Report.Withdraw(func(earlier finding.Finding) bool { return saysEmpty(d, earlier) })
 	c.Report.Doubt(d, f)
 	c.Report.NewDisk = true
 }

@@ -100,6 +100,8 @@ type Report struct {
 	NoMetadata bool
 	// ZooKeeper means that the settings of topics are there, and in no log dir.
 	ZooKeeper bool
+	// FindLed has status name the replicas that can be moved away because other brokers lead them.
+	FindLed advice.Step
 
 	tools advice.Tools
 }

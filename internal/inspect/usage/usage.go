@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -62,6 +63,9 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	}
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
+	s.report.FindLed = advice.Do("",
+		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
+		advice.Kafsck("status").With(from.SettingFlags()...).Args("--leaders", advice.LeadersFile).Paths(from.Named()...))
 	s.report.Disks = disksOf(from.FS(), from.Targets())
 	s.report.total()
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)

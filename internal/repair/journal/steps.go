@@ -225,7 +225,7 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 		n.Size, modified = info.Size(), info.ModTime()
 		source.Link = j.mayLink(c.from)
 	}
-	n.Modified = modified.Truncate(2 * time.Second).UnixNano() // every file system can store that
+	n.Modified = place.RoundTime(modified).UnixNano()
 	s.After, s.sources[n.Name] = append(s.After, n), source
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
@@ -26,6 +27,8 @@ type Member struct {
 	Node                    int32
 	LogEnd                  int64
 	LastFetch, LastCaughtUp int64
+	// DirectoryID is zero before Kafka 3.9, and for the voters of a static quorum.
+	DirectoryID statefile.UUID
 }
 
 // recent is how many milliseconds ago a member that runs has fetched at most. An idle one
@@ -134,7 +137,17 @@ func (q *Quorum) add(header, cells []string) error {
 		}
 		return n
 	}
-	m := Member{int32(number("NodeId", 32)), number("LogEndOffset", 64), number("LastFetchTimestamp", 64), number("LastCaughtUpTimestamp", 64)}
+	m := Member{
+		Node:         int32(number("NodeId", 32)),
+		LogEnd:       number("LogEndOffset", 64),
+		LastFetch:    number("LastFetchTimestamp", 64),
+		LastCaughtUp: number("LastCaughtUpTimestamp", 64),
+	}
+	if i := slices.Index(header, "DirectoryId"); i >= 0 && failed == nil {
+		if m.DirectoryID, failed = statefile.ParseUUID(cells[i]); failed != nil {
+			failed = errors.New("DirectoryId is no id")
+		}
+	}
 	switch status := cells[len(cells)-1]; {
 	case failed != nil:
 		return failed

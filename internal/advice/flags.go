@@ -1,0 +1,48 @@
+package advice
+
+import (
+	"slices"
+	"strings"
+)
+
+// WithFlags returns a copy of c with those of the flags that it doesn't have with the same value.
+// The operator may have typed a flag already, because earlier advice had it.
+func (c Command) WithFlags(flags Command) Command {
+	for _, flag := range flags.splitAtFlags() {
+		isSame := func(other Command) bool { return slices.EqualFunc(flag, other, sameArgument) }
+		if !slices.ContainsFunc(c.splitAtFlags(), isSame) {
+			c = c.With(flag...)
+		}
+	}
+	return c
+}
+
+// WithDefaults returns a copy of c with those of the flags that it doesn't have with any value.
+func (c Command) WithDefaults(flags Command) Command {
+	result := c
+	for _, flag := range flags.splitAtFlags() {
+		if !slices.Contains(c, flag[0]) {
+			result = result.With(flag...)
+		}
+	}
+	return result
+}
+
+// splitAtFlags returns each flag with the words that follow it.
+func (c Command) splitAtFlags() (parts []Command) {
+	start := 0
+	for end := 1; end <= len(c); end++ {
+		if end == len(c) || strings.HasPrefix(c[end].text, "--") {
+			parts = append(parts, c[start:end])
+			start = end
+		}
+	}
+	return parts
+}
+
+// sameArgument reports whether two words mean the same, however a path among them is spelled. A
+// placeholder that the operator has pasted unchanged has become the path of that name.
+func sameArgument(added, present Word) bool {
+	mayBePath := added.isPath || added.text == ""
+	return added == present || mayBePath && Path(added.text+added.syntax) == Path(present.text)
+}

@@ -1,0 +1,23 @@
+package advice
+
+import "testing"
+
+func TestWithFlagsRepeatsNothing(t *testing.T) {
+	typed := Run("--quick", "--from", "FETCHED", "--fill", "./data", "--accept-loss", "a-0")
+	for want, added := range map[string]Command{
+		"":                   Run("--accept-loss", "a-0", "--quick", "--from").With(Placeholder("FETCHED")).Args("--fill").Paths("data"),
+		" --accept-loss b-0": Run("--accept-loss", "b-0", "--accept-loss", "b-0"),
+		" --from BACKUP":     Run("--from").With(Placeholder("BACKUP")),
+	} {
+		if got := typed.WithFlags(added).Line(); got != typed.Line()+want {
+			t.Errorf("adding %s: %s", added.Line(), got)
+		}
+	}
+}
+
+func TestWithDefaultsKeepsWhatTheCommandHas(t *testing.T) {
+	got := Kafsck("status", "--config", "a").WithDefaults(Run("--config", "b", "--assume-complete=-x", "--assume-complete", "y", "--assume-complete", "z"))
+	if want := Kafsck("status", "--config", "a", "--assume-complete=-x", "--assume-complete", "y", "--assume-complete", "z"); got.Line() != want.Line() {
+		t.Error(got.Line())
+	}
+}

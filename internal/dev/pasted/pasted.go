@@ -1,0 +1,114 @@
+// Package pasted checks that the commands in kafsck's advice can be pasted into a shell. The tests
+// on generated incidents pass it everything that they make kafsck print.
+package pasted
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/cmd"
+)
+
+// advice has the keys of the JSON objects that hold commands, or sentences that may quote one.
+type advice struct {
+	Command, Then, Recommended, CatchUpCommand string
+	Message, Why, Reason, Advice               string
+
+	AskLeaders, Unloadable     *advice
+	Choices, Claims, MoreSteps []advice
+}
+
+// Check returns the faults of all commands in the JSON lines of a run.
+func Check(output []byte) error {
+	var faults []error
+	for line := range bytes.Lines(output) {
+		if !bytes.Contains(line, []byte("kafsck ")) {
+			continue
+		}
+		var a advice
+		// Some keys have another type in other kinds of object.
+		err := json.Unmarshal(line, &a)
+		if _, otherType := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !otherType {
+			return err
+		}
+		faults = append(faults, a.check())
+	}
+	return errors.Join(faults...)
+}
+
+// quoted matches a command of kafsck within a sentence. Without quotes or a flag, it is only a name.
+var quoted = regexp.MustCompile(`"(kafsck [^"]+)"|(kafsck [a-z-]+ --[^;:,.)]+)`)
+
+func (a *advice) check() error {
+	if a == nil {
+		return nil
+	}
+	faults := []error{a.AskLeaders.check(), a.Unloadable.check()}
+	for _, inner := range slices.Concat(a.Choices, a.Claims, a.MoreSteps) {
+		faults = append(faults, inner.check())
+	}
+	lines := []string{a.Command, a.Then, a.Recommended, a.CatchUpCommand}
+	for _, sentence := range []string{a.Message, a.Why, a.Reason, a.Advice} {
+		for _, found := range quoted.FindAllStringSubmatch(sentence, -1) {
+			lines = append(lines, found[1]+found[2])
+		}
+	}
+	for _, line := range lines {
+		for command := range strings.SplitSeq(line, " && ") {
+			if err := checkCommand(Words(command)); err != nil {
+				faults = append(faults, fmt.Errorf("%s: %w", command, err))
+			}
+		}
+	}
+	return errors.Join(faults...)
+}
+
+var word = regexp.MustCompile(`(?:'[^']*'|[^\s'])+`)
+
+// Words splits a command as a POSIX shell does, if it has only single quotes.
+func Words(command string) []string {
+	words := word.FindAllString(command, -1)
+	for i := range words {
+		words[i] = strings.ReplaceAll(words[i], "'", "")
+	}
+	return words
+}
+
+// checkCommand parses a command of kafsck with the real flags. It ignores other programs.
+func checkCommand(words []string) error {
+	if len(words) == 0 || words[0] != "kafsck" {
+		return nil
+	}
+	command, args, err := cmd.NewRootCommand(cmd.Streams{Out: io.Discard, Err: io.Discard}).Find(words[1:])
+	if err != nil {
+		return err
+	}
+	if err := command.ParseFlags(args); err != nil {
+		return err
+	}
+	flags := command.Flags()
+	if flags.NArg() == 0 && !flags.Changed("config") && !flags.Changed("undo") && !flags.Changed("help") {
+		return errors.New("it has no path")
+	}
+	given := make(map[string]bool)
+	for i, arg := range args {
+		flag := flags.Lookup(strings.TrimPrefix(arg, "--"))
+		if flag == nil || !strings.HasPrefix(arg, "--") {
+			continue
+		}
+		if takesValue := flag.NoOptDefVal == ""; takesValue {
+			arg += " " + args[i+1]
+		}
+		if given[arg] {
+			return fmt.Errorf("it has %s twice", arg)
+		}
+		given[arg] = true
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package facts
+
+import (
+	"time"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// checkpointPeriod is how long a broker may have run after it wrote a checkpoint. By default it
+// writes each of the periodic ones at least once a minute.
+const checkpointPeriod = 2 * time.Minute
+
+// periodicCheckpoints returns when the checkpoints were written that a running broker keeps rewriting.
+func periodicCheckpoints(d *logdir.Dir) (written []time.Time) {
+	for _, e := range []*logdir.Entry{d.HighWatermarks, d.RecoveryPoints, d.LogStarts} {
+		if e != nil {
+			written = append(written, e.ModTime)
+		}
+	}
+	return written
+}
+
+// writtenByBroker reports whether the broker may still have been running when a file was written.
+// A later file comes from a repair or a restore. A repair may write some of the checkpoints too,
+// so the oldest one counts.
+func writtenByBroker(file time.Time, checkpoints []time.Time) bool {
+	for _, checkpoint := range checkpoints {
+		if file.Sub(checkpoint) > checkpointPeriod {
+			return false
+		}
+	}
+	return true
+}
+
+// noteWrite advances LastWrite to the time of a segment, if its broker wrote it.
+func (s *Report) noteWrite(d *LogDir, segment *logdir.Segment) {
+	written := segment.ModTime()
+	if !written.After(s.LastWrite) {
+		return
+	}
+	if d.Says.Live || writtenByBroker(written, periodicCheckpoints(d.Says.Listing)) {
+		s.LastWrite = written
+	}
+}

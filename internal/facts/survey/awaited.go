@@ -1,0 +1,133 @@
+package survey
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/place"
+)
+
+// This file finds the replicas that need evidence before they may lead; see facts.Awaited.
+
+// nextLeader is what decides whether a replica needs such evidence.
+type nextLeader struct {
+	// offline means that a current file of --leaders has the partition without a leader.
+	offline       bool
+	mayLead       bool
+	cleanShutdown bool
+	otherReplicas int
+}
+
+// needsEvidence reports whether other replicas would truncate their logs to the end of this one,
+// and a crash or a restore may have moved that end. A clean shutdown flushes every log first.
+func (n nextLeader) needsEvidence() bool {
+	return n.offline && n.mayLead && !n.cleanShutdown && n.otherReplicas > 0
+}
+
+// endEvidence returns the strongest evidence that there is.
+func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
+	switch {
+	case compared:
+		return facts.ByOtherCopy
+	case repaired:
+		return facts.ByRepair
+	case assumed:
+		return facts.ByOperator
+	}
+	return facts.NoEvidence
+}
+
+// reportAwaited adds the replicas that need evidence to the report. One whose directory is missing
+// is a problem of its own.
+func (c *Cluster) reportAwaited() {
+	leaderUnknown := func(p *Partition) bool { return p.judged() && !p.Described }
+	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
+	for _, p := range c.Partitions {
+		if !p.judged() {
+			continue
+		}
+		for _, r := range p.Where(p.awaits) {
+			compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, func(o *Replica) bool { return p.isOtherCopy(o, r) })
+			repaired := repairedSince(c.Leaders.Saved, r.Listing) && !copiedSince(c.Leaders.Saved, r.Dir)
+			assumed := matchesAny(c.AssumeComplete, p.Name.String())
+			c.Report.Awaited = append(c.Report.Awaited, facts.Awaited{
+				Partition: p.Name.String(),
+				Replica:   r.Seen,
+				Others:    p.othersThan(r),
+				Evidence:  endEvidence(compared, repaired, assumed),
+			})
+		}
+	}
+}
+
+// awaits reports whether a copy is a replica in the log dirs that needs evidence.
+func (p *Partition) awaits(r *Replica) bool {
+	if !p.Described || r.Dir == nil {
+		return false
+	}
+	return nextLeader{
+		offline:       p.RunningLeader < 0,
+		mayLead:       r.MayLead() && !r.Absent(),
+		cleanShutdown: r.Dir.Says.Clean,
+		otherReplicas: len(p.othersThan(r)),
+	}.needsEvidence()
+}
+
+func (p *Partition) othersThan(r *Replica) []int32 {
+	return slices.DeleteFunc(slices.Clone(p.newest.Replicas), func(node int32) bool { return node == r.Node })
+}
+
+// onlyInCopies returns the offsets past the end of an awaited replica that a copy in --from has.
+// Such a copy comes without a high watermark, so any of its records may be committed.
+func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
+	if !p.awaits(r) {
+		return nil
+	}
+	for _, o := range p.Replicas {
+		if o.Backup {
+			lacks = lacks.Plus(offsets.Between(max(p.Verdict.Start, r.Reached()), o.Held().Intersect(o.History()).End()))
+		}
+	}
+	return lacks
+}
+
+// isOtherCopy reports whether a copy has segments, and comes from somewhere else than the disks of
+// a replica's broker. Those may all have been restored together.
+func (p *Partition) isOtherCopy(other, r *Replica) bool {
+	onOwnDisk := other.Node == r.Node || slices.Contains(p.Spares, other.Path)
+	return !onOwnDisk && len(other.Segments) > 0
+}
+
+// repairedSince reports whether a repair has written a log of a replica, or made its directory,
+// after the output of the cluster was saved. It then had another copy, or the operator's word
+// that the records are lost, so the question needn't be asked again.
+//
+// The files of a repair have a rounded time, which tells them from those that were edited by hand.
+func repairedSince(saved time.Time, replica *logdir.Partition) bool {
+	written := replica.Logs()
+	if len(written) == 0 && replica.Metadata != nil {
+		written = []logdir.Entry{*replica.Metadata}
+	}
+	return !saved.IsZero() && slices.ContainsFunc(written, func(e logdir.Entry) bool {
+		isRounded := e.ModTime.Equal(place.RoundTime(e.ModTime))
+		return isRounded && !e.ModTime.Before(place.RoundTime(saved))
+	})
+}
+
+// copiedSince reports whether a used log dir was copied as a whole after a time. Its files then
+// have new times, which some file systems round too.
+func copiedSince(saved time.Time, d *facts.LogDir) bool {
+	meta := d.Says.Listing.MetaProperties
+	return d.Says.HasHistory() && meta != nil && meta.ModTime.After(saved)
+}
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // a malformed pattern matches nothing
+		return matches
+	})
+}

@@ -1,0 +1,94 @@
+package survey
+
+import (
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+// This file finds the controllers that have lost their vote; see facts.NonVoter.
+
+// controllerDisk is the log dir in which a node keeps its metadata log.
+type controllerDisk struct {
+	node        int32
+	directoryID statefile.UUID
+	// newController means that the node is configured as a controller, and has never run on this disk.
+	newController bool
+	// staticConfig means that the configuration has controller.quorum.voters.
+	staticConfig bool
+	// voters are the directory ids of the voters, by the newest source; nil if there is none. A static
+	// quorum has only zero ids.
+	voters map[int32]statefile.UUID
+}
+
+// listing says how the quorum lists the node.
+func (d controllerDisk) listing() facts.VoterListing {
+	listed, isVoter := d.voters[d.node]
+	switch {
+	case isVoter && listed != statefile.ZeroUUID && listed != d.directoryID:
+		return facts.ListedWithOldID
+	case isVoter, !d.newController:
+		return facts.ListedAsIs
+	case d.voters == nil && !d.staticConfig:
+		return facts.ListingUnknown
+	case isDynamic(d.voters):
+		return facts.NotListed
+	}
+	return facts.ListedAsIs
+}
+
+func isDynamic(voters map[int32]statefile.UUID) bool {
+	for _, id := range voters {
+		if id != statefile.ZeroUUID {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Cluster) reportNonVoters() {
+	for _, d := range c.Report.Dirs {
+		meta, broker := d.Says.Meta, &d.Says.Broker
+		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
+			continue
+		}
+		disk := controllerDisk{
+			node:          d.Says.Node(),
+			directoryID:   *meta.DirectoryID,
+			newController: d.New && broker.Configured && broker.Role == evidence.RoleController && !d.Says.BootstrapsTopics(),
+			staticConfig:  broker.Configured && len(broker.Config.Voters()) > 0,
+			voters:        c.voterDirectories(d),
+		}
+		if listing := disk.listing(); listing != facts.ListedAsIs {
+			c.Report.NonVoters = append(c.Report.NonVoters, facts.NonVoter{Dir: d, Listing: listing, OldDirectoryID: disk.voters[disk.node]})
+		}
+	}
+}
+
+// holdsMetadataLog reports whether a log dir has the metadata log, or gets it by the configuration.
+func holdsMetadataLog(d *facts.LogDir) bool {
+	if broker := &d.Says.Broker; broker.Configured {
+		return logdir.Same(d.Path, broker.Config.MetadataLogDir)
+	}
+	return d.Says.Listing.Has(logdir.MetadataTopic, 0)
+}
+
+// voterDirectories returns the voters in the file of --quorum, or else those in the metadata log.
+func (c *Cluster) voterDirectories(d *facts.LogDir) map[int32]statefile.UUID {
+	voters := make(map[int32]statefile.UUID)
+	switch {
+	case c.MayRefetch(d):
+		for _, member := range c.Quorum.Voters {
+			voters[member.Node] = member.DirectoryID
+		}
+	case d.Says.Cluster != nil:
+		for _, voter := range d.Says.Cluster.Voters {
+			voters[voter.ID] = voter.DirectoryID
+		}
+	}
+	if len(voters) == 0 {
+		return nil
+	}
+	return voters
+}

@@ -1,0 +1,106 @@
+package repair
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file has the advice for a crashed broker that offline partitions wait for; see facts.Awaited.
+
+// askAboutAwaited adds one decision for the replicas without evidence. It leaves out those that
+// a step writes, or that wait for another decision.
+func (plan *Plan) askAboutAwaited() {
+	dealtWith := make(map[*facts.Replica]bool)
+	for _, p := range plan.partitions {
+		for _, r := range p.inDirs {
+			dealtWith[r.Seen] = p.blocked != nil || r.rewrites || r.replaced
+		}
+	}
+	open := slices.DeleteFunc(plan.report.AwaitedWith(facts.NoEvidence), func(a facts.Awaited) bool { return dealtWith[a.Replica] })
+	if len(open) == 0 {
+		return
+	}
+	plan.Decisions = append(plan.Decisions, &Decision{
+		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
+		Stake:   facts.AwaitedText(open) + ". If it has lost any, as after a restore from a snapshot, the other replicas delete them too",
+		Choices: plan.evidenceChoices(open),
+		Advice:  "compare it with another replica before you start it",
+		brief:   "compare it with another replica",
+	})
+}
+
+// AskForEvidence returns the step that compares the awaited replicas with others, and the
+// alternatives to it. It is the zero Step if none lacks evidence.
+func (plan *Plan) AskForEvidence() advice.Step {
+	open := plan.report.AwaitedWith(facts.NoEvidence)
+	if len(open) == 0 {
+		return advice.Step{}
+	}
+	choices := plan.evidenceChoices(open)
+	step := choices[0]
+	step.More = choices[1:]
+	return step
+}
+
+// evidenceChoices returns the ways to get a yes. A few partitions are best copied, because the
+// other broker can then go on running.
+func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
+	sources := evidenceSources(open)
+	byDigest := plan.compareByDigest(slices.Sorted(maps.Keys(sources)))
+	var assume advice.Command
+	for _, a := range open {
+		assume = assume.Flag("--assume-complete", a.Partition)
+	}
+	choices := []advice.Step{plan.compareByCopy(sources), byDigest.Because("or " + byDigest.Reason)}
+	if len(open) > MostNamed {
+		choices = []advice.Step{byDigest}
+		assume = advice.Run("--assume-complete", "*")
+	}
+	const risk = "if no other replica is left, or you accept that records which only they have are lost, go on without the comparison"
+	return append(choices, plan.Status(assume...).Because(risk))
+}
+
+// evidenceSources chooses few brokers that together have another replica of each partition, and
+// returns the partitions to take from each.
+func evidenceSources(open []facts.Awaited) map[int32][]string {
+	sources := make(map[int32][]string)
+	for _, a := range open {
+		isChosen := func(node int32) bool { return sources[node] != nil }
+		node := a.Others[max(0, slices.IndexFunc(a.Others, isChosen))]
+		sources[node] = append(sources[node], a.Partition)
+	}
+	return sources
+}
+
+func hostOf(node int32) string { return "BROKER" + text.Int(node) }
+
+func (plan *Plan) compareByCopy(sources map[int32][]string) advice.Step {
+	scp := advice.Run("scp", "-rp")
+	for _, node := range slices.Sorted(maps.Keys(sources)) {
+		for _, partition := range sources[node] {
+			scp = scp.With(advice.Remote(hostOf(node), "LOGDIR/"+partition))
+		}
+	}
+	const reason = "copy another replica here, and compare them. BROKERn is the host of broker n, which may go on running, and LOGDIR is its log dir"
+	compare := plan.Status(advice.Literal("--from"), advice.Placeholder("FETCHED"))
+	return advice.Do(reason, advice.Run("mkdir", "-p", "FETCHED"), scp.Args("FETCHED")).Then(compare)
+}
+
+func (plan *Plan) compareByDigest(nodes []int32) advice.Step {
+	step := advice.Do("compare it with the digest of another broker. BROKERn is the host of broker n, which must be stopped while its digest is made")
+	status := plan.Status().Commands[0]
+	for _, node := range nodes {
+		file := fmt.Sprintf("broker%d.kfd", node)
+		step.Commands = append(step.Commands,
+			advice.Run("ssh", hostOf(node), "kafsck", "scrub", "--digest", file).With(advice.Placeholder("LOGDIR")),
+			advice.Run("scp").With(advice.Remote(hostOf(node), file)).Args("."))
+		status = status.Args(file)
+	}
+	step.Commands = append(step.Commands, status)
+	return step
+}

@@ -1,0 +1,75 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+)
+
+// This file has the advice for a controller on a new disk. It may start while a majority runs
+// without it. In a dynamic quorum it then has no vote until the operator adds it again.
+
+// askNewController gives the decision about the new disk of a controller its choices.
+func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
+	q := plan.newControllerQuestion()
+	d.next = q.Ask.Then(q.Then).Because("if " + q.If + ", " + q.Ask.Reason)
+	d.Choices = slices.Insert(q.Otherwise, 0, d.next)
+	d.brief = "find out whether a majority of the controllers is running"
+	d.newDisk = dir
+}
+
+func (plan *Plan) newControllerQuestion() *advice.Question {
+	return &advice.Question{
+		If:   "it replaces a disk",
+		Ask:  advice.Do("find out which controllers are running", plan.describeQuorumCommand()),
+		Then: plan.Status(plan.quorumFlag()...).Because("see whether this one may start, and how it gets its vote back"),
+		Otherwise: []advice.Step{
+			advice.Do("if this is the first start of a new controller or cluster, that is ordinary: start it"),
+			advice.Do("if no majority of the controllers is running, start the others first, and then ask"),
+		},
+	}
+}
+
+// askBeforeRejoining gives the decision about a controller whose directory id the quorum doesn't
+// know its recommendation.
+func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
+	if why := plan.cluster.AgainstRefetch(dir); why != "" {
+		d.Stake += "; " + why
+	}
+	ask, flags := plan.quorumCommands(dir, false)
+	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
+	d.recommend(advice.NoAction, ask.Then(plan.Status(flags...)).Because(reason))
+}
+
+// Rejoin returns the step that gives a controller its vote back after it has started. It is the
+// zero Step if no controller needs that.
+func (plan *Plan) Rejoin() advice.Step {
+	if len(plan.report.NonVoters) == 0 {
+		return advice.Step{}
+	}
+	// A quorum changes one voter at a time, so the others come in later runs.
+	controller := plan.report.NonVoters[0]
+	node, tools := controller.Dir.Says.Node(), plan.store.Tools()
+	config := advice.Literal("server.properties")
+	if controller.Dir.Says.Broker.Config != nil {
+		config = advice.Input(plan.store.ConfigPath())
+	}
+	var commands []advice.Command
+	switch controller.Listing {
+	case facts.ListedWithOldID:
+		commands = append(commands, tools.RemoveController(node, advice.Literal(controller.OldDirectoryID.String())))
+	case facts.ListingUnknown:
+		commands = append(commands, tools.RemoveController(node, advice.Placeholder("OLD-DIRECTORY-ID")))
+	}
+	commands = append(commands, tools.AddController(config))
+
+	wait := fmt.Sprintf("start node %d, and wait until this shows it as an Observer with a Lag of 0", node)
+	if controller.Dir.Says.Live {
+		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
+	}
+	step := advice.Do(wait, tools.DescribeQuorum())
+	step.More = []advice.Step{advice.Do("an observer has no vote, so then make it a voter by running this on its machine", commands...)}
+	return step
+}

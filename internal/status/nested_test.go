@@ -1,0 +1,29 @@
+package status_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
+	const watermarks = "/replication-offset-checkpoint"
+	for name, c := range map[string]struct {
+		change func(*scene)
+		moves  bool
+	}{
+		"a copy":                      {func(*scene) {}, true},
+		"an older copy":               {func(s *scene) { s.write("data/backup"+watermarks, "0\n1\norders 0 2\n") }, true},
+		"it has more records":         {func(s *scene) { s.write("data"+watermarks, "0\n1\norders 0 2\n") }, false},
+		"it has another partition":    {func(s *scene) { s.rename("data/backup/orders-0", "data/backup/users-0") }, false},
+		"nothing shows where it ends": {func(s *scene) { s.remove("data/backup" + watermarks) }, false},
+	} {
+		s := newScene(t)
+		s.must(os.CopyFS(s.at("backup"), os.DirFS(s.at("data"))))
+		s.rename("backup", "data/backup")
+		c.change(s)
+		if next := s.ask(unasked).Next; strings.Contains(next.Line(), "mv ") != c.moves {
+			t.Errorf("%s: %s: %s", name, next.Reason, next.Line())
+		}
+	}
+}
