@@ -40,18 +40,26 @@ func nameOf(line *described.Partition) logdir.PartitionDir {
 // has fetched: its copy is at hand, and has lost nothing.
 func (c *Cluster) knowsMetadataOf(p *Partition, node int32) bool {
 	copies, _ := c.Store.Clusters() // the report names those that can't be read
-	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool {
-		ofCluster := copied.ClusterID != nil && *copied.ClusterID == p.ClusterID
-		ofNode := copied.NodeID != nil && *copied.NodeID == node
-		return node >= 0 && ofCluster && ofNode && copied.Current()
-	})
+	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool { return isCurrentCopyOf(copied, p.ClusterID, node) })
+}
+
+// isCurrentCopyOf reports whether a copy of the metadata log is that of a node, and has lost nothing.
+func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) bool {
+	ofCluster := copied.ClusterID != nil && *copied.ClusterID == clusterID
+	ofNode := copied.NodeID != nil && *copied.NodeID == node
+	return node >= 0 && ofCluster && ofNode && copied.Current()
 }
 
 // LeadsOnlyByEpoch reports whether another broker leads, and a replica may follow it only because
 // its broker would register with the epoch of its clean stop.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
-	led := p.Described && p.RunningLeader >= 0
-	return led && r.Dir != nil && r.MayLead() && !p.sinceStopOf(r).MayLead(r.Node, false)
+	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.sinceStopOf(r), r.Node)
+}
+
+// leadsOnlyByEpoch reports whether a broker that may lead can't if it registers as after a crash.
+// That only helps while another broker leads: an offline partition may have to wait for this one.
+func leadsOnlyByEpoch(state *election.State, node int32) bool {
+	return !state.MayLead(node, false) && state.Leader != election.NoLeader
 }
 
 // Reassigned reports whether the answer of the cluster no longer gives the partition to a replica's broker.
@@ -118,7 +126,12 @@ func (c *Cluster) knowsEpoch(d *facts.LogDir) bool {
 		c.epochKnown = make(map[*facts.LogDir]bool)
 	}
 	marker := logdir.Parse(d.Says.Listing.CleanShutdown, statefile.ReadCleanShutdown)
-	// Kafka may read a marker that kafsck can't.
-	c.epochKnown[d] = d.Says.Listing.Clean() && (marker.Err != nil || marker.Value.BrokerEpoch != nil)
+	c.epochKnown[d] = mayHaveBrokerEpoch(d.Says.Listing.Clean(), marker.Err == nil, marker.Value.BrokerEpoch != nil)
 	return c.epochKnown[d]
+}
+
+// mayHaveBrokerEpoch reports whether Kafka may find an epoch in a log dir's clean-shutdown marker.
+// It may be able to read a marker that kafsck can't.
+func mayHaveBrokerEpoch(hasMarker, readable, hasEpoch bool) bool {
+	return hasMarker && (!readable || hasEpoch)
 }

@@ -98,50 +98,110 @@ func (p *Partition) cast() {
 	current := p.Described || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
-		eligible := slices.Contains(p.Eligible, r.Node)
 		// If all brokers died at once, the controller hasn't fenced them; see election.State.MayLead.
 		knowsEpoch := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
-		switch {
-		case r.Backup, r.Future():
-			r.Role = verdict.Follower
-		case !p.sinceStopOf(r).MayLead(r.Node, knowsEpoch):
-			r.Role = verdict.Follower
-		case offline && eligible && current && !p.mayBeUncleanLeader(r):
-			r.Role = verdict.InSync
-		default:
-			r.Role = verdict.Candidate
+		r.Role = candidacy{
+			onlyCopy:       r.Backup || r.Future(),
+			mayLead:        p.sinceStopOf(r).MayLead(r.Node, knowsEpoch),
+			offline:        offline,
+			eligible:       slices.Contains(p.Eligible, r.Node),
+			current:        current,
+			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
+		}.role()
+	}
+}
+
+// candidacy is what the controller's state says about one copy of a partition.
+type candidacy struct {
+	// onlyCopy means that it is a backup or the target of a move, which Kafka never elects.
+	onlyCopy bool
+	mayLead  bool
+	// offline means that no running leader is known. eligible means that the state has the replica
+	// in sync or eligible, and current that no replica has gone on since that state.
+	offline, eligible, current bool
+	// uncleanElected means that it may be eligible only by an unclean election.
+	uncleanElected bool
+}
+
+// role returns InSync only if Kafka promises that the replica has every committed record. What
+// such a replica lacks is a loss, whereas a Candidate may only lag.
+func (c candidacy) role() verdict.Role {
+	switch {
+	case c.onlyCopy, !c.mayLead:
+		return verdict.Follower
+	case c.offline && c.eligible && c.current && !c.uncleanElected:
+		return verdict.InSync
+	}
+	return verdict.Candidate
+}
+
+// logEnd is the end of one replica, beside the state of its partition.
+type logEnd struct {
+	end, highWatermark int64
+	endLost            bool
+	// latestEpoch is the newest one in the replica, and leaderEpoch that of the controller's state.
+	latestEpoch, leaderEpoch int32
+	eligibleReplicas         int
+	// furthest is the highest offset that any replica has reached.
+	furthest int64
+}
+
+func (p *Partition) endOf(r *Replica) logEnd {
+	e := logEnd{
+		end: r.End(), highWatermark: r.HighWatermark, endLost: r.EndLost(),
+		latestEpoch: r.Epochs.Latest(), leaderEpoch: p.leaderEpoch, eligibleReplicas: len(p.Eligible),
+	}
+	for _, o := range p.Replicas {
+		if !o.Backup {
+			e.furthest = max(e.furthest, o.Reached())
 		}
 	}
+	return e
 }
 
 // mayBeUncleanLeader reports whether a replica may be in sync only because it was elected uncleanly,
 // and stopped before it began that epoch. It then never had the records that it lacks.
-func (p *Partition) mayBeUncleanLeader(r *Replica) bool {
-	yetToLead := len(p.Eligible) == 1 && p.leaderEpoch > r.Epochs.Latest()
-	showsNoLoss := !r.EndLost() && r.End() > 0 && r.HighWatermark == r.End()
-	hasMore := func(o *Replica) bool { return !o.Backup && o.Reached() > r.End() }
-	return p.unclean.isOn() && yetToLead && showsNoLoss && slices.ContainsFunc(p.Replicas, hasMore)
+func (e logEnd) mayBeUncleanLeader() bool {
+	yetToLead := e.eligibleReplicas == 1 && e.leaderEpoch > e.latestEpoch
+	showsNoLoss := !e.endLost && e.end > 0 && e.highWatermark == e.end
+	return yetToLead && showsNoLoss && e.furthest > e.end
 }
 
 // sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,
 // or else nil. Older metadata proves nothing: the broker may have joined the ISR afterwards.
 func (p *Partition) sinceStopOf(r *Replica) *election.State {
-	c := p.cluster
-	switch {
-	case r.Node < 0:
+	if r.Node < 0 {
 		return nil
-	case p.Described, c.knowsMetadataOf(p, p.RunningLeader):
-		return p.newest
 	}
-	// Whoever has led it since would know, and so would a majority of the controllers.
-	unknown := func(node int32) bool { return !c.knowsMetadataOf(p, node) }
-	otherUnknown := func(node int32) bool { return node != r.Node && unknown(node) }
-	voters := p.Local()[0].Dir.Says.Broker.Voters
-	knownVoters := slices.DeleteFunc(slices.Clone(voters), unknown)
-	if !slices.ContainsFunc(p.Assigned, otherUnknown) || 2*len(knownVoters) > len(voters) {
+	sources := metadataSources{
+		runningLeader: p.RunningLeader,
+		replicas:      p.Assigned,
+		voters:        p.Local()[0].Dir.Says.Broker.Voters,
+		available:     func(node int32) bool { return p.cluster.knowsMetadataOf(p, node) },
+	}
+	if p.Described || sources.outlast(r.Node) {
 		return p.newest
 	}
 	return nil
+}
+
+// metadataSources are the nodes whose copies of the metadata log matter for a partition.
+type metadataSources struct {
+	runningLeader    int32 // −1 if none is known
+	replicas, voters []int32
+	// available reports whether the copy of a node was read, and has lost nothing.
+	available func(node int32) bool
+}
+
+// outlast reports whether the available copies have every change to the ISR up to the shutdown of
+// a broker. Whoever has led the partition since would know them, and so would a majority of the controllers.
+func (m metadataSources) outlast(stopped int32) bool {
+	missing := func(node int32) bool { return !m.available(node) }
+	otherMissing := func(node int32) bool { return node != stopped && missing(node) }
+	if m.available(m.runningLeader) || !slices.ContainsFunc(m.replicas, otherMissing) {
+		return true
+	}
+	return isMajority(len(slices.DeleteFunc(slices.Clone(m.voters), missing)), len(m.voters))
 }
 
 // metadataIsCurrent reports whether the metadata at hand is as new as the highest high

@@ -35,22 +35,33 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 }
 
 // majority returns the brokers that must run before anybody can lead, because they are
-// controllers too. Of three such nodes, one alone elects no leader. ok is false if the
-// majority needs a broker that must not start yet.
+// controllers too.
 func (c *Cluster) majority(waiting []*Partition) (brokers []int32, ok bool) {
 	says := waiting[0].Local()[0].Dir.Says
-	voters := slices.Sorted(slices.Values(says.Broker.Voters))
-	if len(voters) == 0 || says.Cluster == nil {
+	if len(says.Broker.Voters) == 0 || says.Cluster == nil {
 		return nil, true
 	}
-	combined := slices.DeleteFunc(slices.Clone(voters), func(node int32) bool { return says.Cluster.Brokers[node] == nil })
-	onlyControllers := len(voters) - len(combined)
-	needed := max(0, len(voters)/2+1-onlyControllers)
-	fit := slices.DeleteFunc(combined, func(node int32) bool { return !c.mayStartFirst(node, waiting) })
-	if len(fit) < needed {
+	isBroker := func(node int32) bool { return says.Cluster.Brokers[node] != nil }
+	return brokersForMajority(says.Broker.Voters, isBroker, func(node int32) bool { return c.mayStartFirst(node, waiting) })
+}
+
+// brokersForMajority returns the brokers that complete a majority of the voters. Of three nodes that
+// are both broker and controller, one alone elects no leader. ok is false if every majority needs a
+// broker that must not start yet.
+func brokersForMajority(voters []int32, isBroker, mayStart func(node int32) bool) (brokers []int32, ok bool) {
+	needed := len(voters)/2 + 1
+	for _, node := range slices.Sorted(slices.Values(voters)) {
+		switch {
+		case !isBroker(node):
+			needed--
+		case mayStart(node):
+			brokers = append(brokers, node)
+		}
+	}
+	if len(brokers) < needed {
 		return nil, false
 	}
-	return fit[:needed], true
+	return brokers[:max(0, needed)], true
 }
 
 // mayStartFirst reports whether a broker has all records of each waiting partition that it may lead.

@@ -1,0 +1,83 @@
+package survey
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
+)
+
+func TestNeedsEvidence(t *testing.T) {
+	crashed := nextLeader{offline: true, mayLead: true, otherReplicas: 1}
+	checkRule(t, nextLeader.needsEvidence, crashed, []row[nextLeader, bool]{
+		{"the last replica in sync has crashed", nil, true},
+		{"another broker leads", func(n *nextLeader) { n.offline = false }, false},
+		{"the partition waits for another broker", func(n *nextLeader) { n.mayLead = false }, false},
+		{"it has shut down cleanly", func(n *nextLeader) { n.cleanShutdown = true }, false},
+		{"it is the only replica", func(n *nextLeader) { n.otherReplicas = 0 }, false},
+	})
+}
+
+func TestTheStrongestEvidenceCounts(t *testing.T) {
+	for _, c := range []struct {
+		compared, repaired, assumed bool
+		want                        facts.EndEvidence
+	}{
+		{want: facts.NoEvidence},
+		{assumed: true, want: facts.ByOperator},
+		{assumed: true, repaired: true, want: facts.ByRepair},
+		{repaired: true, compared: true, want: facts.ByOtherCopy},
+	} {
+		if got := endEvidence(c.compared, c.repaired, c.assumed); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestIsOtherCopy(t *testing.T) {
+	copyAt := func(path string, node int32, segments int) *Replica {
+		return &Replica{Copy: verdict.Copy{Node: node, Backup: node < 0, Replica: &inventory.Replica{Path: path, Segments: make([]inventory.Segment, segments)}}}
+	}
+	p := &Partition{Spares: []string{"data/t-0.bak"}}
+	for name, c := range map[string]struct {
+		other *Replica
+		want  bool
+	}{
+		"another broker's":           {copyAt("b2/t-0", 2, 1), true},
+		"a copy in --from":           {copyAt("fetched/t-0", -1, 1), true},
+		"another broker has lost it": {copyAt("b2/t-0", 2, 0), false},
+		"the target of a move":       {copyAt("data2/t-0.future", 1, 1), false},
+		"a backup in the log dir":    {copyAt("data/t-0.bak", -1, 1), false},
+	} {
+		if got := p.isOtherCopy(c.other, copyAt("data/t-0", 1, 1)); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestRepairedSince(t *testing.T) {
+	output := saved.Add(time.Second)
+	byBroker := &logdir.Entry{ModTime: saved.Add(-2 * time.Second)}
+	byRepair := &logdir.Entry{ModTime: saved} // within the same two seconds as the output
+	byHand := &logdir.Entry{ModTime: saved.Add(time.Minute + time.Millisecond)}
+	for name, c := range map[string]struct {
+		saved   time.Time
+		replica logdir.Partition
+		want    bool
+	}{
+		"untouched":                         {output, logdir.Partition{Segments: []logdir.Segment{{Log: byBroker}}}, false},
+		"one log was written again":         {output, logdir.Partition{Metadata: byBroker, Segments: []logdir.Segment{{Log: byRepair}, {Log: byBroker}}}, true},
+		"a log was truncated by hand":       {output, logdir.Partition{Segments: []logdir.Segment{{Log: byHand}}}, false},
+		"only derived files were written":   {output, logdir.Partition{Metadata: byRepair, Segments: []logdir.Segment{{Log: byBroker, Index: byRepair}}}, false},
+		"the output came through a pipe":    {time.Time{}, logdir.Partition{Segments: []logdir.Segment{{Log: byRepair}}}, false},
+		"made again after an accepted loss": {output, logdir.Partition{Metadata: byRepair}, true},
+		"a directory without files":         {output, logdir.Partition{}, false},
+	} {
+		if got := repairedSince(c.saved, &c.replica); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

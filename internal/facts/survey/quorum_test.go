@@ -1,0 +1,98 @@
+package survey
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+const outputTime = 1_000_000
+
+func running(node int32) described.Member {
+	return described.Member{Node: node, LogEnd: 100, LastFetch: outputTime, LastCaughtUp: outputTime}
+}
+
+func down(node int32) described.Member {
+	return described.Member{Node: node, LogEnd: -1, LastFetch: -1, LastCaughtUp: -1}
+}
+
+func quorumOf(voters ...described.Member) *described.Quorum {
+	return &described.Quorum{Leader: voters[0], Voters: voters}
+}
+
+func ownLog(lastTimestamp, intactOffset int64) *evidence.Cluster {
+	return &evidence.Cluster{Result: &cluster.Result{LastTimestamp: lastTimestamp, IntactOffset: intactOffset, Image: new(cluster.Image)}}
+}
+
+func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
+	for _, c := range []row[refetch, string]{
+		{"two of three run without it", nil, ""},
+		{"its files name no voter", func(r *refetch) { r.own, r.voters = nil, nil }, ""},
+		{"the output of another cluster", func(r *refetch) { r.voters = nodes(1, 8, 9) }, "other controllers"},
+		{"saved while it ran", func(r *refetch) { r.quorum = quorumOf(running(2), running(3), running(1)) }, "running"},
+		{"saved before its last record", func(r *refetch) { r.own = ownLog(outputTime+1, 100) }, "older"},
+		{"the leader has less than it", func(r *refetch) { r.own = ownLog(outputTime, 101) }, "shorter"},
+		{"the output is cut after the leader", func(r *refetch) { r.quorum = quorumOf(running(2)) }, "only 1 of 3 voters:"},
+		{"a cut that leaves a majority", func(r *refetch) { r.quorum = quorumOf(running(2), running(3)) }, ""},
+		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, "caught up"},
+		{"another voter has stopped since", func(r *refetch) { r.stopped = oneOf(1, 3) }, "stopped now"},
+		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "only --leaders"},
+		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "has no topic"},
+	} {
+		r := refetch{
+			node: 1, own: ownLog(outputTime, 100), voters: nodes(1, 2, 3), stopped: oneOf(1), topicsConfirmed: true,
+			quorum: quorumOf(running(2), running(3), down(1)),
+		}
+		if c.change != nil {
+			c.change(&r)
+		}
+		if got := r.obstacle(); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %q", c.name, got)
+		}
+	}
+}
+
+func TestAllVoters(t *testing.T) {
+	cut := quorumOf(running(2))
+	whole := quorumOf(running(2))
+	whole.Observers = []described.Member{running(5)}
+	registered := ownLog(0, 0)
+	registered.Controllers = map[int32]*cluster.Controller{3: nil}
+	for name, c := range map[string]struct {
+		quorum      *described.Quorum
+		known, want []int32
+		own         *evidence.Cluster
+	}{
+		"the files name the voters":              {quorum: cut, known: nodes(4, 2), own: registered, want: nodes(2, 4)},
+		"a cut may have removed this node":       {quorum: cut, want: nodes(1, 2)},
+		"an observer shows that there is no cut": {quorum: whole, want: nodes(2)},
+		"a registered controller may vote":       {quorum: whole, own: registered, want: nodes(2, 3)},
+	} {
+		if got := allVoters(c.quorum, 1, c.known, c.own); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestVoterListing(t *testing.T) {
+	type voters = map[int32]statefile.UUID
+	own, old, other := statefile.UUID{1}, statefile.UUID{2}, statefile.UUID{3}
+	replaced := controllerDisk{node: 1, directoryID: own, newController: true, voters: voters{1: old, 2: other}}
+	checkRule(t, controllerDisk.listing, replaced, []row[controllerDisk, facts.VoterListing]{
+		{"a replaced disk", nil, facts.ListedWithOldID},
+		{"it has run as an observer since", func(d *controllerDisk) { d.newController = false }, facts.ListedWithOldID},
+		{"formatted with its old id", func(d *controllerDisk) { d.directoryID = old }, facts.ListedAsIs},
+		{"a voter of a static quorum", func(d *controllerDisk) { d.voters = voters{1: {}, 2: {}} }, facts.ListedAsIs},
+		{"no voter of a static quorum", func(d *controllerDisk) { d.voters = voters{2: {}} }, facts.ListedAsIs},
+		{"removed already", func(d *controllerDisk) { d.voters = voters{2: other} }, facts.NotListed},
+		{"a broker", func(d *controllerDisk) { d.voters, d.newController = voters{2: other}, false }, facts.ListedAsIs},
+		{"no source has the voters", func(d *controllerDisk) { d.voters = nil }, facts.ListingUnknown},
+		{"the configuration has them", func(d *controllerDisk) { d.voters, d.staticConfig = nil, true }, facts.ListedAsIs},
+	})
+}

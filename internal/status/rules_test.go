@@ -1,0 +1,235 @@
+package status
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+const ownMessage = "the message of the finding"
+
+// problemWith returns an error of a replica that exists, with five records at stake.
+func problemWith(code finding.Code, changes ...func(*repair.Remedy)) *repair.Remedy {
+	p := repair.NoRemedy(&facts.Problem{
+		Partition: "orders-0", Code: code, Severity: finding.Error, Records: 5,
+		Replica: &facts.Replica{Dir: new(facts.LogDir), Partition: new(logdir.Partition)},
+		Finding: &finding.Finding{Code: code, File: "the-file", Message: ownMessage},
+	})
+	for _, change := range changes {
+		change(p)
+	}
+	return p
+}
+
+func stops(p *repair.Remedy)        { p.Stops = true }
+func lost(p *repair.Remedy)         { p.Lost = true }
+func held(p *repair.Remedy)         { p.Holder = 0 }
+func absent(p *repair.Remedy)       { p.Replica.Partition = nil }
+func uncounted(p *repair.Remedy)    { p.Records = -1 }
+func allSeen(p *repair.Remedy)      { p.AllSeen = true }
+func compacted(p *repair.Remedy)    { p.Compacted = true }
+func onlyAWarning(p *repair.Remedy) { p.Severity = finding.Warning }
+func ofLogDir(p *repair.Remedy)     { p.Replica, p.Partition = nil, "" }
+
+// The answer is "no" only if startup fails, or loses records that no available copy has.
+func TestWhatAProblemMeansForStartup(t *testing.T) {
+	const damage = finding.BatchCRCMismatch
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		// says is a part of the reason, or "" if the problem doesn't speak against startup.
+		says    string
+		refutes bool
+	}{
+		"another node's log dir":             {problemWith(finding.NodeIDMismatch, ofLogDir), ownMessage, true},
+		"log dirs of two brokers":            {problemWith(finding.MetaPropertiesConflict), ownMessage, true},
+		"unreachable remote storage":         {problemWith(finding.RemoteUnreachable), ownMessage, true},
+		"an owner that stops the broker":     {problemWith(finding.OwnerMismatch, stops), ownMessage, true},
+		"an owner that may not":              {problemWith(finding.OwnerMismatch), ownMessage, false},
+		"a lagging replica":                  {problemWith(finding.ReplicaBehind, lost), ownMessage, false},
+		"a file name that stops the broker":  {problemWith(finding.FileName, stops), "stops at the-file", true},
+		"a file name that doesn't":           {problemWith(finding.FileName), "orders-0", false},
+		"a log that doesn't load":            {problemWith(damage, stops), "stops at orders-0", true},
+		"harmless damage":                    {problemWith(damage, func(p *repair.Remedy) { p.Harmless = true }), "", false},
+		"the broker fetches it again":        {problemWith(damage, lost, func(p *repair.Remedy) { p.Action = advice.ToStart }), "", false},
+		"an awaited partition is gone":       {problemWith(finding.RecordsMissing, absent, uncounted, lost), ownMessage, true},
+		"a partition may be gone":            {problemWith(finding.RecordsMissing, absent, uncounted), ownMessage, false},
+		"a lost directory with known size":   {problemWith(finding.RecordsMissing, absent), "lacks 5 records that another broker", false},
+		"a gap of unknown size":              {problemWith(finding.RecordsMissing, uncounted), "lacks records", false},
+		"a gap that a known broker may fill": {problemWith(finding.RecordsMissing, func(p *repair.Remedy) { p.Unseen = []int32{2} }), "broker 2 may have", false},
+		"a gap in every replica":             {problemWith(finding.RecordsMissing, allSeen), "has lost 5 records", false},
+		"a gap in a compacted log":           {problemWith(finding.RecordsMissing, compacted), "up to 5 records", false},
+		"a gap that a given copy fills":      {problemWith(finding.RecordsMissing, allSeen, held), "orders-0: ", false},
+		"startup truncates the only copy":    {problemWith(damage, lost, compacted), "would lose 5 records", true},
+		"startup truncates one of two":       {problemWith(damage, lost, held), "orders-0: ", false},
+		"a stray with the only copy":         {problemWith(finding.PartitionStray, lost), "stray with 5 records", true},
+		"a stray that other brokers have":    {problemWith(finding.PartitionStray), "orders-0: ", false},
+		"a deleted partition":                {problemWith(finding.PartitionDelete), "deletes orders-0", false},
+		"records in a -stray directory":      {problemWith(finding.StrayRecords), "-stray", false},
+	} {
+		reason, refutes := reasonOf(c.problem)
+		if (reason == "") != (c.says == "") || !strings.Contains(reason, c.says) || refutes != c.refutes {
+			t.Errorf("%s: got %q, refutes: %v", name, reason, refutes)
+		}
+	}
+}
+
+func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
+	type claims = []finding.StartClaim
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		want    claims
+	}{
+		"a damaged log":           {problemWith(finding.BatchCRCMismatch), claims{finding.ClaimWholeLogs, finding.ClaimNoShortLeader}},
+		"one that doesn't load":   {problemWith(finding.BatchCRCMismatch, stops), claims{finding.ClaimLoads, finding.ClaimNoShortLeader}},
+		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.ClaimAllPartitions, finding.ClaimNoShortLeader}},
+		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.ClaimOwnLogDir}},
+		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.Cut = true }), claims{finding.ClaimLoads, finding.ClaimNoShortLeader}},
+	} {
+		var got claims
+		for _, o := range objectionsOf(c.problem) {
+			got = append(got, o.Claim)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestWeigh(t *testing.T) {
+	const name = finding.ClaimLoads
+	first, second := leavesOpen(name, "first"), leavesOpen(name, "second")
+	refutes := &objection{Objection: facts.Objection{Claim: name, Refutes: true, Reason: "refutes"}}
+	for _, c := range []struct {
+		objections []*objection
+		standing   Standing
+		reason     string
+	}{
+		{[]*objection{leavesOpen(finding.ClaimWholeLogs, "another claim")}, Shown, "grounds"},
+		{[]*objection{first, second}, Open, "first"},
+		{[]*objection{first, refutes}, Refuted, "refutes"},
+		{[]*objection{refutes, first}, Refuted, "refutes"},
+	} {
+		if got := weigh(name, shownBy("grounds"), c.objections); got.Standing != c.standing || got.Reason != c.reason {
+			t.Errorf("want %s by %q, got %+v", c.standing, c.reason, got)
+		}
+	}
+}
+
+func TestVerdictOf(t *testing.T) {
+	for _, c := range []struct {
+		standings []Standing
+		want      facts.When
+	}{
+		{[]Standing{Shown, Shown, Shown, Shown, Shown}, facts.Yes},
+		{[]Standing{Shown, Shown, Shown, Shown}, facts.Later},
+		{[]Standing{Shown, Shown, Open, Shown, Shown}, facts.Later},
+		{[]Standing{Open, Shown, Shown, Shown, Refuted}, facts.No},
+	} {
+		var weighed []Claim
+		for _, standing := range c.standings {
+			weighed = append(weighed, Claim{Standing: standing})
+		}
+		if got := verdictOf(weighed); got != c.want {
+			t.Errorf("%v: got %s", c.standings, got)
+		}
+	}
+}
+
+func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
+	withMode := func(mode evidence.Mode) *evidence.Dir { return &evidence.Dir{Broker: evidence.Broker{Mode: mode}} }
+	formatted := &evidence.Dir{Meta: new(statefile.MetaProperties)}
+	for name, c := range map[string]struct {
+		dir  facts.LogDir
+		want bool
+	}{
+		"meta.properties":                  {facts.LogDir{Judged: true, Says: formatted}, true},
+		"a partition outside of a log dir": {facts.LogDir{Loose: true, Says: formatted}, false},
+		"a running broker":                 {facts.LogDir{Judged: true, Says: &evidence.Dir{Live: true}}, true},
+		"ZooKeeper":                        {facts.LogDir{Judged: true, Says: withMode(evidence.ZooKeeper)}, true},
+		"Graylog":                          {facts.LogDir{Judged: true, Says: withMode(evidence.Graylog)}, true},
+		"KRaft without meta.properties":    {facts.LogDir{Judged: true, Says: withMode(evidence.KRaft)}, false},
+		"only some partitions were chosen": {facts.LogDir{Says: withMode(evidence.KRaft)}, true},
+	} {
+		r := &Report{Report: facts.Report{Dirs: []*facts.LogDir{&c.dir}}}
+		if got := r.showOwnLogDir(); got.enough != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
+	replica := &facts.Replica{Dir: &facts.LogDir{Says: new(evidence.Dir)}}
+	awaited := func(all ...facts.EndEvidence) facts.Compared {
+		compared := facts.Compared{Judged: true}
+		for _, evidence := range all {
+			compared.Awaited = append(compared.Awaited, facts.Awaited{Replica: replica, Evidence: evidence})
+		}
+		return compared
+	}
+	for name, c := range map[string]struct {
+		facts.Compared
+		want bool
+	}{
+		"the replicas were not compared":     {facts.Compared{}, false},
+		"nothing waits for a crashed broker": {awaited(), true},
+		"each partition has its evidence":    {awaited(facts.ByOtherCopy, facts.ByRepair, facts.ByOperator), true},
+		"one has none":                       {awaited(facts.ByOtherCopy, facts.NoEvidence), false},
+	} {
+		r := &Report{Report: facts.Report{Compared: c.Compared}}
+		if got := r.showNoShortLeader(); got.enough != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// These are the cases of exit code 3 in docs/status.md.
+func TestFailing(t *testing.T) {
+	dependsOnGroup := finding.Finding{Code: finding.OwnerMismatch}
+	dependsOnGroup.Detail.Group = new(uint32(5))
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		doubt   finding.Finding
+		want    bool
+	}{
+		"an error":                        {problem: problemWith(finding.BatchCRCMismatch), want: true},
+		"a warning":                       {problem: problemWith(finding.ReplicaBehind, onlyAWarning)},
+		"replicas whose keys differ":      {problem: problemWith(finding.ReplicaIncomplete, onlyAWarning), want: true},
+		"a replica that no group can use": {problem: problemWith(finding.OwnerMismatch, onlyAWarning), want: true},
+		"a log dir that no group can use": {doubt: finding.Finding{Code: finding.OwnerMismatch}, want: true},
+		"a group may give access":         {doubt: dependsOnGroup},
+	} {
+		r := &Report{Report: facts.Report{Doubts: []finding.Finding{c.doubt}}}
+		if c.problem != nil {
+			r.Problems = []*repair.Remedy{c.problem}
+		}
+		r.State = r.state()
+		if got := r.Failing(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestWhichProblemMayExplainTheOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		problem *repair.Remedy
+		want    bool
+	}{
+		"damage in one replica":       {problemWith(finding.BatchCRCMismatch), false},
+		"the wrong owner":             {problemWith(finding.OwnerMismatch, func(p *repair.Remedy) { p.Action = advice.ToChown }), true},
+		"a partition in two log dirs": {problemWith(finding.PartitionDuplicate), true},
+		"a fault of the log dir":      {problemWith(finding.NodeIDMismatch, ofLogDir), true},
+		"one that the plan repairs":   {problemWith(finding.FileName, ofLogDir, func(p *repair.Remedy) { p.Planned = true }), false},
+	} {
+		if got := explainsOthers(c.problem); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
