@@ -33,7 +33,7 @@ func cutTimeIndex(t *testing.T, path string, entries int) time.Time {
 
 // Kafka 4.4.0 deletes a segment by the last entry that its .timeindex has left, even if
 // only the closing one is gone.
-func TestACutTimeIndexFailsWhileItsSegmentLooksTooOld(t *testing.T) {
+func TestACutTimeIndexForbidsStartupWhileItsSegmentLooksTooOld(t *testing.T) {
 	fixture.SkipIfShort(t)
 	for _, name := range []string{"many-0/00000000000000000000.timeindex", "many-0/00000000000000001800.timeindex", "time-disorder-0/00000000000000000000.timeindex"} {
 		path := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), name)
@@ -48,7 +48,7 @@ func TestACutTimeIndexFailsWhileItsSegmentLooksTooOld(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if r.Start != want || r.Failing() != (want == facts.No) {
+					if r.Start != want || !r.Failing() {
 						t.Errorf("%s with %d entries, depth %d, %v after it is due: %s: %s", name, entries, depth, after, r.Start, r.Reason)
 					}
 				}
