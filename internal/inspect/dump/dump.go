@@ -67,7 +67,8 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	if n := r.sink.unverified; n > 0 {
 		out.Note("note: the output has %s whose transaction marker may be lost, and which may have been aborted; --format json marks them", text.Count(n, "record"))
 	}
-	if o.searches() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
+	mayPrintNothing := o.searches() || o.Format == Formatted && o.byOffset()
+	if mayPrintNothing && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
 	}
 	return r.rows, r.ended()
