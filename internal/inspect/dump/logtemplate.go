@@ -48,6 +48,33 @@ func (o *Options) templateText(format ValueFormat, class Decoder) Decoder {
 	return format.text(class)
 }
 
+// separator returns the text after %s, if the template has nothing else, as in '%s\n'.
+func (t *boundTemplate) separator() (text string, onlyValues bool) {
+	const longest = 16 // keeps the text of a batch about as small as the batch
+	if !t.raw || len(t.parts) == 0 || t.parts[0] != (templatePart{token: valueToken}) {
+		return "", false
+	}
+	if len(t.parts) == 1 {
+		return "", true
+	}
+	after := t.parts[1]
+	return after.text, after.token == noToken && len(after.text) <= longest
+}
+
+// appendedValues is a short cut for exporting all values, which should cost little more than
+// copying the log. It returns false if the records of b must be rendered one by one.
+func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
+	if w.Format != Formatted || b.Size > pieceSize {
+		return false
+	}
+	separator, onlyValues := w.template.separator()
+	inRange := b.BaseOffset() >= w.FromOffset && b.LastOffset() <= w.ToOffset && !w.byTime()
+	if onlyValues && inRange && w.Limit < 0 && w.selectsOnlyByRanges() {
+		w.out.text, done = b.AppendValues(w.out.text, separator)
+	}
+	return done
+}
+
 // formatted appends a record in the shape of the format string.
 func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) []byte {
 	t := &w.template

@@ -86,6 +86,8 @@ func (o *Options) byOffset() bool {
 	return o.HasFromOffset || o.FromOffset > 0 || o.ToOffset < math.MaxInt64
 }
 
+func (o *Options) byTime() bool { return o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64 }
+
 // needsOffsets reports whether records are chosen by their place in the partition, which
 // only those in its segments have.
 func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.Tail > 0 }
@@ -93,8 +95,7 @@ func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.
 // onlyLogs reports whether records are chosen in a way that says nothing about a
 // directory's other files. These are only dumped if they are named.
 func (o *Options) onlyLogs() bool {
-	byTime := o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64
-	return o.searches() || o.needsOffsets() || byTime || o.HasProducerID || o.Format == Formatted
+	return o.searches() || o.needsOffsets() || o.byTime() || o.HasProducerID || o.Format == Formatted
 }
 
 // unfiltered returns the options with which an overview reads each log: all of it counts.

@@ -3,6 +3,7 @@ package dump
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -130,6 +131,38 @@ func TestFormatStringPrintsEveryRecord(t *testing.T) {
 		o.Workers = 3
 		if got := dumpOf(t, o, nil, written(t, p)).String(); got != want.String() {
 			t.Errorf("seed %d: %d bytes differ from the expected %d", seed, len(got), want.Len())
+		}
+	}
+}
+
+// A format string with only values takes a short cut, which must not change what is selected.
+func TestOnlyValuesEqualsTheGeneralCase(t *testing.T) {
+	for seed := range fixture.Seeds(t, 4) {
+		p := batchtest.GeneratePartition(seed, batchtest.Transactional(), 2)
+		dir, records := written(t, p), dataRecords(p)
+		middle := records[len(records)/2]
+		for name, set := range map[string]func(*Options){
+			"all":       func(*Options) {},
+			"from":      func(o *Options) { o.FromOffset = middle.Offset },
+			"to":        func(o *Options) { o.ToOffset = middle.Offset },
+			"time":      func(o *Options) { o.FromTime = middle.Timestamp },
+			"limit":     func(o *Options) { o.Limit = 13 },
+			"tail":      func(o *Options) { o.Tail = 13 },
+			"key":       func(o *Options) { o.Key = regexp.MustCompile("[a-c]") },
+			"committed": func(o *Options) { o.Committed = true },
+			"hex":       func(o *Options) { o.ValueFormat = ValueHex },
+		} {
+			printed := func(format string) string {
+				o := formatting(t, format)
+				set(o)
+				return dumpOf(t, o, nil, dir).String()
+			}
+			const mark = "<record>"
+			for _, after := range []string{"", `\n`, " %o"} {
+				if got, want := printed("%s"+after), strings.ReplaceAll(printed(mark+"%s"+after), mark, ""); got != want {
+					t.Errorf("seed %d, %s, %%s%s: %d bytes, want %d", seed, name, after, len(got), len(want))
+				}
+			}
 		}
 	}
 }

@@ -1,0 +1,32 @@
+package recordbatch
+
+// AppendValues is a short cut for a reader that needs only the values of a batch. It appends each
+// of them to dst, followed by a separator. That works if the batch is uncompressed, and all its
+// records are small, intact, without headers, and have rising offsets within those of the batch.
+// For any other batch it returns dst and false, and the caller must use a Decoder.
+func (b *Batch) AppendValues(dst []byte, separator string) (with []byte, ok bool) {
+	if b.Magic != 2 || b.Codec() != CodecNone || len(b.Data) <= HeaderSize || b.LastOffset() < b.Offset {
+		return dst, false
+	}
+	with = dst
+	records, previous := b.Data[HeaderSize:], int32(-1)
+	for range b.Count {
+		s := measureShortRecord(records)
+		if s.size == 0 || s.offsetDelta <= previous {
+			return dst, false
+		}
+		end := s.size - 1 // before the count of headers
+		with = append(with, records[end-max(0, int(s.content.valueSize)):end]...)
+		if len(separator) == 1 { // a longer one needs a call
+			with = append(with, separator[0])
+		} else {
+			with = append(with, separator...)
+		}
+		records = records[s.size:]
+		previous = s.offsetDelta
+	}
+	if len(records) > 0 || previous > b.LastOffsetDelta {
+		return dst, false
+	}
+	return with, true
+}
