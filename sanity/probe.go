@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 
+	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
 
 	"github.com/kafsck/kafsck/internal/stream/budget"
@@ -63,7 +65,7 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 		out.fault(p, b, finding.BatchUnknownAttributes, "attributes %#04x: no version of Kafka uses %#04x", uint16(b.Attributes), uint16(unknown))
 	}
 	if b.LastOffsetDelta < 0 {
-		out.fault(p, b, finding.BatchLastOffsetMismatch, "last offset delta %d is negative", b.LastOffsetDelta)
+		out.add(*logcheck.HeaderEndsEarly(p.file, b, logcheck.NoRecord))
 		out.lastDisproved = true
 	} else if p.depth != Records && int64(b.Count) > int64(b.LastOffsetDelta)+1 {
 		out.fault(p, b, finding.BatchCountMismatch, "the header counts %d records in %d offsets", b.Count, int64(b.LastOffsetDelta)+1)
@@ -74,7 +76,7 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	d := &p.decoder
 	d.Reset(b)
-	before, newest := int64(-1<<63), int64(-1<<63)
+	before, newest := int64(logcheck.NoRecord), int64(math.MinInt64)
 	checkTime := b.Magic >= 1
 	out.records = 0
 	for d.Next() {
@@ -82,10 +84,8 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		if out.records == 0 {
 			out.first = r.Offset
 		}
-		if r.Offset <= before {
-			out.fault(p, b, finding.RecordOffsetNotIncreasing, "record %d has offset %d after offset %d", out.records, r.Offset, before)
-		} else if r.Offset < b.Offset && b.Magic == 2 {
-			out.fault(p, b, finding.RecordOffsetNotIncreasing, "record %d has offset %d, below the base offset %d", out.records, r.Offset, b.Offset)
+		if !logcheck.RecordFollows(b, before, r.Offset) {
+			out.add(logcheck.RecordOutOfOrder(p.file, b, out.records, before, r.Offset))
 		}
 		before = r.Offset
 		newest = max(newest, r.Timestamp)
@@ -113,8 +113,8 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	if p.broken(b, d.Err(), out) {
 		return
 	}
-	if b.Magic == 2 && out.records > 0 && out.last > b.LastOffset() && !out.lastDisproved {
-		out.fault(p, b, finding.BatchLastOffsetMismatch, "the header's last offset is %d, but the last record has %d", b.LastOffset(), out.last)
+	if f := logcheck.HeaderEndsEarly(p.file, b, before); f != nil && !out.lastDisproved {
+		out.add(*f)
 		out.lastDisproved = true
 	}
 	// Kafka searches for the largest timestamp from −1 upwards, so it stores −1 if all are lower.
@@ -172,9 +172,14 @@ func (o *probe) fault(p *prober, b *recordbatch.Batch, code finding.Code, format
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 	f.Message = fmt.Sprintf(format, args...)
-	f.Broker = batchConsequence[code]
+	return o.add(f)
+}
+
+// add adds a fault, or counts it in an earlier one with the same code.
+func (o *probe) add(f finding.Finding) *finding.Finding {
+	f.Broker = batchConsequence[f.Code]
 	for i := range o.faults {
-		if o.faults[i].Code == code {
+		if o.faults[i].Code == f.Code {
 			o.faults[i].Extend(&f)
 			return &o.faults[i]
 		}

@@ -5,5 +5,6 @@
 // wrong. [Segment.Order] compares a batch with them, and [Segment.MisplacedLast] handles the
 // last batch of a log, which has no successor. [Segment.RateTail] sets the severity of a torn
 // batch or of zeros at the end of a file. A reader that keeps no state of its own passes its
-// batches to a [Walk], which applies all three.
+// batches to a [Walk], which applies all three. [RecordFollows] and [HeaderEndsEarly] are the
+// rules for the offsets inside a batch.
 package logcheck

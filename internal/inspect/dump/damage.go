@@ -139,9 +139,9 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 	}
 }
 
-// indexInKafkasWords writes what Kafka's tool says about an index of a segment.
-func (r *run) indexInKafkasWords(e *logdir.Entry, segment *logdir.Segment) error {
-	kind := e.File.Kind
+// indexInKafkasWords writes what Kafka's tool says about an index.
+func (r *run) indexInKafkasWords(e *logdir.Entry) error {
+	kind, segment := e.File.Kind, e.Segment()
 	needed := []*logdir.Entry{e}
 	if kind != logdir.KindTxnIndex {
 		needed = append(needed, segment.Log)

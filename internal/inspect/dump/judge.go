@@ -89,7 +89,7 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 	}
 	logIsDamaged := slices.ContainsFunc(j.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	if r.Format == Text && (len(faults) > 0 || logIsDamaged) {
-		return cmp.Or(r.sink.err, r.indexInKafkasWords(e, &segment))
+		return cmp.Or(r.sink.err, r.indexInKafkasWords(e))
 	}
 	return r.sink.err
 }
