@@ -16,11 +16,10 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// seed lets a new broker write every kind of file, and stores its log dir twice: copied
-// while it is idle, which is what a kill leaves, and after a clean stop.
-func (j *jvm) seed(t *testing.T) {
+// newHome returns a home in which the broker can start for the first time.
+func (j *jvm) newHome(t *testing.T) (home string) {
 	t.Helper()
-	home := scratch(t)
+	home = scratch(t)
 	if j.zooKeeper {
 		check(t, os.Mkdir(home+"/zookeeper", 0o755))
 	}
@@ -29,6 +28,14 @@ func (j *jvm) seed(t *testing.T) {
 		j.configure(t, home, 9092, 9093)
 		execute(t, j.command("kafka.tools.StorageTool", "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", home+"/server.properties"))
 	}
+	return home
+}
+
+// seed lets a new broker write every kind of file, and stores its log dir twice: copied
+// while it is idle, which is what a kill leaves, and after a clean stop.
+func (j *jvm) seed(t *testing.T) {
+	t.Helper()
+	home := j.newHome(t)
 	start := j.run(t, home, func(ctx context.Context, address string) {
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 		defer cancel()
@@ -61,8 +68,8 @@ func writeTopics(ctx context.Context, t *testing.T, address string) {
 	plain, writer := connect(t, address), connect(t, address, kgo.TransactionalID("writer"))
 	defer plain.Close()
 	defer writer.Close()
-	id := createTopic(ctx, t, plain, "orders", "delete")
-	createTopic(ctx, t, plain, "prices", "compact")
+	id := createTopic(ctx, t, plain, "orders", "delete", 1)
+	createTopic(ctx, t, plain, "prices", "compact", 1)
 	earlier := time.Now().AddDate(0, 0, -8) // a segment rolls after 7 days
 	for _, at := range []time.Time{earlier, earlier, time.Now()} {
 		check(t, plain.ProduceSync(ctx, &kgo.Record{Topic: "prices", Key: []byte("tea"), Value: []byte("3"), Timestamp: at}).FirstErr())
@@ -94,11 +101,11 @@ func writeTopics(ctx context.Context, t *testing.T, address string) {
 	})
 }
 
-func createTopic(ctx context.Context, t *testing.T, client *kgo.Client, name, policy string) (id [16]byte) {
+func createTopic(ctx context.Context, t *testing.T, client *kgo.Client, name, policy string, partitions int32) (id [16]byte) {
 	t.Helper()
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{
-		Topic: name, NumPartitions: 1, ReplicationFactor: 1,
+		Topic: name, NumPartitions: partitions, ReplicationFactor: 1,
 		Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "cleanup.policy", Value: &policy}},
 	}}
 	response, err := request.RequestWith(ctx, client)
