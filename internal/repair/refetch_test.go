@@ -11,7 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/terminal"
 	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
 const (
@@ -19,10 +21,11 @@ const (
 	eligible        = "Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: 0 LastKnownElr:\n"
 )
 
-// afterCleanStop returns a damaged broker 0 that has stopped cleanly, and the cluster's answer.
+// afterCleanStop returns a damaged KRaft broker 0 that has stopped cleanly, and the cluster's answer.
 func afterCleanStop(t *testing.T, answer string) (c *testCluster, o Options) {
 	c = newCluster(t, "ab|cd|ef")
 	c.Zero(0, 2)
+	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], "meta.properties"), []byte("version=1\nnode.id=0\ncluster.id=c\n"), 0o600))
 	c.Must(os.WriteFile(c.marker(), []byte(markerWithEpoch), 0o600))
 	var err error
 	o.Leaders, err = described.Read(strings.NewReader(terminal.WithSummaries(answer)))
@@ -71,7 +74,7 @@ func TestAnAnswerWithoutSettingsProvesNothing(t *testing.T) {
 	cluster.Must(err)
 	plan, err := Read(t.Context(), cluster.Open(), o)
 	cluster.Must(err)
-	if len(plan.Steps) > 0 || len(plan.Decisions) != 1 {
+	if len(plan.Steps) > 0 || plan.Decisions[0].Kind != Unseen {
 		t.Error(describe(plan))
 	}
 }
@@ -121,6 +124,53 @@ func TestThePlanSaysWhatIsLeftToFetch(t *testing.T) {
 	} {
 		if got := f.Fit(); got != want {
 			t.Errorf("%+v fits: %s, want %s", f, got, want)
+		}
+	}
+}
+
+func TestZooKeeperHasNoEligibleLeadersToLeave(t *testing.T) {
+	c, o := afterCleanStop(t, "Topic: t Partition: 0 Leader: 1 Replicas: 0,1 Isr: 1 Elr: N/A LastKnownElr: N/A\n")
+	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], "meta.properties"), []byte("version=0\nbroker.id=0\n"), 0o600))
+	plan, err := Read(t.Context(), c.Open(), o)
+	c.Must(err)
+	if len(plan.Steps) != 1 || plan.Steps[0].Kind != MoveAway || len(plan.Decisions) > 0 {
+		t.Error(describe(plan))
+	}
+}
+
+func TestDeletedSegmentsAreFetchedToo(t *testing.T) {
+	for _, base := range []int64{0, 2} {
+		c, o := afterCleanStop(t, eligible)
+		size := int64(len(c.Log(0)))
+		c.Remove(0, batchtest.FileName(base, ".*"))
+		c.Zero(0, 2-base) // the replica is moved away even if the gap is no proof of a loss
+		plan, err := Read(t.Context(), c.Open(), o)
+		c.Must(err)
+		if len(plan.Refetches) != 1 || plan.Refetches[0].Bytes != size {
+			t.Errorf("without segment %d: the replica had %d bytes; fetched again: %+v", base, size, plan.Refetches)
+		}
+	}
+}
+
+func TestEstimateBytes(t *testing.T) {
+	intact := inventory.Segment{Base: 10, End: 20, Size: 1000}
+	damaged := inventory.Segment{Base: 20, End: 22, Size: 1000, Damaged: true}
+	zeroed := inventory.Segment{Base: 30, End: 30, Size: 1000, Damaged: true}
+	empty := inventory.Segment{Base: 40, End: 40}
+	for _, c := range []struct {
+		name     string
+		segments []inventory.Segment
+		bytes    int64
+		known    bool
+	}{
+		{"the average of all intact segments", []inventory.Segment{{End: 10, Size: 3000}, intact}, 10_000, true},
+		{"a damaged segment is left out", []inventory.Segment{intact, damaged}, 5000, true},
+		{"unless no other has a batch", []inventory.Segment{damaged, empty}, 25_000, true},
+		{"no batch is intact", []inventory.Segment{zeroed, empty}, 0, false},
+		{"the directory is gone", nil, 0, false},
+	} {
+		if bytes, known := estimateBytes(c.segments, 50); bytes != c.bytes || known != c.known {
+			t.Errorf("%s: got %d, %v", c.name, bytes, known)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/place"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
 // Refetch is what a broker fetches into one log dir after its start. Until it is done, each of the
@@ -14,8 +15,8 @@ type Refetch struct {
 	// LogDir is a partition if that is on a disk of its own.
 	LogDir     string
 	Partitions []string
-	// Bytes is about what the replicas had, and lack at the start. What was written since the stop
-	// comes on top. Unsized counts the replicas that have left no sign of their size.
+	// Bytes is about what the replicas had, and lack at startup, including deleted segments. What was
+	// written since the shutdown comes on top. Unsized counts the replicas that have left no sign of their size.
 	Bytes   int64
 	Unsized int
 	// Free is the room on the disk now, −1 if unknown. Moved is what the steps still take away.
@@ -79,18 +80,51 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 		for _, s := range r.Segments {
 			size += s.Size
 		}
-		held := r.Held().Count()
-		switch {
-		case r.replaced:
-			f.Bytes += size
+		from := r.endAfterStart()
+		if r.replaced {
+			from = r.firstOffsetHad()
 			f.Moved += size
-		case held > 0: // the start keeps its beginning
-			lacks := max(0, r.Reached()-r.endAfterStart())
-			f.Bytes += int64(float64(size) * float64(lacks) / float64(held))
-		default:
+		}
+		bytes, known := estimateBytes(r.Segments, max(0, r.Reached()-from))
+		if r.replaced {
+			bytes = max(bytes, size)
+		}
+		f.Bytes += bytes
+		if !known {
 			f.Unsized++
 		}
 	}
+}
+
+// firstOffsetHad returns where the log began before any of its segments were deleted by hand. A loss
+// that isn't proved counts too, because the leader probably still has those records.
+func (r *replica) firstOffsetHad() int64 {
+	first := min(r.Start(), r.Reached())
+	if r.Account != nil {
+		for _, m := range r.Account.Uncertain {
+			first = min(first, m.First)
+		}
+	}
+	return first
+}
+
+// estimateBytes returns the size of so many offsets, by the average size of an offset in these
+// segments. known is false if they have no intact batch.
+func estimateBytes(segments []inventory.Segment, offsets int64) (bytes int64, known bool) {
+	// A damaged segment may have bytes after its last intact batch, or lack some before it.
+	sample := slices.DeleteFunc(slices.Clone(segments), func(s inventory.Segment) bool { return s.Damaged || s.End == s.Base })
+	if len(sample) == 0 {
+		sample = segments
+	}
+	var sampleBytes, sampleOffsets int64
+	for _, s := range sample {
+		sampleBytes += s.Size
+		sampleOffsets += s.End - s.Base
+	}
+	if sampleOffsets == 0 {
+		return 0, false
+	}
+	return int64(float64(sampleBytes) * float64(offsets) / float64(sampleOffsets)), true
 }
 
 // freeIn returns the free bytes on the disk of a log dir, or −1.

@@ -30,7 +30,7 @@ func someNames(names []string) string {
 func refetchedAmount(f *repair.Refetch) string {
 	amount := "about " + text.Size(f.Bytes) + ", and what was written since the stop"
 	switch {
-	case f.Unsized == len(f.Partitions):
+	case f.Unsized > 0 && f.Bytes == 0:
 		amount = "no file here shows how much that is"
 	case f.Unsized > 0:
 		amount = "more than " + text.Size(f.Bytes)

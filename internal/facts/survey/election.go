@@ -119,6 +119,9 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 // knowsEpoch reports whether the marker of a log dir may have the broker's last epoch. One log dir
 // without it is enough for the broker to register as after a crash.
 func (c *Cluster) knowsEpoch(d *facts.LogDir) bool {
+	if b := &d.Says.Broker; b.Mode == evidence.ZooKeeper && !b.ModeGuessed {
+		return false // Kafka 3.7 to 3.9 writes the epoch with ZooKeeper too, but only KRaft has eligible leaders
+	}
 	if known, ok := c.epochKnown[d]; ok {
 		return known
 	}
