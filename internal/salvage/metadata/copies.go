@@ -66,3 +66,19 @@ func (c *Copy) SameHistory(o *Copy) bool {
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Keys(c.Topics)), func(id UUID) bool { return o.Topics[id] != nil })
 }
+
+// Dropped returns how many records a damaged copy had after the end of the base, and that copy.
+// The result lacks them, because the records after a gap can't be replayed.
+func (p *Plan) Dropped() (records int64, from *Copy) {
+	if p.Base == nil {
+		return 0, nil
+	}
+	for _, c := range p.Copies {
+		beyond := c.LastReadable - p.Base.LastOffset
+		if len(c.Damage) > 0 && c.SameHistory(p.Base) && beyond > records {
+			records = beyond
+			from = c
+		}
+	}
+	return records, from
+}
