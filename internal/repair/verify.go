@@ -10,12 +10,12 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// verify reads again what the steps have changed, and sets aside those that didn't remove their cause.
-// Such a step would be planned again and again.
-func (a *Applied) verify(ctx context.Context, s *store.Store) error {
+// planAgain reads the partitions that the steps have changed, and plans their repair. It returns
+// nil if there is nothing to read.
+func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
 	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.Dir == nil }
 	if len(a.Steps) == 0 || slices.ContainsFunc(s.Targets(), movedAway) {
-		return nil
+		return nil, nil
 	}
 	changed := make(map[string]bool)
 	for _, step := range a.Steps {
@@ -24,18 +24,24 @@ func (a *Applied) verify(ctx context.Context, s *store.Store) error {
 		}
 	}
 	if err := s.Reopen(); err != nil {
-		return err
+		return nil, err
 	}
 	// The operator's decisions were about the old files.
 	sources := survey.Sources{Remote: a.options.Remote, Leaders: a.options.Leaders, Quorum: a.options.Quorum}
-	after := &Plan{store: s, options: Options{Sources: sources}}
+	after := &Plan{store: s, options: Options{Sources: sources, scratch: a.options.scratch}}
 	wasChanged := func(name logdir.PartitionDir) bool { return changed[name.String()] }
 	if err := after.read(ctx, facts.Options{Depth: facts.Full, Only: wasChanged}); err != nil {
-		return err
+		return nil, err
 	}
 	a.Unread = append(a.Unread, slices.DeleteFunc(after.Unread, a.couldNotRead)...)
+	return after, nil
+}
+
+// setAsideInVain moves the steps that didn't remove their cause to InVain. A later plan has them
+// again, and would have them again and again.
+func (a *Applied) setAsideInVain(later []*Step) {
 	again := make(map[stepKey]bool)
-	for _, step := range after.Steps {
+	for _, step := range later {
 		for _, key := range step.keys() {
 			again[key] = true
 		}
@@ -49,7 +55,6 @@ func (a *Applied) verify(ctx context.Context, s *store.Store) error {
 		}
 	}
 	a.Steps = done
-	return nil
 }
 
 // couldNotRead reports whether the plan has named this error already.

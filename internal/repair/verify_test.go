@@ -3,6 +3,8 @@ package repair
 import (
 	"os"
 	"testing"
+
+	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
 func TestAStepWhoseCauseRemainsIsNotDone(t *testing.T) {
@@ -21,7 +23,10 @@ func TestAStepWhoseCauseRemainsIsNotDone(t *testing.T) {
 				t.Fatalf("%d steps in vain beside %s", len(applied.InVain), describe(applied.Plan))
 			}
 			harm(c) // as if the disk had not stored the new file
-			c.Must(applied.verify(t.Context(), c.Open()))
+			j, err := journal.Open(t.TempDir(), c.Dirs, journal.Options{})
+			c.Must(err)
+			defer j.Close()
+			c.Must(applied.followUp(t.Context(), c.Open(), j))
 			if len(applied.Steps) > 0 || len(applied.InVain) != 1 {
 				t.Errorf("%d steps in vain beside %s", len(applied.InVain), describe(applied.Plan))
 			}

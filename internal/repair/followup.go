@@ -1,0 +1,98 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/repair/journal"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// Damage can hide other damage, and a repaired replica can prove what another one has lost. For
+// example, a gap in a compacted log may count as a loss only beside an intact copy. So a repair
+// reads what it has changed, and takes the steps that a second run would take.
+
+// mostFollowUps limits those further rounds. A round shows something new only if it changed a
+// file, so more than one is rare.
+const mostFollowUps = 3
+
+// followUp takes further steps until a new plan has none, and then sets aside the steps that were in vain.
+func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journal) error {
+	for round := 0; ; round++ {
+		after, err := a.planAgain(ctx, s)
+		if err != nil {
+			a.Unread = append(a.Unread, fmt.Errorf("the steps were taken, but their result wasn't checked: %w", err))
+		}
+		if after == nil {
+			return nil
+		}
+		planned := slices.Clone(after.Steps)
+		var changes []journal.Change
+		if round < mostFollowUps {
+			after.keepFollowUps(a.Steps)
+			if changes, err = after.prepare(ctx, j); err != nil {
+				return err
+			}
+		}
+		if len(changes) == 0 || len(after.Steps) == 0 {
+			a.setAsideInVain(planned)
+			return nil
+		}
+		a.add(after)
+		if err := j.Apply(ctx, changes, journalLosses(a.Losses)...); err != nil {
+			return err
+		}
+	}
+}
+
+// keepFollowUps withdraws all steps but those that may follow the ones that are done.
+func (plan *Plan) keepFollowUps(done []*Step) {
+	for _, p := range plan.partitions {
+		if !p.mayFollowUp(done) {
+			p.withdraw()
+		}
+		for _, r := range p.replicas {
+			r.leavesELR = false
+		}
+	}
+	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *Step) bool { return s.partition == nil })
+}
+
+// mayFollowUp reports whether the steps of a partition are new, and right whoever leads. A plan of
+// only the changed partitions doesn't know enough to move a replica away, or to change a controller.
+func (p *partition) mayFollowUp(done []*Step) bool {
+	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.replaced })
+	if movesAway || p.Name.IsMetadata() {
+		return false
+	}
+	isNew := func(s *Step) bool { return s.partition == p && !slices.ContainsFunc(done, s.repeats) }
+	return slices.ContainsFunc(p.plan.Steps, isNew)
+}
+
+// repeats reports whether a step does the same as an earlier one.
+func (s *Step) repeats(earlier *Step) bool {
+	return slices.Equal(s.keys(), earlier.keys()) && s.Restored == earlier.Restored
+}
+
+// add adds the steps and the losses of a further round to the result.
+func (a *Applied) add(after *Plan) {
+	a.Steps = append(a.Steps, after.Steps...)
+	a.Losses = withLosses(a.Losses, after.Losses)
+	filled := false
+	for _, p := range a.partitions {
+		for _, r := range p.local() {
+			fills := func(s *Step) bool { return s.Kind == WriteLog && s.Path == r.Path }
+			if r.leftToStart && slices.ContainsFunc(after.Steps, fills) {
+				r.leftToStart = false
+				r.refetched = false
+				a.LeftToStart--
+				filled = true
+			}
+		}
+	}
+	if filled {
+		a.Refetches = nil
+		a.measureRefetches()
+	}
+}
