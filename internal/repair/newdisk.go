@@ -23,7 +23,7 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 		if plan.options.Leaders != nil {
 			d.Choices = []advice.Step{startUnlisted}
 		}
-		d.recommend(advice.NoAction, plan.statusWithConfig().Because("give the node's configuration, which shows whether it is a broker or only a controller"))
+		d.recommend(advice.NoAction, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
 		d.next.More = d.Choices[1:]
 	default:
 		plan.askNewBroker(d, dir)
@@ -35,7 +35,7 @@ var startUnlisted = advice.Do("no partition is assigned to this broker. If you s
 
 // askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
-	step := plan.statusWithConfig().Because("if the disk is new, give the broker's configuration, which has its id")
+	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
 	if dir.Says.Broker.Configured {
 		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and ask again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
@@ -57,11 +57,13 @@ func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
 	return plan.options.Quorum != nil && slices.ContainsFunc(plan.options.Quorum.Voters, isNode)
 }
 
-func (plan *Plan) statusWithConfig() advice.Step {
-	if plan.store.ConfigPath() != "" { // it doesn't name this log dir
-		return plan.Status()
+// statusWithConfig asks for the configuration of a log dir. If one was given, it is for other log
+// dirs, and the same command would only get the same answer.
+func (plan *Plan) statusWithConfig(reason string) advice.Step {
+	if plan.store.ConfigPath() != "" {
+		return advice.Do(reason + "; the log.dirs of the one that you gave don't include this log dir")
 	}
-	return plan.Status(advice.Run("--config", "server.properties")...)
+	return plan.Status(advice.Run("--config", "server.properties")...).Because(reason)
 }
 
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
@@ -97,7 +99,7 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	}
 	stopped := advice.Do("if all brokers are stopped, start the others first; then ask")
 	if dir.Says.PastMetadata() != nil && !dir.Says.Broker.Configured {
-		stopped = plan.statusWithConfig().Because("if all brokers are stopped, give the log dirs of all, and the configuration of this one")
+		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all, and the configuration of this one")
 	}
 	return []advice.Step{first, stopped}
 }
