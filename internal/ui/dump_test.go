@@ -46,3 +46,13 @@ func TestRoughSpan(t *testing.T) {
 		}
 	}
 }
+
+func TestOverviewTellsAnEmptyLogFromADestroyedOne(t *testing.T) {
+	for findings, wantsDamage := range []bool{false, true} {
+		f := dump.Figures{FirstOffset: -1, LastOffset: -1, Findings: int64(findings)}
+		got := overviewSentence(&dump.Group{IsPartition: true, Logs: []dump.Summary{{Figures: f}}, Total: f})
+		if strings.Contains(got, "intact") != wantsDamage {
+			t.Errorf("%d findings: %s", findings, got)
+		}
+	}
+}

@@ -36,12 +36,12 @@ type run struct {
 	rows  []Summary
 
 	registries registries
-	consumed   string            // the path of the last partition, with Committed
-	served     map[string]bool   // the names of its logs
-	consumer   *consumer         // of that
-	listed     map[string]bool   // the served logs of the directory that is being dumped; nil for a named file
-	obsolete   []string          // the paths that a selection of records has left out
-	tailStarts map[string]*place // where the dump of a log begins with Tail, by path
+	consumed   string                // the path of the last partition, with Committed
+	served     map[string]bool       // the names of its logs
+	consumer   *consumer             // of that
+	listed     map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
+	obsolete   []string              // the paths that a selection of records has left out
+	tailStarts map[string]*tailStart // where the dump of a log begins with Tail, by path
 	judge      judge
 }
 
@@ -67,7 +67,7 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	if n := r.sink.unverified; n > 0 {
 		out.Note("note: the output has %s whose transaction marker may be lost, and which may have been aborted; --format json marks them", text.Count(n, "record"))
 	}
-	mayPrintNothing := o.searches() || o.Format == Formatted && o.byOffset()
+	mayPrintNothing := o.searches() || o.Format == Formatted && o.narrows()
 	if mayPrintNothing && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
 	}

@@ -28,8 +28,8 @@ type logDump struct {
 	plainJSON bool
 
 	decoding
-	consumer *consumer // nil unless only its records are dumped
-	start    *place    // nil unless Tail begins within the log
+	consumer *consumer  // nil unless only its records are dumped
+	start    *tailStart // nil unless Tail begins within the log
 
 	left   int64 // what is left of Limit
 	damage *logDamage

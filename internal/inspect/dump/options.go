@@ -88,6 +88,9 @@ func (o *Options) byOffset() bool {
 
 func (o *Options) byTime() bool { return o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64 }
 
+// narrows reports whether records are chosen by their offset, time or producer.
+func (o *Options) narrows() bool { return o.byOffset() || o.byTime() || o.HasProducerID }
+
 // needsOffsets reports whether records are chosen by their place in the partition, which
 // only those in its segments have.
 func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.Tail > 0 }
@@ -95,7 +98,7 @@ func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.
 // onlyLogs reports whether records are chosen in a way that says nothing about a
 // directory's other files. These are only dumped if they are named.
 func (o *Options) onlyLogs() bool {
-	return o.searches() || o.needsOffsets() || o.byTime() || o.HasProducerID || o.Format == Formatted
+	return o.searches() || o.narrows() || o.needsOffsets() || o.Format == Formatted
 }
 
 // unfiltered returns the options with which an overview reads each log: all of it counts.

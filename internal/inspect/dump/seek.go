@@ -16,7 +16,7 @@ const smallLog = 256 << 10
 // the log confirms them.
 func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
 	if d.start != nil {
-		return d.start.position
+		return d.start.scanFrom
 	}
 	byTime := d.FromTime > 0 && size > smallLog
 	if e.File.Kind != logdir.KindLog || !byTime && d.FromOffset <= e.File.BaseOffset {

@@ -19,16 +19,29 @@ type place struct {
 	position, offset int64
 }
 
-// skips reports whether a record is in the batch of the place, but before it.
-func (p *place) skips(b *recordbatch.Batch, r *recordbatch.Record) bool {
-	return p != nil && b.Position == p.position && r.Offset < p.offset
+// tailStart is where the last records begin in a log.
+type tailStart struct {
+	first place
+	// scanFrom is 0, or a position that the index confirms. No checksum covers a base offset,
+	// so a scan that began at the first record would print a damaged one without noticing.
+	scanFrom int64
+}
+
+// skipsBatch reports whether a batch comes before that of the first record.
+func (t *tailStart) skipsBatch(b *recordbatch.Batch) bool {
+	return t != nil && b.Position < t.first.position
+}
+
+// skipsRecord reports whether a record is in the batch of the first one, but before it.
+func (t *tailStart) skipsRecord(b *recordbatch.Batch, r *recordbatch.Record) bool {
+	return t != nil && b.Position == t.first.position && r.Offset < t.first.offset
 }
 
 // lastRecords returns those of a partition's logs that hold the last Options.Tail records,
 // and enters the first of these in r.tailStarts. It counts only records that pass the
 // filters, and no transaction markers. Damage is reported later, when the logs are dumped.
 func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {
-	r.tailStarts = map[string]*place{}
+	r.tailStarts = map[string]*tailStart{}
 	search := tailSearch{run: r, missing: r.Tail}
 	search.renderer.decoder.Within(r.ctx)
 	for i := range slices.Backward(logs) {
@@ -62,7 +75,7 @@ type window struct {
 //
 // A log can only be read forwards, so the search takes the part after the last index entry,
 // and then the parts before it, each twice as many offsets long as the one before.
-func (s *tailSearch) in(e *logdir.Entry) (start *place, err error) {
+func (s *tailSearch) in(e *logdir.Entry) (start *tailStart, err error) {
 	f, size, err := e.Open()
 	if err != nil {
 		return nil, err
@@ -84,7 +97,8 @@ func (s *tailSearch) in(e *logdir.Entry) (start *place, err error) {
 			found++
 		}
 		if found >= s.missing {
-			return s.after(w, found-s.missing)
+			first, err := s.after(w, found-s.missing)
+			return &tailStart{first: first, scanFrom: w.from}, err
 		}
 		s.missing -= found
 		offset = max(w.firstOffset(), 0) - step
@@ -103,14 +117,14 @@ func (w window) firstOffset() int64 {
 }
 
 // after returns the place of the record in a window that follows the first n.
-func (s *tailSearch) after(w window, n int64) (*place, error) {
+func (s *tailSearch) after(w window, n int64) (place, error) {
 	for p, err := range s.selected(w) {
 		if err != nil || n == 0 {
-			return &p, err
+			return p, err
 		}
 		n--
 	}
-	return &place{position: w.from}, nil // a running broker has truncated the log
+	return place{position: w.from}, nil // a running broker has truncated the log
 }
 
 // selected yields the records of a window that the dump would print.

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -93,6 +94,33 @@ func TestTailReadsOnlyTheEnd(t *testing.T) {
 		o.Tail = n
 		if r := dumpOf(t, o, nil, dir); int64(strings.Count(r.String(), "\n")) != n || r.read > most {
 			t.Errorf("the last %d records: %d lines, and %d bytes were read", n, strings.Count(r.String(), "\n"), r.read)
+		}
+	}
+}
+
+// No checksum covers a base offset, so only the batch before can show that it is wrong.
+func TestTailReportsAWrongOffsetThatItPrints(t *testing.T) {
+	const batches, wrongBit = 6, 1 << 24
+	for _, interval := range []int64{0, 150, 4096} {
+		for damaged := range int64(batches) {
+			p := partitionOf()
+			p.IndexInterval = interval
+			for offset := range int64(batches) {
+				p.Segments[0].Add(batchtest.NewBatch(offset, 1, batchtest.KV("k", "v")))
+			}
+			log := p.Segments[0]
+			binary.BigEndian.PutUint64(log.Data[log.Layout.Batches[damaged].Position:], uint64(damaged|wrongBit))
+			dir := written(t, p)
+			o := formatting(t, `%o\n`)
+			whole := dumpOf(t, o, nil, dir)
+			o.Tail = batches - damaged
+			last := dumpOf(t, o, nil, dir)
+			if len(whole.messages) == 0 || !bytes.Equal(last.messages, whole.messages) {
+				t.Errorf("interval %d, batch %d: got %q, want %q", interval, damaged, last.messages, whole.messages)
+			}
+			if got := int64(strings.Count(last.String(), "\n")); got != o.Tail {
+				t.Errorf("interval %d, batch %d: %d records, want %d", interval, damaged, got, o.Tail)
+			}
 		}
 	}
 }

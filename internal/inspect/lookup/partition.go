@@ -25,6 +25,9 @@ type Partition struct {
 	// Unread joins the errors of files that could not be read. LogStart and the
 	// choice of a segment may depend on them.
 	Unread error
+	// Whole is the partition's directory if one .log was named and others are beside it.
+	// The lookup then treats that segment as the whole log.
+	Whole string
 
 	listing *logdir.Partition
 	store   *store.Store
@@ -86,6 +89,10 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	}
 	if named != nil {
 		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}
+		isOther := func(s logdir.Segment) bool { return s.Log != nil && s.BaseOffset != named.File.BaseOffset }
+		if slices.ContainsFunc(v.Segments, isOther) {
+			p.Whole = v.Path
+		}
 	} else {
 		p.Unread = errors.Join(v.Unread(), p.Unread)
 		p.listing = v.Loaded()
@@ -117,6 +124,13 @@ func (p *Partition) remote(s *store.Store, r *Result) {
 			r.Why = Remote
 		}
 	}
+}
+
+// MayDifferInWhole reports whether the segments beside a named one may change a result. They
+// can't if an offset was asked for and found, because only one segment has it.
+func (p *Partition) MayDifferInWhole(r *Result) bool {
+	foundOffset := r.Found != nil && !r.Target.ByTime && r.Target.Special == NotSpecial
+	return p.Whole != "" && !foundOffset
 }
 
 // EndedIn returns the segment in which a lookup ended.

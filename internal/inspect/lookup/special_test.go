@@ -115,3 +115,36 @@ func TestRecordThatABrokerMissesIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherSegmentsMayChangeTheAnswerOfANamedOne(t *testing.T) {
+	two, one := timed([]int64{10, 20}, []int64{30}), timed([]int64{10, 20})
+	log := batchtest.FileName(0, ".log")
+	for name, c := range map[string]struct {
+		partition *batchtest.Partition
+		file      string
+		target    Target
+		want      bool
+	}{
+		"offset in it":       {two, log, Target{Offset: 1}, false},
+		"offset in the next": {two, log, Target{Offset: 2}, true},
+		"time":               {two, log, Target{ByTime: true, Timestamp: 10}, true},
+		"earliest":           {two, log, Target{Special: Earliest}, true},
+		"latest":             {two, log, Target{Special: Latest}, true},
+		"the only segment":   {one, log, Target{Special: Latest}, false},
+		"the directory":      {two, "", Target{Special: Latest}, false},
+	} {
+		root := t.TempDir()
+		dir := batchtest.LogDir{Partitions: []*batchtest.Partition{c.partition}, Clean: true}
+		if err := dir.Write(root); err != nil {
+			t.Fatal(err)
+		}
+		s := storetest.Open(t, filepath.Join(root, c.partition.Dir(), c.file))
+		p, r, err := At(t.Context(), s, s.Targets()[0], c.target, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.MayDifferInWhole(r); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}
