@@ -97,6 +97,8 @@ const (
 	ReplicaDiverged   = finding.ReplicaDiverged
 	ReplicaBehind     = finding.ReplicaBehind
 	SnapshotMissing   = finding.SnapshotMissing
+	ExpiredEarly      = finding.ExpiredEarly
+	TransactionGhost  = finding.TransactionGhost
 	LogTextConverted  = finding.LogTextConverted
 	OwnerMismatch     = finding.OwnerMismatch
 

@@ -134,6 +134,8 @@ const (
 	ReplicaDiverged   Code = "replica-diverged"
 	ReplicaBehind     Code = "replica-behind"
 	SnapshotMissing   Code = "snapshot-missing"
+	TransactionGhost  Code = "transaction-ghost"
+	ExpiredEarly      Code = "expired-early"
 	LogTextConverted  Code = "log-text-converted"
 	OwnerMismatch     Code = "owner-mismatch"
 

@@ -59,6 +59,8 @@ type Detail struct {
 	ProducerID         *int64 `json:"producerId,omitempty"`
 	Record             *int   `json:"record,omitempty"` // within its batch, from 0
 	Topic              string `json:"topic,omitempty"`
+	// WrongSnapshot means that the snapshot with a ghost never fitted the log.
+	WrongSnapshot bool `json:"-"`
 }
 
 // Records returns how many records are affected, −1 if the finding doesn't have

@@ -76,7 +76,8 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 	e.OffsetDelta = delta
 	e.FirstSequence = statefile.FirstSequence(e.LastSequence, delta)
 	e.LastTimestamp = b.MaxTimestamp
-	if !e.InTransaction() && b.IsTransactional() {
+	ignored := s.IgnoresEmptied && b.Count == 0
+	if !e.InTransaction() && b.IsTransactional() && !ignored {
 		outcome.Started = true
 		e.CurrentTxnFirstOffset = first
 		s.open.start(first, b.ProducerID)

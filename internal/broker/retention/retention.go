@@ -63,6 +63,23 @@ func Largest(s *logdir.Segment) (int64, error) {
 	return largestFrom(s, none)
 }
 
+// LastSlot returns the timestamp in the last slot of a .timeindex, or −1 if it has none. A broker
+// that loads the file without recovering its segment takes that for the largest timestamp, even
+// if the slot only has zeros.
+func LastSlot(index *logdir.Entry) (int64, error) {
+	f, size, err := index.Open()
+	if err != nil {
+		return -1, err
+	}
+	defer f.Close()
+	r := indexfile.NewTimeReader(f, size, index.File.BaseOffset)
+	if r.Slots() == 0 {
+		return -1, nil
+	}
+	entry, err := r.Entry(r.Slots() - 1)
+	return entry.Timestamp, err
+}
+
 // Newest is Largest with a complete time index, as after a recovery. It also reads the
 // batches from the last entry on, which the index lacks after a crash or a cut.
 func Newest(s *logdir.Segment) (int64, error) {

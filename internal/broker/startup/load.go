@@ -139,6 +139,7 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	l.plan.LogStart, l.plan.LogEnd, l.plan.LastStable = start, end, end
 	l.plan.RecoveryPoint = max(recoveryPoint, start)
 	l.plan.Producers = l.main.state
+	l.plan.Open = l.main.state.OpenTransactions()
 	first, open := l.main.state.FirstUndecidedOffset()
 	if !open {
 		first = math.MaxInt64

@@ -122,6 +122,12 @@ type Segment struct {
 	Size       int64 `json:"size"`
 }
 
+// SnapshotFile is a producer snapshot with the state before an offset.
+type SnapshotFile struct {
+	Path   string
+	Offset int64
+}
+
 // Plan is what a broker does with a partition.
 type Plan struct {
 	Path      string
@@ -140,6 +146,12 @@ type Plan struct {
 	// Producers is the broker's producer state afterwards. It is empty if the
 	// log doesn't load. The expiry of producers is ignored.
 	Producers *producerstate.State
+	// Open are the producers that are in a transaction afterwards, the oldest transaction first.
+	Open []statefile.ProducerEntry
+	// TrustedSnapshot is the existing file from which the producer state starts. After a crash,
+	// that is the one before the first segment to recover. It is zero if the broker reads none.
+	TrustedSnapshot SnapshotFile
+
 	Forgotten Forgotten
 	Snapshots []Snapshot // producer snapshots that the broker writes, by offset
 	Segments  []Segment

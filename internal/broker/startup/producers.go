@@ -33,6 +33,7 @@ type producers struct {
 func (l *load) newProducers() (p *producers, err error) {
 	p = &producers{l: l, state: producerstate.New(l.options.Version, 0), unreplicated: math.MaxInt64}
 	p.state.Partition = l.partition
+	p.state.IgnoresEmptied = l.options.replay
 	p.snapshots, err = l.listSnapshots()
 	return p, err
 }
@@ -99,11 +100,13 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		if err == nil {
 			p.state.Load(snapshot.Entries, newest.offset)
+			p.l.plan.TrustedSnapshot = SnapshotFile{Path: p.l.dir.abs(newest.name), Offset: newest.offset}
 		}
 		return err
 	}
 	p.state.Reset(logStart)
 	p.lastSnap = logStart
+	p.l.plan.TrustedSnapshot = SnapshotFile{}
 	return nil
 }
 

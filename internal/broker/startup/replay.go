@@ -19,7 +19,8 @@ type Snapshot struct {
 // Replay plans the recovery of the whole log of a partition without its
 // producer snapshots. The plan's snapshots then show the state according to the
 // log. The snapshot at the first segment is still used: it alone has the state
-// before the log.
+// before the log. Unlike in a broker's recovery, a transaction that the cleaner
+// has emptied doesn't become open again.
 func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Plan, error) {
 	o.Clean, o.RecoveryPoint, o.replay = false, 0, true
 	return Partition(ctx, p, o)

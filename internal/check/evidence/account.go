@@ -141,6 +141,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	a.unsafeFillers()
 	a.fate()
 	a.snapshots()
+	a.expiredEarly()
 	a.quorumState()
 	a.owner()
 	return a.Account, errors.Join(errs...)

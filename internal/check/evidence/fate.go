@@ -59,6 +59,11 @@ func (a *account) fate() {
 	a.Findings = append(a.Findings, f)
 }
 
+// servedAfterStartup reports whether this is a partition of a topic that its stopped broker will serve.
+func (a *account) servedAfterStartup() bool {
+	return !a.dir.Live && !a.p.Dir.IsMetadata() && a.Fate == Stays && a.p.Dir.Marker == logdir.NoMarker
+}
+
 // servedElsewhere reports whether another directory of this broker, or another broker, has
 // taken the partition over.
 func (a *account) servedElsewhere() bool {

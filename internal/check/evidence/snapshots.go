@@ -1,9 +1,6 @@
 package evidence
 
-import (
-	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
-)
+import "github.com/kafsck/kafsck/internal/finding"
 
 // producerFiles describes what a broker has to restore the producers of a partition from.
 type producerFiles struct {
@@ -26,7 +23,6 @@ func (f producerFiles) forgetsProducers() bool {
 
 // snapshots reports that the broker will forget the producers.
 func (a *account) snapshots() {
-	willBeServed := !a.dir.Live && !a.p.Dir.IsMetadata() && a.Fate == Stays && a.p.Dir.Marker == logdir.NoMarker
 	files := producerFiles{
 		cleanShutdown: a.dir.Clean && !a.known.Unclean,
 		hasSnapshot:   len(a.p.Snapshots) > 0,
@@ -34,7 +30,7 @@ func (a *account) snapshots() {
 		logStart:      a.logStart(),
 		logEnd:        a.End,
 	}
-	if !willBeServed || !files.forgetsProducers() {
+	if !a.servedAfterStartup() || !files.forgetsProducers() {
 		return
 	}
 	f := a.at(finding.SnapshotMissing)

@@ -113,12 +113,12 @@ func (o *operator) checkDump(p *chaos.Partition) {
 	}
 }
 
-// On a day without a fault, no command raises an alarm, unless a deposed leader has yet to truncate.
+// On a day without a fault, no command raises an alarm, even if a former leader has yet to truncate its log.
 func TestHealthyClusterIsQuiet(t *testing.T) {
 	eachDay(t, 2, func(o *operator, _ kind) {
 		alarms, verdicts := o.alarms(), o.verdicts()
 		for _, p := range o.Partitions {
-			if alarm, raised := alarms[p.Name()]; raised && (!o.ZooKeeper || !o.Diverged) {
+			if alarm, raised := alarms[p.Name()]; raised {
 				o.Errorf("status: %v", alarm)
 			}
 			if verdict := verdicts[p.Name()]; !isQuiet(verdict) && (verdict != "diverged" || !o.Diverged) {

@@ -1,0 +1,107 @@
+package startup
+
+import (
+	"errors"
+	"iter"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// Ghost is a transaction that is open after startup although it has ended. The broker takes it
+// from a producer snapshot, and finds no marker in the part of the log that it replays.
+//
+// Kafka causes ghosts by itself. A snapshot is written during a transaction, the transaction ends,
+// and the log cleaner removes its records and empties its marker. If the broker crashes before its
+// recovery point has passed that snapshot, recovery starts from there.
+type Ghost struct {
+	statefile.ProducerEntry
+	// WrongSnapshot means that the marker comes before the snapshot's offset, so the snapshot never
+	// fitted this log. Otherwise it was right when it was written.
+	WrongSnapshot bool
+}
+
+// Ghosts returns those of the open transactions that have ended, the oldest first. v is the view of
+// the partition that the plan was made from.
+//
+// It reads the batch headers from the oldest open transaction up to the trusted snapshot, which
+// is far only if that transaction is old. It stops after maxBytes of the log.
+func (p *Plan) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
+	if len(p.Open) == 0 || len(v.Logs()) == 0 {
+		return nil, nil
+	}
+	search := ghostSearch{open: p.Open, logBegin: v.Logs()[0].File.BaseOffset, snapshotOffset: p.TrustedSnapshot.Offset, maxBytes: maxBytes}
+	return search.find(func(from int64) iter.Seq2[*recordbatch.Batch, error] {
+		return v.Batches(logdir.ScanOptions{From: from, Headers: true})
+	})
+}
+
+// ghostSearch compares open transactions with the log before the snapshot that they come from.
+type ghostSearch struct {
+	open           []statefile.ProducerEntry // the oldest transaction first
+	logBegin       int64                     // the base offset of the first segment
+	snapshotOffset int64
+	maxBytes       int64
+}
+
+// find returns the transactions that have a marker before the snapshot, or have no batch left there.
+// It finds none if that part of the log is damaged, because the damage may hide their batches.
+func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.Batch, error]) (ghosts []Ghost, err error) {
+	// The log can't contradict a transaction that began before it, and the broker has seen the
+	// beginning of one that began after the snapshot.
+	suspects := slices.DeleteFunc(slices.Clone(s.open), func(e statefile.ProducerEntry) bool {
+		return e.CurrentTxnFirstOffset < s.logBegin || e.CurrentTxnFirstOffset >= s.snapshotOffset
+	})
+	if len(suspects) == 0 {
+		return nil, nil
+	}
+	traces := make(map[int64]*transactionTrace, len(suspects))
+	for _, e := range suspects {
+		traces[e.ProducerID] = &transactionTrace{firstOffset: e.CurrentTxnFirstOffset}
+	}
+	complete := true
+	var read int64
+	for b, err := range batchesFrom(suspects[0].CurrentTxnFirstOffset) {
+		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
+			return nil, nil
+		} else if err != nil {
+			return nil, err
+		}
+		if t := traces[b.ProducerID]; t != nil && b.BaseOffset() < s.snapshotOffset {
+			t.see(b)
+		}
+		if b.LastOffset()+1 >= s.snapshotOffset {
+			break
+		}
+		if read += b.Size; read >= s.maxBytes {
+			complete = false
+			break
+		}
+	}
+	for _, e := range suspects {
+		if t := traces[e.ProducerID]; t.hasMarker || complete && !t.hasBatch {
+			ghosts = append(ghosts, Ghost{ProducerEntry: e, WrongSnapshot: t.hasMarker})
+		}
+	}
+	return ghosts, nil
+}
+
+// transactionTrace is what the log has of one transaction.
+type transactionTrace struct {
+	firstOffset         int64
+	hasBatch, hasMarker bool
+}
+
+// see takes the next batch of the transaction's producer.
+func (t *transactionTrace) see(b *recordbatch.Batch) {
+	switch {
+	case b.BaseOffset() < t.firstOffset, !b.IsTransactional():
+	case b.IsControl():
+		t.hasMarker = t.hasMarker || b.Count > 0
+	case b.Count > 0, b.BaseOffset() == t.firstOffset:
+		// An empty first batch isn't the snapshot's fault: replaying it opens the transaction too.
+		t.hasBatch = true
+	}
+}

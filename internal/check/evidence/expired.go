@@ -1,0 +1,111 @@
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// A broker deletes a segment in two steps: it renames the files to .deleted, and removes them a
+// minute later, or at its next startup. If it was stopped in between, the files show whether
+// retention was misled by a damaged time index, and they are the last chance to save the records.
+
+// deletedSegment describes a segment before the log whose files have the suffix .deleted.
+type deletedSegment struct {
+	// indexed is the timestamp by which the broker dated it, −1 if its time index has none.
+	// largest is the real one of its batches.
+	indexed, largest int64
+	// end is the offset after its last batch, and logBegin the base offset of the remaining log.
+	end, logBegin int64
+	// isNewest means that no other deleted segment comes between the two.
+	isNewest bool
+}
+
+// expiredEarly reports whether retention has deleted the segment only because of its time index.
+// The deletion happened some time between the broker's last write to the log and now.
+func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now time.Time) bool {
+	// A follower that has fallen behind its leader's log start drops its whole log, and continues
+	// after a gap. The time index of its active segment still ends in preallocated zeros then.
+	droppedByFollower := s.isNewest && s.end < s.logBegin
+	misdated := s.indexed >= 0 && s.indexed < s.largest
+	return misdated && !droppedByFollower && limits.Expired(s.indexed, now) && !limits.Expired(s.largest, lastWrite)
+}
+
+// expiredEarly reports the records that retention took by mistake, and whose files are still there.
+func (a *account) expiredEarly() {
+	segments := a.deletedSegments()
+	if len(segments) == 0 || !a.servedAfterStartup() {
+		return
+	}
+	settings := a.dir.setup.Settings(a.p).Retention
+	if !settings.Deletes || settings.Tiered {
+		return
+	}
+	f := finding.At(finding.ExpiredEarly, a.p.Path)
+	for i, files := range segments {
+		s, err := describeDeleted(files)
+		s.logBegin, s.isNewest = a.Start, i == len(segments)-1
+		if err != nil || !s.expiredEarly(retention.Limits{Ms: settings.Ms}, a.newest().Log.ModTime, time.Now()) {
+			continue
+		}
+		if f.Offset < 0 {
+			f.Offset = files.BaseOffset
+		}
+		f.LastOffset = s.end - 1
+		says := fmt.Sprintf("its newest record is from %s, but its time index says %s", text.Time(s.largest), text.Time(s.indexed))
+		f.Detail.Evidence = append(f.Detail.Evidence, finding.Claim{File: files.Log.Path, Says: says, LastOffset: s.end - 1})
+	}
+	if f.Detail.Evidence == nil {
+		return
+	}
+	f.Message = fmt.Sprintf("retention deleted %s too early because of a damaged time index; they are still in %s",
+		text.Count(f.Records(), "record"), text.Count(len(f.Detail.Evidence), ".log.deleted file"))
+	f.Broker = "the next startup removes those files"
+	a.Findings = append(a.Findings, f)
+}
+
+// deletedSegments returns the deleted segments before the log that still have their log and their
+// time index, the oldest first. Later ones were replaced by the cleaner, or truncated by a follower.
+func (a *account) deletedSegments() []*logdir.Segment {
+	byOffset := make(map[int64]*logdir.Segment)
+	for i := range a.p.Leftovers {
+		e := &a.p.Leftovers[i]
+		base := e.File.BaseOffset
+		if e.File.Suffix != logdir.Deleted || !e.File.HasOffset || base >= a.Start {
+			continue
+		}
+		s := cmp.Or(byOffset[base], &logdir.Segment{BaseOffset: base})
+		byOffset[base] = s
+		switch e.File.Kind {
+		case logdir.KindLog:
+			s.Log = e
+		case logdir.KindOffsetIndex:
+			s.Index = e
+		case logdir.KindTimeIndex:
+			s.TimeIndex = e
+		}
+	}
+	maps.DeleteFunc(byOffset, func(_ int64, s *logdir.Segment) bool { return s.Log == nil || s.TimeIndex == nil })
+	return slices.SortedFunc(maps.Values(byOffset), func(x, y *logdir.Segment) int { return cmp.Compare(x.BaseOffset, y.BaseOffset) })
+}
+
+// describeDeleted reads the ends of a deleted segment's files.
+func describeDeleted(files *logdir.Segment) (s deletedSegment, err error) {
+	end, err := readEnd(files)
+	if err != nil || end.Position == 0 {
+		return deletedSegment{indexed: -1}, err
+	}
+	s.end = end.Next
+	if s.indexed, err = retention.LastSlot(files.TimeIndex); err != nil {
+		return s, err
+	}
+	s.largest, err = retention.Newest(files)
+	return s, err
+}

@@ -1,0 +1,37 @@
+package survey
+
+import "github.com/kafsck/kafsck/internal/logdir"
+
+// watermarkFile describes the replication-offset-checkpoint beside a replica.
+type watermarkFile struct {
+	// intact means that the file exists and can be parsed, and written that it isn't empty. A
+	// broker creates it empty, and rewrites it every five seconds.
+	intact, written bool
+	// assigned means that KRaft metadata shows which brokers have the partition.
+	assigned bool
+	// justArrived means that the broker crashed while the replica's recovery point was still 0.
+	justArrived bool
+}
+
+// mayOmit reports whether Kafka itself may have written no high watermark for a replica with
+// records. Otherwise the absence shows that the replica has lost files, and perhaps its last records.
+//
+// A broker only lists the partitions that it hosts at the moment. With ZooKeeper, those are the ones
+// that the controller has sent it since startup, so a follower that is merely behind, or that was
+// reassigned, can be absent. With KRaft, only a replica that arrived in the last seconds is.
+func (f watermarkFile) mayOmit() bool {
+	mayBeUnhosted := f.written && !f.assigned
+	return f.intact && (mayBeUnhosted || f.justArrived)
+}
+
+func (r *Replica) watermarkFile() watermarkFile {
+	dir := r.Listing.LogDir()
+	checkpoint := dir.Checkpoint(logdir.KindHighWatermarks)
+	recoveryPoint, hasRecoveryPoint := r.Listing.Checkpointed(logdir.KindRecoveryPoints)
+	return watermarkFile{
+		intact:      checkpoint.OK(),
+		written:     checkpoint.Size > 0,
+		assigned:    r.Assigned != nil,
+		justArrived: hasRecoveryPoint && recoveryPoint == 0 && !dir.Clean(),
+	}
+}

@@ -1,0 +1,23 @@
+package survey
+
+import "testing"
+
+func TestWhenKafkaMayOmitAHighWatermark(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		file watermarkFile
+		want bool
+	}{
+		{"with ZooKeeper, the broker may not host the partition", watermarkFile{intact: true, written: true}, true},
+		{"with KRaft, it hosts what is assigned to it", watermarkFile{intact: true, written: true, assigned: true}, false},
+		{"the replica has just arrived", watermarkFile{intact: true, written: true, assigned: true, justArrived: true}, true},
+		{"it has just arrived on a new disk", watermarkFile{intact: true, justArrived: true}, true},
+		{"the file was emptied", watermarkFile{intact: true}, false},
+		{"the file is damaged", watermarkFile{written: true}, false},
+		{"the file is gone", watermarkFile{justArrived: true}, false},
+	} {
+		if got := c.file.mayOmit(); got != c.want {
+			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}

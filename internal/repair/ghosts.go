@@ -1,0 +1,49 @@
+package repair
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// planGhosts closes the finished transactions in the snapshot that startup would take them from.
+// Unlike a rebuild, that works before a torn end of the log, and keeps the producers whose batches
+// the cleaner has removed.
+func (p *partition) planGhosts(r *replica) {
+	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
+	first := slices.IndexFunc(r.Findings, isGhost)
+	// Batches that the replica gets back may belong to these transactions, and a snapshot of
+	// another time has more faults than these. Then the snapshot is rebuilt from the log.
+	isWrong := func(f *finding.Finding) bool { return f.Detail.WrongSnapshot }
+	if first < 0 || r.rewrites || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
+		return
+	}
+	name := filepath.Base(r.Findings[first].File)
+	i := slices.IndexFunc(r.Listing.Snapshots, func(e logdir.Entry) bool { return e.Name == name })
+	if i < 0 {
+		return
+	}
+	snapshot := logdir.Parse(&r.Listing.Snapshots[i], statefile.ReadProducerSnapshot)
+	if !snapshot.OK() {
+		return
+	}
+	ended := make(map[int64]bool)
+	for _, f := range r.Findings {
+		if isGhost(f) {
+			ended[*f.Detail.ProducerID] = true
+			r.markHandled(f)
+		}
+	}
+	entries := snapshot.Value.Entries
+	for i := range entries {
+		if ended[entries[i].ProducerID] {
+			entries[i].CurrentTxnFirstOffset = -1
+		}
+	}
+	what := "close " + text.Count(len(ended), "finished transaction") + " in " + name
+	p.setFile(r, name, statefile.AppendProducerSnapshot(nil, entries), Rebuild, what)
+}

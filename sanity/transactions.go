@@ -1,0 +1,72 @@
+package sanity
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
+// about which transactions are open.
+func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
+	willBeServed := !p.env.live && !p.env.marker.SetAside() && p.account.Fate == evidence.Stays
+	if !willBeServed || p.plan == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
+		return
+	}
+	plan, err := p.planAtCheckpoint()
+	if err != nil || !plan.Loads {
+		return // reported by start
+	}
+	for _, f := range p.forgetful {
+		if f.File == plan.TrustedSnapshot.Path {
+			f.Severity = finding.Error
+			f.Broker = "the next startup loads it and forgets an open transaction, whose records become visible even if it is aborted"
+		}
+	}
+	p.ghosts(v, plan)
+}
+
+// hidesBatches reports whether a finding is about a log that may lack a transaction's batches.
+// The incomplete end that a crash leaves comes after every snapshot, so it doesn't count.
+func hidesBatches(f *finding.Finding) bool {
+	return f.Severity == finding.Error && f.Code.Class().HarmsLog() && !f.Code.IsTail()
+}
+
+// planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. The
+// forecast for a named partition recovers all segments instead, which loads no snapshot.
+func (p *partitionCheck) planAtCheckpoint() (*startup.Plan, error) {
+	o := p.c.store.Start(p.p)
+	if !p.crashed || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
+		return p.plan, nil
+	}
+	o.Brief = true
+	return startup.Partition(p.ctx, p.p, o)
+}
+
+// quickGhostSearch is how many bytes of a log a quick check searches for the end of a transaction.
+const quickGhostSearch = 64 << 20
+
+func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Plan) {
+	maxBytes := int64(math.MaxInt64)
+	if p.c.survey.Quick {
+		maxBytes = quickGhostSearch
+	}
+	ghosts, err := plan.Ghosts(v, maxBytes)
+	if err != nil {
+		p.report.unreadable(p.p.Path, -1, err)
+	}
+	for _, e := range ghosts {
+		f := finding.At(finding.TransactionGhost, plan.TrustedSnapshot.Path)
+		f.Offset, f.LastOffset = e.CurrentTxnFirstOffset, plan.LogEnd-1
+		f.Message = fmt.Sprintf("the transaction of producer %d from offset %d has ended, but it is open in this snapshot, so read_committed consumers will stop there", e.ProducerID, f.Offset)
+		f.Broker = "the next startup loads the snapshot and finds no marker for the transaction; compaction stops too"
+		f.Detail.ProducerID = new(e.ProducerID)
+		f.Detail.WrongSnapshot = e.WrongSnapshot
+		p.report.add(f)
+	}
+}
