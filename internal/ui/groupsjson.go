@@ -1,7 +1,7 @@
 package ui
 
 import (
-	"github.com/kafsck/kafsck/internal/inspect/groups"
+	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 

@@ -59,7 +59,6 @@ func TestAdviceSavesRecordsThatExpiredEarly(t *testing.T) {
 		var output strings.Builder
 		if words[0] == "kafsck" {
 			cmd.Run(t.Context(), words[1:], cmd.Streams{Out: &output, Err: &output})
-			t.Log(output.String())
 		} else if err := exec.Command(words[0], words[1:]...).Run(); err != nil {
 			t.Fatalf("%s: %v", command, err)
 		}

@@ -1,15 +1,17 @@
-package groups
+// Package groupsteps has the commands that change the committed offsets of a group.
+package groupsteps
 
 import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts/groups"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
 // SetBack returns the step that gives a group the offsets of an earlier moment.
-func (g *Group) SetBack(at typed.Moment, paths []string) advice.Step {
+func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 	moment := text.Int(at.Offset)
 	if at.Time != typed.Newest.Time {
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
@@ -22,7 +24,7 @@ func (g *Group) SetBack(at typed.Moment, paths []string) advice.Step {
 // IntoRange returns the step for the offsets that are out of range, or the zero step.
 // Kafka's tool moves an offset to the nearer end of the leader's log, and a shift by 0
 // changes nothing else. So the step is harmless if a replica here was only lagging.
-func (g *Group) IntoRange() advice.Step {
+func IntoRange(g *groups.Group) advice.Step {
 	reset, last := advice.Tools{}.ResetOffsets(g.Name), ""
 	var chosen []string // as in orders:0,3
 	for i := range g.Offsets {

@@ -17,8 +17,11 @@ type Extent struct{ Start, End int64 }
 // OutOfRange reports whether a fetch at the committed offset fails, so that
 // auto.offset.reset decides where the group goes on.
 func (o *Offset) OutOfRange() bool {
-	return o.Log != nil && (int64(o.Offset) < o.Log.Start || int64(o.Offset) > o.Log.End)
+	return o.Log != nil && int64(o.Offset) < o.Log.Start || o.PastEnd()
 }
+
+// PastEnd reports whether the group has committed an offset that the log doesn't reach.
+func (o *Offset) PastEnd() bool { return o.Log != nil && int64(o.Offset) > o.Log.End }
 
 // Lag returns the distance to the log end as Kafka's tool shows it, which is negative
 // past the end. It is nil if the partition is not at hand.
