@@ -91,6 +91,14 @@ func (a *audit) partition(listed *logdir.Partition) {
 			}
 		}
 	}
+	for i := range p.Other {
+		// The search for strays passes over these, such as 450.log beside the log with the full name.
+		e := &p.Other[i]
+		isSecondLog := e.File.Kind == logdir.KindLog && e.File.HasOffset
+		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
+			a.addWithCause(e.Path, OnlyIfNamed, "a broker doesn't load it")
+		}
+	}
 	if lacksSegments(p) {
 		a.add(p.Path, NoLog)
 	}

@@ -96,14 +96,14 @@ func (s *Store) cluesOf(dir, name string, names []string) clues {
 	return c
 }
 
-// isBackupName reports whether a name is that of another file of the directory with something
-// appended, as in "00000000000000000450.log.orig". names are sorted.
+// isBackupName reports whether a name is that of a broker's file with something appended, as in
+// "00000000000000000450.log.orig", and whether the log of that segment is still there. names are sorted.
 func isBackupName(name string, names []string) bool {
 	at := numberedName.FindStringSubmatchIndex(name)
 	if at == nil {
 		return false
 	}
 	original := name[:at[3]]
-	_, exists := slices.BinarySearch(names, original)
-	return exists && original != name && logdir.ParseName(original).Canonical
+	_, hasLog := slices.BinarySearch(names, logdir.Sibling(original, logdir.KindLog))
+	return hasLog && original != name && logdir.ParseName(original).Canonical
 }

@@ -158,7 +158,7 @@ func TestStraysBelowAPath(t *testing.T) {
 		{"a compressed log with its plain index", files{"a.log.gz": gzipped(logAt(0)), "a.index": someIndex}, "a.index a.log.gz", ""},
 		{"a plain log with its compressed index", files{"a.log": logAt(0), "a.index.gz": gzipped(someIndex)}, "a.index.gz a.log", ""},
 		{"an index alone", files{"x/a.index": someIndex, "x/" + base0 + ".index.old": someIndex}, "x/" + base0 + ".index.old x/a.index", "2 log-absent, fails"},
-		{"the backup of an index", files{"t-0/" + base0 + ".index": nil, "t-0/" + base0 + ".index.old": someIndex}, "", ""},
+		{"the backup of an index", files{"t-0/" + base0 + ".index.old": someIndex}, "", ""},
 		{"a partition in a partition", files{"t-0/u-0/" + base0 + ".log": logAt(0)}, "t-0/u-0", ""},
 		{"an archive", files{"x/a.zip": zipped(t, files{"u-0/" + base0 + ".log": logAt(0)})}, "x/a.zip", ""},
 		{"an archive in an archive", files{"c.zip": zipped(t, nested)}, "c.zip/a.zip/b.log", ""},
@@ -189,6 +189,31 @@ func TestAFolderWithOnlyStraysIsAPath(t *testing.T) {
 	s := openFixtures(t, checking, "top/cases", files{"cases/bad-crc.log": logAt(7)})
 	if got := readAll(t, s); !slices.Equal(got, []string{"cases/bad-crc.log"}) {
 		t.Errorf("strays: %v", got)
+	}
+}
+
+func TestASecondLogOfOneOffsetIsLeftOut(t *testing.T) {
+	s := openFixtures(t, selects, "top", files{"t-0/90.log": logAt(90)})
+	if got := describe(s.Coverage()); got != "" {
+		t.Errorf("a selection has left out %s", got)
+	}
+	s = openFixtures(t, checking, "top", files{"t-0/90.log": logAt(90)})
+	if got := describe(s.Coverage()); got != "2 not-read, 1 not-unpacked, fails" {
+		t.Errorf("before reading: %s", got)
+	}
+}
+
+func TestOnePathBelowAnother(t *testing.T) {
+	openFixtures(t, checking, "top", files{"cases/a.log.gz": gzipped(logAt(7)), "cases/b.tgz": someText})
+	for _, paths := range [][]string{{"top", "top/cases"}, {"./top/cases/", "top"}} {
+		s, err := Open(t.Context(), paths, Options{Scope: checking, Archives: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strays := readAll(t, s); len(strays) != 1 || len(s.Unread()) != 1 || len(s.Failed()) > 0 {
+			t.Errorf("%v: read %v, unread %v, failed %v", paths, strays, s.Unread(), s.Failed())
+		}
+		s.Close()
 	}
 }
 

@@ -73,12 +73,14 @@ type straySearch struct {
 	// unchosen has the partitions of log dirs that the filter leaves out.
 	unchosen map[string]bool
 	real     map[string]bool // see isRead; nil until it is needed
-	root     string
-	depth    int // in archives that were found
+	// seen has the strays without links, because one PATH may be below another.
+	seen  map[string]bool
+	root  string
+	depth int // in archives that were found
 }
 
 func (s *Store) newStraySearch() *straySearch {
-	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}}
+	search := &straySearch{Store: s, covered: map[string]*logdir.Target{}, unchosen: map[string]bool{}, seen: map[string]bool{}}
 	for _, t := range s.targets {
 		search.cover(t)
 	}
@@ -149,7 +151,8 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 			continue
 		}
 		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || parsed.HasOffset && s.isRead(dir)
-		if !readByAnotherPath {
+		if real := realPath(file.path); !readByAnotherPath && !s.seen[real] {
+			s.seen[real] = true
 			strays = append(strays, file)
 		}
 	}
@@ -186,10 +189,13 @@ func (s *straySearch) adoptBelow(root string) {
 	if failedAt >= 0 && !holdsOtherFiles(s.failed[failedAt]) {
 		return
 	}
-	before := len(s.targets)
 	s.root = root
 	s.search(root)
-	if failedAt >= 0 && len(s.targets) > before {
+	isBelow := func(t *logdir.Target) bool {
+		below, err := filepath.Rel(realPath(root), realPath(t.Path))
+		return err == nil && filepath.IsLocal(below)
+	}
+	if failedAt >= 0 && slices.ContainsFunc(s.targets, isBelow) {
 		s.failed = slices.Delete(s.failed, failedAt, failedAt+1)
 	}
 }
