@@ -48,7 +48,7 @@ type run struct {
 // Run dumps the targets of a store. What can't be read is reported to out, and the
 // rest is still dumped. An error ends the dump.
 func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary, error) {
-	r := &run{Options: o, ctx: ctx, store: s, sink: sink{out: out, format: o.Format, terminal: o.Terminal}}
+	r := &run{Options: o, ctx: ctx, store: s, sink: sink{out: out, format: o.Format, terminal: o.Terminal, isNamed: s.IsNamed}}
 	if err := r.loadSchemas(); err != nil {
 		return nil, err
 	}

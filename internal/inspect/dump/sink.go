@@ -24,6 +24,8 @@ type sink struct {
 	summary *Summary
 	search  bool   // a file without a match prints nothing
 	titles  []byte // the lines that wait for the first match
+	// isNamed reports whether the user has named a file.
+	isNamed func(*logdir.Entry) bool
 }
 
 func (s *sink) begin(e *logdir.Entry, summary *Summary, search bool) {
@@ -69,8 +71,21 @@ func (s *sink) count(r *rendered) {
 	s.unverified += r.unverified
 }
 
+// excuseLeftover lowers an error in a file that a broker is going to delete, such as a .cleaned
+// file that a crash has cut short. sanity-check doesn't read these either, unless they are named.
+func (s *sink) excuseLeftover(f *finding.Finding) {
+	suffix := s.entry.File.Suffix
+	isLeftover := suffix != logdir.NoSuffix && suffix != logdir.Swap
+	if isLeftover && f.Severity == finding.Error && !f.Code.Unchecked() && !s.isNamed(s.entry) {
+		f.Severity = finding.Warning
+	}
+}
+
 // faults reports the faults of an index, which count as one.
 func (s *sink) faults(list []finding.Finding) {
+	for i := range list {
+		s.excuseLeftover(&list[i])
+	}
 	if slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Severity == finding.Error && !f.Code.Unchecked() }) {
 		s.summary.Findings++
 	}
@@ -83,6 +98,7 @@ func (s *sink) finding(f *finding.Finding) error {
 	if s.entry.File.Kind.HasBatches() {
 		s.entry.Partition().Excuse(f)
 	}
+	s.excuseLeftover(f)
 	if f.Severity == finding.Error && !f.Code.Unchecked() {
 		s.summary.Findings++
 	}
