@@ -86,13 +86,15 @@ func merged(trees ...tree) tree {
 	return all
 }
 
+func allExhibits() []exhibit {
+	return slices.Concat(logExhibits(), loadExhibits(), indexExhibits(), stateExhibits(), nameExhibits(), evidenceExhibits())
+}
+
 func TestZoo(t *testing.T) {
 	inputs := map[finding.Code]int{}
-	for _, exhibits := range [][]exhibit{logExhibits(), loadExhibits(), indexExhibits(), stateExhibits(), nameExhibits(), evidenceExhibits()} {
-		for _, x := range exhibits {
-			inputs[x.code]++
-			t.Run(string(x.code)+"/"+x.name, func(t *testing.T) { x.show(t) })
-		}
+	for _, x := range allExhibits() {
+		inputs[x.code]++
+		t.Run(string(x.code)+"/"+x.name, func(t *testing.T) { x.show(t) })
 	}
 	for code, n := range inputs {
 		if n < 3 {
