@@ -23,9 +23,13 @@ func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
 
 // electionIn returns a line of --leaders, with the settings that the files of a log dir add.
 func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *election.State {
+	// Only KRaft has eligible leaders, so with ZooKeeper "Elr: N/A" hides nobody. Such a controller
+	// never empties the ISR. A line that lists eligible leaders is still believed.
+	withZooKeeper := d.Says.Broker.Mode == evidence.ZooKeeper && !d.Says.Broker.ModeGuessed
+	hasNoELR := withZooKeeper && len(line.ISR) > 0
 	return &election.State{
 		Leader: line.Leader, Replicas: line.Replicas, ISR: line.ISR,
-		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown,
+		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown && !hasNoELR,
 		MinISR:  c.Leaders.Topics[line.Topic].MinISR(),
 		Unclean: c.uncleanSourcesOf(line, d).mayBeOn(),
 	}
@@ -119,9 +123,6 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 // knowsEpoch reports whether the marker of a log dir may have the broker's last epoch. One log dir
 // without it is enough for the broker to register as after a crash.
 func (c *Cluster) knowsEpoch(d *facts.LogDir) bool {
-	if b := &d.Says.Broker; b.Mode == evidence.ZooKeeper && !b.ModeGuessed {
-		return false // Kafka 3.7 to 3.9 writes the epoch with ZooKeeper too, but only KRaft has eligible leaders
-	}
 	if known, ok := c.epochKnown[d]; ok {
 		return known
 	}
