@@ -70,6 +70,8 @@ archives:
         info: *info
       - src: docs/*.*
         info: *info
+      - src: docs/design/*
+        info: *info
       - src: docs/recipes/*
         info: *info
       - src: completions/*
@@ -170,6 +172,10 @@ nfpms:
         type: dir
         file_info: *dir
         packager: rpm
+      - dst: /usr/share/doc/kafsck/docs/design
+        type: dir
+        file_info: *dir
+        packager: rpm
       - dst: /usr/share/doc/kafsck/docs/recipes
         type: dir
         file_info: *dir
@@ -199,6 +205,9 @@ nfpms:
       # The manual, for a bad day on a machine without a network. The README's links lead there.
       - src: docs/*.*
         dst: /usr/share/doc/kafsck/docs/
+        file_info: *file
+      - src: docs/design/*
+        dst: /usr/share/doc/kafsck/docs/design/
         file_info: *file
       - src: docs/recipes/*
         dst: /usr/share/doc/kafsck/docs/recipes/
