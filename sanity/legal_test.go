@@ -20,6 +20,8 @@ func TestLegal(t *testing.T) {
 	size := int64(len(three.Append(nil)))
 	gap := batchtest.NewBatch(5, at, batchtest.KV("a", ""), batchtest.Record{OffsetDelta: 2, Key: []byte("b")}, batchtest.Record{OffsetDelta: 5, Key: []byte("c")})
 	gap.LastOffsetDelta = 7
+	before1970 := batchtest.NewBatch(0, -5000, batchtest.KV("a", ""), batchtest.KV("b", ""))
+	before1970.MaxTimestamp = -1 // as Kafka stores it
 	emptied := batchtest.EmptyBatch(3, 3, at).WithAttributes(batchtest.AttrControl)
 	for _, c := range []struct {
 		name string
@@ -43,6 +45,7 @@ func TestLegal(t *testing.T) {
 		}), ""},
 		{"a time entry for the record", built(of(three), func(t tree) { t[seg0+".timeindex"] = times(batchtest.TimeEntry{Timestamp: at, Offset: 1}) }), ""},
 		{"a control batch without records", built(of(three, emptied, kv(7)), nil), ""},
+		{"a batch of negative timestamps", built(of(before1970, kv(2)), nil), ""},
 		{"a compacted batch", built(of(kv(0), gap, kv(13)), nil), ""},
 		{"an empty active segment without indexes", built(of(three), func(t tree) { t[dir0+"00000000000000000003.log"] = nil }), ""},
 		{"an interrupted compaction", built(of(three), func(t tree) {
