@@ -256,11 +256,12 @@ func damageFile(t *testing.T, random *rand.Rand, file string) string {
 		ways["a flipped length"] = flip(batch + 8 + random.IntN(4))
 		ways["a zeroed header"] = put(batch, make([]byte, recordbatch.HeaderSize))
 		for _, b := range headers {
-			// Compaction leaves the same files as these two kinds of damage.
 			switch int64(at) - b.Position {
-			case 0:
+			case 0: // compaction leaves the same file
 				delete(ways, "cut")
-			case 6, 7:
+			case 6, 7: // the offset may move into a gap that compaction has left
+				delete(ways, "a flipped bit")
+			case 12, 13, 14, 15: // a lookup returns the leader epoch, but a wrong one is only a warning
 				delete(ways, "a flipped bit")
 			}
 		}

@@ -213,11 +213,12 @@ func (x *Times) tell(f *finding.Finding, h harm, harmful bool) {
 }
 
 // zeroTail raises the severity of zeros at the end of a .timeindex that nobody
-// trims: retention deletes the segment because of them (KAFKA-10207). Releases
-// before format v2 left such files, and rebuild them at every start.
+// trims: retention deletes the segment because of them (KAFKA-10207). Kafka
+// 0.10.1 left files of only zeros beside the older segments that it found.
 func (x *Times) zeroTail(all []finding.Finding) {
+	leftByUpgrade := !x.v2 && len(x.states) == 0
 	for i := range all {
-		if all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0 && x.v2 {
+		if all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0 && !leftByUpgrade {
 			all[i].Severity = finding.Error
 		}
 	}

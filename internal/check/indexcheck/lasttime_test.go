@@ -109,6 +109,25 @@ func TestLastTime(t *testing.T) {
 	}
 }
 
+func TestZerosAtTheEndOfAClosedTimeIndex(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		entries []byte
+		magic   int8
+		want    finding.Severity
+	}{
+		{"format v2", timeIndex(lastTime), 2, finding.Error},
+		{"format v2, only zeros", nil, 2, finding.Error},
+		{"format v1", timeIndex(lastTime), 1, finding.Error},
+		{"left by Kafka 0.10.1", nil, 1, finding.Info},
+	} {
+		x := timesOf(t, slices.Concat(c.entries, make([]byte, 24)))
+		if found := x.End(feed(x, c.magic, ruleTimes)); len(found) != 1 || found[0].Severity != c.want {
+			t.Errorf("%s: %+v", c.name, found)
+		}
+	}
+}
+
 // The quick check must send every segment to the whole check in which that finds a short .timeindex.
 func TestScreenFailsShortTimeIndex(t *testing.T) {
 	preallocated := slices.Concat(offsetIndex(1), make([]byte, 80))
