@@ -111,6 +111,11 @@ func (v *rebuildView) plan(plan *rebuild.Plan) {
 	if v.JSON() || v.Format == Table && !v.Quiet {
 		v.Show(plan.Findings...)
 	}
+	if plan.OffsetFault != nil {
+		v.Show(*plan.OffsetFault)
+		v.Exit(ExitDamage)
+		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+	}
 	v.unsure = v.unsure || plan.Spared
 	for _, note := range plan.Notes {
 		v.Note("note: %s: %s", plan.Log, note)

@@ -1,0 +1,44 @@
+package rebuild
+
+import (
+	"github.com/kafsck/kafsck/internal/check/logcheck"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// orderCheck finds the first batch of a log whose offsets are out of place. No checksum covers
+// the base offset of a batch, so a broker's recovery usually accepts it, and indexes it.
+type orderCheck struct {
+	walk *logcheck.Walk
+	// pending is the header of the latest batch. It waits for the next one, so that the walk
+	// doesn't have to read that from the file at each gap of a compacted log.
+	pending recordbatch.Batch
+	next    recordbatch.Item
+	fault   *finding.Finding
+}
+
+func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
+	mayBeCompacted := func() bool { return run.store.Compaction(run.partition).Possible() }
+	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
+	return &orderCheck{walk: logcheck.NewWalk(segment, s.source, s.source.size, 0, mayBeCompacted)}
+}
+
+func (c *orderCheck) visit(b *recordbatch.Batch) error {
+	c.next.Batch = *b
+	c.next.Batch.Data = nil // it is only valid during this call
+	c.checkPending(&c.next)
+	c.pending = c.next.Batch
+	return nil
+}
+
+// end returns the fault, or nil.
+func (c *orderCheck) end() *finding.Finding {
+	c.checkPending(nil)
+	return c.fault
+}
+
+func (c *orderCheck) checkPending(next *recordbatch.Item) {
+	if c.fault == nil && c.pending.Size > 0 {
+		c.fault = c.walk.Batch(&c.pending, next)
+	}
+}
