@@ -130,6 +130,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 // missingRecords calls records lost only if no replica is left that may have them.
 func missingRecords(p *repair.Remedy, name, records string) string {
 	switch {
+	case p.WaitsFor != nil && len(p.WaitsFor.IgnoredLogs) > 0:
+		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.IgnoredLogs[0])
 	case len(p.Unseen) > 0:
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen:

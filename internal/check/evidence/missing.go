@@ -226,14 +226,22 @@ func (a *account) close(m *Missing, most int64) {
 		}
 	}
 	f := m.finding(finding.RecordsMissing)
-	lost := "1 offset is lost"
+	ignored := a.p.IgnoredLogs(m.First, m.Last)
+	state := "lost"
+	if len(ignored) > 0 {
+		state = "missing"
+	}
+	lost := "1 offset is " + state
 	if n := f.Records(); n > 1 {
-		lost = fmt.Sprintf("%d offsets are lost", n)
+		lost = fmt.Sprintf("%d offsets are %s", n, state)
 	}
 	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
 	f.Message = fmt.Sprintf("%s; the proof is in %s", lost, m.furthestClaim())
+	if len(ignored) > 0 {
+		f.Message += fmt.Sprintf("; they may be in %s, but a broker doesn't load a file with such a name", ignored[0])
+	}
 	f.Broker = "continues at the new end: new records get the lost offsets"
 	switch {
 	case most < a.Start:

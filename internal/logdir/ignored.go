@@ -1,0 +1,42 @@
+package logdir
+
+// IgnoredLogs returns the names of the files that may have the missing offsets from first to
+// last, but that a broker doesn't load because somebody has compressed or renamed them. For
+// example, a rule of logrotate for *.log turns a segment into 00000000000000000450.log.gz.
+func (p *Partition) IgnoredLogs(first, last int64) (names []string) {
+	for i := range p.Other {
+		e := &p.Other[i]
+		if base, ok := e.formerLog(); ok && e.Size > 0 && p.mayFillGap(base, first, last) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
+}
+
+// formerLog returns the base offset of the segment whose log a file was, if its name shows that.
+func (e *Entry) formerLog() (base int64, ok bool) {
+	switch {
+	case e.File.RemoteID != "":
+		return 0, false
+	case e.File.Kind == KindLog && e.File.HasOffset: // 450.log, beside the log that a start has created
+		return e.File.BaseOffset, true
+	case e.kindByExtension() == KindLog:
+		return e.offsetInName()
+	}
+	return 0, false
+}
+
+// mayFillGap reports whether a log with this base offset would have some of the offsets from
+// first to last, and can join the partition without replacing any records.
+func (p *Partition) mayFillGap(base, first, last int64) bool {
+	for _, log := range p.Logs() {
+		at := log.File.BaseOffset
+		takesItsPlace := at == base && log.Size > 0
+		// A gap may begin inside the file, but only at the log start offset. Then no log precedes it.
+		precedesGap := base < first && at != base && at <= first
+		if takesItsPlace || precedesGap {
+			return false
+		}
+	}
+	return base <= last
+}
