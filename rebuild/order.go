@@ -12,22 +12,28 @@ type orderCheck struct {
 	walk *logcheck.Walk
 	// pending is the header of the latest batch. It waits for the next one, so that the walk
 	// doesn't have to read that from the file at each gap of a compacted log.
-	pending recordbatch.Batch
-	next    recordbatch.Item
+	pending *recordbatch.Item
+	spare   *recordbatch.Item // takes turns with pending, so that each header is copied once
 	fault   *finding.Finding
 }
 
 func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
 	mayBeCompacted := func() bool { return run.store.Compaction(run.partition).Possible() }
 	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
-	return &orderCheck{walk: logcheck.NewWalk(segment, s.source, s.source.size, 0, mayBeCompacted)}
+	return &orderCheck{
+		walk:    logcheck.NewWalk(segment, s.source, s.source.size, 0, mayBeCompacted),
+		pending: new(recordbatch.Item),
+		spare:   new(recordbatch.Item),
+	}
 }
 
 func (c *orderCheck) visit(b *recordbatch.Batch) error {
-	c.next.Batch = *b
-	c.next.Batch.Data = nil // it is only valid during this call
-	c.checkPending(&c.next)
-	c.pending = c.next.Batch
+	next := c.spare
+	next.Batch = *b
+	next.Batch.Data = nil // it is only valid during this call
+	c.checkPending(next)
+	c.spare = c.pending
+	c.pending = next
 	return nil
 }
 
@@ -38,7 +44,7 @@ func (c *orderCheck) end() *finding.Finding {
 }
 
 func (c *orderCheck) checkPending(next *recordbatch.Item) {
-	if c.fault == nil && c.pending.Size > 0 {
-		c.fault = c.walk.Batch(&c.pending, next)
+	if c.fault == nil && c.pending.IsBatch() {
+		c.fault = c.walk.Batch(&c.pending.Batch, next)
 	}
 }
