@@ -89,6 +89,7 @@ func checkCommand(words []string) error {
 	if err != nil {
 		return err
 	}
+	command.InitDefaultHelpFlag() // cobra adds --help only when it runs a command
 	if err := command.ParseFlags(args); err != nil {
 		return err
 	}
