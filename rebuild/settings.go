@@ -33,8 +33,8 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil, 0}
 }
 
-// doubt returns why the metadata at hand may lack the settings of a topic, or "".
-func (run *partitionRun) doubt() string {
+// whySettingsMayBeMissing returns why the available metadata may lack the settings of a topic, or "".
+func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic:
 	case c != nil && !c.Whole:
@@ -54,8 +54,8 @@ func (run *partitionRun) suggest(plan *Plan) {
 	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
-	if run.sampled = true; run.doubt() != "" {
-		plan.Notes = append(plan.Notes, run.doubt())
+	if run.sampled = true; run.whySettingsMayBeMissing() != "" {
+		plan.Notes = append(plan.Notes, run.whySettingsMayBeMissing())
 	}
 	if interval, ok := run.store.SuggestedInterval(run.partition); ok {
 		run.settings.Suggested = &interval

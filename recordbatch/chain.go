@@ -20,7 +20,7 @@ type brokenChain struct {
 // leadsOn follows headers from position on. It reports whether their lengths
 // can be trusted: they lead to an intact batch, the end of the file or zeros,
 // or there are manyHeaders plausible ones in a row.
-func (j *judge) leadsOn(position int64) (bool, error) {
+func (j *inspector) leadsOn(position int64) (bool, error) {
 	if position <= j.chained {
 		return true, nil
 	}
@@ -52,12 +52,12 @@ func (j *judge) leadsOn(position int64) (bool, error) {
 // leads returns the position that follows the entry at position. end is true if
 // the chain is complete there: an intact batch, zeros or the end of the file.
 // next is −1 if the header is not plausible.
-func (j *judge) leads(position int64) (next int64, end bool, err error) {
+func (j *inspector) leads(position int64) (next int64, end bool, err error) {
 	if position == j.end {
 		return 0, true, nil
 	}
-	if sound, err := j.soundAtPosition(position); err != nil || sound {
-		return 0, sound, err
+	if intact, err := j.intactAtPosition(position); err != nil || intact {
+		return 0, intact, err
 	}
 	var header [maxHeader]byte
 	head := header[:min(j.end-position, maxHeader)]
@@ -80,7 +80,7 @@ func (j *judge) leads(position int64) (next int64, end bool, err error) {
 
 // broken returns the slot in which a broken chain from position is remembered,
 // or nil if none was remembered yet. The slot may hold another position.
-func (j *judge) broken(position int64) *brokenChain {
+func (j *inspector) broken(position int64) *brokenChain {
 	if j.chains == nil {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (j *judge) broken(position int64) *brokenChain {
 // breaks remembers that the chain through the positions in way, and through
 // more headers after them, is broken. Short chains are cheap to follow again
 // and are not remembered.
-func (j *judge) breaks(way []int64, more int) {
+func (j *inspector) breaks(way []int64, more int) {
 	if len(way)+more < 4 {
 		return
 	}

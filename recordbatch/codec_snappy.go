@@ -86,17 +86,17 @@ func (d *Decompressor) xerialHeader(rest []byte) error {
 // plain ones, so the length is checked against the block's size before memory
 // is allocated.
 func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) {
-	claim, n := binary.Uvarint(block)
-	if n <= 0 || n > 5 || claim > math.MaxInt32 {
+	declared, n := binary.Uvarint(block)
+	if n <= 0 || n > 5 || declared > math.MaxInt32 {
 		return 0, d.corrupt(at, "a block has no valid length of its plain bytes")
 	}
-	if most := uint64(len(block)-n)/3*64 + 11; claim > most {
-		return 0, d.corrupt(at, "a block of %d bytes claims %d plain bytes", len(block), claim)
+	if most := uint64(len(block)-n)/3*64 + 11; declared > most {
+		return 0, d.corrupt(at, "a block of %d bytes claims %d plain bytes", len(block), declared)
 	}
-	if err := d.allow(int64(claim)); err != nil {
+	if err := d.allow(int64(declared)); err != nil {
 		return 0, d.overLimit(err)
 	}
-	size := int(claim)
+	size := int(declared)
 	direct := size <= len(p)
 	if !direct {
 		var err error

@@ -144,7 +144,7 @@ func (s *Scanner) Headers() iter.Seq2[*Batch, error] {
 // walk is over.
 func (s *Scanner) resync(position int64, yield func(*Batch, error) bool) (int64, bool) {
 	for position < s.end {
-		item, err := s.judge.settled(position)
+		item, err := s.inspector.classifyWithRetries(position)
 		if err == nil && item.Err == nil {
 			return position, true
 		}
@@ -161,12 +161,12 @@ func (s *Scanner) resync(position int64, yield func(*Batch, error) bool) (int64,
 		if !yield(b, item.Err) {
 			return 0, false
 		}
-		sound, err := s.judge.soundAtPosition(position)
+		intact, err := s.inspector.intactAtPosition(position)
 		if err != nil {
 			yield(nil, s.ioError(err))
 			return 0, false
 		}
-		if sound {
+		if intact {
 			return position, true
 		}
 	}

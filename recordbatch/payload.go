@@ -19,17 +19,17 @@ const maxPayload = 16 << 20
 // nextOwn returns the position of the first intact batch from position from on
 // that belongs to the log and isn't part of a record, or −1. The caller knows
 // that no intact batch of the log begins at the byte before from.
-func (j *judge) nextOwn(from int64) (int64, error) {
+func (j *inspector) nextOwn(from int64) (int64, error) {
 	if j.ownFrom >= 0 && from >= j.ownFrom && (j.ownAt < 0 || from <= j.ownAt) {
 		return j.ownAt, nil
 	}
-	found, err := j.nextSound(from)
+	found, err := j.nextIntact(from)
 	for err == nil && found >= 0 {
 		var end int64
 		if end, err = j.around(from-1, found); end < 0 || err != nil {
 			break
 		}
-		found, err = j.nextSound(end)
+		found, err = j.nextIntact(end)
 	}
 	if err == nil {
 		j.ownFrom, j.ownAt = from, found
@@ -39,7 +39,7 @@ func (j *judge) nextOwn(from int64) (int64, error) {
 
 // around returns where the intact batches at position found end, or the end of
 // the record that contains them. It returns −1 if they are batches of the log.
-func (j *judge) around(from, found int64) (int64, error) {
+func (j *inspector) around(from, found int64) (int64, error) {
 	after, err := j.seriesEnd(found)
 	if err != nil || after < 0 {
 		return -1, err
@@ -65,7 +65,7 @@ func (j *judge) around(from, found int64) (int64, error) {
 
 // seriesEnd returns the end of the series of intact batches at position, or −1
 // if it is too long to be part of a record.
-func (j *judge) seriesEnd(position int64) (int64, error) {
+func (j *inspector) seriesEnd(position int64) (int64, error) {
 	var ahead []byte // the bytes from end on that were read
 	var b Batch
 	for end := position; end-position < maxPayload; end = b.EndPosition() {
@@ -84,7 +84,7 @@ func (j *judge) seriesEnd(position int64) (int64, error) {
 		case !j.fits(&b):
 			return end, nil
 		case b.Size > int64(len(ahead)):
-			if sound, err := j.proves(&b); err != nil || !sound {
+			if intact, err := j.proves(&b); err != nil || !intact {
 				return end, err
 			}
 			ahead = nil
@@ -101,8 +101,8 @@ func (j *judge) seriesEnd(position int64) (int64, error) {
 // there, and returns the end of that value, or −1 if no value can end there.
 // The intact batches end at position after; the value may end with part of
 // another batch.
-func (j *judge) measured(from, found, after int64) (int64, error) {
-	last, err := j.nextSound(after)
+func (j *inspector) measured(from, found, after int64) (int64, error) {
+	last, err := j.nextIntact(after)
 	if err != nil {
 		return 0, err
 	}
@@ -145,14 +145,14 @@ type enclosed struct{ from, to, start, end int64 }
 // enclosing returns the end of an intact record that begins between from and
 // found and contains found, or −1 if there is none. It reads each byte only
 // once, however often it is asked about the same damage.
-func (j *judge) enclosing(from, found int64) (int64, error) {
+func (j *inspector) enclosing(from, found int64) (int64, error) {
 	e := &j.enclosed
 	from = max(from, found-maxPayload)
 	if from < e.from || from > e.to {
 		*e = enclosed{from: from, to: from}
 	}
 	for e.to < found {
-		n := min(found-e.to, judgeBuffer)
+		n := min(found-e.to, inspectorBuffer)
 		part := j.look(min(n+maxRecordHead, j.end-e.to))
 		if err := blocks.ReadFull(j.r, part, e.to); err != nil {
 			return 0, err
@@ -224,7 +224,7 @@ func parseRecordHead(b []byte) (h recordHead, ok bool) {
 // addsUp reports whether the lengths inside the record at position add up to
 // its size. If the record has headers, it must also be followed by another
 // record, a batch or the end of the file.
-func (j *judge) addsUp(position int64, h *recordHead) (bool, error) {
+func (j *inspector) addsUp(position int64, h *recordHead) (bool, error) {
 	var buffer [5]byte
 	b, err := j.peek(buffer[:], position+h.value)
 	if err != nil {
@@ -249,7 +249,7 @@ const sector = 512
 
 // closes reports whether a value ends at position: headers must follow, then
 // another record or batch or, if last is true, the end of the file.
-func (j *judge) closes(position int64, last bool) (bool, error) {
+func (j *inspector) closes(position int64, last bool) (bool, error) {
 	end, err := j.headersEnd(position)
 	if err != nil || end < 0 || j.image && end%sector == 0 {
 		return false, err
@@ -262,7 +262,7 @@ const maxHeaders = 4 << 10
 
 // headersEnd returns the end of the headers whose count is at position, or −1
 // if there are none.
-func (j *judge) headersEnd(position int64) (int64, error) {
+func (j *inspector) headersEnd(position int64) (int64, error) {
 	var buffer [maxHeaders]byte
 	b, err := j.peek(buffer[:1], position)
 	if err != nil || len(b) == 0 {
@@ -289,7 +289,7 @@ func (j *judge) headersEnd(position int64) (int64, error) {
 
 // continues reports whether position is the start of a batch, or of a record
 // that isn't the first of its batch, or, if last is true, the end of the file.
-func (j *judge) continues(position int64, last bool) (bool, error) {
+func (j *inspector) continues(position int64, last bool) (bool, error) {
 	var header [maxHeader]byte
 	head, err := j.peek(header[:], position)
 	if err != nil || len(head) == 0 {
@@ -304,7 +304,7 @@ func (j *judge) continues(position int64, last bool) (bool, error) {
 
 // likely returns the header at position if a broker could have written it and
 // the file has room for the batch; otherwise its Size is 0.
-func (j *judge) likely(position int64) (b Batch, err error) {
+func (j *inspector) likely(position int64) (b Batch, err error) {
 	var header [maxHeader]byte
 	head, err := j.peek(header[:], position)
 	if err != nil || !LikelyHeader(&b, head, position) || !j.fits(&b) {
@@ -327,7 +327,7 @@ func (j *judge) likely(position int64) (b Batch, err error) {
 
 // peek returns the bytes at position, up to the size of its buffer or the end
 // of the file. They are valid until the next read.
-func (j *judge) peek(buffer []byte, position int64) ([]byte, error) {
+func (j *inspector) peek(buffer []byte, position int64) ([]byte, error) {
 	want := int(max(0, min(int64(len(buffer)), j.end-position)))
 	for n := 0; n < want; {
 		data, err := j.page(position + int64(n))

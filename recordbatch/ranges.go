@@ -30,7 +30,7 @@ const (
 // bytes before its start and before its end. Each byte of the file is read only
 // once, however many ranges are asked for and however large they are.
 //
-// The file may change while a broker writes to it, see judge.forget.
+// The file may change while a broker writes to it, see inspector.forget.
 type ranges struct {
 	sums  [2]sums
 	pages []page
@@ -52,12 +52,12 @@ func (s *sums) end() int64 { return s.start + s.step*int64(len(s.sums)-1) }
 
 // affords reports whether the read budget allows reading n bytes from position
 // on for their checksum.
-func (j *judge) affords(position, n int64) bool {
+func (j *inspector) affords(position, n int64) bool {
 	return j.direct+n <= directCredit+directPerByte*position
 }
 
 // checksum returns the checksum of the bytes from position from up to to.
-func (j *judge) checksum(p *polynomial, from, to int64) (uint32, error) {
+func (j *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 	if to <= from {
 		return 0, nil
 	}
@@ -72,7 +72,7 @@ func (j *judge) checksum(p *polynomial, from, to int64) (uint32, error) {
 	if len(s.sums) == 0 || j.position > s.end() {
 		// Later requests only concern bytes after this position.
 		s.start, s.sums = j.position, append(s.sums[:0], 0)
-		for s.step = smallestStep; s.step < judgeBuffer && (j.end-s.start)/s.step > mostSums; {
+		for s.step = smallestStep; s.step < inspectorBuffer && (j.end-s.start)/s.step > mostSums; {
 			s.step *= 2
 		}
 	}
@@ -91,7 +91,7 @@ func (j *judge) checksum(p *polynomial, from, to int64) (uint32, error) {
 }
 
 // through computes a checksum by reading all bytes that it covers.
-func (j *judge) through(p *polynomial, from, to int64) (crc uint32, err error) {
+func (j *inspector) through(p *polynomial, from, to int64) (crc uint32, err error) {
 	j.allocate()
 	for from < to {
 		part := j.buffer[:min(to-from, int64(len(j.buffer)))]
@@ -105,7 +105,7 @@ func (j *judge) through(p *polynomial, from, to int64) (crc uint32, err error) {
 }
 
 // cover extends the sums until their end is less than a step before to.
-func (j *judge) cover(p *polynomial, s *sums, to int64) error {
+func (j *inspector) cover(p *polynomial, s *sums, to int64) error {
 	j.allocate()
 	for at := s.end(); at+s.step <= to; at = s.end() {
 		whole := (j.end - at) / s.step * s.step
@@ -136,7 +136,7 @@ func (j *judge) cover(p *polynomial, s *sums, to int64) error {
 
 // upTo returns the checksum of the bytes from the start of the sums up to
 // position.
-func (j *judge) upTo(p *polynomial, s *sums, position int64) (uint32, error) {
+func (j *inspector) upTo(p *polynomial, s *sums, position int64) (uint32, error) {
 	i := (position - s.start) / s.step
 	crc := s.sums[i]
 	for at := s.start + i*s.step; at < position; {
@@ -152,7 +152,7 @@ func (j *judge) upTo(p *polynomial, s *sums, position int64) (uint32, error) {
 }
 
 // page returns the rest of a cached page, from position on.
-func (j *judge) page(position int64) ([]byte, error) {
+func (j *inspector) page(position int64) ([]byte, error) {
 	if j.ranges.pages == nil {
 		j.ranges.pages = make([]page, pageCount)
 	}
@@ -173,8 +173,8 @@ func (j *judge) page(position int64) ([]byte, error) {
 	return p.bytes[in:], nil
 }
 
-// tired reports whether the read budget is spent, so that b must be verified
+// overReadBudget reports whether the read budget is spent, so that b must be verified
 // before it is loaded.
-func (j *judge) tired(b *Batch) bool {
+func (j *inspector) overReadBudget(b *Batch) bool {
 	return b.Size >= pageSize && !j.affords(b.Position, b.Size)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	judgeBuffer = 256 << 10
+	inspectorBuffer = 256 << 10
 	// firstLook is how many bytes a search reads first: usually the result is
 	// near. Each further piece is twice as large, up to the buffer's size.
 	firstLook = 4 << 10
@@ -19,9 +19,9 @@ const (
 
 // allocate makes the buffer for reading through a file, no larger than the
 // file.
-func (j *judge) allocate() {
+func (j *inspector) allocate() {
 	if j.buffer == nil {
-		j.buffer = make([]byte, min(judgeBuffer, j.end))
+		j.buffer = make([]byte, min(inspectorBuffer, j.end))
 	}
 }
 
@@ -41,12 +41,12 @@ func zeros(b []byte) int {
 
 // firstNonZero returns the position of the first nonzero byte from position on,
 // or the end.
-func (j *judge) firstNonZero(position int64) (int64, error) {
+func (j *inspector) firstNonZero(position int64) (int64, error) {
 	j.allocate()
 	look := int64(firstLook)
 	for at := position; at < j.end; {
 		part := j.buffer[:min(j.end-at, look, int64(len(j.buffer)))]
-		look = min(2*look, judgeBuffer)
+		look = min(2*look, inspectorBuffer)
 		if err := blocks.ReadFull(j.r, part, at); err != nil {
 			return 0, err
 		}
@@ -64,7 +64,7 @@ func (j *judge) firstNonZero(position int64) (int64, error) {
 // afterHole returns the position after the file's hole at position, or
 // position itself if there is none. The result is always before the last byte,
 // so that a later read notices if the file became shorter.
-func (j *judge) afterHole(position int64) (int64, error) {
+func (j *inspector) afterHole(position int64) (int64, error) {
 	file, ok := j.r.(interface {
 		NextData(position int64) (int64, error)
 	})
@@ -79,7 +79,7 @@ func (j *judge) afterHole(position int64) (int64, error) {
 }
 
 // header reads the header at position.
-func (j *judge) header(position int64) (Batch, error) {
+func (j *inspector) header(position int64) (Batch, error) {
 	var header [maxHeader]byte
 	var b Batch
 	head := header[:max(0, min(j.end-position, maxHeader))]
@@ -94,8 +94,8 @@ func (j *judge) header(position int64) (Batch, error) {
 	return b, nil
 }
 
-// soundAtPosition reports whether a batch with a right checksum is at position.
-func (j *judge) soundAtPosition(position int64) (bool, error) {
+// intactAtPosition reports whether a batch with a right checksum is at position.
+func (j *inspector) intactAtPosition(position int64) (bool, error) {
 	if position >= j.end {
 		return false, nil
 	}
@@ -108,49 +108,49 @@ func (j *judge) soundAtPosition(position int64) (bool, error) {
 
 // fits reports whether an entry has a known format, and a length that the
 // format allows and the file holds.
-func (j *judge) fits(b *Batch) bool {
+func (j *inspector) fits(b *Batch) bool {
 	return b.isFormat() && b.Size <= j.end-b.Position
 }
 
-// nextSound returns the first position from from on at which a plausible header
+// nextIntact returns the first position from from on at which a plausible header
 // has a matching checksum, or −1. The batch may be inside a record, see
 // nextOwn.
-func (j *judge) nextSound(from int64) (int64, error) {
-	if j.soundFrom >= 0 && from >= j.soundFrom && (j.soundAt < 0 || from <= j.soundAt) {
-		return j.soundAt, nil
+func (j *inspector) nextIntact(from int64) (int64, error) {
+	if j.intactFrom >= 0 && from >= j.intactFrom && (j.intactAt < 0 || from <= j.intactAt) {
+		return j.intactAt, nil
 	}
 	found, err := j.search(from)
 	if err != nil {
 		return 0, err
 	}
-	j.soundFrom, j.soundAt = from, found
+	j.intactFrom, j.intactAt = from, found
 	return found, nil
 }
 
 // goesOn returns the next intact batch of the log from from on, or the end of
 // the file if none is found.
-func (j *judge) goesOn(from int64) (end int64, found bool, err error) {
-	sound, err := j.nextOwn(from)
-	if sound < 0 {
+func (j *inspector) goesOn(from int64) (end int64, found bool, err error) {
+	intact, err := j.nextOwn(from)
+	if intact < 0 {
 		return j.end, false, err
 	}
-	return sound, true, err
+	return intact, true, err
 }
 
 // look returns a search window of n bytes.
-func (j *judge) look(n int64) []byte {
+func (j *inspector) look(n int64) []byte {
 	if int64(len(j.window)) < n {
 		j.window = make([]byte, n)
 	}
 	return j.window[:n]
 }
 
-func (j *judge) search(from int64) (int64, error) {
+func (j *inspector) search(from int64) (int64, error) {
 	const overlap = maxHeader
 	look := int64(firstLook)
 	for at := from; at < j.end; {
 		part := j.look(min(j.end-at, look))
-		look = min(2*look, judgeBuffer)
+		look = min(2*look, inspectorBuffer)
 		if err := blocks.ReadFull(j.r, part, at); err != nil {
 			return 0, err
 		}
@@ -176,7 +176,7 @@ func (j *judge) search(from int64) (int64, error) {
 			if b.Size > j.end-b.Position || !plausible(&b, head) || !j.inSegment(&b) {
 				continue
 			}
-			if sound, err := j.proves(&b); err != nil || sound {
+			if intact, err := j.proves(&b); err != nil || intact {
 				return b.Position, err
 			}
 		}
@@ -202,6 +202,6 @@ func (j *judge) search(from int64) (int64, error) {
 
 // inSegment reports whether the offset of b is possible in this segment:
 // relative offsets have 31 bits.
-func (j *judge) inSegment(b *Batch) bool {
+func (j *inspector) inSegment(b *Batch) bool {
 	return j.base == 0 || (b.Offset >= j.base && b.Offset-j.base < 1<<31)
 }

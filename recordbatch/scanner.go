@@ -36,10 +36,10 @@ type Options struct {
 // the next position at which a plausible header has a matching checksum, and
 // continues there. One damaged batch never hides the next.
 type Scanner struct {
-	r       io.ReaderAt
-	options Options
-	end     int64
-	judge   *judge
+	r         io.ReaderAt
+	options   Options
+	end       int64
+	inspector *inspector
 }
 
 // NewScanner returns a Scanner for size bytes of r. It reads nothing yet. r may
@@ -57,7 +57,7 @@ func NewScanner(r io.ReaderAt, size int64, options Options) *Scanner {
 	}
 	return &Scanner{
 		r: r, options: options, end: end,
-		judge: &judge{r: r, end: end, base: options.Base, image: options.Image, soundFrom: -1, ownFrom: -1},
+		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: -1, ownFrom: -1},
 	}
 }
 
@@ -216,8 +216,8 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 		item := &chunk.Items[n]
 		item.Err = nil
 		b := &item.Batch
-		sound, needs := s.sound(b, data, position)
-		if sound {
+		intact, needs := s.parseIntact(b, data, position)
+		if intact {
 			position += b.Size
 			data = data[b.Size:]
 			continue
@@ -226,7 +226,7 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 			chunk.Items = chunk.Items[:n]
 			return position, data, needs, nil
 		}
-		if *item, err = s.judge.settled(position); err != nil {
+		if *item, err = s.inspector.classifyWithRetries(position); err != nil {
 			chunk.Items = chunk.Items[:n]
 			return position, nil, 0, err
 		}
@@ -260,15 +260,15 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 	}
 }
 
-// sound parses the entry at the start of data and reports whether it is
+// parseIntact parses the entry at the start of data and reports whether it is
 // complete and intact: by its checksum, or by its framing if that is enough. If
 // data is too short to decide, it returns how many bytes it needs.
-func (s *Scanner) sound(b *Batch, data []byte, position int64) (sound bool, needs int64) {
+func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact bool, needs int64) {
 	if len(data) < minHeader {
 		return false, 0
 	}
 	parseHeader(b, data[:min(len(data), maxHeader)], position)
-	if !s.judge.fits(b) || b.Size > maxLoaded || (s.judge.tired(b) && !s.promises(b, data)) {
+	if !s.inspector.fits(b) || b.Size > maxLoaded || (s.inspector.overReadBudget(b) && !s.looksValid(b, data)) {
 		return false, 0
 	}
 	if b.Size > int64(len(data)) {
@@ -286,23 +286,23 @@ func (s *Scanner) sound(b *Batch, data []byte, position int64) (sound bool, need
 	}
 	b.ComputedCRC, b.Checked = checksum(b.Magic, b.Data), true
 	if b.CRC != b.ComputedCRC {
-		s.judge.direct += b.Size
+		s.inspector.direct += b.Size
 		return false, 0
 	}
 	return true, 0
 }
 
-// promises reports whether the entry at the start of data is likely valid,
+// looksValid reports whether the entry at the start of data is likely valid,
 // without loading it.
-func (s *Scanner) promises(b *Batch, data []byte) bool {
+func (s *Scanner) looksValid(b *Batch, data []byte) bool {
 	var next [maxHeader]byte
 	if s.options.FramingOnly && plausible(b, data[:min(len(data), maxHeader)]) && s.end-b.EndPosition() >= maxHeader &&
 		(blocks.ReadFull(s.r, next[:], b.EndPosition()) != nil || follows(b, next[:])) {
 		return true
 	}
-	s.judge.position = b.Position
-	sound, err := s.judge.soundAtPosition(b.Position)
-	return sound || err != nil
+	s.inspector.position = b.Position
+	intact, err := s.inspector.intactAtPosition(b.Position)
+	return intact || err != nil
 }
 
 // follows reports whether head is a plausible header of the batch right after

@@ -8,7 +8,7 @@ import (
 // checksum is wrong. A damaged length may by chance lead to the start of
 // another batch, and a damaged batch may have intact ones in the values of its
 // records.
-func (j *judge) badChecksum(b *Batch, head []byte) (Item, error) {
+func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
 	right, err := j.rightEnd(b)
 	if err != nil {
@@ -34,7 +34,7 @@ func (j *judge) badChecksum(b *Batch, head []byte) (Item, error) {
 	}
 	// An intact batch at the end of b that isn't the next batch of the log is
 	// inside a record.
-	inRecord, err := j.soundAtPosition(b.EndPosition())
+	inRecord, err := j.intactAtPosition(b.EndPosition())
 	if inRecord = inRecord && end > b.EndPosition(); err != nil {
 		return Item{}, err
 	}
@@ -59,7 +59,7 @@ func (j *judge) badChecksum(b *Batch, head []byte) (Item, error) {
 // followed reports whether the log continues where b ends: with a likely header
 // whose offset is larger and possible in this segment, or with the end of the
 // file.
-func (j *judge) followed(b *Batch) (bool, error) {
+func (j *inspector) followed(b *Batch) (bool, error) {
 	if b.EndPosition() == j.end {
 		return true, nil
 	}
@@ -76,8 +76,8 @@ func (j *judge) followed(b *Batch) (bool, error) {
 	return end < 0, err
 }
 
-// wrongLength judges a batch whose length can't be right.
-func (j *judge) wrongLength(b *Batch, detail string) (Item, error) {
+// wrongLength classifies a batch whose length can't be right.
+func (j *inspector) wrongLength(b *Batch, detail string) (Item, error) {
 	end, err := j.rightEnd(b)
 	switch {
 	case err != nil:
@@ -95,7 +95,7 @@ func (j *judge) wrongLength(b *Batch, detail string) (Item, error) {
 // rightEnd returns where b ends if only its length is wrong: the checksum must
 // match for another length, which differs in one bit or leads to the next
 // intact batch. It returns −1 if there is none.
-func (j *judge) rightEnd(b *Batch) (int64, error) {
+func (j *inspector) rightEnd(b *Batch) (int64, error) {
 	length := uint32(b.Size - LogOverhead)
 	for bit := range 32 {
 		probe := *b
@@ -113,7 +113,7 @@ func (j *judge) rightEnd(b *Batch) (int64, error) {
 			return probe.EndPosition(), err
 		}
 	}
-	end, err := j.nextSound(b.Position + 1)
+	end, err := j.nextIntact(b.Position + 1)
 	probe := *b
 	probe.Size = end - b.Position
 	if err != nil || end < 0 || probe.Size == b.Size || probe.Size > maxLoaded || !probe.isFormat() {
@@ -126,7 +126,7 @@ func (j *judge) rightEnd(b *Batch) (int64, error) {
 }
 
 // mayEnd reports whether the bytes at position could follow a batch.
-func (j *judge) mayEnd(position int64) (bool, error) {
+func (j *inspector) mayEnd(position int64) (bool, error) {
 	var header [maxHeader]byte
 	head, err := j.peek(header[:], position)
 	if err != nil || zeros(head) == len(head) || len(head) < minHeader {
@@ -138,7 +138,7 @@ func (j *judge) mayEnd(position int64) (bool, error) {
 }
 
 // proves reports whether the checksum of b is right for its size.
-func (j *judge) proves(b *Batch) (bool, error) {
+func (j *inspector) proves(b *Batch) (bool, error) {
 	err := j.compute(b, b.Magic)
 	return b.CRC == b.ComputedCRC, err
 }
@@ -155,7 +155,7 @@ func looksLikeHeader(b *Batch, head []byte) bool {
 }
 
 // provesV2 reports whether the entry has the checksum of a v2 batch.
-func (j *judge) provesV2(b *Batch, head []byte) (bool, error) {
+func (j *inspector) provesV2(b *Batch, head []byte) (bool, error) {
 	if b.Size < HeaderSize || len(head) < HeaderSize || b.Magic == 2 {
 		return false, nil
 	}

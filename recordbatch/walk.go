@@ -13,7 +13,7 @@ type walk struct {
 // position from. It returns the end of the record that contains position found,
 // or −1 if the records don't lead there. Bytes after found may be damaged or
 // missing.
-func (j *judge) leadsInto(from, found int64) (int64, error) {
+func (j *inspector) leadsInto(from, found int64) (int64, error) {
 	w := &j.walk
 	if w.batch != from || found < w.at || w.end == 0 {
 		var header [maxHeader]byte
@@ -49,7 +49,7 @@ func (j *judge) leadsInto(from, found int64) (int64, error) {
 
 // beginsValue returns end if the value of the record at position begins at
 // found, or −1.
-func (j *judge) beginsValue(position, end, value, found int64) (int64, error) {
+func (j *inspector) beginsValue(position, end, value, found int64) (int64, error) {
 	var buffer [5]byte
 	length, err := j.peek(buffer[:], position+value)
 	if _, n := varint(length, 0); err != nil || position+value+int64(n) != found {

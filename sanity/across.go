@@ -70,7 +70,7 @@ func (a *across) topic(r *unitResult) {
 	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil || p.env.marker.SetAside() {
 		return
 	}
-	if p.account != nil && p.account.Topic != nil && p.account.Topic.Name == p.p.Dir.Topic {
+	if p.partitionState != nil && p.partitionState.Topic != nil && p.partitionState.Topic.Name == p.p.Dir.Topic {
 		// The cluster vouches for this id: the others are strays.
 		a.topics[topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}] = seenTopic{p.topicID, p.p.Metadata.Path}
 		return

@@ -9,7 +9,7 @@ import (
 
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
-	s.settle(nil)
+	s.releaseHeld(nil)
 	f := finding.FromCorrupt(e)
 	f.File = s.file
 	p := s.partition

@@ -139,8 +139,8 @@ func (d *folder) once(f finding.Finding) *finding.Finding {
 	return d.add(f)
 }
 
-// sound ends all series of faults, because something intact follows them.
-func (d *folder) sound() {
+// endAllSeries ends all series of faults, because something intact follows them.
+func (d *folder) endAllSeries() {
 	if len(d.open) > 0 {
 		clear(d.open)
 	}

@@ -84,7 +84,7 @@ func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
 	c := newChecker(s, o)
 	c.parallelFrom = 0
 	r := c.partition(tight(), s.Targets()[0].Partition, false)
-	c.reads.judge(r)
+	c.reads.addConsequences(r)
 	return r.report.sorted(), r.report.summary
 }
 

@@ -13,7 +13,7 @@ import (
 func (p *partitionCheck) names() {
 	fold := newFolder(p.report)
 	each := func(f finding.Finding) {
-		fold.sound()
+		fold.endAllSeries()
 		fold.add(f)
 	}
 	p.directoryName()

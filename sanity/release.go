@@ -53,8 +53,8 @@ func (r *release) is(releases kafkaversion.Range) bool { return r != nil && rele
 // name returns for example "Kafka 2.3".
 func (r *release) name() string { return "Kafka " + r.version.Name() }
 
-// judge adds to the findings of a unit what the reader does about them.
-func (r *release) judge(u *unitResult) {
+// addConsequences adds to the findings of a unit what the reader does about them.
+func (r *release) addConsequences(u *unitResult) {
 	if r == nil {
 		return
 	}

@@ -95,7 +95,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	}
 	f := s.spare
 	f.set(&item.Batch, p)
-	s.settle(f)
+	s.releaseHeld(f)
 	for i := range p.faults {
 		s.fault(p.faults[i])
 	}
@@ -112,9 +112,9 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	s.held, s.spare, s.holds = f, s.held, true
 }
 
-// settle passes the batch held back to the observers. next is its successor, or
+// releaseHeld passes the batch held back to the observers. next is its successor, or
 // nil.
-func (s *segmentCheck) settle(next *fact) {
+func (s *segmentCheck) releaseHeld(next *fact) {
 	if !s.holds {
 		return
 	}
@@ -127,8 +127,8 @@ func (s *segmentCheck) settle(next *fact) {
 		s.correctLast(cur)
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
-	if cur.thinned {
-		p.trust.partition |= thinned
+	if cur.compacted {
+		p.trust.partition |= compacted
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
 	if p.snapshotDue(cur.base) {
@@ -141,19 +141,19 @@ func (s *segmentCheck) settle(next *fact) {
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
 	p.trust.here = 0
-	if cur.suspectOffsets || cur.doubtful {
+	if cur.suspectOffsets || cur.unreliable {
 		p.trust.segment |= disordered
 		p.trust.here = disordered
 	}
 	if !s.faulty {
-		s.fold.sound()
+		s.fold.endAllSeries()
 	}
 	s.faulty = false
 }
 
 // end finishes the check after the whole log was read.
 func (s *segmentCheck) end() {
-	s.settle(nil)
+	s.releaseHeld(nil)
 	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
 		p.lacksOffsets()
 	}

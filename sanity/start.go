@@ -52,7 +52,7 @@ func (p *partitionCheck) planAlarms() bool {
 }
 
 // loadFails makes an error of the cause of a failed load.
-func (p *partitionCheck) loadFails(plan *startup.Plan) {
+func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	fails := plan.Failure
 	broker := "the partition does not load, so the broker does not start"
 	if plan.Failed() {

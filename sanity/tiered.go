@@ -11,7 +11,7 @@ import (
 
 // tiered reports what cuts a broker off from the remote offsets of a partition.
 func (p *partitionCheck) tiered() {
-	if p.env.live || p.env.marker != logdir.NoMarker || p.account.Fate != evidence.Stays {
+	if p.env.live || p.env.marker != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
 	s := p.c.store

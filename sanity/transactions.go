@@ -14,7 +14,7 @@ import (
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
-	willBeServed := !p.env.live && !p.env.marker.SetAside() && p.account.Fate == evidence.Stays
+	willBeServed := !p.env.live && !p.env.marker.SetAside() && p.partitionState.StartupAction == evidence.Stays
 	if !willBeServed || p.plan == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}
@@ -39,7 +39,7 @@ func hidesBatches(f *finding.Finding) bool {
 
 // planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. The
 // forecast for a named partition recovers all segments instead, which loads no snapshot.
-func (p *partitionCheck) planAtCheckpoint() (*startup.Plan, error) {
+func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	o := p.c.store.Start(p.p)
 	if !p.crashed || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
@@ -51,7 +51,7 @@ func (p *partitionCheck) planAtCheckpoint() (*startup.Plan, error) {
 // quickGhostSearch is how many bytes of a log a quick check searches for the end of a transaction.
 const quickGhostSearch = 64 << 20
 
-func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Plan) {
+func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 	maxBytes := int64(math.MaxInt64)
 	if p.c.survey.Quick {
 		maxBytes = quickGhostSearch

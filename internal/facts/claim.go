@@ -19,33 +19,33 @@ const (
 
 // Objection is what speaks against a claim.
 type Objection struct {
-	Claim finding.StartClaim
+	Precondition finding.Precondition
 	// Refutes means that the start fails, or loses records. Otherwise the claim stays open.
 	Refutes bool
 	Reason  string
 }
 
 // LeaveOpen adds an objection that is no problem of one replica.
-func (s *Report) LeaveOpen(claim finding.StartClaim, reason string) {
-	s.Objections = append(s.Objections, Objection{Claim: claim, Reason: reason})
+func (s *Report) LeaveOpen(precondition finding.Precondition, reason string) {
+	s.Objections = append(s.Objections, Objection{Precondition: precondition, Reason: reason})
 }
 
 // Refute is LeaveOpen for a start that fails, or loses records.
-func (s *Report) Refute(claim finding.StartClaim, reason string) {
-	s.Objections = append(s.Objections, Objection{Claim: claim, Refutes: true, Reason: reason})
+func (s *Report) Refute(precondition finding.Precondition, reason string) {
+	s.Objections = append(s.Objections, Objection{Precondition: precondition, Refutes: true, Reason: reason})
 }
 
-// Doubt adds a finding about a log dir that the files at hand can't settle.
-func (s *Report) Doubt(d *LogDir, f finding.Finding) {
-	d.doubts = append(slices.Clip(d.doubts), f)
-	s.Doubts = append(s.Doubts, f)
+// AddUnverified adds a finding about a log dir that the given files can neither confirm nor rule out.
+func (s *Report) AddUnverified(d *LogDir, f finding.Finding) {
+	d.unverified = append(slices.Clip(d.unverified), f)
+	s.Unverified = append(s.Unverified, f)
 }
 
 // Withdraw removes the doubts that a later source has answered.
 func (s *Report) Withdraw(answered func(finding.Finding) bool) {
-	s.Doubts = slices.DeleteFunc(s.Doubts, answered)
+	s.Unverified = slices.DeleteFunc(s.Unverified, answered)
 	for _, d := range s.Dirs {
-		d.doubts = slices.DeleteFunc(slices.Clone(d.doubts), answered)
+		d.unverified = slices.DeleteFunc(slices.Clone(d.unverified), answered)
 	}
 }
 

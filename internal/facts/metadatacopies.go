@@ -38,8 +38,8 @@ func (s *Report) compareMetadata(ctx context.Context) {
 
 // inUse reports whether the broker loads this directory as the partition.
 func (r *Replica) inUse() bool {
-	wasRead := r.Partition != nil && r.Account != nil
-	return wasRead && r.Name.Marker == logdir.NoMarker && r.Account.Fate == evidence.Stays
+	wasRead := r.Partition != nil && r.State != nil
+	return wasRead && r.Name.Marker == logdir.NoMarker && r.State.StartupAction == evidence.Stays
 }
 
 // damagesLog reports whether a finding is an error in a log's batches.
@@ -55,12 +55,12 @@ func likelierLeader(a, b *Replica) int {
 
 // furtherAhead orders replicas by the epoch of their last record, and then by their end.
 func furtherAhead(a, b *Replica) int {
-	return cmp.Or(cmp.Compare(a.lastEpoch(), b.lastEpoch()), cmp.Compare(a.Account.End, b.Account.End))
+	return cmp.Or(cmp.Compare(a.lastEpoch(), b.lastEpoch()), cmp.Compare(a.State.End, b.State.End))
 }
 
 func (r *Replica) lastEpoch() int32 {
-	for _, e := range slices.Backward(r.Account.Epochs) {
-		if e.StartOffset < r.Account.End {
+	for _, e := range slices.Backward(r.State.Epochs) {
+		if e.StartOffset < r.State.End {
 			return e.Epoch
 		}
 	}
@@ -70,7 +70,7 @@ func (r *Replica) lastEpoch() int32 {
 // compareWithLeader compares the offsets that both copies have. A quick check takes only
 // the last one: that is where the node's next fetch fails.
 func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
-	from, end := max(r.Account.Start, leader.Account.Start), min(r.Account.End, leader.Account.End)
+	from, end := max(r.State.Start, leader.State.Start), min(r.State.End, leader.State.End)
 	if from < 0 || from >= end {
 		return
 	}
@@ -85,10 +85,10 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 		return // equal, or the node truncates its log where the epochs part
 	}
 	f := finding.At(finding.ReplicaDiverged, r.Path)
-	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.Account.End-1
+	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.End-1
 	f.Message = fmt.Sprintf("the metadata log has other records than that of node %d at offset %d, in the same epoch %d", leader.Dir.Says.Node(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
-	endsInsideBatch := led[len(led)-1].last >= r.Account.End
+	endsInsideBatch := led[len(led)-1].last >= r.State.End
 	if endsInsideBatch {
 		f.Broker = "the node ends at its first fetch"
 	}

@@ -11,7 +11,7 @@ func TestEveryRowSaysWhatItsCodeMeans(t *testing.T) {
 		if e.inLogDir == 0 {
 			t.Errorf("%s: its row doesn't say whether the broker starts (inLogDir)", e.Code)
 		}
-		if e.claim == "" {
+		if e.precondition == "" {
 			t.Errorf("%s: its row names no claim", e.Code)
 		}
 		if e.class == Informs && e.Severity == Error {

@@ -25,7 +25,7 @@ func (c Code) row() *Explanation {
 	if e, known := entries[c]; known {
 		return e
 	}
-	return &Explanation{Code: c, Severity: Error, claim: ClaimWholeLogs}
+	return &Explanation{Code: c, Severity: Error, precondition: NeedsCompleteLogs}
 }
 
 // ParseCode returns the code with this name; false if there is none.

@@ -27,7 +27,7 @@ func (p *Partition) Excuse(f *finding.Finding) bool {
 	in := p.in.or()
 	in.watch.Lock()
 	defer in.watch.Unlock()
-	in.watcher.judge(f)
+	in.watcher.excuse(f)
 	return f.Severity == finding.Info
 }
 
@@ -40,10 +40,10 @@ func (p *Partition) Await(ctx context.Context, is func() bool) bool {
 	return in.watcher.patience.Until(ctx, p.Running, is)
 }
 
-// judge lowers a finding if a broker holds the log directory, and the finding is an
+// excuse lowers a finding if a broker holds the log directory, and the finding is an
 // incomplete end, or zeros up to the end, of the newest segment. It also lowers it
 // if the damage is gone when the log is read again.
-func (w *watcher) judge(f *finding.Finding) {
+func (w *watcher) excuse(f *finding.Finding) {
 	if f.Severity == finding.Info || f.Detail.Record != nil || f.Code.Class() != finding.BrokenBytes {
 		return
 	}
@@ -74,7 +74,7 @@ func (w *watcher) passed(f *finding.Finding) bool {
 		return false
 	}
 	w.looked = f.File
-	if !w.patience.Until(context.Background(), always, func() bool { return w.isSound(f) }) {
+	if !w.patience.Until(context.Background(), always, func() bool { return w.isIntactNow(f) }) {
 		return false
 	}
 	f.Severity = finding.Info
@@ -82,8 +82,8 @@ func (w *watcher) passed(f *finding.Finding) bool {
 	return true
 }
 
-// isSound reads the damaged part again, and reports whether it is intact now.
-func (w *watcher) isSound(f *finding.Finding) bool {
+// isIntactNow reads the damaged part again, and reports whether it is intact now.
+func (w *watcher) isIntactNow(f *finding.Finding) bool {
 	r, size, err := w.fs.OpenFile(f.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		// Deleted files remain for a while under another name.
@@ -98,7 +98,7 @@ func (w *watcher) isSound(f *finding.Finding) bool {
 	if size <= f.Position {
 		return true // truncated
 	}
-	if w.isSoundBetween(r, size, f.Position, f) {
+	if w.isIntactBetween(r, size, f.Position, f) {
 		return true
 	}
 	// If the log was truncated and written again, batches may begin elsewhere.
@@ -107,15 +107,15 @@ func (w *watcher) isSound(f *finding.Finding) bool {
 			return false
 		}
 		if h.EndPosition() > f.Position {
-			return h.Position < f.Position && w.isSoundBetween(r, size, h.Position, f)
+			return h.Position < f.Position && w.isIntactBetween(r, size, h.Position, f)
 		}
 	}
 	return false
 }
 
-// isSoundBetween reports whether there are only intact batches from a position up
+// isIntactBetween reports whether there are only intact batches from a position up
 // to the end of the damage, or up to where the broker is writing now.
-func (w *watcher) isSoundBetween(r Opened, size, from int64, f *finding.Finding) bool {
+func (w *watcher) isIntactBetween(r Opened, size, from int64, f *finding.Finding) bool {
 	for batch, err := range recordbatch.NewScanner(r, size, recordbatch.Options{File: f.File, From: from}).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			found := finding.FromCorrupt(damage)

@@ -75,7 +75,7 @@ func TestDamageOfAMoment(t *testing.T) {
 				t.Fatalf("%s: %+v", x.name, found)
 			}
 			judge := watcher{patience: patience{mostPatience - 3*lookPause}}
-			if judge.judge(found); (found.Severity == finding.Info) != (live && x.excused) {
+			if judge.excuse(found); (found.Severity == finding.Info) != (live && x.excused) {
 				t.Errorf("%s, broker %v: %s", x.name, live, found.AppendJSON(nil))
 			}
 		}

@@ -178,8 +178,8 @@ func (p *Partition) Epochs() Parsed[statefile.LeaderEpochs] {
 	return parseListed(p.LeaderEpochs, KindLeaderEpochCheckpoint, p.Issues, (*Entry).Epochs)
 }
 
-// SoundEpochs returns the leader epochs, or none if they are damaged or out of order.
-func (p *Partition) SoundEpochs() []statefile.EpochEntry {
+// ValidEpochs returns the leader epochs, or none if they are damaged or out of order.
+func (p *Partition) ValidEpochs() []statefile.EpochEntry {
 	if epochs := p.Epochs().Value; epochs.OutOfOrder() < 0 {
 		return epochs.Entries
 	}

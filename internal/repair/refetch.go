@@ -92,7 +92,7 @@ func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Says.Node(), p.Name)
-			a.leaveOpen(finding.ClaimNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
+			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
 		}
 	}
 }

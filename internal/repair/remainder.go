@@ -100,8 +100,8 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 // that isn't proved counts too, because the leader probably still has those records.
 func (r *replica) firstOffsetHad() int64 {
 	first := min(r.Start(), r.Reached())
-	if r.Account != nil {
-		for _, m := range r.Account.Uncertain {
+	if r.State != nil {
+		for _, m := range r.State.Uncertain {
 			first = min(first, m.First)
 		}
 	}

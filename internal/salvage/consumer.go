@@ -61,8 +61,8 @@ func (c *Consumer) counts(position int64) bool {
 	return i > 0 && c.kept[i-1].Has(position)
 }
 
-// errSettled ends a walk early.
-var errSettled = errors.New("all outcomes are known")
+// errDecided ends a walk early.
+var errDecided = errors.New("all outcomes are known")
 
 // consume uses up the pass. It begins at the first log, since any open transaction stops
 // a consumer, and goes past last until all before is decided.
@@ -86,13 +86,13 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		})
 		due = h.Last + 1
 	}, func(c *intact.Entry) error {
-		if c.First > last && n.Settled(last) {
-			return errSettled
+		if c.First > last && n.IsFinal(last) {
+			return errDecided
 		}
 		// A damaged batch may be a marker, and so may one that the walk has refused.
 		afterGap := due >= 0 && c.First > due
 		afterRefused := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
-		if c.Doubt() == intact.Unproved || afterRefused {
+		if c.Reliability() == intact.Unproved || afterRefused {
 			n.Lose(c.First, nil)
 		}
 		n.Add(&c.Batch)
@@ -104,7 +104,7 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, errSettled) {
+	if err != nil && !errors.Is(err, errDecided) {
 		return nil, err
 	}
 	p.report.flush()

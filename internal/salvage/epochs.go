@@ -26,7 +26,7 @@ func checkpointFor(h, batches leaderepoch.History, start, end int64) []statefile
 // agrees reports whether the epochs of the batches match a history, as far as
 // it reaches.
 func agrees(h, batches leaderepoch.History) bool {
-	if !leaderepoch.Sound(h) {
+	if !leaderepoch.Consistent(h) {
 		return false
 	}
 	for _, e := range batches {

@@ -67,10 +67,10 @@ func (j *Job) fitTo(p *logdir.Partition) error {
 		return fmt.Errorf("%s: has no usable partition.metadata, and no metadata log knows the topic, so its id is unknown", p.Path)
 	}
 	// Without ids, only the epochs show that a topic was created again.
-	epoch := leaderepoch.History(p.SoundEpochs()).Latest()
+	epoch := leaderepoch.History(p.ValidEpochs()).Latest()
 	same := func(r Replica) bool {
 		return logdir.Same(r.Path, p.Path) || r.partition != nil && r.partition.TopicID().Value == id &&
-			(id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.SoundEpochs()).Latest())
+			(id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.ValidEpochs()).Latest())
 	}
 	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, same)}
 	return nil

@@ -27,17 +27,17 @@ var allowsStart = regexp.MustCompile(`start (only|anyway|if|it|the broker|unless
 func checkClaims(t *testing.T, r *status.Report) {
 	t.Helper()
 	count := make(map[status.Standing]int)
-	for _, claim := range r.Claims {
+	for _, claim := range r.Preconditions {
 		count[claim.Standing]++
 		if claim.Reason == "" {
 			t.Errorf("%s is %s without a reason", claim.Name, claim.Standing)
 		}
 	}
-	if len(r.Claims) != 5 || (r.Start == facts.Yes) != (count[status.Shown] == 5) || (r.Start == facts.No) != (count[status.Refuted] > 0) {
-		t.Errorf("start? %s, with %+v", r.Start, r.Claims)
+	if len(r.Preconditions) != 5 || (r.Start == facts.Yes) != (count[status.Shown] == 5) || (r.Start == facts.No) != (count[status.Refuted] > 0) {
+		t.Errorf("start? %s, with %+v", r.Start, r.Preconditions)
 	}
-	isHeadline := func(c status.Claim) bool { return c.Reason == r.Reason && c.Standing != status.Shown }
-	if r.Start != facts.Yes && (!slices.ContainsFunc(r.Claims, isHeadline) || allowsStart.MatchString(r.Reason)) {
+	isHeadline := func(c status.Precondition) bool { return c.Reason == r.Reason && c.Standing != status.Shown }
+	if r.Start != facts.Yes && (!slices.ContainsFunc(r.Preconditions, isHeadline) || allowsStart.MatchString(r.Reason)) {
 		t.Errorf("the headline is no claim's, or allows a start: %s", r.Reason)
 	}
 }
@@ -137,9 +137,9 @@ func TestPartitionsOnADiskThatWasNotGivenKeepTheStartOpen(t *testing.T) {
 	s.captured("jbod", "a/moving-deleted-stopped", "d1", "d2")
 	s.paths = []string{"d1"}
 	r := s.ask(unasked)
-	i := slices.IndexFunc(r.Claims, func(c status.Claim) bool { return c.Name == finding.ClaimAllPartitions })
-	if r.Claims[i].Standing != status.Open || r.State == status.Damaged || r.Claims[i].Next.IsZero() {
-		t.Errorf("%s: %+v", r.State, r.Claims[i])
+	i := slices.IndexFunc(r.Preconditions, func(c status.Precondition) bool { return c.Name == finding.NeedsAllPartitions })
+	if r.Preconditions[i].Standing != status.Open || r.State == status.Damaged || r.Preconditions[i].Next.IsZero() {
+		t.Errorf("%s: %+v", r.State, r.Preconditions[i])
 	}
 }
 

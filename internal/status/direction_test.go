@@ -27,7 +27,7 @@ func copyFacts(found *facts.Report) factsCopy {
 		c.Problems = append(c.Problems, *p)
 		c.Findings = append(c.Findings, *p.Finding)
 	}
-	c.Findings = append(c.Findings, found.Doubts...)
+	c.Findings = append(c.Findings, found.Unverified...)
 	c.Objections = append(c.Objections, found.Objections...)
 	c.Unread = fmt.Sprint(found.Unread)
 	return c
@@ -48,7 +48,7 @@ func TestRemediesAndTheVerdictLeaveTheFactsAlone(t *testing.T) {
 			plan, err := repair.Preview(t.Context(), s, repair.Options{}, facts.Options{})
 			c.Must(err)
 			before := copyFacts(plan.Facts())
-			if r := judge(plan, s); len(r.Problems) == 0 || r.Start == facts.Yes {
+			if r := newReport(plan, s); len(r.Problems) == 0 || r.Start == facts.Yes {
 				t.Fatal("the harm wasn't found")
 			}
 			if !reflect.DeepEqual(before, copyFacts(plan.Facts())) { //nolint:govet // errors in it must be the very same

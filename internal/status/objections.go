@@ -22,13 +22,13 @@ import (
 type objection struct {
 	facts.Objection
 	// At most one of these is set: the problem or the doubt that causes it, or the step that ends it.
-	problem *repair.Remedy
-	doubt   *finding.Finding
-	next    advice.Step
+	problem    *repair.Remedy
+	unverified *finding.Finding
+	next       advice.Step
 }
 
-func leavesOpen(claim finding.StartClaim, reason string) *objection {
-	return &objection{Objection: facts.Objection{Claim: claim, Reason: reason}}
+func leavesOpen(precondition finding.Precondition, reason string) *objection {
+	return &objection{Objection: facts.Objection{Precondition: precondition, Reason: reason}}
 }
 
 // objections returns all of them, the most important first.
@@ -42,14 +42,14 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	for _, o := range ofPlan {
 		all = append(all, &objection{Objection: o.Objection, next: o.Next})
 	}
-	for i := range s.Doubts {
-		doubt := &s.Doubts[i]
+	for i := range s.Unverified {
+		doubt := &s.Unverified[i]
 		o := leavesOpen(doubt.Code.Claim(), doubt.Message)
-		o.doubt = doubt
+		o.unverified = doubt
 		all = append(all, o)
 	}
 	if s.allRunning() {
-		all = append(all, &objection{Objection: facts.Objection{Claim: finding.ClaimLoads, Refutes: true, Reason: "a broker is running already"}})
+		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: "a broker is running already"}})
 	}
 	return all
 }
@@ -70,17 +70,17 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	if reason == "" {
 		return nil
 	}
-	claim := p.Code.Claim()
+	precondition := p.Code.Claim()
 	switch {
 	case p.Absent():
-		claim = finding.ClaimAllPartitions
-	case p.Stops && claim != finding.ClaimOwnLogDir:
-		claim = finding.ClaimLoads
+		precondition = finding.NeedsAllPartitions
+	case p.Stops && precondition != finding.NeedsOwnLogDir:
+		precondition = finding.NeedsLoadableFiles
 	}
-	all := []*objection{{Objection: facts.Objection{Claim: claim, Refutes: refutes, Reason: reason}, problem: p}}
+	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
 	isShort := p.Cut || p.Code.Class().HarmsLog()
 	if isShort {
-		mayLead := leavesOpen(finding.ClaimNoShortLeader, reason)
+		mayLead := leavesOpen(finding.NeedsNoShortLeader, reason)
 		mayLead.problem = p
 		all = append(all, mayLead)
 	}

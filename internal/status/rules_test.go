@@ -82,20 +82,20 @@ func TestWhatAProblemMeansForStartup(t *testing.T) {
 }
 
 func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
-	type claims = []finding.StartClaim
+	type claims = []finding.Precondition
 	for name, c := range map[string]struct {
 		problem *repair.Remedy
 		want    claims
 	}{
-		"a damaged log":           {problemWith(finding.BatchCRCMismatch), claims{finding.ClaimWholeLogs, finding.ClaimNoShortLeader}},
-		"one that doesn't load":   {problemWith(finding.BatchCRCMismatch, stops), claims{finding.ClaimLoads, finding.ClaimNoShortLeader}},
-		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.ClaimAllPartitions, finding.ClaimNoShortLeader}},
-		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.ClaimOwnLogDir}},
-		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.Cut = true }), claims{finding.ClaimLoads, finding.ClaimNoShortLeader}},
+		"a damaged log":           {problemWith(finding.BatchCRCMismatch), claims{finding.NeedsCompleteLogs, finding.NeedsNoShortLeader}},
+		"one that doesn't load":   {problemWith(finding.BatchCRCMismatch, stops), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
+		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.NeedsAllPartitions, finding.NeedsNoShortLeader}},
+		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.NeedsOwnLogDir}},
+		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.Cut = true }), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
 	} {
 		var got claims
 		for _, o := range objectionsOf(c.problem) {
-			got = append(got, o.Claim)
+			got = append(got, o.Precondition)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v", name, got)
@@ -104,15 +104,15 @@ func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
 }
 
 func TestWeigh(t *testing.T) {
-	const name = finding.ClaimLoads
+	const name = finding.NeedsLoadableFiles
 	first, second := leavesOpen(name, "first"), leavesOpen(name, "second")
-	refutes := &objection{Objection: facts.Objection{Claim: name, Refutes: true, Reason: "refutes"}}
+	refutes := &objection{Objection: facts.Objection{Precondition: name, Refutes: true, Reason: "refutes"}}
 	for _, c := range []struct {
 		objections []*objection
 		standing   Standing
 		reason     string
 	}{
-		{[]*objection{leavesOpen(finding.ClaimWholeLogs, "another claim")}, Shown, "grounds"},
+		{[]*objection{leavesOpen(finding.NeedsCompleteLogs, "another claim")}, Shown, "grounds"},
 		{[]*objection{first, second}, Open, "first"},
 		{[]*objection{first, refutes}, Refuted, "refutes"},
 		{[]*objection{refutes, first}, Refuted, "refutes"},
@@ -133,9 +133,9 @@ func TestVerdictOf(t *testing.T) {
 		{[]Standing{Shown, Shown, Open, Shown, Shown}, facts.Later},
 		{[]Standing{Open, Shown, Shown, Shown, Refuted}, facts.No},
 	} {
-		var weighed []Claim
+		var weighed []Precondition
 		for _, standing := range c.standings {
-			weighed = append(weighed, Claim{Standing: standing})
+			weighed = append(weighed, Precondition{Standing: standing})
 		}
 		if got := verdictOf(weighed); got != c.want {
 			t.Errorf("%v: got %s", c.standings, got)
@@ -150,12 +150,12 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 		dir  facts.LogDir
 		want bool
 	}{
-		"meta.properties":                  {facts.LogDir{Judged: true, Says: formatted}, true},
+		"meta.properties":                  {facts.LogDir{FullyChecked: true, Says: formatted}, true},
 		"a partition outside of a log dir": {facts.LogDir{Loose: true, Says: formatted}, false},
-		"a running broker":                 {facts.LogDir{Judged: true, Says: &evidence.Dir{Live: true}}, true},
-		"ZooKeeper":                        {facts.LogDir{Judged: true, Says: withMode(evidence.ZooKeeper)}, true},
-		"Graylog":                          {facts.LogDir{Judged: true, Says: withMode(evidence.Graylog)}, true},
-		"KRaft without meta.properties":    {facts.LogDir{Judged: true, Says: withMode(evidence.KRaft)}, false},
+		"a running broker":                 {facts.LogDir{FullyChecked: true, Says: &evidence.Dir{Live: true}}, true},
+		"ZooKeeper":                        {facts.LogDir{FullyChecked: true, Says: withMode(evidence.ZooKeeper)}, true},
+		"Graylog":                          {facts.LogDir{FullyChecked: true, Says: withMode(evidence.Graylog)}, true},
+		"KRaft without meta.properties":    {facts.LogDir{FullyChecked: true, Says: withMode(evidence.KRaft)}, false},
 		"only some partitions were chosen": {facts.LogDir{Says: withMode(evidence.KRaft)}, true},
 	} {
 		r := &Report{Report: facts.Report{Dirs: []*facts.LogDir{&c.dir}}}
@@ -168,7 +168,7 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
 	replica := &facts.Replica{Dir: &facts.LogDir{Says: new(evidence.Dir)}}
 	awaited := func(all ...facts.EndEvidence) facts.Compared {
-		compared := facts.Compared{Judged: true}
+		compared := facts.Compared{Complete: true}
 		for _, evidence := range all {
 			compared.Awaited = append(compared.Awaited, facts.Awaited{Replica: replica, Evidence: evidence})
 		}
@@ -206,7 +206,7 @@ func TestFailing(t *testing.T) {
 		"a log dir that no group can use": {doubt: finding.Finding{Code: finding.OwnerMismatch}, want: true},
 		"a group may give access":         {doubt: dependsOnGroup},
 	} {
-		r := &Report{Report: facts.Report{Doubts: []finding.Finding{c.doubt}}}
+		r := &Report{Report: facts.Report{Unverified: []finding.Finding{c.doubt}}}
 		if c.problem != nil {
 			r.Problems = []*repair.Remedy{c.problem}
 		}

@@ -83,20 +83,20 @@ func firstLogSetting(data []byte) string {
 
 // fit is how well the properties suit a log dir.
 type fit struct {
-	counts bool   // their values are used
-	doubt  string // why the broker may have other values; "" if it hasn't
+	counts   bool   // their values are used
+	mismatch string // why the broker may have other values; "" if it hasn't
 }
 
 // Misfit returns why the properties are not known to be those of the log dir's broker,
 // and what follows. It is "" if they are, or if there are none.
 func (s *Store) Misfit(d *logdir.Dir) string {
 	switch f := s.fit(d); {
-	case f.doubt == "":
+	case f.mismatch == "":
 		return ""
 	case f.counts:
-		return fmt.Sprintf("%s: %s: its settings are used, but never to delete", s.options.Config, f.doubt)
+		return fmt.Sprintf("%s: %s: its settings are used, but never to delete", s.options.Config, f.mismatch)
 	default:
-		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.doubt)
+		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.mismatch)
 	}
 }
 
@@ -107,8 +107,8 @@ func (s *Store) fit(d *logdir.Dir) fit {
 	k := s.known.Load()
 	return first(k, k.fits, d, sync.OnceValue(func() fit {
 		f := s.compare(d)
-		if f.doubt == "" && s.ignoredKey != "" {
-			f.doubt = "a broker ignores " + s.ignoredKey + " after a byte order mark"
+		if f.mismatch == "" && s.ignoredKey != "" {
+			f.mismatch = "a broker ignores " + s.ignoredKey + " after a byte order mark"
 		}
 		return f
 	}))()

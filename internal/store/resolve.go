@@ -83,7 +83,7 @@ func (s *Store) static(d *logdir.Dir) layers {
 	file := layer{source: FromConfig, broker: true}
 	f := s.fit(d)
 	if f.counts {
-		file.values, file.seen = s.properties.Settings, f.doubt == ""
+		file.values, file.seen = s.properties.Settings, f.mismatch == ""
 	}
 	retention := s.options.Typed.BrokerRetention
 	if retention == nil {

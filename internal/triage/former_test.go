@@ -42,7 +42,7 @@ func TestNewerBaselineIsRefused(t *testing.T) {
 
 func TestLeftoversIncludeDeletedPartitions(t *testing.T) {
 	rules, f := Rules{Ignore: []finding.Code{finding.FileLeftover}}, finding.At(finding.PartitionDelete, "a-0.x-delete")
-	if rules.Judge(&f).Shown {
+	if rules.Decide(&f).Shown {
 		t.Error("it is shown")
 	}
 }

@@ -37,25 +37,25 @@ func TestJudge(t *testing.T) {
 		name  string
 		rules Rules
 		f     *finding.Finding
-		want  Verdict
+		want  Decision
 	}{
-		{"error at the default", Rules{FailOn: finding.Error}, damage, Verdict{Shown: true, Fails: true}},
-		{"warning at the default", Rules{FailOn: finding.Error}, warn, Verdict{Shown: true}},
-		{"warning at warning", Rules{FailOn: finding.Warning}, warn, Verdict{Shown: true, Fails: true}},
-		{"info at info", Rules{FailOn: finding.Info}, info, Verdict{Shown: true, Fails: true}},
-		{"info at warning", Rules{FailOn: finding.Warning}, info, Verdict{Shown: true}},
-		{"only it", Rules{FailOn: finding.Error, Only: []finding.Code{finding.BatchCRCMismatch}}, damage, Verdict{Shown: true, Fails: true}},
-		{"only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, damage, Verdict{}},
-		{"ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Verdict{}},
-		{"ignoring wins", Rules{Only: []finding.Code{finding.BatchCRCMismatch}, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Verdict{}},
-		{"unread with only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, unread, Verdict{Shown: true, Unchecked: true}},
-		{"unread and ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.IOError}}, unread, Verdict{Unchecked: true}},
-		{"known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, damage)}, damage, Verdict{Shown: true, Known: true}},
-		{"not known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, warn)}, damage, Verdict{Shown: true, Fails: true}},
-		{"unread is never known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, unread)}, unread, Verdict{Shown: true, Unchecked: true}},
+		{"error at the default", Rules{FailOn: finding.Error}, damage, Decision{Shown: true, Fails: true}},
+		{"warning at the default", Rules{FailOn: finding.Error}, warn, Decision{Shown: true}},
+		{"warning at warning", Rules{FailOn: finding.Warning}, warn, Decision{Shown: true, Fails: true}},
+		{"info at info", Rules{FailOn: finding.Info}, info, Decision{Shown: true, Fails: true}},
+		{"info at warning", Rules{FailOn: finding.Warning}, info, Decision{Shown: true}},
+		{"only it", Rules{FailOn: finding.Error, Only: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{Shown: true, Fails: true}},
+		{"only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, damage, Decision{}},
+		{"ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{}},
+		{"ignoring wins", Rules{Only: []finding.Code{finding.BatchCRCMismatch}, Ignore: []finding.Code{finding.BatchCRCMismatch}}, damage, Decision{}},
+		{"unread with only another", Rules{FailOn: finding.Error, Only: []finding.Code{finding.OffsetGap}}, unread, Decision{Shown: true, Unchecked: true}},
+		{"unread and ignored", Rules{FailOn: finding.Error, Ignore: []finding.Code{finding.IOError}}, unread, Decision{Unchecked: true}},
+		{"known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, damage)}, damage, Decision{Shown: true, Known: true}},
+		{"not known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, warn)}, damage, Decision{Shown: true, Fails: true}},
+		{"unread is never known", Rules{FailOn: finding.Error, Baseline: baselineOf(t, unread)}, unread, Decision{Shown: true, Unchecked: true}},
 	} {
 		f := *c.f
-		if got := c.rules.Judge(&f); got != c.want {
+		if got := c.rules.Decide(&f); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
 		if marked := f.Detail.Baseline; marked != c.want.Known {
@@ -73,18 +73,18 @@ func TestJudge(t *testing.T) {
 }
 
 func TestTally(t *testing.T) {
-	shown, hidden := Verdict{Shown: true}, Verdict{}
-	fails, unread := Verdict{Shown: true, Fails: true}, Verdict{Unchecked: true}
+	shown, hidden := Decision{Shown: true}, Decision{}
+	fails, unread := Decision{Shown: true, Fails: true}, Decision{Unchecked: true}
 	for _, c := range []struct {
-		verdicts []Verdict
+		verdicts []Decision
 		want     Tally
 	}{
 		{nil, Tally{}},
-		{[]Verdict{shown, hidden}, Tally{Hidden: 1}},
-		{[]Verdict{shown, fails}, Tally{Failing: 1}},
-		{[]Verdict{fails, unread, shown}, Tally{Failing: 1, Unchecked: 1, Hidden: 1}},
-		{[]Verdict{unread}, Tally{Unchecked: 1, Hidden: 1}},
-		{[]Verdict{{Shown: true, Known: true}}, Tally{Known: 1}},
+		{[]Decision{shown, hidden}, Tally{Hidden: 1}},
+		{[]Decision{shown, fails}, Tally{Failing: 1}},
+		{[]Decision{fails, unread, shown}, Tally{Failing: 1, Unchecked: 1, Hidden: 1}},
+		{[]Decision{unread}, Tally{Unchecked: 1, Hidden: 1}},
+		{[]Decision{{Shown: true, Known: true}}, Tally{Known: 1}},
 	} {
 		var tally Tally
 		for _, v := range c.verdicts {

@@ -107,7 +107,7 @@ func (g *generator) compact(b Batch) Batch {
 	case b.ProducerID >= 0 && chance(g.r, 12):
 		return g.emptied(b)
 	case chance(g.r, 3):
-		return g.thinned(b)
+		return g.compacted(b)
 	}
 	return b
 }
@@ -119,9 +119,9 @@ func (g *generator) emptied(b Batch) Batch {
 	return e.WithAttributes(b.Attributes & (AttrLogAppendTime | AttrTransactional))
 }
 
-// thinned removes some records. With CreateTime the largest timestamp is that
+// compacted removes some records. With CreateTime the largest timestamp is that
 // of the remaining records.
-func (g *generator) thinned(b Batch) Batch {
+func (g *generator) compacted(b Batch) Batch {
 	var kept []Record
 	for i, r := range b.Records {
 		if g.r.IntN(3) > 0 || i == len(b.Records)-1 && len(kept) == 0 {

@@ -158,9 +158,9 @@ func (o *Outcomes) Undecided() int64 {
 	return n
 }
 
-// Settled reports whether later batches can't change the outcome of any batch that
+// IsFinal reports whether later batches can't change the outcome of any batch that
 // was added up to an offset.
-func (o *Outcomes) Settled(offset int64) bool {
+func (o *Outcomes) IsFinal(offset int64) bool {
 	if o.next < o.Snapshot.offset && o.Snapshot.holdsBack(offset) {
 		return false
 	}

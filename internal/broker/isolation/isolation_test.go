@@ -49,7 +49,7 @@ func TestOutcomes(t *testing.T) {
 					o.Add(b)
 				}
 			})
-			if last := o.Stable(); lost < 0 && (last != stable || !o.Settled(last)) {
+			if last := o.Stable(); lost < 0 && (last != stable || !o.IsFinal(last)) {
 				t.Fatalf("seed %d: a consumer reads up to %d, want %d", seed, last, stable)
 			}
 			undecided := int64(0)

@@ -58,7 +58,7 @@ func Choose(logs []Log) Lineage {
 	authority := 0
 	for i, l := range logs {
 		written[i] = l.normalized().withoutEmptyEpochs()
-		if compareClaims(written[i], written[authority]) > 0 {
+		if compareAuthority(written[i], written[authority]) > 0 {
 			authority = i
 		}
 	}
@@ -126,8 +126,8 @@ func (l Log) withoutEmptyEpochs() Log {
 	return l
 }
 
-// compareClaims is positive if a has the better claim to be the authority.
-func compareClaims(a, b Log) int {
+// compareAuthority is positive if a has the better claim to be the authority.
+func compareAuthority(a, b Log) int {
 	return cmp.Or(
 		cmp.Compare(a.Epochs.Latest(), b.Epochs.Latest()),
 		cmp.Compare(a.reliability(), b.reliability()),
@@ -162,7 +162,7 @@ func (h History) completedBy(other History) History {
 	all := slices.Concat(h, other[:shared])
 	slices.SortFunc(all, compareEntries)
 	all = slices.CompactFunc(all, func(a, b statefile.EpochEntry) bool { return a.Epoch == b.Epoch })
-	if !Sound(all) {
+	if !Consistent(all) {
 		return h
 	}
 	return all

@@ -16,8 +16,8 @@ import (
 // rising.
 type History []statefile.EpochEntry
 
-// Sound reports whether the entries are a consistent history.
-func Sound(entries []statefile.EpochEntry) bool {
+// Consistent reports whether the entries are a consistent history.
+func Consistent(entries []statefile.EpochEntry) bool {
 	return len(entries) > 0 && statefile.LeaderEpochs{Entries: entries}.OutOfOrder() < 0
 }
 

@@ -46,7 +46,7 @@ func (o *openTxns) start(first, producerID int64) {
 		heap.Fix(&o.heap, t.at)
 	}
 	if before != nil {
-		o.settle(before)
+		o.dropEnded(before)
 	}
 }
 
@@ -57,12 +57,12 @@ func (o *openTxns) complete(first int64) bool {
 		return false
 	}
 	delete(o.byOffset, first)
-	o.settle(t)
+	o.dropEnded(t)
 	return true
 }
 
-// settle removes ended transactions from the top of a producer's offsets.
-func (o *openTxns) settle(t *txnsOf) {
+// dropEnded removes ended transactions from the top of a producer's offsets.
+func (o *openTxns) dropEnded(t *txnsOf) {
 	for len(t.offsets) > 0 && o.byOffset[t.offsets[0]] != t {
 		heap.Pop(&t.offsets)
 	}

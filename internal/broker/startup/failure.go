@@ -30,7 +30,7 @@ func (f *Failure) SimpleClass() string { return f.Class[strings.LastIndexByte(f.
 
 // FailsAt reports whether a finding is about the file at which the load fails. A wrong
 // entry of an .index counts for its log: a clean start reads from there.
-func (p *Plan) FailsAt(f *finding.Finding) bool {
+func (p *Prediction) FailsAt(f *finding.Finding) bool {
 	if p.Loads {
 		return false
 	}

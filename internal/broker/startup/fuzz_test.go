@@ -61,7 +61,7 @@ func FuzzPartition(f *testing.F) {
 	})
 }
 
-func fuzzPlan(t *testing.T, dir string, o startup.Options) *startup.Plan {
+func fuzzPlan(t *testing.T, dir string, o startup.Options) *startup.Prediction {
 	p, err := logdir.Disk.Partition(dir)
 	if err != nil {
 		t.Fatal(err)

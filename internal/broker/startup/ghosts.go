@@ -28,7 +28,7 @@ type Ghost struct {
 //
 // It reads the batch headers from the oldest open transaction up to the trusted snapshot, which
 // is far only if that transaction is old. It stops after maxBytes of the log.
-func (p *Plan) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
+func (p *Prediction) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, nil
 	}

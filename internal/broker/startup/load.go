@@ -35,7 +35,7 @@ type load struct {
 	splits        int
 	decompressor  recordbatch.Decompressor
 
-	plan *Plan
+	plan *Prediction
 	logs map[string]*logPlan // what happens to each .log, by its original name
 }
 

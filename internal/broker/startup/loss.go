@@ -32,8 +32,8 @@ func (p *logPlan) raise(a Action, reason string) {
 	}
 }
 
-// account compares the directory before and after.
-func (l *load) account() error {
+// listChanges compares the directory before and after.
+func (l *load) listChanges() error {
 	plan := l.plan
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // written, and renamed

@@ -16,7 +16,7 @@ func (l *load) findPastEnd() error {
 		return nil
 	}
 	s := l.last()
-	if doubtful, err := s.endIsDoubtful(); err != nil || !doubtful {
+	if doubtful, err := s.mayHaveRecordsPastEnd(); err != nil || !doubtful {
 		return err
 	}
 	r, closeFile, err := l.open(s.log)
@@ -31,10 +31,10 @@ func (l *load) findPastEnd() error {
 	return err
 }
 
-// endIsDoubtful reports whether the log may contain records past its end. That
+// mayHaveRecordsPastEnd reports whether the log may contain records past its end. That
 // is impossible if the offsets rise and the last entry of the index refers to
 // an intact batch: the broker walks from there to the last batch.
-func (s *segment) endIsDoubtful() (bool, error) {
+func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 	if s.log.size == 0 || s.disordered {
 		return s.disordered, nil
 	}

@@ -128,8 +128,8 @@ type SnapshotFile struct {
 	Offset int64
 }
 
-// Plan is what a broker does with a partition.
-type Plan struct {
+// Prediction is what a broker does with a partition.
+type Prediction struct {
 	Path      string
 	Partition string // the topic and partition, without marker
 	Marker    logdir.Marker
@@ -191,7 +191,7 @@ const (
 // Partition returns what a broker does with the listed partition. An error
 // means that this can't be determined, because a file can't be read or the
 // context ended. Within a view of the partition, the plan describes that view.
-func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan, err error) {
+func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Prediction, err error) {
 	gone := p.View(ctx, func(v *logdir.View) error {
 		plan, err = planOf(ctx, v, o)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errShrunk) || errors.As(err, new(*indexfile.KafkaError)) {
@@ -202,14 +202,14 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Plan,
 	return plan, cmp.Or(gone, err)
 }
 
-func newPlan(p *logdir.Partition, o Options) *Plan {
-	return &Plan{
+func newPlan(p *logdir.Partition, o Options) *Prediction {
+	return &Prediction{
 		Path: p.Path, Partition: partitionOf(p), Marker: p.Dir.Marker, Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
 		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, 0),
 	}
 }
 
-func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
+func planOf(ctx context.Context, v *logdir.View, o Options) (*Prediction, error) {
 	p := v.Partition
 	for _, issue := range p.Issues {
 		if issue.Kind == logdir.Unreadable || issue.Kind == logdir.Vanished {
@@ -252,7 +252,7 @@ func planOf(ctx context.Context, v *logdir.View, o Options) (*Plan, error) {
 	if o.Brief {
 		return l.plan, nil
 	}
-	if err := errors.Join(l.account(), l.findPastEnd(), l.findForgotten()); err != nil {
+	if err := errors.Join(l.listChanges(), l.findPastEnd(), l.findForgotten()); err != nil {
 		return nil, err
 	}
 	return l.plan, nil
@@ -270,13 +270,13 @@ func (l *load) failed(f *Failure) {
 // Failed describes the effect of the exception on the broker: an IOException
 // takes the log directory offline, any other one stops the broker. Before 1.0
 // every exception stops it (KIP-112).
-func (p *Plan) Failed() (logDirOffline bool) {
+func (p *Prediction) Failed() (logDirOffline bool) {
 	return p.Failure != nil && !p.Options.Version.Before(1) && isIO(p.Failure.KafkaError)
 }
 
 // ToRead returns how many bytes of logs the broker reads completely, or up to
 // where it truncates them. The time of a start depends on it.
-func (p *Plan) ToRead() (bytes int64) {
+func (p *Prediction) ToRead() (bytes int64) {
 	for i := range p.Decisions {
 		switch d := &p.Decisions[i]; d.Action {
 		case Recover, RebuildIndex, Empty:

@@ -21,7 +21,7 @@ type Snapshot struct {
 // log. The snapshot at the first segment is still used: it alone has the state
 // before the log. Unlike in a broker's recovery, a transaction that the cleaner
 // has emptied doesn't become open again.
-func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Plan, error) {
+func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Prediction, error) {
 	o.Clean, o.RecoveryPoint, o.replay = false, 0, true
 	return Partition(ctx, p, o)
 }

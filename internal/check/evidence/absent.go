@@ -13,7 +13,7 @@ import (
 // Absent returns the accounts of the partitions that belong in this log dir, and that its
 // broker doesn't have. It will create them again, empty. An account has missing offsets if
 // a checkpoint proves any.
-func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
+func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	if d.Live {
 		return nil
 	}
@@ -25,13 +25,13 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
 			}
 		}
 	}
-	add := func(topic string, n int32, known Account) {
+	add := func(topic string, n int32, known PartitionState) {
 		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
 		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
 			return
 		}
 		known.Path = filepath.Join(d.Path, name.String())
-		a := &account{Account: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
+		a := &stateBuilder{PartitionState: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
 		// The checkpoints of a replica that is being added may be from before it was moved away.
 		if t := known.Topic; t == nil || !slices.Contains(t.Partitions[n].Adding, d.Node()) || slices.Contains(t.Partitions[n].ISR, d.Node()) {
 			a.tail(nil, -1)
@@ -41,14 +41,14 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*Account) {
 	allDisks := d.seesAllDisks()
 	for topic, n := range d.Assigned() {
 		if d.shouldHave(topic, n, allDisks) {
-			add(topic.Name, n, Account{ID: topic.ID, Topic: topic})
+			add(topic.Name, n, PartitionState{ID: topic.ID, Topic: topic})
 		}
 	}
 	if d.Broker.Mode == ZooKeeper {
 		// One checkpoint alone may still name a partition that was deleted.
 		for _, e := range d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Sorted() {
 			if d.Offsets(e.Topic, e.Partition).HighWatermark >= 0 {
-				add(e.Topic, e.Partition, Account{})
+				add(e.Topic, e.Partition, PartitionState{})
 			}
 		}
 	}

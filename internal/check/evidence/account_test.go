@@ -58,7 +58,7 @@ func remove(t *testing.T, pattern string) {
 	}
 }
 
-func accountOf(t *testing.T, logDir string) *evidence.Account {
+func accountOf(t *testing.T, logDir string) *evidence.PartitionState {
 	t.Helper()
 	s := storetest.Open(t, filepath.Join(logDir, "many-0"))
 	p := s.Targets()[0].Partition
@@ -137,7 +137,7 @@ func TestMissing(t *testing.T) {
 				}
 				return
 			}
-			if len(a.Missing) != 1 || a.Missing[0].First != c.first || a.Missing[0].Last != c.last || len(a.Missing[0].Claims) == 0 {
+			if len(a.Missing) != 1 || a.Missing[0].First != c.first || a.Missing[0].Last != c.last || len(a.Missing[0].Evidence) == 0 {
 				t.Errorf("missing are %d to %d, but it says %+v", c.first, c.last, a.Missing)
 			}
 		})

@@ -72,7 +72,7 @@ func TestALogThatBeginsLate(t *testing.T) {
 }
 
 // checkInLogDir writes a log dir of a ZooKeeper broker with one partition, and checks that partition.
-func checkInLogDir(t *testing.T, p *batchtest.Partition, files map[string][]byte) *evidence.Account {
+func checkInLogDir(t *testing.T, p *batchtest.Partition, files map[string][]byte) *evidence.PartitionState {
 	t.Helper()
 	dir := t.TempDir()
 	files["meta.properties"] = []byte("version=0\nbroker.id=1\n")

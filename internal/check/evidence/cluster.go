@@ -92,7 +92,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
-	a := &account{Account: &Account{End: c.LastOffset + 1, Epochs: p.SoundEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
+	a := &stateBuilder{PartitionState: &PartitionState{End: c.LastOffset + 1, Epochs: p.ValidEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
 	a.missing()
 	c.short = len(a.Missing) > 0
 	for _, t := range c.Topics {

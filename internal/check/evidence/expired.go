@@ -39,7 +39,7 @@ func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now tim
 }
 
 // expiredEarly reports the records that retention took by mistake, and whose files are still there.
-func (a *account) expiredEarly() {
+func (a *stateBuilder) expiredEarly() {
 	segments := a.deletedSegments()
 	if len(segments) == 0 || !a.servedAfterStartup() {
 		return
@@ -73,7 +73,7 @@ func (a *account) expiredEarly() {
 
 // deletedSegments returns the deleted segments before the log that still have their log and their
 // time index, the oldest first. Later ones were replaced by the cleaner, or truncated by a follower.
-func (a *account) deletedSegments() []*logdir.Segment {
+func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 	byOffset := make(map[int64]*logdir.Segment)
 	for i := range a.p.Leftovers {
 		e := &a.p.Leftovers[i]

@@ -12,8 +12,8 @@ import (
 // Explains reports whether a finding about the partition only repeats what the
 // account shows: it follows from missing records, from converted line endings,
 // or from an unfinished deletion.
-func (a *Account) Explains(f *finding.Finding) bool {
-	if a.Fate == Delete && (f.Code == finding.FileOrphan || f.Code == finding.FileLeftover) {
+func (a *PartitionState) Explains(f *finding.Finding) bool {
+	if a.StartupAction == Delete && (f.Code == finding.FileOrphan || f.Code == finding.FileLeftover) {
 		return true
 	}
 	return len(a.Missing) > 0 && a.missingExplains(f) ||
@@ -26,7 +26,7 @@ func (a *Account) Explains(f *finding.Finding) bool {
 // missingExplains reports whether a finding is about a gap in the offsets, or about a
 // file that is evidence for one. Findings about the entries of an index are
 // kept: every command that reads the index reports them.
-func (a *Account) missingExplains(f *finding.Finding) bool {
+func (a *PartitionState) missingExplains(f *finding.Finding) bool {
 	switch name := logdir.ParseName(filepath.Base(f.File)); {
 	case f.Code == finding.OffsetGap:
 		i := sort.Search(len(a.Missing), func(i int) bool { return a.Missing[i].Last >= f.Offset })

@@ -73,7 +73,7 @@ func mayHangOnEmptyBatch(named kafkaversion.Version, metadataLevel int16) bool {
 }
 
 // unsafeFillers reports the segments at whose end the transaction coordinator hangs.
-func (a *account) unsafeFillers() {
+func (a *stateBuilder) unsafeFillers() {
 	var metadataLevel int16
 	if c := a.dir.Cluster; c != nil {
 		metadataLevel = c.Features[kafkaversion.MetadataVersion]

@@ -10,9 +10,9 @@ import (
 type Fit struct {
 	// Faults are what the files prove.
 	Faults []finding.Finding
-	// Doubts hold only if a broker starts on just what is at hand: they are no faults
+	// Unverified findings hold only if a broker starts on just the given files: they are no faults
 	// of a partial copy, or of one disk among several.
-	Doubts []finding.Finding
+	Unverified []finding.Finding
 	// NoLogDir means that the configuration names the wrong directory: its content is no fault.
 	NoLogDir bool
 	// Nested are the directories in it that hold a log dir. Their names are no fault of their own.
@@ -74,7 +74,7 @@ func (f *fit) report(sure bool, code finding.Code, file, broker, format string, 
 		f.Faults = append(f.Faults, x)
 	} else {
 		x.Severity = finding.Warning
-		f.Doubts = append(f.Doubts, x)
+		f.Unverified = append(f.Unverified, x)
 	}
 }
 

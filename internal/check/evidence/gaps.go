@@ -21,14 +21,14 @@ func (g gap) last() int64 { return g.after.BaseOffset - 1 }
 
 func (g gap) has(offset int64) bool { return g.first <= offset && offset <= g.last() }
 
-// claim returns the claim of the next segment's name.
-func (g gap) claim(because string) finding.Claim {
+// evidence returns what the name of the next segment shows about the gap.
+func (g gap) evidence(because string) finding.Claim {
 	return finding.Claim{File: g.after.Log.Path, Says: fmt.Sprintf("it begins at offset %d%s", g.after.BaseOffset, because), LastOffset: g.last()}
 }
 
 // weigh returns the claims for the part of a gap that no cleaner explains, and where that
 // part begins. If they are no proof, doubt says why.
-func (a *account) weigh(g gap, c Compaction) (first int64, claims []finding.Claim, doubt string) {
+func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, claims []finding.Claim, doubt string) {
 	if unended, ok := a.endsTransaction(g); ok {
 		return g.first, []finding.Claim{unended}, ""
 	}
@@ -49,7 +49,7 @@ func (a *account) weigh(g gap, c Compaction) (first int64, claims []finding.Clai
 
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
 // still there. A cleaner removes a marker only after them.
-func (a *account) endsTransaction(g gap) (finding.Claim, bool) {
+func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	for _, claim := range a.known.Unended {
 		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
 			return claim, true
@@ -63,9 +63,9 @@ const compactedEarlier = "the topic was compacted earlier"
 // weighUncompacted judges a gap in a topic that isn't compacted now. A replica that joined
 // after the policy was changed has the gaps of its leader, but no line of the cleaner. One whose
 // checkpoint was deleted has no line either, and has once held what its own cleaner removed.
-func (a *account) weighUncompacted(g gap) (claims []finding.Claim, doubt string) {
-	claims = []finding.Claim{g.claim("")}
-	if a.cleanersTraces(g, 0).thinned {
+func (a *stateBuilder) weighUncompacted(g gap) (claims []finding.Claim, doubt string) {
+	claims = []finding.Claim{g.evidence("")}
+	if a.cleanersTraces(g, 0).compacted {
 		return claims, compactedEarlier
 	}
 	if held, ok := a.heldByProducer(g); ok {
@@ -78,11 +78,11 @@ func (a *account) weighUncompacted(g gap) (claims []finding.Claim, doubt string)
 }
 
 // weighCompacted judges a gap above the offset that the replica's own cleaner has reported.
-func (a *account) weighCompacted(g gap, cleanedTo int64) (claims []finding.Claim, doubt string) {
+func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (claims []finding.Claim, doubt string) {
 	if a.dir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
-	unreached := g.claim(fmt.Sprintf(", and no cleaner has reached offset %d", g.first))
+	unreached := g.evidence(fmt.Sprintf(", and no cleaner has reached offset %d", g.first))
 	held, wasHeld := a.heldByProducer(g)
 	switch {
 	case wasHeld:
@@ -92,14 +92,14 @@ func (a *account) weighCompacted(g gap, cleanedTo int64) (claims []finding.Claim
 	case a.allCleanersSeen():
 		return []finding.Claim{unreached}, ""
 	case a.sequenceJumps(g):
-		return []finding.Claim{g.claim(", after a gap in a producer's sequence")}, ""
+		return []finding.Claim{g.evidence(", after a gap in a producer's sequence")}, ""
 	}
-	return []finding.Claim{g.claim("")}, "another replica's cleaner may have removed them before this one fetched them"
+	return []finding.Claim{g.evidence("")}, "another replica's cleaner may have removed them before this one fetched them"
 }
 
 // passUnfinished reports whether the cleaner has left files of a pass that it hasn't
 // recorded in its checkpoint.
-func (a *account) passUnfinished(cleanedTo int64) bool {
+func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 	return len(a.swaps) > 0 || slices.ContainsFunc(a.p.Leftovers, func(e logdir.Entry) bool {
 		replaced := e.File.Suffix == logdir.Deleted && e.File.BaseOffset >= max(cleanedTo, a.Start)
 		ofThePass := replaced || e.File.Suffix == logdir.Cleaned
@@ -109,17 +109,17 @@ func (a *account) passUnfinished(cleanedTo int64) bool {
 
 // traces are what a cleaner leaves in a segment.
 type traces struct {
-	thinned bool // a batch has fewer records than offsets
-	gapped  bool // whole batches are gone, which damage may have done too
+	compacted bool // a batch has fewer records than offsets
+	gapped    bool // whole batches are gone, which damage may have done too
 }
 
-func (t traces) any() bool { return t.thinned || t.gapped }
+func (t traces) any() bool { return t.compacted || t.gapped }
 
 // cleanersTraces looks at the batches from an offset on in the segments beside a gap.
-func (a *account) cleanersTraces(g gap, from int64) (t traces) {
+func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
-		if a.Ends[s.BaseOffset].Next > from && !t.thinned {
+		if a.Ends[s.BaseOffset].Next > from && !t.compacted {
 			a.open(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
 		}
 	}
@@ -137,7 +137,7 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			if due >= 0 && b.BaseOffset() > max(due, from) {
 				t.gapped = true
 			}
-			if t.thinned = int64(b.Count) <= int64(b.LastOffsetDelta); t.thinned {
+			if t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta); t.compacted {
 				return
 			}
 		}
@@ -147,7 +147,7 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 
 // heldByProducer returns the proof that this very replica once had a batch in the gap: the
 // producer snapshot after it names that batch. A follower that fetched the gap never saw one.
-func (a *account) heldByProducer(g gap) (held finding.Claim, ok bool) {
+func (a *stateBuilder) heldByProducer(g gap) (held finding.Claim, ok bool) {
 	snapshot := g.after.Snapshot
 	a.open(snapshot, func(r io.ReaderAt, size int64) {
 		_, err := statefile.ScanProducerSnapshot(r, size, func(e statefile.ProducerEntry) error {
@@ -163,14 +163,14 @@ func (a *account) heldByProducer(g gap) (held finding.Claim, ok bool) {
 
 // sequenceJumps replaces heldByProducer if there is no snapshot, as before Kafka 2.8.
 // A check reports gaps in sequences only if the whole log has no sign of compaction.
-func (a *account) sequenceJumps(g gap) bool {
+func (a *stateBuilder) sequenceJumps(g gap) bool {
 	return g.after.Snapshot == nil && slices.ContainsFunc(a.known.Damage, func(f *finding.Finding) bool {
 		return f.Code == finding.SequenceGap && f.File == g.after.Log.Path
 	})
 }
 
 // cleanedElsewhere reports whether the cleaner of another log dir at hand has reached the gap.
-func (a *account) cleanedElsewhere(g gap) bool {
+func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 	return slices.ContainsFunc(a.dir.peers(), func(d *logdir.Dir) bool {
 		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
 		return d != a.dir.Listing && cleanedTo > g.first
@@ -178,7 +178,7 @@ func (a *account) cleanedElsewhere(g gap) bool {
 }
 
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is at hand.
-func (a *account) allCleanersSeen() bool {
+func (a *stateBuilder) allCleanersSeen() bool {
 	copies := a.dir.Copies(a.p.Dir.Topic, a.ID, a.p.Dir.Partition)
 	if !copies.Known || a.p.Dir.Marker != logdir.NoMarker {
 		return false

@@ -46,6 +46,6 @@ func (f *fit) journalEnd() (end int64, known bool) {
 	if err != nil {
 		return 0, false
 	}
-	account, err := f.Partition(p, Known{})
-	return max(0, account.End), err == nil
+	state, err := f.Partition(p, Known{})
+	return max(0, state.End), err == nil
 }

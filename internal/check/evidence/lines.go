@@ -17,7 +17,7 @@ type line struct {
 	listed bool
 }
 
-func (a *account) line(kind logdir.Kind, says string) line {
+func (a *stateBuilder) line(kind logdir.Kind, says string) line {
 	checkpoint := a.dir.Listing.Checkpoint(kind)
 	offset, listed := checkpoint.Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
 	return line{checkpoint.Path, says, offset, listed}
@@ -25,15 +25,15 @@ func (a *account) line(kind logdir.Kind, says string) line {
 
 func (l line) past(end int64) bool { return l.listed && l.offset > end }
 
-func (l line) claim() finding.Claim {
+func (l line) evidence() finding.Claim {
 	return finding.Claim{File: l.file, Says: fmt.Sprintf(l.says, l.offset), LastOffset: l.offset - 1}
 }
 
-// claimsPast returns the claims of those lines that are past the end of a log.
-func claimsPast(end int64, lines ...line) (claims []finding.Claim) {
+// evidencePast returns the checkpoint lines that name an offset past the end of a log.
+func evidencePast(end int64, lines ...line) (claims []finding.Claim) {
 	for _, l := range lines {
 		if l.past(end) {
-			claims = append(claims, l.claim())
+			claims = append(claims, l.evidence())
 		}
 	}
 	return claims
@@ -44,16 +44,16 @@ func claimsPast(end int64, lines ...line) (claims []finding.Claim) {
 //
 // A clean stop writes the recovery points and the high watermarks anew. After a crash they
 // are seconds or a minute old. The cleaner's line may be of any age, so it proves nothing.
-func (a *account) checkpointed(end int64) (claims []finding.Claim, doubt string) {
+func (a *stateBuilder) checkpointed(end int64) (claims []finding.Claim, doubt string) {
 	if !a.p.HasName || a.dir.Live {
 		return nil, ""
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
 	committed := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	if !flushed.listed && !committed.listed {
-		return claimsPast(end, a.line(logdir.KindCleanerOffsets, "the log was cleaned up to offset %d")), namesakesLine
+		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was cleaned up to offset %d")), namesakesLine
 	}
-	claims = claimsPast(end, flushed, committed)
+	claims = evidencePast(end, flushed, committed)
 	switch {
 	case claims == nil, a.dir.Clean, a.endsInDamage():
 		return claims, ""
@@ -69,7 +69,7 @@ func (a *account) checkpointed(end int64) (claims []finding.Claim, doubt string)
 
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
-func (a *account) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
+func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
 	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
 		return false
 	}
@@ -82,7 +82,7 @@ func (a *account) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
 }
 
 // followsNobody reports whether the replica is the only one, or has led in the newest epoch.
-func (a *account) followsNobody() bool {
+func (a *stateBuilder) followsNobody() bool {
 	if a.Topic == nil || a.Topic.Partitions[a.p.Dir.Partition] == nil {
 		return false
 	}
@@ -95,7 +95,7 @@ const namesakesLine = "that line may be about a deleted topic of the same name"
 
 // endsInDamage reports whether the newest log itself shows that it lost something. Zeros
 // don't: they may be preallocated.
-func (a *account) endsInDamage() bool {
+func (a *stateBuilder) endsInDamage() bool {
 	newest := a.newest()
 	return newest != nil && slices.ContainsFunc(a.Damage, func(f *finding.Finding) bool {
 		return f.File == newest.Log.Path && f.Code != finding.LogZeroTail
@@ -104,7 +104,7 @@ func (a *account) endsInDamage() bool {
 
 // mayHaveHadNamesake reports whether the directory may have replaced another one of its name
 // just before a crash, when the broker hadn't yet rewritten its checkpoints.
-func (a *account) mayHaveHadNamesake(flushed line) bool {
+func (a *stateBuilder) mayHaveHadNamesake(flushed line) bool {
 	if slices.ContainsFunc(a.p.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled
 	}

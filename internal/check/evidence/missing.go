@@ -14,7 +14,7 @@ import (
 )
 
 // missing finds the offsets that existed and are gone.
-func (a *account) missing() {
+func (a *stateBuilder) missing() {
 	if a.p.Dir.Marker.SetAside() {
 		return
 	}
@@ -50,14 +50,14 @@ func (a *account) missing() {
 		before, next, open = s, max(next, end.Next), nil
 		if claims := a.indexed(s, end); len(claims) > 0 {
 			open = a.gapAt(end.Next)
-			open.Claims = claims
+			open.Evidence = claims
 		}
 	}
 	a.tail(open, next)
 }
 
 // withoutLog adds the claims of a segment's indexes to what is missing. open may be nil.
-func (a *account) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
+func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
 	claims := a.indexed(s, End{Next: s.BaseOffset})
 	if len(claims) == 0 || a.p.Interrupted(s.BaseOffset) {
 		return open
@@ -68,31 +68,31 @@ func (a *account) withoutLog(s *logdir.Segment, open *Missing, next int64, c Com
 			open.First = min(open.First, next)
 		}
 	}
-	open.Claims = append(open.Claims, claims...)
+	open.Evidence = append(open.Evidence, claims...)
 	return open
 }
 
 // between adds what a gap between two logs proves to what is missing. open may be nil.
-func (a *account) between(g gap, open *Missing, c Compaction) *Missing {
+func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 	first, claims, doubt := a.weigh(g, c)
 	switch {
 	case claims == nil:
 		return open
 	case doubt != "":
 		if open == nil {
-			a.doubt(a.gapAt(first), claims, doubt)
+			a.reportUnverified(a.gapAt(first), claims, doubt)
 		}
 		return open
 	case open == nil:
 		open = a.gapAt(first)
 	}
-	open.First, open.Claims = min(open.First, first), append(open.Claims, claims...)
+	open.First, open.Evidence = min(open.First, first), append(open.Evidence, claims...)
 	return open
 }
 
 // gapAt returns a new gap that begins at offset next: in the log that ends
 // there too early, or in the one that should begin there.
-func (a *account) gapAt(next int64) *Missing {
+func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
 	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
 		if s := &a.p.Segments[i]; s.Log != nil && a.Ends[s.BaseOffset].Next == next {
@@ -104,19 +104,19 @@ func (a *account) gapAt(next int64) *Missing {
 
 // rolledAt reports whether a segment began at the offset: the broker writes a
 // producer snapshot when it starts a segment.
-func (a *account) rolledAt(offset int64) bool {
+func (a *stateBuilder) rolledAt(offset int64) bool {
 	_, found := slices.BinarySearchFunc(a.p.Snapshots, offset, func(e logdir.Entry, at int64) int { return cmp.Compare(e.File.BaseOffset, at) })
 	return found
 }
 
 // segmentFrom returns the index of the first segment that begins at or after an offset.
-func (a *account) segmentFrom(offset int64) int {
+func (a *stateBuilder) segmentFrom(offset int64) int {
 	return sort.Search(len(a.p.Segments), func(i int) bool { return a.p.Segments[i].BaseOffset >= offset })
 }
 
 // logAt returns the path of the log with a base offset, whether it exists or
 // not.
-func (a *account) logAt(base int64) string {
+func (a *stateBuilder) logAt(base int64) string {
 	if i := a.segmentFrom(base); i < len(a.p.Segments) {
 		if s := &a.p.Segments[i]; s.BaseOffset == base && s.Log != nil {
 			return s.Log.Path
@@ -127,7 +127,7 @@ func (a *account) logAt(base int64) string {
 
 // tail finishes the gap at the end of the log, for which only other files are
 // evidence.
-func (a *account) tail(m *Missing, next int64) {
+func (a *stateBuilder) tail(m *Missing, next int64) {
 	if next < 0 {
 		next = a.begin()
 		if m != nil {
@@ -142,27 +142,27 @@ func (a *account) tail(m *Missing, next int64) {
 	}
 	later := func(file, says string, offset int64) {
 		if offset > max(next, m.First) {
-			m.Claims = append(m.Claims, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
+			m.Evidence = append(m.Evidence, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
 		}
 	}
 	for i := range a.p.Snapshots {
 		s := &a.p.Snapshots[i]
 		later(s.Path, "the state of the producers before offset %d", s.File.BaseOffset)
 	}
-	provedWithoutEpochs := m.Claims != nil
+	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
 		later(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
 	}
 	claims, doubt := a.checkpointed(max(next, m.First))
-	onlyEpochs := m.Claims != nil && !provedWithoutEpochs && claims == nil
+	onlyEpochs := m.Evidence != nil && !provedWithoutEpochs && claims == nil
 	switch {
 	case onlyEpochs && a.mayHaveCrashedBeforeGap():
-		a.doubt(m, m.Claims, "the follower may have crashed while it fetched a gap of a compacted log")
+		a.reportUnverified(m, m.Evidence, "the follower may have crashed while it fetched a gap of a compacted log")
 		return
 	case doubt == "":
-		m.Claims = append(m.Claims, claims...)
-	case claims != nil && m.Claims == nil:
-		a.doubt(m, claims, doubt)
+		m.Evidence = append(m.Evidence, claims...)
+	case claims != nil && m.Evidence == nil:
+		a.reportUnverified(m, claims, doubt)
 	}
 	a.close(m, math.MaxInt64)
 }
@@ -170,14 +170,14 @@ func (a *account) tail(m *Missing, next int64) {
 // mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may be
 // those of batches that were never appended. A follower records the epochs of a fetch first. If its
 // log ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
-func (a *account) mayHaveCrashedBeforeGap() bool {
+func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	watermark := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	crashed := !a.dir.Clean && !a.endsInDamage() && watermark.listed
 	return crashed && a.newest() != nil && a.dir.setup.Compaction(a.p).Policy != PolicyDelete
 }
 
 // newest returns the last segment that has a log, or nil.
-func (a *account) newest() *logdir.Segment {
+func (a *stateBuilder) newest() *logdir.Segment {
 	for i := len(a.p.Segments) - 1; i >= 0; i-- {
 		if s := &a.p.Segments[i]; s.Log != nil {
 			return s
@@ -187,7 +187,7 @@ func (a *account) newest() *logdir.Segment {
 }
 
 // begin returns the first offset that a lost log had.
-func (a *account) begin() int64 {
+func (a *stateBuilder) begin() int64 {
 	if len(a.Epochs) > 0 {
 		return max(a.Epochs[0].StartOffset, a.logStart())
 	}
@@ -196,16 +196,16 @@ func (a *account) begin() int64 {
 
 // logStart returns the offset below which records were deleted on purpose,
 // according to the log dir.
-func (a *account) logStart() int64 {
+func (a *stateBuilder) logStart() int64 {
 	start, _ := a.dir.Listing.Checkpoint(logdir.KindLogStarts).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
 	return max(0, start)
 }
 
-// claimed limits m to the offsets that its claims have, up to most, and reports whether
+// limitToEvidence limits m to the offsets that its evidence names, up to most, and reports whether
 // any remain.
-func (a *account) claimed(m *Missing, most int64) bool {
+func (a *stateBuilder) limitToEvidence(m *Missing, most int64) bool {
 	m.First, m.Last = max(m.First, a.logStart()), -1
-	for _, c := range m.Claims {
+	for _, c := range m.Evidence {
 		m.Last = max(m.Last, min(most, c.LastOffset))
 	}
 	return m.First <= m.Last
@@ -213,14 +213,14 @@ func (a *account) claimed(m *Missing, most int64) bool {
 
 // close ends a gap at the latest offset that is proved, up to most. It reports
 // the gap if any offset in it is missing.
-func (a *account) close(m *Missing, most int64) {
-	if !a.claimed(m, most) {
+func (a *stateBuilder) close(m *Missing, most int64) {
+	if !a.limitToEvidence(m, most) {
 		return
 	}
 	if a.Missing = append(a.Missing, *m); a.Proofs == nil {
 		a.Proofs = make(map[string]int64)
 	}
-	for _, c := range m.Claims {
+	for _, c := range m.Evidence {
 		if _, earlier := a.Proofs[c.File]; !earlier {
 			a.Proofs[c.File] = m.First
 		}
@@ -238,7 +238,7 @@ func (a *account) close(m *Missing, most int64) {
 	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
-	f.Message = fmt.Sprintf("%s; the proof is in %s", lost, m.furthestClaim())
+	f.Message = fmt.Sprintf("%s; the proof is in %s", lost, m.furthestEvidence())
 	if len(ignored) > 0 {
 		f.Message += fmt.Sprintf("; they may be in %s, but a broker doesn't load a file with such a name", ignored[0])
 	}
@@ -252,15 +252,15 @@ func (a *account) close(m *Missing, most int64) {
 	a.Findings = append(a.Findings, f)
 }
 
-// doubt reports offsets for which there are claims, but no proof.
-func (a *account) doubt(from *Missing, claims []finding.Claim, why string) {
+// reportUnverified reports missing offsets that some files name, but whose loss isn't proved.
+func (a *stateBuilder) reportUnverified(from *Missing, claims []finding.Claim, why string) {
 	m := *from
-	if m.Claims = claims; !a.claimed(&m, math.MaxInt64) {
+	if m.Evidence = claims; !a.limitToEvidence(&m, math.MaxInt64) {
 		return
 	}
 	a.Uncertain = append(a.Uncertain, m)
 	f := m.finding(finding.RecordsUncertain)
-	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.furthestClaim(), why)
+	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.furthestEvidence(), why)
 	f.Broker = "not noticed; another replica shows whether the records exist"
 	a.Findings = append(a.Findings, f)
 }
@@ -268,12 +268,12 @@ func (a *account) doubt(from *Missing, claims []finding.Claim, why string) {
 func (m *Missing) finding(code finding.Code) finding.Finding {
 	f := finding.At(code, m.File)
 	f.Position, f.Offset, f.LastOffset = m.Position, m.First, m.Last
-	f.Detail.Evidence = m.Claims
+	f.Detail.Evidence = m.Evidence
 	return f
 }
 
-// furthestClaim returns the name of the file that claims most, with what it says.
-func (m *Missing) furthestClaim() string {
-	c := slices.MaxFunc(m.Claims, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
+// furthestEvidence returns the file that names the highest offset, with what it says.
+func (m *Missing) furthestEvidence() string {
+	c := slices.MaxFunc(m.Evidence, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
 	return filepath.Base(c.File) + ": " + c.Says
 }

@@ -69,7 +69,7 @@ func (f *fit) quorumState() {
 	}
 }
 
-func (a *account) quorumState() {
+func (a *stateBuilder) quorumState() {
 	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
 		return
 	}

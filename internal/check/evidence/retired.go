@@ -15,7 +15,7 @@ import (
 // retirement returns the severity of a directory that the metadata doesn't assign to its
 // broker: a note if the cluster has retired it on purpose, an error if it can't have, and a
 // warning if that is unknown.
-func (a *account) retirement() finding.Severity {
+func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.dir, a.dir.Cluster
 	replica := cluster.Replica{Topic: a.ID, Partition: a.p.Dir.Partition, Node: d.Node()}
 	own := d.brokersCopy()

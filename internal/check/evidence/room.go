@@ -30,7 +30,7 @@ const (
 func (d *Dir) Room(path string) *finding.Finding {
 	f := &fit{Dir: d}
 	f.room()
-	for _, found := range slices.Concat(f.Faults, f.Doubts) {
+	for _, found := range slices.Concat(f.Faults, f.Unverified) {
 		if found.File == path {
 			return &found
 		}

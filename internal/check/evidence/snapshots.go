@@ -22,7 +22,7 @@ func (f producerFiles) forgetsProducers() bool {
 }
 
 // snapshots reports that the broker will forget the producers.
-func (a *account) snapshots() {
+func (a *stateBuilder) snapshots() {
 	files := producerFiles{
 		cleanShutdown: a.dir.Clean && !a.known.Unclean,
 		hasSnapshot:   len(a.p.Snapshots) > 0,

@@ -22,7 +22,7 @@ const (
 )
 
 // answer returns what an account says about offsets without a batch.
-func answer(a *evidence.Account) (says string) {
+func answer(a *evidence.PartitionState) (says string) {
 	for _, m := range a.Missing {
 		says += fmt.Sprintf("lost %d-%d", m.First, m.Last)
 	}

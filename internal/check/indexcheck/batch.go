@@ -10,7 +10,7 @@ type Batch struct {
 	Magic         int8
 	Loose         bool   // the cleaner may have indexed any of its offsets, or it is a wrapper that wasn't decoded
 	Suspect       bool   // its offsets contradict those of the surrounding batches
-	Doubtful      bool   // its content is wrong, and its header may be wrong too
+	Unreliable    bool   // its content is wrong, and its header may be wrong too
 	AfterGap      bool   // bytes directly before it could not be read or trusted
 	Incomplete    bool   // records or markers may be missing in the log up to here
 	Abort         *Abort // of an abort marker

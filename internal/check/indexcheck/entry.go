@@ -8,7 +8,7 @@ import (
 
 // Entry is the verdict on one entry, with the batch that decided it.
 type Entry struct {
-	Verdict   Verdict
+	Status    EntryStatus
 	Code      finding.Code // of a wrong one
 	Why       string       // what is wrong with it
 	HasBatch  bool
@@ -16,8 +16,8 @@ type Entry struct {
 	BatchLast int64
 }
 
-// Judge is the common interface of the checks of the three kinds.
-type Judge interface {
+// Checker is the common interface of the checks of the three kinds.
+type Checker interface {
 	// Entry returns the verdict on a slot after End. Slots that were not
 	// compared are unchecked.
 	Entry(slot int) Entry
@@ -28,8 +28,8 @@ func (s *slots) entry(slot int, batch func(slot int) (first, last int64, ok bool
 	if slot >= len(s.states) {
 		return Entry{}
 	}
-	e := Entry{Verdict: s.states[slot].verdict()}
-	if e.Verdict == Wrong {
+	e := Entry{Status: s.states[slot].status()}
+	if e.Status == Wrong {
 		e.Code, e.Why = codes[s.Kind].faults[s.states[slot]], why(slot)
 	}
 	e.BatchBase, e.BatchLast, e.HasBatch = batch(slot)

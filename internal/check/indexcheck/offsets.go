@@ -110,7 +110,7 @@ func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
 		return inside
 	}
 	switch {
-	case b.Suspect, b.Doubtful && !b.names(offset):
+	case b.Suspect, b.Unreliable && !b.names(offset):
 		return unchecked
 	case offset < b.First:
 		return mismatch
@@ -128,7 +128,7 @@ func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
 
 // resolve checks the entries that wait for b.
 func (x *Offsets) resolve(b *Batch) {
-	if b.Suspect || b.Doubtful || b.AfterGap {
+	if b.Suspect || b.Unreliable || b.AfterGap {
 		x.giveUp()
 		return
 	}

@@ -74,7 +74,7 @@ func TestOffsetEntry(t *testing.T) {
 	} {
 		x := offsetsOf(t, batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: c.offset, Position: c.position}))
 		x.End(feed(x, 2, ruleTimes))
-		if got := x.Entry(0); got.Code != c.want || (got.Verdict == Right) != (c.want == "") {
+		if got := x.Entry(0); got.Code != c.want || (got.Status == Right) != (c.want == "") {
 			t.Errorf("%s: %+v, want %q", c.name, got, c.want)
 		}
 		if fits := probe.OffsetFits(indexfile.OffsetEntry{Offset: c.offset, Position: int32(c.position)}); fits != (c.want == "") {
@@ -110,7 +110,7 @@ func TestTimeEntry(t *testing.T) {
 	} {
 		x := timesOf(t, batchtest.AppendTimeIndex(nil, 0, batchtest.TimeEntry{Timestamp: c.timestamp, Offset: c.offset}))
 		x.End(feed(x, 2, ruleTimes))
-		if got := x.Entry(0); got.Code != c.want || (got.Verdict == Right) != (c.want == "") {
+		if got := x.Entry(0); got.Code != c.want || (got.Status == Right) != (c.want == "") {
 			t.Errorf("%s: %+v, want %q", c.name, got, c.want)
 		}
 		if fits := probe.TimeFits(indexfile.TimeEntry{Timestamp: c.timestamp, Offset: c.offset}, 0); fits != (c.want == "") {

@@ -11,12 +11,12 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Verdict is what the log shows about an entry.
-type Verdict uint8
+// EntryStatus is what the log shows about an entry.
+type EntryStatus uint8
 
 // The verdicts.
 const (
-	Unchecked Verdict = iota // there is no log, or it doesn't show whether the entry is right
+	Unchecked EntryStatus = iota // there is no log, or it doesn't show whether the entry is right
 	Right
 	Wrong
 	Stale // left over from before a truncation, in a file that was never trimmed
@@ -43,7 +43,7 @@ const (
 
 func (s state) wrong() bool { return s > stale }
 
-func (s state) verdict() Verdict {
+func (s state) status() EntryStatus {
 	switch {
 	case s.wrong():
 		return Wrong
@@ -216,7 +216,7 @@ type Count struct{ Entries, Right, Wrong, Stale, Unchecked int }
 func (s *slots) Count() Count {
 	c := Count{Entries: s.Layout.Entries}
 	for _, x := range s.states {
-		switch x.verdict() {
+		switch x.status() {
 		case Right:
 			c.Right++
 		case Wrong:

@@ -66,7 +66,7 @@ func (x *Times) Batch(b *Batch) {
 	if x.due < 0 && b.MaxTimestamp > x.right {
 		x.due = b.Position
 	}
-	x.last, x.gap, x.v2 = b.Last, b.Doubtful, b.Magic == 2
+	x.last, x.gap, x.v2 = b.Last, b.Unreliable, b.Magic == 2
 	x.largest, x.end, x.batch = max(x.largest, b.MaxTimestamp), b.End, max(x.batch, b.End-b.Position)
 }
 
@@ -89,7 +89,7 @@ func (x *Times) meet(slot int, b *Batch) state {
 		return zero
 	case e.offset < 0:
 		return offsetRange
-	case x.gap && offset < b.First, b.Magic < 1, b.Doubtful && e.timestamp != b.MaxTimestamp:
+	case x.gap && offset < b.First, b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
 		return unchecked
 	case offset <= x.last, !b.confirmsTime(offset, e.timestamp, x.largest):
 		return mismatch

@@ -110,12 +110,12 @@ func (x *Offsets) Outlives() bool {
 		return false
 	}
 	var all offsetSeries
-	sound := x.Layout.Remainder == 0
+	valid := x.Layout.Remainder == 0
 	for i, s := range x.states {
 		all.add(x.entries[i].offset, x.entries[i].position)
 		// The entry of an append of several batches may begin in the log.
 		straddles := s == offsetRange && i+1 < len(x.states) && x.states[i+1] == pastLog
-		sound = sound && (!s.wrong() || s == pastLog || straddles)
+		valid = valid && (!s.wrong() || s == pastLog || straddles)
 	}
-	return sound && all.credible()
+	return valid && all.credible()
 }

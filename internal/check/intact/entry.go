@@ -96,19 +96,19 @@ func StandsIn(b *recordbatch.Batch) bool {
 	return evidence.IsFiller(b)
 }
 
-// Doubt says how reliable a batch is.
-type Doubt int
+// Reliability says how reliable a batch is.
+type Reliability int
 
 // The degrees of doubt, the most reliable first.
 const (
-	Untouched Doubt = iota
-	Restored        // corrected, and its checksum proves that
-	Rescued         // rebuilt from some records of a damaged batch
-	Unproved        // damaged, and nobody knows in which record
+	Untouched Reliability = iota
+	Restored              // corrected, and its checksum proves that
+	Rescued               // rebuilt from some records of a damaged batch
+	Unproved              // damaged, and nobody knows in which record
 )
 
-// Doubt returns how reliable the batch is.
-func (e *Entry) Doubt() Doubt {
+// Reliability returns how reliable the batch is.
+func (e *Entry) Reliability() Reliability {
 	switch {
 	case e.Healed == nil:
 		return Untouched
@@ -121,7 +121,7 @@ func (e *Entry) Doubt() Doubt {
 }
 
 // Proved reports whether a checksum that a broker wrote proves the records.
-func (e *Entry) Proved() bool { return e.Doubt() < Rescued && !e.Island.Alone() }
+func (e *Entry) Proved() bool { return e.Reliability() < Rescued && !e.Island.Alone() }
 
 // Island is the batches between two damaged places of a file whose content is unknown.
 type Island struct {
@@ -156,10 +156,10 @@ func (e *Entry) Leave(reason, message string) {
 // GiveWay drops a batch that was repaired, or is damaged, and reports its damage. It returns
 // false for other batches, and if the one that takes its place, which may be nil, is no better.
 func (e *Entry) GiveWay(to *Entry) bool {
-	if to != nil && e.Doubt() <= to.Doubt() {
+	if to != nil && e.Reliability() <= to.Reliability() {
 		return false
 	}
-	if e.damage == nil && e.Doubt() != Unproved {
+	if e.damage == nil && e.Reliability() != Unproved {
 		return false
 	}
 	for _, l := range e.damage {

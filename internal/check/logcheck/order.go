@@ -151,7 +151,7 @@ func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.F
 	if !endsPartition || b.First <= due || b.Magic < 2 || s.overflows(b.Last) {
 		return nil
 	}
-	first, misplaced := intact.TrueOffset(s.Partition, intact.Claim{
+	first, misplaced := intact.TrueOffset(s.Partition, intact.DeclaredOffsets{
 		Span:           offsets.Span{First: b.First, Last: b.Last},
 		Due:            due,
 		SkipsSequence:  w.Before != nil && intact.SkipsSequence(w.Before.sequences(), b.sequences()),

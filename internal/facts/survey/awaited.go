@@ -44,10 +44,10 @@ func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
 // reportAwaited adds the replicas that need evidence to the report. One whose directory is missing
 // is a problem of its own.
 func (c *Cluster) reportAwaited() {
-	leaderUnknown := func(p *Partition) bool { return p.judged() && !p.Described }
+	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
 	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
-		if !p.judged() {
+		if !p.wasCompared() {
 			continue
 		}
 		for _, r := range p.Where(p.awaits) {

@@ -61,7 +61,7 @@ func (g *gathering) addAwaited(d *facts.LogDir) {
 		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
 			continue
 		}
-		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, Account: new(evidence.Account)})
+		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, State: new(evidence.PartitionState)})
 		p.ID = cmp.Or(p.ID, g.Leaders.Topics[dir.Topic].ID)
 	}
 }
@@ -149,9 +149,9 @@ func (c census) countNew(d *facts.LogDir) {
 	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
 	case d.Says.OnlyController():
 		const unknown = "nothing here shows that a majority of the controllers is running without it"
-		c.doubtNew(d, "starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
+		c.reportNewDisk(d, "starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
 	default:
-		c.doubtNew(d, "creates the partitions of that again, empty", againstLeaders)
+		c.reportNewDisk(d, "creates the partitions of that again, empty", againstLeaders)
 	}
 }
 
@@ -166,7 +166,7 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 		for number, state := range topic.Partitions {
 			name := logdir.PartitionDir{Topic: topic.Name, Partition: number, Canonical: true}
 			lacks := slices.Contains(state.Replicas, d.Says.Node()) && !d.Says.Broker.Has(topic.Name, number)
-			if lacks && !c.judgedWithout(d, name) {
+			if lacks && !c.knowsEffectOfMissing(d, name) {
 				return false
 			}
 		}
@@ -174,8 +174,8 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 	return true
 }
 
-// judgedWithout reports whether it is known what follows if the broker starts without a partition.
-func (c census) judgedWithout(d *facts.LogDir, name logdir.PartitionDir) bool {
+// knowsEffectOfMissing reports whether it is known what follows if the broker starts without a partition.
+func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
 		r := p.On(d.Says.Node())
 		if r == nil || r.Dir == nil || p.Verdict == nil {
@@ -285,8 +285,8 @@ func saysEmpty(d *facts.LogDir, doubt finding.Finding) bool {
 	return doubt.Code == finding.LogDirMissing && doubt.File == d.Path
 }
 
-// doubtNew reports a new disk whose partitions are unknown. The first start of a broker looks the same.
-func (c *Cluster) doubtNew(d *facts.LogDir, effect, unknown string) {
+// reportNewDisk reports a new disk whose partitions are unknown. The first start of a broker looks the same.
+func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
 	case !d.New || d.HasRecords():
@@ -303,7 +303,7 @@ func (c *Cluster) doubtNew(d *facts.LogDir, effect, unknown string) {
 	f.Broker = "if this disk replaces another one, " + effect
 	f.Message = state + ", and " + unknown
 	c.Report.Withdraw(func(earlier finding.Finding) bool { return saysEmpty(d, earlier) })
-	c.Report.Doubt(d, f)
+	c.Report.AddUnverified(d, f)
 	c.Report.NewDisk = true
 }
 
@@ -312,13 +312,13 @@ func (c census) countBroker(d *facts.LogDir) {
 	node := d.Says.Node()
 	for name, line := range c.linesOf(node) {
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
-		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.judgedWithout(d, name) {
-			c.Report.LeaveOpen(finding.ClaimAllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
+		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
+			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
 			return
 		}
 	}
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Says.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Says.Broker.Configured {
-		c.Report.LeaveOpen(finding.ClaimAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
+		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }

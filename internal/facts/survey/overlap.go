@@ -26,8 +26,8 @@ func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool
 	}
 	original, ok := firstBatch(holder, 0, func(b *recordbatch.Batch) bool { return b.Offset >= repeated.Offset || ctx.Err() != nil })
 	sameOffsets := ok && original.Offset == repeated.Offset && original.LastOffsetDelta == repeated.LastOffsetDelta
-	thinnedOrSame := original.CRC == repeated.CRC || original.Count > repeated.Count
-	return sameOffsets && thinnedOrSame
+	compactedOrSame := original.CRC == repeated.CRC || original.Count > repeated.Count
+	return sameOffsets && compactedOrSame
 }
 
 // firstBatch returns the first header from a position on that fits. Damage ends the search.

@@ -40,11 +40,11 @@ const (
 	faultKinds
 )
 
-var verdicts = [faultKinds]Verdict{Equal, Differs, Lacks, Lacks, Lacks, Lacks, Diverged, Differs}
+var verdicts = [faultKinds]Agreement{Equal, Differs, Lacks, Lacks, Lacks, Lacks, Diverged, Differs}
 
 // planted is a fault that a comparison must find.
 type planted struct {
-	verdict     Verdict
+	verdict     Agreement
 	odd         string
 	first, last int64 // offsets of the batches; the answer may include the rest of their cells
 }

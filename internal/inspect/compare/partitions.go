@@ -18,7 +18,7 @@ type Partition struct {
 	Partition string          `json:"partition"`
 	TopicID   *statefile.UUID `json:"topicId"` // null if no copy has one
 	Sides     []Copy          `json:"sides"`
-	Verdict   Verdict         `json:"verdict"`
+	Verdict   Agreement       `json:"verdict"`
 	// Odd are the paths of copies that differ from most others; empty if it is
 	// unknown which is wrong.
 	Odd []string `json:"odd"`
@@ -83,7 +83,7 @@ func (t *Totals) count(p *Partition) {
 	if slices.ContainsFunc(p.Sides, func(c Copy) bool { return !c.Complete }) {
 		t.Incomplete++
 	}
-	*map[Verdict]*int{Equal: &t.Equal, Single: &t.Single, Compacted: &t.Compacted, Differs: &t.Differs, Lacks: &t.Missing, Diverged: &t.Diverged}[p.Verdict]++
+	*map[Agreement]*int{Equal: &t.Equal, Single: &t.Single, Compacted: &t.Compacted, Differs: &t.Differs, Lacks: &t.Missing, Diverged: &t.Diverged}[p.Verdict]++
 }
 
 // SetOptions configure a comparison of sets.
@@ -161,13 +161,13 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		})
 	}
 	p.EndsApart = g.endsApart(copies)
-	j, files := judge(copies, nil), g.files()
+	j, files := compareDigests(copies, nil), g.files()
 	if needsKeys(from, j, copies, files) {
 		keys, err := checkKeys(ctx, from, files)
 		if err != nil {
 			return nil, err
 		}
-		j = keys.judge(copies)
+		j = keys.compareDigests(copies)
 		p.KeepDeleted, p.Unproved = g.paths(keys.keepDeleted()), j.byKeys && keys.unproved()
 	}
 	if j.verdict.Alarm() && j.first >= 0 && !j.byKeys {
@@ -218,7 +218,7 @@ func (g *group) files() []*logdir.Partition {
 // confirm reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
-func (j *judgement) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
+func (j *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
 	var pair [2]*logdir.Partition // an odd copy and another
 	for i, p := range files {
 		side := 0

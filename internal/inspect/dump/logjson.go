@@ -80,7 +80,7 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	} else if d.schema != nil {
 		dst = d.schema.AppendJSON(append(dst, `,"decoded":`...))
 	}
-	if w.doubtful {
+	if w.markerMayBeLost {
 		dst = append(dst, `,"aborted":null`...)
 	} else if w.consumer != nil {
 		dst = append(dst, `,"aborted":false`...)

@@ -109,7 +109,7 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	if s.Failed() {
 		dst = text.AppendQuoted(append(dst, " error: "...), s.Failure())
 	}
-	if w.doubtful {
+	if w.markerMayBeLost {
 		dst = append(dst, " aborted: unknown"...)
 	}
 	return append(dst, '\n')

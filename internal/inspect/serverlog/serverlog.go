@@ -23,14 +23,14 @@ type Cause struct {
 	Message string // the line that shows the reason, without prefixes; not quoted
 	Count   int64  // of entries in that run
 	// Restarted means that the broker was started again afterwards, and came up.
-	Restarted bool
-	run       int
-	order     int64 // of its line among those of all files
-	level     level
-	last      time.Time // of its newest entry
-	fatal     bool      // it ended a running broker or a log dir
-	mended    bool      // the broker says that it repairs this itself
-	survived  bool      // the broker ran on, and something else ended it
+	Restarted     bool
+	run           int
+	order         int64 // of its line among those of all files
+	level         level
+	last          time.Time // of its newest entry
+	fatal         bool      // it ended a running broker or a log dir
+	fixedByBroker bool      // the broker says that it repairs this itself
+	survived      bool      // the broker ran on, and something else ended it
 }
 
 // Diagnosis is what a log says.
@@ -110,8 +110,8 @@ func (h *history) count(reason *Reason, e *entry, shown []byte) {
 	c, l := h.causeFor(reason), cmp.Or(e.level, levelError)
 	h.newest = c
 	loggerFails := reason == &outside && has(shown, ".log")
-	c.mended = has(e.text, "rebuilding index")
-	if loggerFails || c.mended || e.isAside(reason) {
+	c.fixedByBroker = has(e.text, "rebuilding index")
+	if loggerFails || c.fixedByBroker || e.isAside(reason) {
 		l = levelWarning // logged as an error, but the broker goes on
 	}
 	fatal, now := e.fatal(), e.time()
@@ -205,7 +205,7 @@ const (
 	rankWarning
 	rankEcho
 	rankLastWords
-	rankMended
+	rankFixedByBroker
 	rankRoutine
 )
 
@@ -217,8 +217,8 @@ func (c *Cause) rank() int {
 		return rankLastWords
 	case c.Kind == Echo:
 		return rankEcho
-	case c.mended:
-		return rankMended
+	case c.fixedByBroker:
+		return rankFixedByBroker
 	case c.survived && c.level == levelError:
 		return rankSurvived
 	case c.level < levelError:

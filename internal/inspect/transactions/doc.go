@@ -6,5 +6,5 @@
 // shows. For open transactions, the broker's state after a start counts (package
 // startup). A transaction that began before the log's first record is only in a
 // producer snapshot. A ghost is a transaction that the log contradicts but the
-// broker considers open, because it trusts a snapshot (startup.Plan.Ghosts).
+// broker considers open, because it trusts a snapshot (startup.Prediction.Ghosts).
 package transactions

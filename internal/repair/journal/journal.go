@@ -128,7 +128,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 		return 0, j.sweep()
 	}
 	j.resumed = r
-	taken, err := j.settle()
+	taken, err := j.countTakenSteps()
 	if err != nil {
 		return 0, err
 	}

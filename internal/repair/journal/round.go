@@ -197,9 +197,9 @@ func (j *Journal) take(s step) error {
 	return j.editor.RemoveAll(j.tempPath(s))
 }
 
-// settle returns how many steps of the open round were taken, after checking that
+// countTakenSteps returns how many steps of the open round were taken, after checking that
 // nobody else has written since.
-func (j *Journal) settle() (taken int, err error) {
+func (j *Journal) countTakenSteps() (taken int, err error) {
 	r := j.open
 	if !r.prepared {
 		return 0, nil

@@ -38,7 +38,7 @@ func LogDirs(dir string) []string {
 
 func (j *Journal) undo(ctx context.Context) (int, error) {
 	if j.open != nil {
-		taken, err := j.settle()
+		taken, err := j.countTakenSteps()
 		if err == nil {
 			err = j.end(taken)
 		}

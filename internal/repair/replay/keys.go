@@ -13,14 +13,14 @@ import (
 
 // room limits the memory for keys.
 type room struct {
-	suspects int // hashes of keys
-	fates    int
+	suspects  int // hashes of keys
+	histories int
 	// pile is how many records of a file are followed at a time. Their fates fit the processor's cache.
 	pile int
 }
 
 // defaultRoom is about 100 MiB.
-var defaultRoom = room{suspects: 1 << 21, fates: 1 << 18, pile: 1 << 13}
+var defaultRoom = room{suspects: 1 << 21, histories: 1 << 18, pile: 1 << 13}
 
 // ErrTooManyKeys means that all but the keys has passed. Their check needs Repair.Scratch.
 var ErrTooManyKeys = errors.New("the keys in question don't fit into memory")
@@ -34,8 +34,8 @@ type record struct {
 	tombstone, transactional bool
 }
 
-// fate is the last records of a key.
-type fate struct {
+// keyHistory holds the last records of a key.
+type keyHistory struct {
 	latest record // in any log
 	// mine is that of the result, before that of the replica as it was. They have no
 	// holders if there is none.
@@ -108,7 +108,7 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 		}
 		return nil
 	})
-	if err == nil && len(suspects) > k.room.fates {
+	if err == nil && len(suspects) > k.room.histories {
 		err = ErrTooManyKeys
 	}
 	if err != nil {
@@ -150,7 +150,7 @@ func (k *keys) lacker(r record, chosen func(*log) bool) *log {
 
 // follow returns the first refusal among some keys, or nil.
 func (k *keys) follow(ctx context.Context, some map[uint64]struct{}) (*Refusal, error) {
-	followed := newFates(len(some))
+	followed := newKeyHistories(len(some))
 	err := k.records(ctx, func(r record) error {
 		if _, wanted := some[r.key]; wanted {
 			k.note(followed.of(r.key), r)
@@ -160,7 +160,7 @@ func (k *keys) follow(ctx context.Context, some map[uint64]struct{}) (*Refusal, 
 	if err != nil {
 		return nil, err
 	}
-	return k.judgeAll(followed), nil
+	return k.checkAll(followed), nil
 }
 
 // followAll returns the first refusal among all keys, or nil. It sorts the records into piles
@@ -175,57 +175,57 @@ func (k *keys) followAll(ctx context.Context) (first *Refusal, err error) {
 	if err := k.records(ctx, spilled.add); err != nil {
 		return nil, err
 	}
-	followed := newFates(k.room.pile)
+	followed := newKeyHistories(k.room.pile)
 	for i := range spilled.piles {
 		followed.reset()
 		err := spilled.read(i, func(r record) { k.note(followed.of(r.key), r) })
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
-		first = earlier(first, k.judgeAll(followed))
+		first = earlier(first, k.checkAll(followed))
 	}
 	return first, nil
 }
 
-// fates has a fate for each key that it was asked about.
-type fates struct {
+// keyHistories has a keyHistory for each key that it was asked about.
+type keyHistories struct {
 	index map[uint64]int
-	all   []fate
+	all   []keyHistory
 }
 
-func newFates(expected int) *fates {
-	return &fates{index: make(map[uint64]int, expected), all: make([]fate, 0, expected)}
+func newKeyHistories(expected int) *keyHistories {
+	return &keyHistories{index: make(map[uint64]int, expected), all: make([]keyHistory, 0, expected)}
 }
 
 // of returns the fate of a key. It is valid until the next call.
-func (f *fates) of(key uint64) *fate {
+func (f *keyHistories) of(key uint64) *keyHistory {
 	i, known := f.index[key]
 	if !known {
 		i = len(f.all)
 		f.index[key] = i
-		f.all = append(f.all, fate{})
+		f.all = append(f.all, keyHistory{})
 	}
 	return &f.all[i]
 }
 
-func (f *fates) reset() {
+func (f *keyHistories) reset() {
 	clear(f.index)
 	f.all = f.all[:0]
 }
 
-// judgeAll returns the refusal with the lowest offset, or nil. A key whose last record
+// checkAll returns the refusal with the lowest offset, or nil. A key whose last record
 // needs no look passes, whether it was followed or not.
-func (k *keys) judgeAll(followed *fates) (first *Refusal) {
+func (k *keys) checkAll(followed *keyHistories) (first *Refusal) {
 	for _, f := range followed.all {
 		if f.latest.holders != 0 && k.isSuspect(f.latest) {
-			first = earlier(first, k.judge(f))
+			first = earlier(first, k.checkKey(f))
 		}
 	}
 	return first
 }
 
 // note adds the next record of a key.
-func (k *keys) note(f *fate, r record) {
+func (k *keys) note(f *keyHistory, r record) {
 	if r.offset >= k.horizon {
 		f.fetched = true
 		return
@@ -242,7 +242,7 @@ func (k *keys) note(f *fate, r record) {
 	}
 }
 
-func (f *fate) hasValue() bool { return f.mine.holders != 0 && !f.mine.tombstone }
+func (f *keyHistory) hasValue() bool { return f.mine.holders != 0 && !f.mine.tombstone }
 
 // skippedBefore reports whether an input has both records below its own cleaner's offset.
 func (k *keys) skippedBefore(value, tombstone record) bool {
@@ -251,15 +251,15 @@ func (k *keys) skippedBefore(value, tombstone record) bool {
 	})
 }
 
-// judge returns what is wrong with a key in the result, or nil.
-func (k *keys) judge(f fate) *Refusal {
+// checkKey returns what is wrong with a key in the result, or nil.
+func (k *keys) checkKey(f keyHistory) *Refusal {
 	switch latest := f.latest; {
 	case f.skipped:
 		return &Refusal{Kind: TombstoneSkipped, Offset: f.mine.offset, Witness: k.result.Path}
 	case f.fetched:
-		return k.judgeMeanwhile(f)
+		return k.checkUntilFetched(f)
 	case latest.holders.has(k.result):
-		return k.judgeKept(latest)
+		return k.checkKept(latest)
 	case k.givenUp(latest.offset, latest.offset):
 		return nil
 	case latest.tombstone:
@@ -269,12 +269,12 @@ func (k *keys) judge(f fate) *Refusal {
 		}
 		return &Refusal{Kind: KeyBack, Offset: f.mine.offset, Witness: k.holder(latest).Path}
 	}
-	return k.judgeLacking(f)
+	return k.checkLacking(f)
 }
 
-// judgeMeanwhile looks at a key whose latest record the result has yet to fetch. Until then it
+// checkUntilFetched looks at a key whose latest record the result has yet to fetch. Until then it
 // must keep the value that it had: a cleaner that has seen more is no reason to drop that.
-func (k *keys) judgeMeanwhile(f fate) *Refusal {
+func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 	had := f.before.holders != 0 && !f.before.tombstone
 	keeps := f.mine.holders != 0 && f.mine.offset >= f.before.offset
 	dropsValue := had && !keeps
@@ -287,11 +287,11 @@ func (k *keys) judgeMeanwhile(f fate) *Refusal {
 	return &Refusal{Kind: KeyLost, Offset: f.before.offset, Witness: k.before.Path}
 }
 
-// judgeKept looks at a value that the result has and an input lacks. Either that input has
+// checkKept looks at a value that the result has and an input lacks. Either that input has
 // lost it, or its cleaner has removed it together with a tombstone that nobody has any more.
 // A value that the replica had may stay if a holder shows all offsets at which that tombstone
 // could be. A new one may not: its holder may have been away until the tombstone was gone.
-func (k *keys) judgeKept(r record) *Refusal {
+func (k *keys) checkKept(r record) *Refusal {
 	lacker := k.lacker(r, everyInput)
 	last := min(k.lastGap, k.result.reach()-1)
 	roomForTombstone := last > r.offset
@@ -308,9 +308,9 @@ func (k *keys) judgeKept(r record) *Refusal {
 	return &Refusal{Kind: KeyBack, Offset: r.offset, Witness: lacker.Path}
 }
 
-// judgeLacking looks at a latest value that the result lacks. That is right if the key was
+// checkLacking looks at a latest value that the result lacks. That is right if the key was
 // deleted by a tombstone that nobody has any more, as an input without the value suggests.
-func (k *keys) judgeLacking(f fate) *Refusal {
+func (k *keys) checkLacking(f keyHistory) *Refusal {
 	if f.hasValue() && f.mine.value == f.latest.value {
 		return nil // the same record; one copy has a wrong offset
 	}

@@ -137,7 +137,7 @@ func (m *Merger) Next() (*intact.Entry, error) {
 			if m.dropTwin(best) {
 				continue
 			}
-			m.settle(e)
+			m.recordStances(e)
 			m.kept.Add(&e.Batch)
 		}
 		best.head, m.due = nil, e.Last+1
@@ -189,8 +189,8 @@ func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
 	switch x, y := right(a), right(b); {
 	case x != y:
 		return x, byEpoch
-	case a.Doubt() != b.Doubt():
-		return a.Doubt() < b.Doubt(), byDamage
+	case a.Reliability() != b.Reliability():
+		return a.Reliability() < b.Reliability(), byDamage
 	}
 	switch x, y := m.votes(a), m.votes(b); {
 	case x != y && max(x, y) > 1:
@@ -309,8 +309,8 @@ func (m *Merger) dropTwin(best *stream) bool {
 	return false
 }
 
-// settle sets the stances towards e, and drops the heads that have offsets of it.
-func (m *Merger) settle(e *intact.Entry) {
+// recordStances sets the stances towards e, and drops the heads that have offsets of it.
+func (m *Merger) recordStances(e *intact.Entry) {
 	for _, s := range m.streams { // while all of them can still vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
@@ -350,7 +350,7 @@ func (m *Merger) settle(e *intact.Entry) {
 // of v0 or v1 has only the offsets of its records, so it shrinks.
 func (m *Merger) versions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
-	madeByRepair := max(a.Doubt(), b.Doubt()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
+	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
 	if madeByRepair || x.Magic != y.Magic {
 		return false
 	}

@@ -40,8 +40,8 @@ type verdicts struct {
 	outlivedSeams map[int]int
 }
 
-// judge draws the conclusions from a survey. It reads no log.
-func judge(s *survey) *verdicts {
+// classifySeams draws the conclusions from a survey. It reads no log.
+func classifySeams(s *survey) *verdicts {
 	v := &verdicts{survey: s, bySeam: map[seamID]verdict{}, cutOut: map[int]int{}, outlivedSeams: map[int]int{}}
 	for _, at := range s.seams {
 		if slices.ContainsFunc(at.byHolder, func(c needCount) bool { return c.outlived > 0 }) {

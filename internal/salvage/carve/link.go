@@ -107,7 +107,7 @@ func (f *finder) follow(by evidence) {
 	all := f.groups.all()
 	begin, end := make(map[int64][]*group), make(map[int64][]*group)
 	for _, g := range all {
-		if from := g.beginning.from; from%sector <= zerosAtEnds || doubtfulOffset(from) {
+		if from := g.beginning.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
 			begin[g.first] = append(begin[g.first], g)
 		}
 		if !g.ending.torn {

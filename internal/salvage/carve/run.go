@@ -60,11 +60,11 @@ func newBatch(d *recordbatch.Decoder, b *recordbatch.Batch) *batch {
 	return n
 }
 
-// doubtfulOffset reports whether the base offset of a batch found at position may
+// mayHaveForeignOffset reports whether the base offset of a batch found at position may
 // belong to another file. If a file system cuts a batch within the first 17
 // bytes, which the checksum doesn't cover, the rest of it is found with
 // whatever precedes it on the disk as its start.
-func doubtfulOffset(position int64) bool {
+func mayHaveForeignOffset(position int64) bool {
 	return (position+recordbatch.MagicPosition)%sector < recordbatch.MagicPosition
 }
 

@@ -101,7 +101,7 @@ func (f *finder) covered(source int, position int64) (*recordbatch.Batch, error)
 // in the sector in which that one ends.
 func (s *scanner) touches(position, offset int64) bool {
 	return position == s.held.to || position == s.bridge && offset == s.due ||
-		position-position%sector < s.held.to && !doubtfulOffset(position)
+		position-position%sector < s.held.to && !mayHaveForeignOffset(position)
 }
 
 // next handles the next batch, and adds the previous one to a run.
@@ -134,7 +134,7 @@ func (s *scanner) place(next *batch) {
 		}
 	}
 	if s.run == nil {
-		if doubtfulOffset(b.from) && next != nil && next.first != b.due() {
+		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.due() {
 			return
 		}
 		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended}

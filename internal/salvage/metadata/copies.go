@@ -69,7 +69,7 @@ func (c *Copy) SameHistory(o *Copy) bool {
 
 // Dropped returns how many records a damaged copy had after the end of the base, and that copy.
 // The result lacks them, because the records after a gap can't be replayed.
-func (p *Plan) Dropped() (records int64, from *Copy) {
+func (p *NewMetadata) Dropped() (records int64, from *Copy) {
 	if p.Base == nil {
 		return 0, nil
 	}

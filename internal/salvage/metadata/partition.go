@@ -118,7 +118,7 @@ func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
 	}
 	candidates := electable(known)
 	all := complete(held)
-	atHand := !slices.ContainsFunc(candidates, func(node int32) bool {
+	available := !slices.ContainsFunc(candidates, func(node int32) bool {
 		return !slices.ContainsFunc(held, func(r *Replica) bool { return r.Node == node })
 	})
 	worse := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(all, node) })
@@ -126,7 +126,7 @@ func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
 	switch {
 	case len(held) == 0:
 		return known
-	case stale || atHand && worse:
+	case stale || available && worse:
 		p.ISR = all
 	case relocated(known, held):
 		p.ISR = candidates

@@ -221,7 +221,7 @@ func open(t *testing.T, paths ...string) *store.Store {
 	return s
 }
 
-func planOf(t *testing.T, paths []string) *Plan {
+func planOf(t *testing.T, paths []string) *NewMetadata {
 	t.Helper()
 	p, err := Rebuild(t.Context(), open(t, paths...), "")
 	if err != nil {
@@ -231,7 +231,7 @@ func planOf(t *testing.T, paths []string) *Plan {
 }
 
 // written writes a plan into a new directory and loads it.
-func written(t *testing.T, p *Plan) *cluster.Result {
+func written(t *testing.T, p *NewMetadata) *cluster.Result {
 	t.Helper()
 	root := t.TempDir()
 	out, err := place.Open(root, place.Options{})

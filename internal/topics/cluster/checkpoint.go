@@ -15,25 +15,25 @@ import (
 // checkpoint is a checkpoint that was read, with its image.
 type checkpoint struct {
 	Checkpoint
-	state replay
-	sound bool
+	state  replay
+	intact bool
 }
 
 // checkpoint reads a KRaft checkpoint and checks that it is complete: offsets from
 // 0 on without a gap, the epoch of its name in each batch, a header first and a
 // footer last.
 func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint, error) {
-	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.File.Epoch, Timestamp: -1}, state: replay{image: newImage()}, sound: true}
+	c := checkpoint{Checkpoint: Checkpoint{File: entry.Path, Epoch: entry.File.Epoch, Timestamp: -1}, state: replay{image: newImage()}, intact: true}
 	if entry.File.Kind == logdir.KindKRaftCheckpoint {
 		c.EndOffset = entry.File.BaseOffset
 	}
 	complain := func(f finding.Finding) {
-		c.sound = false
+		c.intact = false
 		l.finding(f)
 	}
 	// Errors explained by a damaged batch aren't reported again.
 	malformed := func(position int64, format string, args ...any) {
-		if !c.sound {
+		if !c.intact {
 			return
 		}
 		f := finding.At(finding.KRaftCheckpointMalformed, entry.Path)

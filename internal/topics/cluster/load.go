@@ -116,7 +116,7 @@ type loader struct {
 
 func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	var errs []error
-	var sound []Checkpoint
+	var intact []Checkpoint
 	var newest *checkpoint // the newest intact one; no other image is needed
 	for _, entry := range slices.Backward(source.Checkpoints) {
 		if l.brief && newest != nil {
@@ -128,8 +128,8 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 		}
 		if err != nil {
 			errs = append(errs, err)
-		} else if c.sound && c.EndOffset-1 <= l.last {
-			sound, newest = append(sound, c.Checkpoint), cmp.Or(newest, &c)
+		} else if c.intact && c.EndOffset-1 <= l.last {
+			intact, newest = append(intact, c.Checkpoint), cmp.Or(newest, &c)
 		}
 	}
 	log := logReplay{loader: l, state: replay{image: l.result.Image}}
@@ -151,7 +151,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	}
 	if len(source.Logs) > 0 {
 		errs = append(errs, log.run(ctx, source.Logs))
-		log.compare(sound)
+		log.compare(intact)
 	}
 	return errors.Join(errs...)
 }

@@ -78,7 +78,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 // election applies the last election before the skipped part of the log ends: checkpoints
 // don't say who led, nor who the voters of a static quorum are.
 func (p *logReplay) election(ctx context.Context, logs []logdir.Entry) error {
-	epochs := p.view.SoundEpochs()
+	epochs := p.view.ValidEpochs()
 	if len(epochs) == 0 || epochs[len(epochs)-1].StartOffset >= p.from {
 		return nil
 	}

@@ -92,7 +92,7 @@ func EndOf(ctx context.Context, p *logdir.Partition) End {
 	if p.Unread() != nil || p.View(ctx, func(v *logdir.View) (err error) { end.Offset, err = v.End(); return err }) != nil {
 		return End{-1, -1}
 	}
-	for _, e := range p.SoundEpochs() {
+	for _, e := range p.ValidEpochs() {
 		if e.StartOffset < end.Offset {
 			end.Epoch = e.Epoch
 		}

@@ -219,7 +219,7 @@ func TestLargeSegmentOpensSoon(t *testing.T) {
 	varied := &Segment{File: "00000000000000000000.log", Size: 1 << 30, Stops: uniform.Stops}
 	for position, offset := int64(0), int64(0); position < varied.Size-1<<15; varied.Batches++ {
 		size, records := 70+random.Int64N(1<<15), random.Int64N(200)
-		varied.thinned.add(position, simulate.Batch{Size: size, FirstOffset: offset, LastOffset: offset + records}, 0)
+		varied.batches.add(position, simulate.Batch{Size: size, FirstOffset: offset, LastOffset: offset + records}, 0)
 		position, offset = position+size, offset+records+1
 	}
 	for _, s := range []*Segment{uniform, varied} {
@@ -230,7 +230,7 @@ func TestLargeSegmentOpensSoon(t *testing.T) {
 		var got segmentResult
 		document := browse(t, pageFile(t, content), "interval=4096")
 		resultOf(t, document, &got)
-		t.Logf("%d batches, %d to an item, %d bytes of page: ready after %.0f ms", s.Batches, s.thinned.group, len(content), got.Ready)
+		t.Logf("%d batches, %d to an item, %d bytes of page: ready after %.0f ms", s.Batches, s.batches.group, len(content), got.Ready)
 		if got.Entries == 0 || got.Ready == 0 {
 			t.Errorf("the page worked out %+v", got)
 		}
@@ -301,7 +301,7 @@ func TestHostilePagesInBrowser(t *testing.T) {
 func TestPageOfNonsenseRuns(t *testing.T) {
 	s := &Segment{File: "x", BaseOffset: 1 << 62, Size: 1 << 20, Stops: []simulate.Simulation{{}}}
 	for i, first := range []int64{math.MaxInt64 - 3, -5, 0, math.MinInt64, 7} {
-		s.thinned.add(int64(i)*1000, simulate.Batch{Size: 500, FirstOffset: first, LastOffset: first + 2 - int64(i)}, s.BaseOffset)
+		s.batches.add(int64(i)*1000, simulate.Batch{Size: 500, FirstOffset: first, LastOffset: first + 2 - int64(i)}, s.BaseOffset)
 	}
 	s.Batches = 5
 	file := pageFile(t, written(t, s, nil))

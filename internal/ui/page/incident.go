@@ -11,8 +11,8 @@ type State uint8
 
 // The states.
 const (
-	Sound State = iota
-	Noted       // legal, but worth knowing
+	Intact State = iota
+	Noted        // legal, but worth knowing
 	Warned
 	Unknown // not completely checked
 	Damaged // damaged, or records will be lost
@@ -174,7 +174,7 @@ func (i *Incident) Write(w io.Writer, version string) error {
 		} else {
 			p.QuietMore += left
 		}
-		if state == Sound {
+		if state == Intact {
 			break
 		}
 	}

@@ -82,7 +82,7 @@ func TestIncidentIsBounded(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	for n := range 5_000 {
 		p := Part{Name: fmt.Sprintf("orders-%d", n), State: State(n % 5)}
-		for k := 0; k < 100 && p.State != Sound; k++ {
+		for k := 0; k < 100 && p.State != Intact; k++ {
 			p.Notes = append(p.Notes, Note{State: p.State, Word: "error", Code: "batch-crc-mismatch", File: p.Name, Text: fmt.Sprintf("finding %d", k)})
 		}
 		i.Add(p)

@@ -34,9 +34,9 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 	if err != nil {
 		return err
 	}
-	items := len(s.thinned.text()) // merges neighbours as far as necessary
-	limit := min(maxOdd, s.thinned.room(base64.StdEncoding.DecodedLen(items))/oddBytes)
-	x := &drawnIndex{odd: [][2]int64{}, entries: layout.Entries, fileBytes: layout.FileBytes, marks: make([]byte, (len(s.thinned.items)+7)/8)}
+	items := len(s.batches.text()) // merges neighbours as far as necessary
+	limit := min(maxOdd, s.batches.room(base64.StdEncoding.DecodedLen(items))/oddBytes)
+	x := &drawnIndex{odd: [][2]int64{}, entries: layout.Entries, fileBytes: layout.FileBytes, marks: make([]byte, (len(s.batches.items)+7)/8)}
 	for e, err := range r.EntriesBetween(0, layout.Entries) {
 		if err != nil {
 			return err
@@ -45,7 +45,7 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 		switch {
 		case !s.leads(e, i, ok):
 			x.bad++
-		case s.thinned.group > 1 || s.thinned.items[i].last == int64(e.RelativeOffset):
+		case s.batches.group > 1 || s.batches.items[i].last == int64(e.RelativeOffset):
 			x.marks[i/8] |= 1 << (i % 8)
 		case len(x.odd) < limit:
 			x.odd = append(x.odd, [2]int64{int64(e.RelativeOffset), int64(e.Position)})
@@ -62,13 +62,13 @@ func (s *Segment) leads(e indexfile.OffsetEntry, i int, ok bool) bool {
 	if !ok || e.Position <= 0 {
 		return false
 	}
-	it := &s.thinned.items[i]
-	return s.thinned.group > 1 || it.position == int64(e.Position) && it.first <= int64(e.RelativeOffset)
+	it := &s.batches.items[i]
+	return s.batches.group > 1 || it.position == int64(e.Position) && it.first <= int64(e.RelativeOffset)
 }
 
 // at returns the item that contains a position.
 func (s *Segment) at(position int64) (int, bool) {
-	items := s.thinned.items
+	items := s.batches.items
 	i, exact := slices.BinarySearchFunc(items, position, func(it item, p int64) int {
 		switch {
 		case it.position < p:

@@ -186,7 +186,7 @@ func decodeItems(t *testing.T, data []byte) (items []item) {
 
 func TestItemsAreReadBack(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var list thinned
+	var list mergedBatches
 	offset, position := int64(50), int64(0)
 	for range 5000 {
 		if random.IntN(10) == 0 {
@@ -221,7 +221,7 @@ func TestLargeLogMakesSmallPage(t *testing.T) {
 	var index []batchtest.IndexEntry
 	for i := range 700_000 {
 		size := 1000 + random.Int64N(1000)
-		s.thinned.add(position, simulate.Batch{Size: size, FirstOffset: offset, LastOffset: offset + size}, 0)
+		s.batches.add(position, simulate.Batch{Size: size, FirstOffset: offset, LastOffset: offset + size}, 0)
 		if i%3 == 1 {
 			index = append(index, batchtest.IndexEntry{Offset: offset, Position: position})
 		}

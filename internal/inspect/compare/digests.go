@@ -7,33 +7,33 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// Verdict is the result of comparing all copies of a partition.
-type Verdict string
+// Agreement is the result of comparing all copies of a partition.
+type Agreement string
 
 // The verdicts. The last three are alarms.
 const (
 	// Equal: wherever two copies both have records, the records are the same. One
 	// may begin later or end earlier.
-	Equal Verdict = "equal"
+	Equal Agreement = "equal"
 	// Single: there is one copy, and no other is known.
-	Single Verdict = "single"
+	Single Agreement = "single"
 	// Compacted: the copies were cleaned at different times, but don't contradict
 	// each other.
-	Compacted Verdict = "compacted"
+	Compacted Agreement = "compacted"
 	// Differs: different records under the same leader epochs.
-	Differs Verdict = "differs"
+	Differs Agreement = "differs"
 	// Lacks: a copy lacks offsets between its start and its end, or doesn't exist.
-	Lacks Verdict = "missing"
+	Lacks Agreement = "missing"
 	// Diverged: the leader epochs diverge.
-	Diverged Verdict = "diverged"
+	Diverged Agreement = "diverged"
 )
 
 // Alarm reports whether a verdict needs attention.
-func (v Verdict) Alarm() bool { return v == Differs || v == Lacks || v == Diverged }
+func (v Agreement) Alarm() bool { return v == Differs || v == Lacks || v == Diverged }
 
-// judgement is the result of comparing the digests of a partition.
-type judgement struct {
-	verdict Verdict
+// digestResult is the result of comparing the digests of a partition.
+type digestResult struct {
+	verdict Agreement
 	odd     []int // copies that differ from most others; empty if unknown
 	// first and last are the affected offsets, −1 for none.
 	first, last int64
@@ -52,9 +52,9 @@ type difference struct {
 	proves      bool // only missing batches can explain it
 }
 
-// judge compares the digests of all copies; nil means that a copy doesn't exist. known
+// compareDigests compares the digests of all copies; nil means that a copy doesn't exist. known
 // are differences that were found otherwise.
-func judge(copies []*digest.Partition, known []difference) judgement {
+func compareDigests(copies []*digest.Partition, known []difference) digestResult {
 	var there, gone []int
 	for i, c := range copies {
 		if c == nil {
@@ -82,18 +82,18 @@ func judge(copies []*digest.Partition, known []difference) judgement {
 		j.byKeys = !inSums && len(known) > 0
 		return j
 	case len(gone) > 0:
-		return judgement{verdict: Lacks, odd: gone, first: -1, last: -1}
+		return digestResult{verdict: Lacks, odd: gone, first: -1, last: -1}
 	case cleaned:
-		return judgement{verdict: Compacted, first: -1, last: -1}
+		return digestResult{verdict: Compacted, first: -1, last: -1}
 	case len(there) > 1:
-		return judgement{verdict: Equal, first: -1, last: -1}
+		return digestResult{verdict: Equal, first: -1, last: -1}
 	}
-	return judgement{verdict: Single, first: -1, last: -1}
+	return digestResult{verdict: Single, first: -1, last: -1}
 }
 
 // divergences compares the leader epochs of each pair.
-func divergences(copies []*digest.Partition, there []int) (j judgement, diverged bool) {
-	j = judgement{verdict: Diverged, first: math.MaxInt64, last: -1}
+func divergences(copies []*digest.Partition, there []int) (j digestResult, diverged bool) {
+	j = digestResult{verdict: Diverged, first: math.MaxInt64, last: -1}
 	parts := make([]int, len(copies)) // number of others from which each copy diverges
 	for x, a := range there {
 		for _, b := range there[x+1:] {
@@ -172,8 +172,8 @@ func numbers(cells []digest.Cells, there []int) (list []int64) {
 }
 
 // summed combines the differences of a partition.
-func summed(list []difference) judgement {
-	j := judgement{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
+func summed(list []difference) digestResult {
+	j := digestResult{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
 	lacks, proved := true, false
 	for _, d := range list {
 		j.first, j.last = min(j.first, d.first), max(j.last, d.last)

@@ -7,18 +7,18 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
-// judge finds out what is wrong at a position without an intact batch, and
+// inspector finds out what is wrong at a position without an intact batch, and
 // where the next intact batch begins. It has its own buffers, so that the
 // scan's buffers stay small whatever a damaged length claims.
-type judge struct {
+type inspector struct {
 	r     io.ReaderAt
 	end   int64
 	base  int64
 	image bool
 
-	// The last search: the first intact batch from soundFrom on is at soundAt
+	// The last search: the first intact batch from intactFrom on is at intactAt
 	// (−1: none). Remembering it keeps the whole scan linear.
-	soundFrom, soundAt int64
+	intactFrom, intactAt int64
 	// A chain of plausible headers was already followed up to here.
 	chained int64
 	chains  []brokenChain // see leadsOn
@@ -26,10 +26,10 @@ type judge struct {
 	ownFrom, ownAt int64
 	enclosed       enclosed
 	walk           walk
-	// The position judged last. Nothing before it is read again.
+	// The position classified last. Nothing before it is read again.
 	position int64
 	// How many bytes were read to compute checksums, see directCredit; and how
-	// many to check a position again, see soundNow.
+	// many to check a position again, see intactNow.
 	direct, again int64
 	ranges        ranges
 	buffer        []byte // for computing checksums
@@ -38,15 +38,15 @@ type judge struct {
 
 // forget drops everything remembered about the file, after its bytes have
 // changed.
-func (j *judge) forget() {
-	j.soundFrom, j.soundAt, j.ownFrom, j.ownAt = -1, 0, -1, 0
+func (j *inspector) forget() {
+	j.intactFrom, j.intactAt, j.ownFrom, j.ownAt = -1, 0, -1, 0
 	j.chained, j.chains, j.enclosed, j.walk = 0, nil, enclosed{}, walk{}
 	j.ranges = ranges{}
 }
 
-// at judges position. If the extent of a damaged batch can be trusted, the
+// classify finds out what is wrong at position. If the extent of a damaged batch can be trusted, the
 // item's batch is set, without Data.
-func (j *judge) at(position int64) (Item, error) {
+func (j *inspector) classify(position int64) (Item, error) {
 	j.position = position
 	var header [maxHeader]byte
 	left := j.end - position
@@ -71,8 +71,8 @@ func (j *judge) at(position int64) (Item, error) {
 	return j.badFrame(&b, head)
 }
 
-// zeroRun judges zero bytes at position.
-func (j *judge) zeroRun(position int64) (Item, error) {
+// zeroRun classifies zero bytes at position.
+func (j *inspector) zeroRun(position int64) (Item, error) {
 	from, err := j.firstNonZero(position)
 	if err != nil {
 		return Item{}, err
@@ -82,21 +82,21 @@ func (j *judge) zeroRun(position int64) (Item, error) {
 	}
 	// A batch may itself begin with zeros, at most eleven: those of a small
 	// base offset and length.
-	sound, err := j.nextOwn(max(position+1, from-11))
+	intact, err := j.nextOwn(max(position+1, from-11))
 	if err != nil {
 		return Item{}, err
 	}
 	switch {
-	case sound < 0:
+	case intact < 0:
 		return region(position, j.end, ErrGarbage, "%d zero bytes, then no batch to the end of the file", from-position), nil
-	case sound <= from:
-		return region(position, sound, ErrZeroHole, "%d bytes", sound-position), nil
+	case intact <= from:
+		return region(position, intact, ErrZeroHole, "%d bytes", intact-position), nil
 	}
 	return region(position, from, ErrZeroHole, "%d bytes", from-position), nil
 }
 
-// lostFraming judges a header whose length can't be right.
-func (j *judge) lostFraming(b *Batch, head []byte) (Item, error) {
+// lostFraming classifies a header whose length can't be right.
+func (j *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
 	if !looksLikeHeader(b, head) {
 		end, _, err := j.goesOn(b.Position + 1)
@@ -105,8 +105,8 @@ func (j *judge) lostFraming(b *Batch, head []byte) (Item, error) {
 	return j.wrongLength(b, fmt.Sprintf("length %d is below the smallest, %d", length, smallestLength(b.Magic)))
 }
 
-// pastEnd judges a batch that claims to end past the end of the file.
-func (j *judge) pastEnd(b *Batch, head []byte) (Item, error) {
+// pastEnd classifies a batch that claims to end past the end of the file.
+func (j *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 	end, found, err := j.goesOn(b.Position + 1)
 	if err != nil {
 		return Item{}, err
@@ -126,9 +126,9 @@ func (j *judge) pastEnd(b *Batch, head []byte) (Item, error) {
 	return j.wrongLength(b, fmt.Sprintf("length %d points past the end of the file", length))
 }
 
-// badFrame judges a batch whose length fits into the file, but whose checksum
+// badFrame classifies a batch whose length fits into the file, but whose checksum
 // or magic is wrong.
-func (j *judge) badFrame(b *Batch, head []byte) (Item, error) {
+func (j *inspector) badFrame(b *Batch, head []byte) (Item, error) {
 	if err := j.compute(b, b.Magic); err != nil {
 		return Item{}, err
 	}
@@ -159,7 +159,7 @@ func (j *judge) badFrame(b *Batch, head []byte) (Item, error) {
 }
 
 // compute sets the checksum of b's bytes, computed by the rule of magic.
-func (j *judge) compute(b *Batch, magic int8) (err error) {
+func (j *inspector) compute(b *Batch, magic int8) (err error) {
 	p, start := covering(magic)
 	b.ComputedCRC, err = j.checksum(p, b.Position+start, b.EndPosition())
 	b.Checked = true

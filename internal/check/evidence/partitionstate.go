@@ -15,8 +15,8 @@ type Known struct {
 	// Unclean plans a start as after a crash, even if there is a clean-shutdown
 	// marker.
 	Unclean bool
-	// Doubts also reports files that the broker may be unable to write, if its user is only a guess.
-	Doubts bool
+	// ReportUnverified also reports files that the broker may be unable to write, if its user is only a guess.
+	ReportUnverified bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
 	// Unended are producer snapshots after a gap. Each has ended a transaction that is
@@ -26,14 +26,14 @@ type Known struct {
 	Producers bool
 }
 
-// Fate is what the broker does with a partition directory at its next start.
-type Fate string
+// StartupAction is what the broker does with a partition directory at its next startup.
+type StartupAction string
 
 // The fates.
 const (
-	Stays  Fate = ""
-	Delete Fate = "delete" // the directory is deleted
-	Stray  Fate = "stray"  // it is renamed, and an empty partition begins in its place
+	Stays  StartupAction = ""
+	Delete StartupAction = "delete" // the directory is deleted
+	Stray  StartupAction = "stray"  // it is renamed, and an empty partition begins in its place
 )
 
 // Missing is a range of offsets that existed but are in no log.
@@ -43,18 +43,18 @@ type Missing struct {
 	// too early, −1 if the log doesn't exist.
 	File     string
 	Position int64
-	Claims   []finding.Claim
+	Evidence []finding.Claim
 }
 
-// Account is what all files of a partition show together.
-type Account struct {
+// PartitionState is what all files of a partition show together.
+type PartitionState struct {
 	Path    string // of the partition directory, which may be missing
 	Missing []Missing
 	// Uncertain are offsets that may be missing. Only another replica can show it.
 	Uncertain []Missing
 	// Proofs has the files of their claims, each with the first offset that it proves missing.
-	Proofs map[string]int64
-	Fate   Fate
+	Proofs        map[string]int64
+	StartupAction StartupAction
 	// Retired means that the cluster has deleted or moved the partition on purpose, so
 	// that its Fate is no loss.
 	Retired bool
@@ -79,7 +79,7 @@ type Account struct {
 
 // Gone returns the number of missing offsets in all gaps, with the first and
 // the last one, −1 if there are none.
-func (a *Account) Gone() (offsets, first, last int64) {
+func (a *PartitionState) Gone() (offsets, first, last int64) {
 	if len(a.Missing) == 0 {
 		return 0, -1, -1
 	}
@@ -89,9 +89,9 @@ func (a *Account) Gone() (offsets, first, last int64) {
 	return offsets, a.Missing[0].First, a.Missing[len(a.Missing)-1].Last
 }
 
-// account is an Account under construction.
-type account struct {
-	*Account
+// stateBuilder is a PartitionState under construction.
+type stateBuilder struct {
+	*PartitionState
 	dir   *Dir
 	p     *logdir.Partition
 	known Known
@@ -102,16 +102,16 @@ type account struct {
 
 // Partition returns the account of a partition. The error is about files that
 // could not be read; the account is still based on the others.
-func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
+func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, error) {
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
-	a := &account{Account: &Account{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, producers: known.Producers, swaps: swaps}
+	a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, producers: known.Producers, swaps: swaps}
 	var errs []error
 	a.ID = p.TopicID().Value
 	if d.Cluster != nil && p.HasName {
 		a.Topic = d.Cluster.Topic(p.Dir.Topic, a.ID)
 	}
-	a.Epochs = p.SoundEpochs()
+	a.Epochs = p.ValidEpochs()
 	for i := range p.Segments {
 		s := &p.Segments[i]
 		if s.Log == nil {
@@ -139,16 +139,16 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*Account, error) {
 	}
 	a.converted()
 	a.unsafeFillers()
-	a.fate()
+	a.findStartupAction()
 	a.snapshots()
 	a.expiredEarly()
 	a.quorumState()
 	a.owner()
-	return a.Account, errors.Join(errs...)
+	return a.PartitionState, errors.Join(errs...)
 }
 
 // holds reports whether a log has a batch.
-func (a *account) holds() bool {
+func (a *stateBuilder) holds() bool {
 	for base, end := range a.Ends {
 		if end.Next > base {
 			return true

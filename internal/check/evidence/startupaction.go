@@ -11,9 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// fate finds out what the next start does with the directory
+// findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
-func (a *account) fate() {
+func (a *stateBuilder) findStartupAction() {
 	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.holds() {
 		return
 	}
@@ -22,7 +22,7 @@ func (a *account) fate() {
 		a.strayed()
 		return
 	case logdir.Delete:
-		a.Fate = Delete
+		a.StartupAction = Delete
 		f := a.at(finding.PartitionDelete)
 		f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
 		if a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere(); a.Retired {
@@ -37,7 +37,7 @@ func (a *account) fate() {
 		a.misnamed()
 		return
 	}
-	a.Fate = Stray
+	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
 	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
 	f.Broker = "renames it to " + filepath.Base(a.p.Path) + ".ID-stray at the next start; Kafka 3.3 to 3.6 delete it"
@@ -60,20 +60,20 @@ func (a *account) fate() {
 }
 
 // servedAfterStartup reports whether this is a partition of a topic that its stopped broker will serve.
-func (a *account) servedAfterStartup() bool {
-	return !a.dir.Live && !a.p.Dir.IsMetadata() && a.Fate == Stays && a.p.Dir.Marker == logdir.NoMarker
+func (a *stateBuilder) servedAfterStartup() bool {
+	return !a.dir.Live && !a.p.Dir.IsMetadata() && a.StartupAction == Stays && a.p.Dir.Marker == logdir.NoMarker
 }
 
 // servedElsewhere reports whether another directory of this broker, or another broker, has
 // taken the partition over.
-func (a *account) servedElsewhere() bool {
+func (a *stateBuilder) servedElsewhere() bool {
 	name := a.p.Dir
 	return a.dir.Broker.Has(name.Topic, name.Partition) || len(a.dir.Copies(name.Topic, a.ID, name.Partition).Others) > 0
 }
 
 // misnamed reports a directory that has the id of another topic, such as a copy under
 // a wrong name (InconsistentTopicIdException in ReplicaManager.applyDelta).
-func (a *account) misnamed() {
+func (a *stateBuilder) misnamed() {
 	if a.Topic == nil || a.Topic.Name == a.p.Dir.Topic || a.dir.Live || a.dir.Meta == nil || a.p.Dir.Marker != logdir.NoMarker {
 		return
 	}
@@ -84,7 +84,7 @@ func (a *account) misnamed() {
 }
 
 // at returns a new finding about the whole directory.
-func (a *account) at(code finding.Code) finding.Finding {
+func (a *stateBuilder) at(code finding.Code) finding.Finding {
 	f := finding.At(code, a.p.Path)
 	f.Offset, f.LastOffset = a.Start, a.End-1
 	return f
@@ -92,7 +92,7 @@ func (a *account) at(code finding.Code) finding.Finding {
 
 // unknown returns why the cluster doesn't know the partition, or "" if it does
 // or the answer is unknown.
-func (a *account) unknown() string {
+func (a *stateBuilder) unknown() string {
 	d := a.dir
 	node := d.Node()
 	switch {
@@ -158,7 +158,7 @@ func (d *Dir) onlyOwnCopy() bool {
 
 // strayed reports the records that an earlier start has set aside, unless other brokers
 // have the partition. That is an error unless somebody may have deleted the topic.
-func (a *account) strayed() {
+func (a *stateBuilder) strayed() {
 	f := a.at(finding.StrayRecords)
 	f.Message = fmt.Sprintf("an earlier start set the offsets %d to %d aside", a.Start, a.End-1)
 	f.Broker = "keeps the directory, and serves nothing of it"

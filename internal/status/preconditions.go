@@ -27,9 +27,9 @@ const (
 // String returns the word that JSON has.
 func (s Standing) String() string { return [...]string{"open", "shown", "refuted"}[s] }
 
-// Claim is one entry of the list from which the verdict follows.
-type Claim struct {
-	Name     finding.StartClaim
+// Precondition is one entry of the list from which the verdict follows.
+type Precondition struct {
+	Name     finding.Precondition
 	Standing Standing
 	// Reason is what shows the claim, what refutes it, or why it is open.
 	Reason string
@@ -48,16 +48,16 @@ type grounds struct {
 func shownBy(what string) grounds { return grounds{enough: true, text: what} }
 func lacking(why string) grounds  { return grounds{text: why} }
 
-// claims is the fixed list.
-var claims = []struct {
-	name finding.StartClaim
+// preconditions is the fixed list.
+var preconditions = []struct {
+	name finding.Precondition
 	show func(*Report) grounds
 }{
-	{finding.ClaimLoads, (*Report).showLoads},
-	{finding.ClaimOwnLogDir, (*Report).showOwnLogDir},
-	{finding.ClaimAllPartitions, (*Report).showAllPartitions},
-	{finding.ClaimWholeLogs, (*Report).showWholeLogs},
-	{finding.ClaimNoShortLeader, (*Report).showNoShortLeader},
+	{finding.NeedsLoadableFiles, (*Report).showLoads},
+	{finding.NeedsOwnLogDir, (*Report).showOwnLogDir},
+	{finding.NeedsAllPartitions, (*Report).showAllPartitions},
+	{finding.NeedsCompleteLogs, (*Report).showWholeLogs},
+	{finding.NeedsNoShortLeader, (*Report).showNoShortLeader},
 }
 
 // groundsFor returns what the report has in favour of a claim.
@@ -98,7 +98,7 @@ func (s *Report) showOwnLogDir() grounds {
 			all = append(all, "the lock of a running broker")
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
 			all = append(all, string(mode)+" needs no meta.properties")
-		case !d.Judged:
+		case !d.FullyChecked:
 			all = append(all, onlyChosen)
 		default:
 			return lacking("nothing shows to which broker " + d.Path + " belongs")
@@ -138,7 +138,7 @@ func (s *Report) showWholeLogs() grounds {
 }
 
 func (s *Report) showNoShortLeader() grounds {
-	if !s.Judged {
+	if !s.Complete {
 		return lacking("the replicas were not compared")
 	}
 	if open := s.AwaitedWith(facts.NoEvidence); len(open) > 0 {

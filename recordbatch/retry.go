@@ -6,39 +6,39 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
-// settleTries is how often a position is judged again because its header
+// classifyTries is how often a position is classified again because its header
 // changed meanwhile. A batch is written at once, so two tries are usually
 // enough.
-const settleTries = 4
+const classifyTries = 4
 
 // againCredit is how many bytes a scan may always read again, to make sure that
 // what looked like damage wasn't a batch being written. The limit grows with
 // the position, like that of directCredit.
 const againCredit = 64 << 20
 
-// settled judges position like at, but takes into account that a broker may be
+// classifyWithRetries is classify, but takes into account that a broker may be
 // appending to the file: into the zeros of a preallocated segment, or to the
 // torn batch at the end. What the scan read as zeros, or as half a batch, may
 // be a whole batch a moment later. Batches are written in order
 // (FileRecords.append): the bytes after position have not changed unless those
 // at position have.
-func (j *judge) settled(position int64) (Item, error) {
+func (j *inspector) classifyWithRetries(position int64) (Item, error) {
 	var before, after [maxHeader]byte
 	n := min(j.end-position, maxHeader)
 	for try := 1; ; try++ {
 		if err := blocks.ReadFull(j.r, before[:n], position); err != nil {
 			return Item{}, err
 		}
-		item, err := j.at(position)
-		if err != nil || item.Err == nil || try == settleTries {
+		item, err := j.classify(position)
+		if err != nil || item.Err == nil || try == classifyTries {
 			return item, err
 		}
 		if err := blocks.ReadFull(j.r, after[:n], position); err != nil {
 			return Item{}, err
 		}
 		if bytes.Equal(before[:n], after[:n]) {
-			sound, err := j.soundNow(after[:n], position)
-			if err != nil || !sound {
+			intact, err := j.intactNow(after[:n], position)
+			if err != nil || !intact {
 				return item, err
 			}
 		}
@@ -47,10 +47,10 @@ func (j *judge) settled(position int64) (Item, error) {
 	}
 }
 
-// soundNow reads the entry with this header again and reports whether it is
+// intactNow reads the entry with this header again and reports whether it is
 // intact now. It returns false if the read budget is spent: a log with so much
 // apparent damage isn't just being written to.
-func (j *judge) soundNow(head []byte, position int64) (bool, error) {
+func (j *inspector) intactNow(head []byte, position int64) (bool, error) {
 	if len(head) < minHeader {
 		return false, nil
 	}

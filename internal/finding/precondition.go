@@ -1,0 +1,16 @@
+package finding
+
+// Precondition is one of the things that must be verified before a broker may start.
+type Precondition string
+
+// The preconditions.
+const (
+	NeedsLoadableFiles Precondition = "loads"           // the broker loads these files, and has the room
+	NeedsOwnLogDir     Precondition = "own-log-dir"     // this is the broker's log dir, at the right level
+	NeedsAllPartitions Precondition = "all-partitions"  // every partition that belongs here is here
+	NeedsCompleteLogs  Precondition = "whole-logs"      // each log has its beginning, its middle and its end
+	NeedsNoShortLeader Precondition = "no-short-leader" // no replica that lacks committed records can be elected
+)
+
+// Claim returns the precondition of a startup that the code puts in question. Every row names one.
+func (c Code) Claim() Precondition { return c.row().precondition }
