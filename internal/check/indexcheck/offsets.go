@@ -28,6 +28,7 @@ type Offsets struct {
 	Batches      int   // intact ones
 	Displaced    int64 // entries that are wrong because of damage of the log
 	LargestBatch int64 // bytes
+	Convention   Convention
 }
 
 // offsetEntry is an entry, with what the log has at its position. Offsets are
@@ -115,6 +116,7 @@ func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
 	case offset < b.First:
 		return mismatch
 	case b.names(offset):
+		x.Convention.observe(b, offset)
 		return right
 	case offset <= b.Last:
 		return mismatch

@@ -35,14 +35,14 @@ type run struct {
 	sink  sink
 	rows  []Summary
 
-	registries registries
-	consumed   string                // the path of the last partition, with Committed
-	served     map[string]bool       // the names of its logs
-	consumer   *consumer             // of that
-	listed     map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
-	obsolete   []string              // the paths that a selection of records has left out
-	tailStarts map[string]*tailStart // where the dump of a log begins with Tail, by path
-	judge      judge
+	registries  registries
+	consumed    string                // the path of the last partition, with Committed
+	served      map[string]bool       // the names of its logs
+	consumer    *consumer             // of that
+	listed      map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
+	obsolete    []string              // the paths that a selection of records has left out
+	tailStarts  map[string]*tailStart // where the dump of a log begins with Tail, by path
+	indexChecks indexChecks
 }
 
 // Run dumps the targets of a store. What can't be read is reported to out, and the
@@ -148,7 +148,7 @@ func (r *run) partition(p *logdir.Partition) error {
 			}
 		}
 		chosen := r.store.Filter().Chosen(v.Partition)
-		r.judge = judge{view: v}
+		r.indexChecks = indexChecks{view: v}
 		files := slices.DeleteFunc(r.filesOf(v), func(e logdir.Entry) bool { return !chosen(e) })
 		if r.Tail > 0 {
 			files = r.lastRecords(files)
@@ -156,7 +156,7 @@ func (r *run) partition(p *logdir.Partition) error {
 		r.listed = servedNames(v)
 		r.files(files)
 		r.listed = nil
-		r.judge = judge{}
+		r.indexChecks = indexChecks{}
 		return v.Unread()
 	})
 }
@@ -169,7 +169,7 @@ func (r *run) files(list []logdir.Entry) {
 		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
 		if r.ended() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
 			r.failed(e.FS().Listed(e.Path, r.file(e)))
-			r.failed(r.judgeWaiting(e))
+			r.failed(r.checkWaitingIndex(e))
 		}
 	}
 }

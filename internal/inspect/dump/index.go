@@ -38,7 +38,7 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
 		return nil
 	}
-	return r.judgeSoon(e)
+	return r.checkIndexSoon(e)
 }
 
 // indexKind describes the differences between the three kinds of index.

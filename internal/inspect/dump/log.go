@@ -151,8 +151,8 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		return nil
 	}
 	d.damage = r.newLogDamage(e, f, size, from)
-	chunks := r.judgedChunks
-	if !r.judge.waitsFor(e) {
+	chunks := r.checkedChunks
+	if !r.indexChecks.waitsFor(e) {
 		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
 	}
 	if r.Format == Overview {

@@ -10,9 +10,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// judge compares the indexes of a partition with their logs. An .index is dumped before
+// indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, so it waits for its verdict: then one reading of the log serves both.
-type judge struct {
+type indexChecks struct {
 	view    *logdir.View // nil for a file that was named by itself
 	waiting *logdir.Entry
 	row     int // of the waiting index
@@ -20,46 +20,48 @@ type judge struct {
 	log      *logdir.Entry // whose indexes have the findings
 	findings []finding.Finding
 	damage   []finding.Finding // of that log
+	reverts  bool              // see indexcheck.Convention
 }
 
-// judgeSoon reports what is wrong with an index, now or after its log.
-func (r *run) judgeSoon(e *logdir.Entry) error {
-	if j := &r.judge; j.view != nil && !j.view.Live && j.waiting == nil && r.MaxBytes < 0 && r.Limit < 0 {
+// checkIndexSoon reports what is wrong with an index, now or after its log.
+func (r *run) checkIndexSoon(e *logdir.Entry) error {
+	if j := &r.indexChecks; j.view != nil && !j.view.Live && j.waiting == nil && r.MaxBytes < 0 && r.Limit < 0 {
 		if log := j.view.SegmentOf(e).Log; log != nil && e.Name < log.Name {
 			j.waiting, j.row = e, len(r.rows)-1
 			return nil
 		}
 	}
-	return r.judgeNow(e)
+	return r.checkIndexNow(e)
 }
 
-func (j *judge) waitsFor(log *logdir.Entry) bool {
+func (j *indexChecks) waitsFor(log *logdir.Entry) bool {
 	return j.waiting != nil && j.view.SegmentOf(j.waiting).Log.Path == log.Path
 }
 
-// judgedChunks yields the log for which an index waits, and checks its indexes meanwhile.
-func (r *run) judgedChunks(yield func(*recordbatch.Chunk, error) bool) {
-	j := &r.judge
+// checkedChunks yields the log for which an index waits, and checks its indexes meanwhile.
+func (r *run) checkedChunks(yield func(*recordbatch.Chunk, error) bool) {
+	j := &r.indexChecks
 	segment := j.view.SegmentOf(j.waiting)
 	if sanity.TapSegment(r.ctx, r.store, j.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
 		j.log, j.findings, j.damage = segment.Log, nil, nil
+		j.reverts = false
 	}
 }
 
-// judgeWaiting ends the wait of an index if dumped is its log.
-func (r *run) judgeWaiting(dumped *logdir.Entry) error {
-	index := r.judge.waiting
-	if !r.judge.waitsFor(dumped) || r.ended() != nil {
+// checkWaitingIndex ends the wait of an index if dumped is its log.
+func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
+	index := r.indexChecks.waiting
+	if !r.indexChecks.waitsFor(dumped) || r.ended() != nil {
 		return nil
 	}
-	r.judge.waiting = nil
-	r.sink.begin(index, &r.rows[r.judge.row], false)
-	return r.judgeNow(index)
+	r.indexChecks.waiting = nil
+	r.sink.begin(index, &r.rows[r.indexChecks.row], false)
+	return r.checkIndexNow(index)
 }
 
-// judgeNow reports what is wrong with an index, by itself and compared with its log.
-func (r *run) judgeNow(e *logdir.Entry) error {
-	j, p := &r.judge, e.Partition()
+// checkIndexNow reports what is wrong with an index, by itself and compared with its log.
+func (r *run) checkIndexNow(e *logdir.Entry) error {
+	j, p := &r.indexChecks, e.Partition()
 	segment := p.SegmentOf(e)
 	if j.view == nil {
 		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
@@ -75,6 +77,7 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		}
 		r.sink.out.Findings(x.Missing(&segment)...)
 		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
+		j.reverts = x.Offsets != nil && x.Offsets.Convention.Reverts
 	}
 	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {
 		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
@@ -88,7 +91,8 @@ func (r *run) judgeNow(e *logdir.Entry) error {
 		r.sink.out.Findings(j.damage...)
 	}
 	logIsDamaged := slices.ContainsFunc(j.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
-	if r.Format == Text && (len(faults) > 0 || logIsDamaged) {
+	hasOddEntry := j.reverts && e.File.Kind == logdir.KindOffsetIndex
+	if r.Format == Text && (len(faults) > 0 || logIsDamaged || hasOddEntry) {
 		return cmp.Or(r.sink.err, r.indexInKafkasWords(e))
 	}
 	return r.sink.err
