@@ -9,6 +9,9 @@ type watermarkFile struct {
 	intact, written bool
 	// assigned means that KRaft metadata shows which brokers have the partition.
 	assigned bool
+	// loaded means that recovery-point-offset-checkpoint lists the replica. That file has every
+	// log that the broker has loaded, whether it hosts the partition or not.
+	loaded bool
 	// justArrived means that the broker crashed while the replica's recovery point was still 0.
 	justArrived bool
 }
@@ -20,7 +23,7 @@ type watermarkFile struct {
 // that the controller has sent it since startup, so a follower that is merely behind, or that was
 // reassigned, can be absent. With KRaft, only a replica that arrived in the last seconds is.
 func (f watermarkFile) mayOmit() bool {
-	mayBeUnhosted := f.written && !f.assigned
+	mayBeUnhosted := f.written && f.loaded && !f.assigned
 	return f.intact && (mayBeUnhosted || f.justArrived)
 }
 
@@ -32,6 +35,7 @@ func (r *Replica) watermarkFile() watermarkFile {
 		intact:      checkpoint.OK(),
 		written:     checkpoint.Size > 0,
 		assigned:    r.Assigned != nil,
+		loaded:      hasRecoveryPoint,
 		justArrived: hasRecoveryPoint && recoveryPoint == 0 && !dir.Clean(),
 	}
 }

@@ -8,12 +8,13 @@ func TestWhenKafkaMayOmitAHighWatermark(t *testing.T) {
 		file watermarkFile
 		want bool
 	}{
-		{"with ZooKeeper, the broker may not host the partition", watermarkFile{intact: true, written: true}, true},
-		{"with KRaft, it hosts what is assigned to it", watermarkFile{intact: true, written: true, assigned: true}, false},
-		{"the replica has just arrived", watermarkFile{intact: true, written: true, assigned: true, justArrived: true}, true},
+		{"with ZooKeeper, the broker may not host the partition", watermarkFile{intact: true, written: true, loaded: true}, true},
+		{"the recovery points lack the replica too", watermarkFile{intact: true, written: true}, false},
+		{"with KRaft, it hosts what is assigned to it", watermarkFile{intact: true, written: true, loaded: true, assigned: true}, false},
+		{"the replica has just arrived", watermarkFile{intact: true, written: true, loaded: true, assigned: true, justArrived: true}, true},
 		{"it has just arrived on a new disk", watermarkFile{intact: true, justArrived: true}, true},
-		{"the file was emptied", watermarkFile{intact: true}, false},
-		{"the file is damaged", watermarkFile{written: true}, false},
+		{"the file was emptied", watermarkFile{intact: true, loaded: true}, false},
+		{"the file is damaged", watermarkFile{written: true, loaded: true}, false},
 		{"the file is gone", watermarkFile{justArrived: true}, false},
 	} {
 		if got := c.file.mayOmit(); got != c.want {
