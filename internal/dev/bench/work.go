@@ -171,7 +171,8 @@ func answered(in input, line string, code int) bool {
 	damaged := in.shape == "damages" || in.shape == "broken" || troubles[in.shape] != nil
 	refuses := damaged && strings.HasPrefix(line, "rebuild-index")
 	// The answer may have been in one of the lost segments.
-	unsure := in.shape == "broken" && strings.HasPrefix(line, "lookup")
+	needsEveryLog := strings.HasPrefix(line, "lookup") || strings.HasPrefix(line, "index --simulate")
+	unsure := in.shape == "broken" && needsEveryLog
 	if code == 1 {
 		return refuses || unsure
 	}
