@@ -13,9 +13,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
 // locked DIR PROGRAM ARGS... runs a program with any exit status, while this

@@ -182,6 +182,7 @@ func (r reader) read(t *testing.T, n naming, s scene) (code int, said string) {
 // However a segment is named, and whichever of its files is harmed: a command reports that,
 // or says that it didn't look there.
 func TestNoPassOverWhatWasNotRead(t *testing.T) {
+	fixture.SkipIfShort(t)
 	random := rand.New(rand.NewPCG(51, 1))
 	for _, extension := range segmentExtensions {
 		for _, m := range mishaps {

@@ -68,6 +68,7 @@ func contentOf(t *testing.T, path string) []byte {
 
 // Whatever a wrong index does to a start, the advice is to rebuild it.
 func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
+	fixture.SkipIfShort(t)
 	dir := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed"), "many-0")
 	active := filepath.Join(dir, "00000000000000001800.index")
 	sound, err := os.ReadFile(active)
@@ -77,7 +78,7 @@ func TestAnIndexIsBlamedForWhatItCauses(t *testing.T) {
 	for _, depth := range []string{"--full", "--quick"} {
 		for bit := range 32 {
 			data := slices.Clone(sound)
-			data[len(data)-1-int(bit/8)] ^= 1 << (bit % 8)
+			data[len(data)-1-bit/8] ^= 1 << (bit % 8)
 			putFile(t, active, data)
 			mendsIndex(t, fmt.Sprint(depth, " bit ", bit), depth, dir)
 		}

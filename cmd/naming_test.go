@@ -81,6 +81,7 @@ func harm(t *testing.T, random *rand.Rand, partition string) {
 // A partition gets the same findings whether it is named by itself, by its log dir, by a
 // shell pattern or in an archive.
 func TestFindingsDoNotDependOnTheName(t *testing.T) {
+	fixture.SkipIfShort(t)
 	names := []string{"many-0", "compacted-0", "full-index-0", "__consumer_offsets-1", "__consumer_offsets-0"}
 	found := 0
 	seeds := fixture.Seeds(t, 32)

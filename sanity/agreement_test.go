@@ -182,11 +182,13 @@ func (all *outcomes) agree(t *testing.T) {
 }
 
 // noticeDamageOf tests renamed segments. Each is read by itself, so a torn end may be that of
-// the newest segment and is only a warning, and nothing shows that an index was ever there.
+// the newest segment and is only a warning. For the same reason its indexes may be preallocated,
+// and nothing shows that an index was ever there.
 func (all *outcomes) noticeDamageOf(t *testing.T, plain *outcomes) {
 	for name, o := range all.commands {
 		for file, code := range plain.errorsFor(name) {
-			if o.passes() && len(o.warnings) == 0 && code != finding.TimeIndexMissing {
+			legalInNewest := code == finding.TimeIndexMissing || code == finding.TimeIndexPreallocated
+			if o.passes() && len(o.warnings) == 0 && !legalInNewest {
 				t.Errorf("renamed, %s passes %s in %s: %v", name, code, file, o)
 			}
 		}

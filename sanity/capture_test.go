@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
 )
 
 // TestCapturesAreClean: there is no finding above info for anything that a real
 // broker wrote, of any version, live or closed, at any depth.
 func TestCapturesAreClean(t *testing.T) {
+	fixture.SkipIfShort(t)
 	n, batches := 0, int64(0)
 	for p := range fixture.Partitions(t) {
 		dir := p.Dir(t)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -90,6 +89,7 @@ func hits(p *batchtest.Partition, d batchtest.Damage) (*batchtest.Segment, strin
 
 // TestDamageIsFound applies every damage of the tables to three partitions.
 func TestDamageIsFound(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 3) {
 		for _, tables := range damageTables(seed) {
 			files := tables.p.Build()

@@ -8,10 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-
-	"github.com/kafsck/kafsck/indexfile"
 )
 
 // A broker that rolls a segment trims the zeros of its files while they are

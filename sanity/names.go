@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/stream/budget"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/recordbatch"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -84,6 +84,7 @@ func be32(b []byte) int64 {
 // ways, of all binary files of two small partitions. Each change causes a new
 // finding, or has an explanation.
 func TestEveryFlipIsFoundOrExplained(t *testing.T) {
+	fixture.SkipIfShort(t)
 	used := map[string]int{}
 	for _, p := range []*batchtest.Partition{smallV2(), smallV1()} {
 		files := p.Build()

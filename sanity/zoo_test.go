@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 

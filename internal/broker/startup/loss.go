@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/recordbatch"
 )
 

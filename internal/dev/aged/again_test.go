@@ -19,6 +19,7 @@ func (d *day) apply(dirs []string, flags ...string) answer {
 
 // What a broker has given up alone, it gets back once the other replicas are at hand.
 func TestALossOfOneBrokerEndsBesideTheOthers(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, c := range []struct {
 		name, partition string
 		harm            func(*aged.Replica)

@@ -59,6 +59,7 @@ func hardDay(t *testing.T, each aged.Copy, seed uint64) *day {
 // Whichever choices the operator takes, the advice ends, no damage stays, no loss is invented,
 // and consumers get what the operator chose.
 func TestAnyChoice(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: electionStates[seed%uint64(len(electionStates))]}
 		t.Run(fmt.Sprint(each.Name, "/", seed), func(t *testing.T) { hardDay(t, each, seed).mend() })

@@ -17,6 +17,7 @@ import (
 // One broker of a real cluster is harmed while the others run, in a state that Kafka's controller
 // picks. After the steps and a "yes", no future elects a replica that lacks a record.
 func TestNoShortReplicaIsElected(t *testing.T) {
+	fixture.SkipIfShort(t)
 	const topic, partition = "plain", "plain-0"
 	fetchedAgain := 0
 	for seed := range fixture.Seeds(t, 48) {

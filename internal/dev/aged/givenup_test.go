@@ -56,6 +56,7 @@ func amnesiaDay(t *testing.T, each aged.Copy, seed uint64) (d *day, name string)
 // Offsets that the operator gives up stay empty: no replica has a record there when the advice has
 // ended, so none can bring one back by a later plan or by an election.
 func TestGivenUpOffsetsStayEmpty(t *testing.T) {
+	fixture.SkipIfShort(t)
 	states := []string{"unclean", "diverged", "zk-diverged", "one"}
 	for seed := range fixture.Seeds(t, 32) {
 		each := aged.Copy{Life: aged.Elections, Name: states[seed%uint64(len(states))]}

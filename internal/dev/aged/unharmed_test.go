@@ -27,6 +27,7 @@ var laws = []struct {
 }
 
 func TestUnharmed(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, each := range aged.UnharmedCopies(t) {
 		t.Run(each.String(), func(t *testing.T) { checkLaws(t, each.Lay(t)) })
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+
 	"golang.org/x/sys/unix"
 
 	"github.com/kafsck/kafsck/cmd"
@@ -83,6 +85,7 @@ func counter(t *testing.T, in input) (count func(line string) counts, root strin
 const noise = 200
 
 func TestTenTimesTheInputCostsTenTimesTheReading(t *testing.T) {
+	fixture.SkipIfShort(t)
 	const most = mostRatio
 	for _, g := range ofLogDirs {
 		t.Run(g.title, func(t *testing.T) {
@@ -137,6 +140,7 @@ func workOn(t *testing.T, in input) func(line string) work {
 }
 
 func TestTenTimesTheTroubleCostsTenTimesTheWork(t *testing.T) {
+	fixture.SkipIfShort(t)
 	// A small input may need no buffer that a larger one does.
 	const buffers = 32 << 20
 	for _, g := range ofRepairs {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 var nextLine = regexp.MustCompile(`(?m)^next: (.*)$`)
@@ -24,6 +25,7 @@ func (o *operator) advises(args ...string) string {
 
 // One situation has one remedy, in text and JSON, and whichever command is asked.
 func TestOneRemedy(t *testing.T) {
+	fixture.SkipIfShort(t)
 	type summary struct{ Start, Command, CatchUpCommand string }
 	eachDay(t, 2, func(o *operator, _ kind) {
 		o.Hurt()

@@ -107,6 +107,7 @@ func TestHealthyClusterStays(t *testing.T) {
 // A repair ends after one run unless records are lost, loses nothing that is intact, brings
 // back nothing that was removed, and can be undone exactly.
 func TestRepairLaws(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, 4, func(o *operator, k kind) {
 		o.Hurt()
 		before := o.state()
@@ -151,6 +152,7 @@ func (o *operator) mayAsk(d decision, apart, stays bool) bool {
 // After a kill or a full disk at any write, a broker would lose nothing more than before,
 // and the next run goes on to the same result, or back.
 func TestRepairSurvivesFaults(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDayOf(t, kinds, 1, func(o *operator, _ kind) {
 		o.Hurt()
 		before, served := o.state(), o.served()

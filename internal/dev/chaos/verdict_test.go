@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/chaos"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
 // lines decodes the JSON lines of one type.
@@ -139,6 +140,7 @@ func TestHealthyClusterIsQuiet(t *testing.T) {
 // status and compare see the same holes. A repair that asks nothing gives each key the value
 // that salvage gives it.
 func TestOneVerdict(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, 3, func(o *operator, _ kind) {
 		o.Hurt()
 		alarms, verdicts := o.alarms(), o.verdicts()

@@ -197,6 +197,7 @@ func (s situation) isLed() bool {
 }
 
 func TestWithAllBrokersAReplicaIsFilled(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, harms, always, func(d *day) {
 		o := d.repairAndJudge(true, d.lay(1, 2, 3)...)
 		// Records that only replicas out of sync have may be those of a deposed leader.
@@ -209,6 +210,7 @@ func TestWithAllBrokersAReplicaIsFilled(t *testing.T) {
 
 // Such a replica looks like one that only lags. It stays short only if it can't be elected.
 func TestWithAllBrokersALossWithoutATraceIsNotElected(t *testing.T) {
+	fixture.SkipIfShort(t)
 	eachDay(t, []harm{goneWithoutTrace, endWithoutTrace}, always, func(d *day) {
 		if o := d.repairAndJudge(true, d.lay(1, 2, 3)...); o.whole == 0 {
 			d.Errorf("%+v", o)

@@ -89,6 +89,7 @@ func TestDamagedIndexesNeverChangeTheAnswer(t *testing.T) {
 
 // Damage in the log is reported, and records after it are still found.
 func TestDamagedLogs(t *testing.T) {
+	fixture.SkipIfShort(t)
 	s := batchtest.Generate(1, batchtest.Plain())
 	entries, _ := s.Layout.RebuiltIndexes(1000)
 	index := batchtest.AppendIndex(nil, 0, entries...)

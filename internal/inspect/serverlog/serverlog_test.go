@@ -93,6 +93,7 @@ func TestNoMessageHidesAnother(t *testing.T) {
 }
 
 func TestNoSurvivedErrorHidesTheFatalOne(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, p := range patterns() {
 		for _, fatal := range []string{"No space left on device", "com.example.OddException"} {
 			log := fmt.Sprintf("[2024-05-02 10:00:00,000] ERROR %s\n[2024-05-09 10:00:00,000] ERROR Encountered fatal fault: %s\n", p.parts, fatal)

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -72,6 +74,7 @@ func (d day) requireHarmless(when string) {
 // After a kill or a full disk at any write of a repair or of its undo, the next run
 // can go on, and it can go back.
 func TestFaultAtEveryWrite(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, kind := range []fault{{killed: true}, {noLinks: true}} {
 		for _, inUndo := range []bool{false, true} {
 			for _, forward := range []bool{false, true} {

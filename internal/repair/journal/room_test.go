@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
 	"github.com/kafsck/kafsck/internal/place"
@@ -95,6 +96,7 @@ func (d fullDay) requireRepaired(when string) {
 // A repair that frees more than it writes works on a full disk, and so does its undo.
 // After a kill at any write, the next run goes on or back.
 func TestFullDisk(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, ofInodes := range []bool{false, true} {
 		for _, killed := range []string{"repair, then resumed", "repair, then undone", "undo"} {
 			t.Run(fmt.Sprintf("inodes=%v/%s", ofInodes, killed), func(t *testing.T) {

@@ -58,6 +58,7 @@ func unchanged(c *aged.Cluster, r *aged.Replica) Repair {
 
 // What Kafka itself has made of a replica is never refused.
 func TestUnharmedReplicasPass(t *testing.T) {
+	fixture.SkipIfShort(t)
 	for _, each := range aged.UnharmedCopies(t) {
 		t.Run(each.String(), func(t *testing.T) {
 			c := each.Lay(t)

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/kafsck/kafsck/internal/finding"
-
 	"github.com/kafsck/kafsck/internal/topics"
 	"github.com/kafsck/kafsck/internal/topics/message"
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
