@@ -4,6 +4,8 @@ package cmd
 
 import (
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
@@ -23,9 +25,23 @@ func dumpParity(t *testing.T, k *oracle.Client, args ...string) {
 		got, want := firstDifference(stdout, []byte(theirs.Stdout))
 		t.Fatalf("%v:\n got %q\nwant %q", args, got, want)
 	}
-	if code != exitOK || len(stderr) > 0 {
+	if slices.Contains(args, "--index-sanity-check") {
+		stderr = partialCheck.ReplaceAll(stderr, nil)
+	}
+	if code != exitOK || len(stderr) > 0 && !listsKafkasGaps(string(stderr), theirs.Stderr) {
 		t.Fatalf("%v: exit %d, stderr %q", args, code, stderr)
 	}
+}
+
+// listsKafkasGaps reports whether stderr has nothing but gaps that Kafka's tool lists too. kafsck
+// lists them where no file shows that compaction made them.
+func listsKafkasGaps(stderr, ofKafka string) bool {
+	for line := range strings.Lines(stderr) {
+		if !strings.Contains(ofKafka, line) {
+			return false
+		}
+	}
+	return strings.HasPrefix(stderr, "Non-consecutive offsets in ")
 }
 
 // The dump of logs from Kafka's own builder, and of the indexes from its recovery,

@@ -30,6 +30,7 @@ var trials = []struct {
 	steps []string
 }{
 	{"salvage", salvageTrial, []string{"kafsck salvage DIR --out-dir OUT"}},
+	{"expired", expiredTrial, []string{"before the broker starts, save the records", "move those files out of the log dir"}},
 	{"index", indexTrial, []string{"kafsck rebuild-index --only-damaged --in-place DIR"}},
 	{"sparse index", sparseIndexTrial, []string{"kafsck rebuild-index --in-place DIR"}},
 	{"snapshots", snapshotTrial, []string{"kafsck rebuild-index --kinds snapshot --in-place DIR"}},
@@ -168,6 +169,30 @@ func same(t *testing.T, what string, want, got any) {
 }
 
 var small = oracle.LogOpts{IndexInterval: oracle.Bytes(4096), MaxIndexSize: 10 << 20, NowMs: 1}
+
+// The broker removes a .log.deleted at startup. Salvage saves its records in a log that the broker loads.
+func expiredTrial(t *testing.T, k *oracle.Client, logDir string) {
+	const first, recordsInFirst = "00000000000000000000", 450
+	dir, out := filepath.Join(logDir, "many-0"), filepath.Join(t.TempDir(), "out")
+	for _, suffix := range []string{".log", ".index", ".timeindex"} {
+		move(t, filepath.Join(dir, first+suffix), filepath.Join(dir, first+suffix+".deleted"))
+	}
+	deleted := filepath.Join(dir, first+".log.deleted")
+	works(t, "salvage", deleted, "--out-dir", out)
+	saved := filepath.Join(out, "many-0")
+	if l := k.Load(saved, oracle.LoadOpts{LogOpts: small}); !l.Loaded {
+		t.Errorf("%+v", l)
+	}
+	records := 0
+	for _, b := range k.Records(filepath.Join(saved, first+".log"), oracle.RecordsOpts{}).Batches {
+		records += len(b.Records)
+	}
+	same(t, "saved records", recordsInFirst, records)
+	move(t, deleted, filepath.Join(t.TempDir(), "kept"))
+	if l := k.Load(dir, oracle.LoadOpts{LogOpts: small, Clean: true}); !l.Loaded {
+		t.Errorf("without the file: %+v", l)
+	}
+}
 
 // Salvage recovers everything but the damaged batch. The broker loads the result,
 // including the leader epochs, which can replace the damaged file.
