@@ -41,7 +41,7 @@ var trials = []struct {
 	{"bad snapshot", badSnapshotTrial, []string{"do nothing: the broker deletes"}},
 	{"preallocated", preallocatedTrial, []string{"do nothing if this is the newest segment", "kafsck rebuild-index --kinds offset --in-place DIR/BASE.log"}},
 	{"deletion", deletionTrial, []string{"do nothing, unless you need the data", "if you don't need them, start the broker"}},
-	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move it out"}},
+	{"strange directory", strangeDirTrial, []string{"while the broker is stopped, move the file or directory out", "if the directory's id belongs to a topic with another name"}},
 	{"topic id", partitionMetadataTrial, []string{"while the broker is stopped, copy the file from another"}},
 	{"cluster id", metaPropertiesTrial, []string{"while the broker is stopped, copy the values from"}},
 	{"twice", duplicateTrial, []string{"while the broker is stopped, move the directory with fewer records"}},
@@ -49,18 +49,18 @@ var trials = []struct {
 	{"checkpoints away", checkpointsAwayTrial, []string{"for recovery-point-, replication- and cleaner-offset-checkpoint"}},
 	{"fetched anew", refetchTrial, []string{
 		"if another broker leads the partition", "if the disk is lost", "if the disk is new, format it",
-		"or move replicas that a running broker leads", "if this is a new node, cloned from another's image",
+		"or move replicas to another disk", "if this is a new node that was cloned",
 	}},
-	{"lost disk", lostDiskTrial, []string{"with KRaft, you can also restore them onto another disk"}},
-	{"controller", controllerTrial, []string{"if a majority of the controllers runs without this node"}},
-	{"go on", goOnTrial, []string{"if there is no intact copy, let the consumers continue", "let the consumers continue after"}},
-	{"owner", ownerTrial, []string{"give the files to the broker's user"}},
+	{"lost disk", lostDiskTrial, []string{"with KRaft, you can also restore the partitions onto another disk"}},
+	{"controller", controllerTrial, []string{"if a majority of the controllers is running without this node"}},
+	{"go on", goOnTrial, []string{"if there is no intact copy, move the consumers past", "move the consumers past"}},
+	{"owner", ownerTrial, []string{"make the broker's user the owner"}},
 	{"abort", abortTrial, []string{"kafka-transactions.sh --bootstrap-server HOST:9092 abort --"}},
 }
 
 // elsewhere lists steps that need more than the files.
 var elsewhere = []string{
-	"don't start the broker yet", "copy the file again from its source", "don't start a broker on these log dirs", "before you delete anything, find out which id",
+	"don't start the broker yet", "copy the file again from its source", "mount the right volumes", "before you delete anything, find out which id",
 	"check the disk", "if permissions are missing", "try a newer release",
 	"check that the right disk",
 }
@@ -68,10 +68,10 @@ var elsewhere = []string{
 // undoing lists steps that only bring back the files and settings on which the broker ran.
 // They aren't tried.
 var undoing = []string{
-	"mount the disk", "if the metadata log is that voter's own", "go back to the old configuration",
+	"mount the disk", "if the metadata log is complete and belongs to this voter", "go back to the old configuration",
 	"start the release that ran before", "correct log.dirs", "if the quorum is static", "if the setting is missing", "if epochs are missing",
-	"take the cluster.id from another node", "with ZooKeeper, first check that it still has its data",
-	"if this node had another volume before", "if only the configuration changed", "if the broker had data there",
+	"take the cluster.id from another node", "with ZooKeeper, first check that ZooKeeper still has its data",
+	"if this node had a different volume before", "if only the configuration changed", "if the broker had data there",
 }
 
 // triedByOthers lists steps that other tests carry out, with Kafka as the judge.
@@ -82,8 +82,8 @@ var triedByOthers = []string{
 	"or grow the volume",      // incidents.TestIncidents
 	"kafsck usage --free ",    // usage.TestBrokerDeletesWhatFreeDeletes
 
-	"start a broker that has all records first",        // aged.TestTheOrderOfStartsLosesNothing
-	"on a controller without controller.quorum.voters", // incidents.TestNewDiskOfAVoter
+	"first start a broker that has all records",        // aged.TestTheOrderOfStartsLosesNothing
+	"when you format a controller",                     // incidents.TestNewDiskOfAVoter
 	"mv FILE LOGDIR/read-offset.old",                   // incidents.TestGraylogReadOffset
 	"or, if you know that all messages in the journal", // incidents.TestGraylogReadOffset
 }

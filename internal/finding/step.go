@@ -18,12 +18,13 @@ type Step struct {
 // Call is the command of a step, word by word.
 type Call struct {
 	Program string
-	// Subcommand is that of kafsck, or "" for another program.
+	// Subcommand is the kafsck command to run, or "" if Program isn't kafsck.
 	Subcommand string
 	Args       []Arg
 }
 
-// Arg is one argument of a Call: a literal Text, or the path Text below a Place.
+// Arg is one argument of a Call. Without a Place it is the literal Text. With a Place it is a
+// path: {TheDir, "partition.metadata"} stands for that file in the finding's partition directory.
 type Arg struct {
 	Place Place
 	Text  string

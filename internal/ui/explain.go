@@ -54,7 +54,7 @@ func (p *Printer) explanationPage(e *finding.Explanation) {
 		{"Meaning", e.Meaning},
 		{"Cause", e.Cause},
 		{"What the broker does", e.Broker},
-		{"When it is legal", e.Legal},
+		{"When it is not a problem", e.Legal},
 	} {
 		p.Lines("", part.title)
 		p.Lines(text.Wrap("  ", "  ", part.text, width)...)

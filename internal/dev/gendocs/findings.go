@@ -56,7 +56,7 @@ func writeExplanation(w *strings.Builder, e finding.Explanation) {
 	for _, p := range []struct{ title, text string }{
 		{"Cause", e.Cause},
 		{"What the broker does", e.Broker},
-		{"When it is legal", e.Legal},
+		{"When it is not a problem", e.Legal},
 	} {
 		fmt.Fprintf(w, "\n*%s.* %s\n", p.title, p.text)
 	}

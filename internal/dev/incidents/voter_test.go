@@ -30,7 +30,7 @@ func TestNewDiskOfAVoter(t *testing.T) {
 
 	format := p.explained(finding.LogDirUnformatted, `(kafka-storage\.sh format [^,]*),`)
 	format = strings.Replace(format, " ID", " "+p.find(p.shell("cat a/meta.properties"), `cluster\.id=(\S+)`), 1)
-	flag := p.explained(finding.LogDirUnformatted, `without controller\.quorum\.voters, add (--[a-z-]+)`)
+	flag := p.explained(finding.LogDirUnformatted, `has no controller\.quorum\.voters, add (--[a-z-]+)`)
 	if forRefusal := p.find(p.shell(format+" 2>&1 | kafsck explain -"), `existing cluster, add (--[a-z-]+)`); forRefusal != flag {
 		t.Errorf("explain says %s for the finding, and %s when the tool refuses", flag, forRefusal)
 	}
@@ -42,7 +42,7 @@ func TestNewDiskOfAVoter(t *testing.T) {
 
 	quorum := "kafka-metadata-quorum.sh --bootstrap-server " + up.Address()
 	remove := p.explained(finding.LogDirUnformatted, `kafka-metadata-quorum\.sh (\S+) with its id and its old directory id`)
-	add := p.explained(finding.LogDirUnformatted, `and then (\S+) on this node`)
+	add := p.explained(finding.LogDirUnformatted, `and then run (\S+) on this node`)
 	p.shell(quorum + " " + remove + " --controller-id 3 --controller-directory-id " + oldID)
 	p.shell(quorum + " --command-config server.properties " + add)
 	voters := p.find(p.shell(quorum+" describe --status"), `CurrentVoters: (.*) CurrentObservers:`)

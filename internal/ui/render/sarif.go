@@ -180,7 +180,7 @@ func rule(e finding.Explanation) sarifRule {
 	r.Default.Level = sarifLevel(e.Code.Severity())
 	var text, markdown strings.Builder
 	for _, p := range []struct{ title, text string }{
-		{"Cause", e.Cause}, {"What the broker does", e.Broker}, {"When it is legal", e.Legal},
+		{"Cause", e.Cause}, {"What the broker does", e.Broker}, {"When it is not a problem", e.Legal},
 	} {
 		fmt.Fprintf(&text, "%s: %s\n", p.title, p.text)
 		fmt.Fprintf(&markdown, "**%s.** %s\n\n", p.title, p.text)
