@@ -82,7 +82,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (claims []finding.
 	if a.dir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
-	unreached := g.evidence(fmt.Sprintf(", and no cleaner has reached offset %d", g.first))
+	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
 	held, wasHeld := a.heldByProducer(g)
 	switch {
 	case wasHeld:
@@ -94,7 +94,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (claims []finding.
 	case a.sequenceJumps(g):
 		return []finding.Claim{g.evidence(", after a gap in a producer's sequence")}, ""
 	}
-	return []finding.Claim{g.evidence("")}, "another replica's cleaner may have removed them before this one fetched them"
+	return []finding.Claim{g.evidence("")}, "compaction on another replica may have removed them before this replica fetched them"
 }
 
 // passUnfinished reports whether the cleaner has left files of a pass that it hasn't

@@ -30,7 +30,7 @@ func (f *fit) formatted() {
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft):
 		f.report(true, finding.LogDirUnformatted, f.Path, noStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
-		f.report(false, finding.LogDirMissing, f.Path, "creates the partitions of this disk again, empty", "%s is empty: its disk may not be mounted", f.Path)
+		f.report(false, finding.LogDirMissing, f.Path, "the broker creates the partitions of this disk again, empty", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
 		f.report(false, finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
 	}
@@ -42,12 +42,12 @@ func (f *fit) nodeID() {
 	node := f.Node()
 	if b := &f.Broker; f.Meta == nil || node < 0 {
 		if b.generatesID() && f.first() && len(b.names()) > 0 {
-			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "takes a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
+			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
 		}
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "the configuration is that of node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
 	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
 		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "%s says node %d, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
@@ -203,8 +203,8 @@ func (f *fit) missingDisk() {
 		for _, id := range f.Elsewhere() {
 			ids = append(ids, id.String())
 		}
-		f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
-			"the disk with the directory.id %s and %s is in none of log.dirs", text.List(ids, "or"), text.Count(len(lost), "partition"))
+		f.report(true, finding.LogDirMissing, f.Path, "the broker creates these partitions again, empty",
+			"log.dirs has no disk with the directory.id %s, which holds %s", text.List(ids, "or"), text.Count(len(lost), "partition"))
 	}
 }
 
@@ -231,7 +231,7 @@ func (f *fit) lostID() {
 	for _, id := range f.Elsewhere() {
 		for topic, n := range f.Assigned() {
 			if f.Listing.Has(topic.Name, n) && slices.Contains(topic.Partitions[n].Directories, id) {
-				f.report(false, finding.LogDirUnformatted, f.Path, "the replicas in it can't lead", "%s lacks the line directory.id=%s", f.metaPath(), id)
+				f.report(false, finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)
 				return
 			}
 		}
@@ -253,7 +253,7 @@ func (f *fit) wiped() {
 		}
 	}
 	if len(lost) > 0 {
-		f.report(true, finding.LogDirMissing, f.Path, "creates these partitions again, empty",
+		f.report(true, finding.LogDirMissing, f.Path, "the broker creates these partitions again, empty",
 			"%s has no partitions, but had the only replica of %s, such as %s", f.Path, text.Count(len(lost), "partition"), lost[0])
 	}
 }

@@ -32,13 +32,13 @@ type lateBeginning struct {
 func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 	const (
 		due      = "retention was due to delete them"
-		mayBeDue = "retention was due to delete them, unless it is longer than the settings at hand say"
+		mayBeDue = "retention was due to delete them, unless the real retention is longer than the settings that kafsck could read"
 	)
 	mayBeTiered := !b.topicKnown && b.logStartListed
 	overLimit := b.overSize || b.overAge
 	switch {
 	case !b.inLogDir:
-		return "without its log dir, this may be a part of a partition, or a tiered one", finding.Info
+		return "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", finding.Info
 	case mayBeTiered && b.logStart == 0: // a broker lists no other partition with that start
 		return "the topic seems to be tiered", finding.Info
 	case b.overSize && b.retention.BytesKnown, b.overAge && b.retention.MsKnown:

@@ -91,7 +91,7 @@ func (a *stateBuilder) followsNobody() bool {
 	return len(state.Replicas) == 1 || leads
 }
 
-const namesakesLine = "that line may be about a deleted topic of the same name"
+const namesakesLine = "that checkpoint line may refer to a deleted topic of the same name"
 
 // endsInDamage reports whether the newest log itself shows that it lost something. Zeros
 // don't: they may be preallocated.

@@ -58,6 +58,6 @@ func (f *fit) leftOut() {
 	if !slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
 	}) {
-		f.report(true, finding.LogDirsWrong, f.Path, "creates these partitions again, empty", "log.dirs lacks %s, with %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
+		f.report(true, finding.LogDirsWrong, f.Path, "the broker creates these partitions again, empty", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
 	}
 }

@@ -242,12 +242,12 @@ func (a *stateBuilder) close(m *Missing, most int64) {
 	if len(ignored) > 0 {
 		f.Message += fmt.Sprintf("; they may be in %s, but a broker doesn't load a file with such a name", ignored[0])
 	}
-	f.Broker = "continues at the new end: new records get the lost offsets"
+	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
 	case most < a.Start:
 		f.Broker = followersDeleteToo
 	case most < math.MaxInt64:
-		f.Broker = "not noticed: consumers skip the gap, and no follower fills it"
+		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	}
 	a.Findings = append(a.Findings, f)
 }
@@ -261,7 +261,7 @@ func (a *stateBuilder) reportUnverified(from *Missing, claims []finding.Claim, w
 	a.Uncertain = append(a.Uncertain, m)
 	f := m.finding(finding.RecordsUncertain)
 	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.furthestEvidence(), why)
-	f.Broker = "not noticed; another replica shows whether the records exist"
+	f.Broker = "the broker doesn't notice; compare with another replica to see whether the records exist"
 	a.Findings = append(a.Findings, f)
 }
 

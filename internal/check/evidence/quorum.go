@@ -61,7 +61,7 @@ func (d *Dir) forgottenLead() (witness int32, unseen bool) {
 	return -1, unseen
 }
 
-const endsAsLeader = "the node ends when another voter names it as the leader"
+const endsAsLeader = "the node exits as soon as another voter names it as the leader"
 
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLead(); unseen && len(f.ownCopy().Damage) == 0 {

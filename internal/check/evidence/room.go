@@ -54,7 +54,7 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	if f.runner.UID == 0 {
 		space.Free += space.Reserved
 	}
-	const fails, mayFail = "fails at its first write, and the log dir goes offline", "may fail while it starts"
+	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
 	need, limitsFiles := f.demand(volume, space), space.Inodes > 0
 	switch {
 	case space.Free < space.Block:
@@ -62,9 +62,9 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	case limitsFiles && space.FreeInodes == 0:
 		f.report(true, finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
 	case space.Free < need.bytes:
-		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and the start may write %s", path, text.Size(space.Free), text.Size(need.bytes))
+		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
 	case limitsFiles && space.FreeInodes < need.files:
-		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s, and the start may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
+		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
 	}
 }
 

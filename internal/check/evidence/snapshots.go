@@ -36,6 +36,6 @@ func (a *stateBuilder) snapshots() {
 	f := a.at(finding.SnapshotMissing)
 	f.Offset = max(f.Offset, files.logStart)
 	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
-	f.Broker = "forgets all producers and open transactions at the next start: aborted records can become visible"
+	f.Broker = "the broker forgets all producers and open transactions at the next startup, so aborted records can become visible"
 	a.Findings = append(a.Findings, f)
 }

@@ -28,7 +28,7 @@ func (a *stateBuilder) findStartupAction() {
 		if a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere(); a.Retired {
 			f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
 		}
-		f.Broker = "deletes it about a minute after the next start"
+		f.Broker = "the broker deletes the directory about a minute after the next startup"
 		a.Findings = append(a.Findings, f)
 		return
 	}
@@ -40,9 +40,9 @@ func (a *stateBuilder) findStartupAction() {
 	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
 	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
-	f.Broker = "renames it to " + filepath.Base(a.p.Path) + ".ID-stray at the next start; Kafka 3.3 to 3.6 delete it"
+	f.Broker = "the broker renames the directory to " + filepath.Base(a.p.Path) + ".ID-stray at the next startup; Kafka 3.3 to 3.6 delete it"
 	if a.dir.Broker.Release.Before(3, 7) {
-		f.Broker = "deletes it about a minute after the next start"
+		f.Broker = "the broker deletes the directory about a minute after the next startup"
 	}
 	if a.ID != statefile.ZeroUUID {
 		f.Severity = a.retirement()
@@ -54,7 +54,7 @@ func (a *stateBuilder) findStartupAction() {
 		f.Message += "; the broker's own metadata log would show whether the topic was deleted"
 	}
 	if a.dir.Broker.ModeGuessed {
-		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (--config shows that), it "+f.Broker
+		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (pass --config to check that), "+f.Broker
 	}
 	a.Findings = append(a.Findings, f)
 }
@@ -78,7 +78,7 @@ func (a *stateBuilder) misnamed() {
 		return
 	}
 	f := finding.At(finding.TopicIDMismatch, a.p.Metadata.Path)
-	f.Message = fmt.Sprintf("the topic id %s is that of %s", a.ID, a.Topic.Name)
+	f.Message = fmt.Sprintf("the topic id %s belongs to the topic %s", a.ID, a.Topic.Name)
 	f.Broker = "the broker can't apply the cluster's metadata: this partition and others stay offline"
 	a.Findings = append(a.Findings, f)
 }
@@ -160,8 +160,8 @@ func (d *Dir) onlyOwnCopy() bool {
 // have the partition. That is an error unless somebody may have deleted the topic.
 func (a *stateBuilder) strayed() {
 	f := a.at(finding.StrayRecords)
-	f.Message = fmt.Sprintf("an earlier start set the offsets %d to %d aside", a.Start, a.End-1)
-	f.Broker = "keeps the directory, and serves nothing of it"
+	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
+	f.Broker = "the broker keeps the directory, but consumers can't read its records"
 	var replicas []int32
 	if a.Topic != nil && a.Topic.Partitions[a.p.Dir.Partition] != nil {
 		replicas = a.Topic.Partitions[a.p.Dir.Partition].Replicas

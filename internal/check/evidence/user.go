@@ -39,7 +39,7 @@ func ParseUser(spec string) (*User, error) {
 		u.Groups, err = append(u.Groups, uint32(gid)), cmp.Or(err, wrong)
 	}
 	if err != nil {
-		return nil, errors.New("want USER or USER:GROUP, as numbers or as names on this machine")
+		return nil, errors.New("expected USER or USER:GROUP, as numbers or as names on this machine")
 	}
 	return u, nil
 }
