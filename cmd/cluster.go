@@ -15,16 +15,17 @@ func newClusterCommand(global *globalOptions) *cobra.Command {
 	var at typed.Moment
 	return command{
 		use:        "cluster [flags] PATH",
-		short:      "Show what a controller knew: brokers, topics, partitions, configs",
+		short:      "Show the KRaft metadata: brokers, topics, partitions and configs",
 		suggestFor: []string{"metadata", "topics", "brokers", "describe", "quorum", "list", "ls", "config", "configs", "acls", "leaders"},
 		long: `Replay a controller's metadata log from its newest intact checkpoint, and print
-the metadata at the end of the log or at an offset: features, brokers, topics with
-their ids, partitions with leader and replicas, configs, ACLs and quotas. Secret
-config values are not shown.
+the metadata at the end of the log or at an offset: features, brokers, topics
+with their ids, partitions with leader and replicas, configs, ACLs and quotas.
+Secret config values are not shown.
 
-PATH is a log dir, the directory __cluster_metadata-0, or one .log or .checkpoint
-of it. kafsck also checks that the checkpoints and the log have no gap. The files
-don't show what the quorum committed: other nodes may lack the last records.`,
+PATH is a log dir, the directory __cluster_metadata-0, or one .log or
+.checkpoint file in it. kafsck also checks that no offsets are missing between
+the checkpoints and the log. The files don't show which records the quorum has
+committed, so other nodes may lack the last records.`,
 		examples: `
   kafsck cluster /var/lib/kafka/metadata
   kafsck cluster --at 4711 --format json /var/lib/kafka/metadata`,

@@ -33,8 +33,9 @@ func describeCompletion(c *cobra.Command) {
 	c.Short = "Print a script that completes kafsck in a shell"
 	c.Long = `Print a script that completes commands, flags and their values, the codes of
 findings and file names in a shell: bash, fish, powershell or zsh. The help of
-each shell says where to put it. Packages bring it along. bash and zsh complete
-files by their extension; the others offer all files.
+each shell says where to put it. If you installed kafsck from a package, the
+scripts are already in place. bash and zsh offer only files with a suitable
+extension; the other shells offer all files.
 
 Examples:
   kafsck completion bash > ~/.local/share/bash-completion/completions/kafsck

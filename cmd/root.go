@@ -58,7 +58,7 @@ func (g *globalOptions) completeFormat(of *cobra.Command, args []string, typed s
 const exitStatusHelp = `
 EXIT STATUS
   0    done, no damage found
-  1    failed, or a part could not be checked
+  1    failed, or some data could not be checked
   2    wrong usage
   3    done, damage found
   4    done, but what you asked for doesn't exist
@@ -78,7 +78,8 @@ func newRoot(streams Streams) *cobra.Command {
 		Use:   "kafsck COMMAND [flags] PATH...",
 		Short: "fsck for Kafka: read, check and repair a broker's files, offline",
 		Long: `kafsck reads, checks and repairs the files that an Apache Kafka broker keeps on
-disk. It works offline and needs only the files. Commands that read never write.
+disk. It needs only the files, and never connects to a broker. The commands that
+check or show files never change them.
 
 A PATH is a file of a partition, a partition directory, or a log dir (one of the
 broker's log.dirs). Commands that read also accept an archive of these, or - for
@@ -88,10 +89,10 @@ Examples:
   kafsck dump --print-data-log orders-3      # print the records
   kafsck index orders-3                      # list and check each index entry
   kafsck sanity-check /var/lib/kafka/data    # find all damage
-  kafsck lookup --offset 700 orders-3        # how a broker finds an offset
+  kafsck lookup --offset 700 orders-3        # find an offset as a broker does
   kafsck rebuild-index orders-3              # a dry run; --in-place writes
-  kafsck status /var/lib/kafka/data          # may the broker start?
-  kafsck repair /var/lib/kafka/data          # the plan that repairs it
+  kafsck status /var/lib/kafka/data          # is it safe to start the broker?
+  kafsck repair /var/lib/kafka/data          # print a plan to repair it
 ` + exitStatusHelp,
 		SilenceErrors: true,
 		SilenceUsage:  true,

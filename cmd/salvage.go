@@ -24,39 +24,44 @@ func newSalvageCommand(global *globalOptions) *cobra.Command {
 		short:      "Copy every intact batch into new segments, even after damage",
 		suggestFor: []string{"recover", "rescue", "restore", "carve", "export"},
 		long: `Copy every intact batch of a partition, or of all partitions of a log dir, into
-new segments below DIR. A broker can load them: they have indexes, producer
-snapshots, leader epochs and the topic id. For each partition, a manifest lists
-every byte range of every source: whether kafsck kept it, and if not, why.
+new segments in DIR. The copies have indexes, producer snapshots, leader epochs
+and the topic id, so a broker can load them. For each partition, a manifest
+lists every byte range of the source files, whether it was kept, and if not,
+why.
 
 You can start an unmodified Kafka broker with DIR as its log dir, to read the
 records or to copy topics into another cluster. DIR/README.txt has the commands.
-With --for LOGDIR, the directories fit into that existing log dir instead: they
-get its topic ids, its owner, and matching leader epochs.
+If you want to move the copies into an existing log dir instead, name it with
+--for. They then get its topic ids, its owner, and matching leader epochs.
 
 kafsck never writes to the sources. DIR must be new or empty, and outside of any
-log dir. A partition appears in DIR when it is complete. After an interruption,
---resume continues with the missing partitions.
+log dir. A partition only appears in DIR once it is complete. After an
+interruption, --resume continues with the missing partitions.
 
---heal repairs damaged batches if the repair can be proved, and marks them in the
-manifest. An intact copy in another replica is better: --from merges replicas of
-the same partitions, and takes an intact copy of each offset. If replicas differ,
-the leader epochs decide, as when a follower truncates its log; then the majority;
-then the order in which you name the replicas. kafsck lists each such decision.
-What compaction or DeleteRecords removed from one replica stays removed.
+--from takes the batches that are damaged here from another replica of the same
+partition. If the replicas have different records, the leader epochs decide, as
+they do when a follower truncates its log. If they don't help, the majority
+wins, and then the replica that you named first. kafsck lists each such
+decision. Records that compaction or DeleteRecords removed from one replica stay
+removed.
 
-A batch with a right checksum is copied unread. --decode also reads its records,
-and leaves it out if consumers would fail at it.
+If there is no intact replica, try --heal. It repairs a damaged batch if it can
+prove that the repair is right, and marks the batch in the manifest.
 
-A lost transaction marker is written again if a .txnindex shows the outcome. If
-nothing does, --undecided decides; read_uncommitted consumers get those records
-either way.
+A batch whose checksum is right is copied without decoding its records. --decode
+also decodes them, and leaves out a batch that consumers would fail to read.
 
---carve finds partitions in other files, such as disks and disk images. Each
-partition that it finds gets its own directory, and kafsck prints a sample of its
-records.
+If a transaction's COMMIT or ABORT marker is lost, kafsck writes it again when a
+.txnindex shows the outcome. If no file shows the outcome, it uses the one that
+you choose with --undecided. read_uncommitted consumers get those records either
+way.
 
---records prints the records as JSON instead. --committed prints only what a
-read_committed consumer gets.`,
+--carve searches other files, such as disks and disk images, for partitions.
+Each partition that it finds gets its own directory, and kafsck prints a sample
+of its records.
+
+--records prints the records as JSON instead of writing segments. With
+--committed, it prints only what a read_committed consumer gets.`,
 		examples: `
   kafsck salvage /var/lib/kafka/orders-3 --out-dir /tmp/saved
   kafsck salvage a/orders-3 --from b/orders-3 --from c/orders-3 --out-dir saved
@@ -70,7 +75,7 @@ read_committed consumer gets.`,
 		shared:  withSelection | withSettings | withAllowNewer,
 		flags: func(f *flagSet) {
 			f.path(&o.OutDir, "out-dir", "write into this new or empty `DIR`")
-			f.path(&o.For, "for", "make partition directories that fit into the existing log dir `LOGDIR`")
+			f.path(&o.For, "for", "make partition directories that can be moved into the existing log dir `LOGDIR`")
 			f.paths(&o.From, "from", "take missing batches from the replica at `PATH`; may be repeated", logExtensions...)
 			listFlag(f, &o.Carve, "carve", "find partitions in any `FILE`, such as a disk or its image, or in all files of a directory; may be repeated", "paths", unsplit, certain(expandHome)).
 				completes(cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault))
@@ -78,8 +83,8 @@ read_committed consumer gets.`,
 			f.setting(&segmentBytes, "segment-bytes", "segment.bytes: roll segments at `N` bytes (default: the topic's)").between(1, math.MaxInt32)
 			f.bool(&o.Resume, "resume", "continue an interrupted run in the same DIR")
 			f.bool(&o.Heal, "heal", "repair damaged batches if the repair can be proved, and keep the intact records of the others")
-			f.bool(&o.Decode, "decode", "decode every batch, and leave out those at which consumers fail although the checksum is right")
-			choice(f, &o.Undecided, "undecided", "the `OUTCOME` of a transaction whose marker may be lost without a trace: abort or commit", salvage.Abort, salvage.Commit)
+			f.bool(&o.Decode, "decode", "decode every batch, and leave out those that consumers can't read even though the checksum is right")
+			choice(f, &o.Undecided, "undecided", "the `OUTCOME` for a transaction whose marker may be lost, if no file shows how it ended: abort or commit", salvage.Abort, salvage.Commit)
 			f.offsets(&records, "records", "print the records with offsets `N-M`, N or N- instead")
 			f.bool(&committed, "committed", "with --records: only what a read_committed consumer gets")
 		},
