@@ -27,7 +27,7 @@ func (plan *Plan) askAboutAwaited() {
 	}
 	plan.Decisions = append(plan.Decisions, &Decision{
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
-		Stake:   facts.AwaitedText(open) + ". If it has lost any, as after a restore from a snapshot, the other replicas delete them too",
+		Stake:   facts.AwaitedText(open) + ". If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too",
 		Choices: plan.evidenceChoices(open),
 		Advice:  "compare it with another replica before you start it",
 		brief:   "compare it with another replica",
@@ -47,8 +47,8 @@ func (plan *Plan) AskForEvidence() advice.Step {
 	return step
 }
 
-// evidenceChoices returns the ways to get a yes. A few partitions are best copied, because the
-// other broker can then go on running.
+// evidenceChoices returns the ways to show that the replicas are complete. A few partitions are best
+// copied, because the other broker can then go on running.
 func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
 	sources := evidenceSources(open)
 	byDigest := plan.compareByDigest(slices.Sorted(maps.Keys(sources)))
@@ -61,7 +61,7 @@ func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
 		choices = []advice.Step{byDigest}
 		assume = advice.Run("--assume-complete", "*")
 	}
-	const risk = "if no other replica is left, or you accept that records which only they have are lost, go on without the comparison"
+	const risk = "skip the comparison only if no other replica is left, or if you accept losing the records that only other replicas have"
 	return append(choices, plan.Status(assume...).Because(risk))
 }
 
@@ -86,7 +86,7 @@ func (plan *Plan) compareByCopy(sources map[int32][]string) advice.Step {
 			scp = scp.With(advice.Remote(hostOf(node), "LOGDIR/"+partition))
 		}
 	}
-	const reason = "copy another replica here, and compare them. BROKERn is the host of broker n, which may go on running, and LOGDIR is its log dir"
+	const reason = "copy another replica here, and compare them. BROKERn is the host of broker n, which can keep running, and LOGDIR is its log dir"
 	compare := plan.Status(advice.Literal("--from"), advice.Placeholder("FETCHED"))
 	return advice.Do(reason, advice.Run("mkdir", "-p", "FETCHED"), scp.Args("FETCHED")).Then(compare)
 }

@@ -41,9 +41,10 @@ func (plan *Plan) lossText() string {
 	return line
 }
 
-// atStake returns how many offsets of a damaged log no copy at hand has intact. Records is often
-// far more: a start cuts all that follows 30 damaged records, but the repair keeps it, or the
-// leader has it. It returns nil if the start itself would lose more, or if the number is unknown.
+// atStake returns how many offsets of a damaged log no available copy has intact. The problem's
+// Records is often far higher, because startup truncates everything after the damage, whereas the
+// repair keeps those records or the leader has them. It returns nil if startup itself would lose
+// more, or if the number is unknown.
 func (p *partition) atStake(problem *Remedy) *int64 {
 	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
 		return nil

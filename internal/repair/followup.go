@@ -59,8 +59,9 @@ func (plan *Plan) keepFollowUps(done []*Step) {
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *Step) bool { return s.partition == nil })
 }
 
-// mayFollowUp reports whether the steps of a partition are new, and right whoever leads. A plan of
-// only the changed partitions doesn't know enough to move a replica away, or to change a controller.
+// mayFollowUp reports whether the steps of a partition are new, and correct whichever broker leads. A
+// plan of only the changed partitions doesn't know enough to move a replica away, or to change a
+// controller.
 func (p *partition) mayFollowUp(done []*Step) bool {
 	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.replaced })
 	if movesAway || p.Name.IsMetadata() {

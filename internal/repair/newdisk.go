@@ -9,9 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
-// This file has the advice for a log dir without history, whose partitions nothing shows.
+// This file has the advice for a log dir on which no broker has run. It may replace a failed disk,
+// and no file shows which partitions belong in it.
 
-// askNewDisk gives the decision about such a log dir its choices.
+// askNewDisk adds the choices to the decision about such a log dir.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	switch {
 	case dir.Says.Node() < 0:
@@ -37,7 +38,7 @@ var startUnlisted = advice.Do("no partition is assigned to this broker. If you s
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
 	if dir.Says.Broker.Configured {
-		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and ask again")
+		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
 	d.recommend(advice.NoAction, step)
@@ -78,7 +79,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	}
 	ask := advice.Do("if it replaces a disk, ask the running brokers who leads", plan.describeCommand()).Then(plan.statusWithLeaders())
 	if lacking := plan.cluster.Undescribed(dir); lacking != nil {
-		d.brief = "find out whether that output is whole"
+		d.brief = "check that the output is complete"
 		d.next = advice.Step{}
 		d.Choices = []advice.Step{
 			ask.Because(saveWhole),
@@ -93,13 +94,13 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 
 // besideLeaders returns what to do about a new disk if no running broker can be asked.
 func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
-	first := advice.Do("if this is the first start of a new broker or cluster, that is ordinary: start it")
+	first := advice.Do("if this is a new broker or cluster that has never run, start it")
 	if len(dir.Replicas) > 1 || dir.HasRecords() { // it has more than the metadata log of a format
-		first = advice.Do("if this disk replaces no other one, start the broker")
+		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
-	stopped := advice.Do("if all brokers are stopped, start the others first; then ask")
+	stopped := advice.Do("if all brokers are stopped, start the others first, and then ask them who leads")
 	if dir.Says.PastMetadata() != nil && !dir.Says.Broker.Configured {
-		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all, and the configuration of this one")
+		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")
 	}
 	return []advice.Step{first, stopped}
 }

@@ -14,13 +14,14 @@ import (
 // This file has the proof that a broker may start without records of a replica. If Kafka elected
 // such a replica, the others would truncate their intact logs to its end.
 //
-// Mostly the proof is found: the broker is neither in sync nor eligible. It can also be made. After
-// a clean stop, a broker stays in the ELR of each partition that fell below min.insync.replicas:
+// Usually the broker is neither in sync nor eligible, which is proof enough. But after a clean
+// shutdown, it stays among the eligible leader replicas (ELR) of each partition that fell below
+// min.insync.replicas:
 //
 //	Leader: 2  Isr: 2  Elr: 1
 //
 // It leaves the ELR if it registers without the epoch in its .kafka_cleanshutdown. So the plan
-// empties that file. The file stays, and the broker loads its logs as after any clean stop.
+// empties that file. The file stays, and the broker loads its logs as after any clean shutdown.
 
 // staysFollower reports whether a replica can't be elected before it has caught up, or whether a
 // step can see to that.
@@ -87,7 +88,7 @@ func (plan *Plan) markerChanges() (changes []journal.Change) {
 	return changes
 }
 
-// holdForELR holds the start back until the markers are emptied.
+// holdForELR objects to starting a broker until its .kafka_cleanshutdown is emptied.
 func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
@@ -97,8 +98,8 @@ func (a *adviser) holdForELR() {
 	}
 }
 
-// whyElectable says why nothing bars a replica that a running broker leads, and returns the choice
-// that changes it.
+// whyElectable says why a replica could be elected although a running broker leads, and returns the
+// choice that prevents its election.
 func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 	describe := p.plan.describeCommand()
 	again := func(reason string, first ...advice.Command) advice.Step {
@@ -107,23 +108,23 @@ func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
 		return step.Because(reason)
 	}
 	if p.LacksSettings() {
-		return "the file of --leaders lacks the topic's settings", again("save the whole output, without a filter")
+		return "the --leaders file lacks the topic's settings", again("save the whole output, without a filter")
 	}
 	turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
 	if p.UncleanDespiteOutput() {
 		return "unclean elections are on in the dynamic settings of a controller",
-			advice.Do("turn unclean elections off for the topic. The file of --leaders can't show that this overrides the controller, so then add the digest of a node that was stopped after the change", turnOff)
+			advice.Do("turn unclean elections off for the topic. The --leaders file can't show that this overrides the controller's setting, so afterwards also give the digest of a node that was stopped after the change", turnOff)
 	}
 	if p.MayElectUncleanly() {
 		return "unclean elections are on",
 			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}
 	if !p.LeadsOnlyByEpoch(r.Replica) {
-		return "the file of --leaders has it in sync", again("save the output again, once the cluster has noticed the stop")
+		return "the --leaders file lists this broker as in sync", again("save the output again, once the cluster has noticed that the broker is down")
 	}
 	needing := p.plan.partitionNeedingEpoch(r.Dir)
 	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
-		return "the broker is an eligible leader, and the file of --leaders lacks " + needing.String(),
+		return "the broker is an eligible leader, and the --leaders file lacks " + needing.String(),
 			again(saveWhole)
 	}
 	return fmt.Sprintf("the broker is an eligible leader, and may have to stay one for %s", needing),

@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
-// Refetch is what a broker fetches into one log dir after its start. Until it is done, each of the
+// Refetch is what a broker fetches into one log dir after startup. Until it is done, each of the
 // partitions has one copy less.
 type Refetch struct {
 	// LogDir is a partition if that is on a disk of its own.
@@ -26,7 +26,7 @@ type Refetch struct {
 // Fit says whether a disk has the room for a Refetch.
 type Fit string
 
-// The answers.
+// The values of Fit.
 const (
 	Fits          Fit = "yes"
 	FitsAfterMove Fit = "if-kept-elsewhere" // only if --keep-in is on another file system

@@ -5,7 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
-// planSuperseded moves the damaged replicas of a deleted topic away. The start would set them
+// planSuperseded moves the damaged replicas of a deleted topic away. Startup would set them
 // aside too, but only after it has loaded them.
 func (p *partition) planSuperseded() {
 	for _, r := range p.local() {

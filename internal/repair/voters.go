@@ -11,7 +11,7 @@ import (
 // This file has the advice for a controller on a new disk. It may start while a majority runs
 // without it. In a dynamic quorum it then has no vote until the operator adds it again.
 
-// askNewController gives the decision about the new disk of a controller its choices.
+// askNewController adds the choices to the decision about the new disk of a controller.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 	q := plan.newControllerQuestion()
 	d.next = q.Ask.Then(q.Then).Because("if " + q.If + ", " + q.Ask.Reason)
@@ -24,16 +24,15 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 	return &advice.Question{
 		If:   "it replaces a disk",
 		Ask:  advice.Do("find out which controllers are running", plan.describeQuorumCommand()),
-		Then: plan.Status(plan.quorumFlag()...).Because("see whether this one may start, and how it gets its vote back"),
+		Then: plan.Status(plan.quorumFlag()...).Because("see whether this controller may start, and how it gets its vote back"),
 		Otherwise: []advice.Step{
-			advice.Do("if this is the first start of a new controller or cluster, that is ordinary: start it"),
-			advice.Do("if no majority of the controllers is running, start the others first, and then ask"),
+			advice.Do("if this is a new controller or cluster that has never run, start it"),
+			advice.Do("if no majority of the controllers is running, start the other controllers first"),
 		},
 	}
 }
 
-// askBeforeRejoining gives the decision about a controller whose directory id the quorum doesn't
-// know its recommendation.
+// askBeforeRejoining recommends a choice for a controller whose directory id the quorum doesn't know.
 func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
 	if why := plan.cluster.AgainstRefetch(dir); why != "" {
 		d.Stake += "; " + why
@@ -70,6 +69,6 @@ func (plan *Plan) Rejoin() advice.Step {
 		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
 	}
 	step := advice.Do(wait, tools.DescribeQuorum())
-	step.More = []advice.Step{advice.Do("an observer has no vote, so then make it a voter by running this on its machine", commands...)}
+	step.More = []advice.Step{advice.Do("then run this on the node's machine to make it a voter, because an observer has no vote", commands...)}
 	return step
 }
