@@ -12,7 +12,7 @@ import (
 
 // Step is one thing to do. The zero Step is no advice.
 type Step struct {
-	// Reason is an order of a few words: "rebuild its indexes".
+	// Reason is a short instruction, such as "rebuild its indexes".
 	Reason string
 	// Commands run in order, each only if the one before succeeded. There may be none.
 	Commands []Command

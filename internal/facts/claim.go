@@ -17,20 +17,20 @@ const (
 	Later When = "later" // another step comes first
 )
 
-// Objection is what speaks against a claim.
+// Objection is a reason to doubt one of the preconditions of a safe startup.
 type Objection struct {
 	Precondition finding.Precondition
-	// Refutes means that the start fails, or loses records. Otherwise the claim stays open.
+	// Refutes means that startup would fail or lose records. Otherwise the precondition is only unverified.
 	Refutes bool
 	Reason  string
 }
 
-// LeaveOpen adds an objection that is no problem of one replica.
+// LeaveOpen records that a precondition is unverified, for a reason that doesn't belong to one replica.
 func (s *Report) LeaveOpen(precondition finding.Precondition, reason string) {
 	s.Objections = append(s.Objections, Objection{Precondition: precondition, Reason: reason})
 }
 
-// Refute is LeaveOpen for a start that fails, or loses records.
+// Refute records that startup would fail or lose records, for a reason that doesn't belong to one replica.
 func (s *Report) Refute(precondition finding.Precondition, reason string) {
 	s.Objections = append(s.Objections, Objection{Precondition: precondition, Refutes: true, Reason: reason})
 }
@@ -41,7 +41,7 @@ func (s *Report) AddUnverified(d *LogDir, f finding.Finding) {
 	s.Unverified = append(s.Unverified, f)
 }
 
-// Withdraw removes the doubts that a later source has answered.
+// Withdraw removes the unverified findings that a later source has ruled out.
 func (s *Report) Withdraw(answered func(finding.Finding) bool) {
 	s.Unverified = slices.DeleteFunc(s.Unverified, answered)
 	for _, d := range s.Dirs {
@@ -49,7 +49,7 @@ func (s *Report) Withdraw(answered func(finding.Finding) bool) {
 	}
 }
 
-// Census is what shows which partitions belong in a log dir.
+// Census names the source from which kafsck knows which partitions belong in a log dir.
 type Census uint8
 
 // The kinds of census.
@@ -57,7 +57,7 @@ const (
 	Uncounted     Census = iota // nothing shows it
 	ByCheckpoints               // its broker has run on it, and has listed them
 	ByMetadata                  // of a cluster that has run
-	ByLeaders                   // the answer of the running cluster
+	ByLeaders                   // the --leaders file
 	ByQuorum                    // it has only the metadata log, which the running controllers supply
 	OnlyChosen                  // the question was about some partitions, not about the log dir
 )
@@ -70,7 +70,7 @@ func (d *LogDir) Stopped() bool {
 	return !slices.ContainsFunc(d.Says.Broker.Dirs, (*logdir.Dir).Running)
 }
 
-// HasRecords reports whether a chosen partition of a topic in the log dir has any.
+// HasRecords reports whether any selected partition in the log dir, except the metadata log, has records.
 func (d *LogDir) HasRecords() bool {
 	return slices.ContainsFunc(d.Replicas, func(r *Replica) bool {
 		if r.Partition == nil || r.Name.IsMetadata() {

@@ -13,9 +13,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// compareMetadata finds copies of the metadata log that have other records than the
-// controllers' at one offset and epoch. That happens when a leader loses its last records
-// and writes others. Raft takes such copies for equal, so it never truncates them.
+// compareMetadata finds copies of the metadata log that differ from the controllers' copy at the same offset
+// and epoch. That happens when a leader loses its last records and writes new ones. Raft considers such copies
+// equal, so it never truncates them.
 func (s *Report) compareMetadata(ctx context.Context) {
 	clusters := map[*evidence.Cluster][]*Replica{}
 	for _, d := range s.Dirs {
@@ -86,11 +86,11 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 	}
 	f := finding.At(finding.ReplicaDiverged, r.Path)
 	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.End-1
-	f.Message = fmt.Sprintf("the metadata log has other records than that of node %d at offset %d, in the same epoch %d", leader.Dir.Says.Node(), f.Offset, own[0].epoch)
+	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.Dir.Says.Node(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
 	endsInsideBatch := led[len(led)-1].last >= r.State.End
 	if endsInsideBatch {
-		f.Broker = "the node ends at its first fetch"
+		f.Broker = "the node crashes at its first fetch"
 	}
 	r.Findings = append(r.Findings, &f)
 	p := r.NewProblem(&f)

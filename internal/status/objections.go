@@ -15,13 +15,14 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file has what speaks against each claim. The reason of an objection may become the
-// headline, which people obey alone. So no reason allows a start, not even on a condition.
+// This file collects the objections to the preconditions of a safe startup. The reason of an objection may
+// become the "start?" line, and people act on that line alone. So no reason may permit a startup, not even
+// under a condition.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
 	facts.Objection
-	// At most one of these is set: the problem or the doubt that causes it, or the step that ends it.
+	// At most one of these is set: the problem or unverified finding that causes it, or the step that resolves it.
 	problem    *repair.Remedy
 	unverified *finding.Finding
 	next       advice.Step
@@ -43,9 +44,9 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, &objection{Objection: o.Objection, next: o.Next})
 	}
 	for i := range s.Unverified {
-		doubt := &s.Unverified[i]
-		o := leavesOpen(doubt.Code.Claim(), doubt.Message)
-		o.unverified = doubt
+		f := &s.Unverified[i]
+		o := leavesOpen(f.Code.Claim(), f.Message)
+		o.unverified = f
 		all = append(all, o)
 	}
 	if s.allRunning() {
@@ -59,12 +60,12 @@ func (s *Report) allRunning() bool {
 	return s.Live && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
 }
 
-// onlyRunning reports whether a running broker is the reason against the start, and no damage.
+// onlyRunning reports whether a running broker is the reason against startup, and no damage.
 func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damaged }
 
 func (s *Report) runsOrMayStart() bool { return s.Start == facts.Yes || s.onlyRunning() }
 
-// objectionsOf returns what a problem means for the start.
+// objectionsOf returns what a problem means for startup.
 func objectionsOf(p *repair.Remedy) []*objection {
 	reason, refutes := reasonOf(p)
 	if reason == "" {
@@ -87,7 +88,7 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	return all
 }
 
-// reasonOf says why a problem speaks against the start, or returns "" if it doesn't.
+// reasonOf says why a problem speaks against startup, or returns "" if it doesn't.
 func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	name := cmp.Or(p.Partition, p.Path)
 	records := "records"
@@ -116,11 +117,11 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.RecordsMissing && p.Holder < 0:
 		return missingRecords(p, name, records), false
 	case p.Code == finding.PartitionStray && p.Lost:
-		return fmt.Sprintf("%s would become a stray with %s", name, records), true
+		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
 	case p.Lost && p.Holder < 0:
 		return fmt.Sprintf("%s would lose %s", name, records), true
 	case p.Code == finding.PartitionDelete:
-		return "the start deletes " + name, false
+		return "startup deletes " + name, false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}

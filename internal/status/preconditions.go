@@ -11,10 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file has what shows each claim. The absence of an objection shows nothing: a disk that
-// was just formatted has no damage, and yet its start can empty the replicas of other brokers.
+// This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects:
+// a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
 
-// Standing is how far a claim is known to hold.
+// Standing is how far a precondition is known to hold.
 type Standing uint8
 
 // The standings. Whatever nobody has looked at is open.
@@ -31,7 +31,7 @@ func (s Standing) String() string { return [...]string{"open", "shown", "refuted
 type Precondition struct {
 	Name     finding.Precondition
 	Standing Standing
-	// Reason is what shows the claim, what refutes it, or why it is open.
+	// Reason is what shows the precondition, what refutes it, or why it is open.
 	Reason string
 	// Next is what would show it, as far as that is known.
 	Next advice.Step
@@ -39,7 +39,7 @@ type Precondition struct {
 	against *objection // the first of the strongest
 }
 
-// grounds are what shows a claim, or what is lacking for that.
+// grounds describe the evidence for a precondition, or say which evidence is missing.
 type grounds struct {
 	enough bool
 	text   string
@@ -56,11 +56,11 @@ var preconditions = []struct {
 	{finding.NeedsLoadableFiles, (*Report).showLoads},
 	{finding.NeedsOwnLogDir, (*Report).showOwnLogDir},
 	{finding.NeedsAllPartitions, (*Report).showAllPartitions},
-	{finding.NeedsCompleteLogs, (*Report).showWholeLogs},
+	{finding.NeedsCompleteLogs, (*Report).showCompleteLogs},
 	{finding.NeedsNoShortLeader, (*Report).showNoShortLeader},
 }
 
-// groundsFor returns what the report has in favour of a claim.
+// groundsFor returns what the report has in favour of a precondition.
 func (s *Report) groundsFor(show func(*Report) grounds) grounds {
 	switch {
 	case s.interrupted:
@@ -68,7 +68,7 @@ func (s *Report) groundsFor(show func(*Report) grounds) grounds {
 	case len(s.Unread) > 0:
 		return lacking("not everything could be read: " + s.Unread[0].Error())
 	case s.IsStored():
-		return shownBy("the check that the bundle has")
+		return shownBy("the results that are stored in the bundle")
 	case len(s.Dirs) == 0:
 		return lacking("no log dir was read")
 	}
@@ -79,11 +79,11 @@ func (s *Report) showLoads() grounds {
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
 			if r.Err != nil {
-				return lacking(fmt.Sprintf("the start of %s can't be predicted: %v", r.Path, r.Err))
+				return lacking(fmt.Sprintf("kafsck can't predict how the broker loads %s: %v", r.Path, r.Err))
 			}
 		}
 	}
-	return shownBy("the model of a start")
+	return shownBy("a simulation of broker startup")
 }
 
 func (s *Report) showOwnLogDir() grounds {
@@ -101,13 +101,13 @@ func (s *Report) showOwnLogDir() grounds {
 		case !d.FullyChecked:
 			all = append(all, onlyChosen)
 		default:
-			return lacking("nothing shows to which broker " + d.Path + " belongs")
+			return lacking("nothing shows which broker " + d.Path + " belongs to")
 		}
 	}
 	return shownBy(distinct(all))
 }
 
-const onlyChosen = "only the chosen partitions count"
+const onlyChosen = "only the selected partitions were checked"
 
 func (s *Report) showAllPartitions() grounds {
 	var all []string
@@ -118,9 +118,9 @@ func (s *Report) showAllPartitions() grounds {
 		case facts.ByMetadata:
 			all = append(all, "the cluster's metadata")
 		case facts.ByLeaders:
-			all = append(all, "the "+text.Count(s.DescribedTopics, "topic")+" in the file of --leaders")
+			all = append(all, "the "+text.Count(s.DescribedTopics, "topic")+" in the --leaders file")
 		case facts.ByQuorum:
-			all = append(all, "the file of --quorum")
+			all = append(all, "the --quorum file")
 		case facts.OnlyChosen:
 			all = append(all, onlyChosen)
 		default:
@@ -130,11 +130,11 @@ func (s *Report) showAllPartitions() grounds {
 	return shownBy(distinct(all))
 }
 
-func (s *Report) showWholeLogs() grounds {
+func (s *Report) showCompleteLogs() grounds {
 	if s.Full() {
-		return shownBy("every batch, and the offsets that the other files name")
+		return shownBy("every batch, and the offsets that the other files mention")
 	}
-	return shownBy("the ends of all logs, and the offsets that the other files name; not the inside of closed logs")
+	return shownBy("the ends of all logs, and the offsets that the other files mention; the contents of closed segments were not checked")
 }
 
 func (s *Report) showNoShortLeader() grounds {
@@ -144,9 +144,9 @@ func (s *Report) showNoShortLeader() grounds {
 	if open := s.AwaitedWith(facts.NoEvidence); len(open) > 0 {
 		return lacking(facts.AwaitedText(open))
 	}
-	shown := "no replica here that may lead is known to lack committed records"
+	shown := "none of these replicas that can be elected is known to lack committed records"
 	if assumed := s.AwaitedWith(facts.ByOperator); len(assumed) > 0 {
-		shown += "; --assume-complete stands for the comparison of " + text.Count(len(assumed), "partition")
+		shown += "; --assume-complete replaces the comparison of " + text.Count(len(assumed), "partition")
 	}
 	return shownBy(shown)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// formerCodes says, for a code of today, as what earlier releases reported the same fault.
+// formerCodes maps a current code to the codes with which earlier releases reported the same fault.
 var formerCodes = []struct {
 	today  finding.Code
 	former []finding.Code

@@ -21,7 +21,7 @@ func WorstFirst(a, b *finding.Finding) int {
 }
 
 // Next returns the one step to take about the worst findings. A check knows neither the
-// other replicas nor the next start, so it only advises what can't lose records, and
+// other replicas nor the next startup, so it only advises what can't lose records, and
 // leaves everything else in a log dir to the planner of repair.
 func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 	all := findings
@@ -40,7 +40,7 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 		return RebuildIndex(s, renamedLog(s, worst.File))
 	case first < 0 && p != nil:
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
-			return advice.RebuildSnapshots(paths...).Because("rebuild the snapshots first: a .txnindex is made from them")
+			return advice.RebuildSnapshots(paths...).Because("rebuild the producer snapshots first, because a .txnindex is built from them")
 		}
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error:
@@ -99,8 +99,8 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 	return paths
 }
 
-// rebuildIndexes returns the step for the partitions at paths, of which p is one. Many of
-// one log dir are named by it.
+// rebuildIndexes returns the step for the partitions at paths, of which p is one. If there are many in one log
+// dir, the command names that log dir instead.
 func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, findings []*finding.Finding) advice.Step {
 	const few = 3
 	d := p.LogDir()
@@ -118,7 +118,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	}
 	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
-		step.Reason += " (interval as in the intact ones)"
+		step.Reason += " (with the same interval as the intact indexes)"
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
 		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
@@ -261,8 +261,8 @@ func placeOf(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
 
 func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.Base(f.File)).Kind }
 
-// partitionsOf returns the directories of the findings that are, like one of them, in a
-// log or in an index.
+// partitionsOf returns the directories with findings in the same kind of file as like: logs, or all other
+// files.
 func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []string) {
 	seen := map[string]bool{}
 	for _, f := range findings {

@@ -15,7 +15,7 @@ import (
 
 // nextLeader is what decides whether a replica needs such evidence.
 type nextLeader struct {
-	// offline means that a current file of --leaders has the partition without a leader.
+	// offline means that a current --leaders file has the partition without a leader.
 	offline       bool
 	mayLead       bool
 	cleanShutdown bool

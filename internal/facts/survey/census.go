@@ -29,7 +29,7 @@ func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
 	return ofStoppedBroker && !d.Says.HasHistory()
 }
 
-// linesOf yields the lines of the running cluster's answer that name a broker, in order.
+// linesOf yields the lines of the --leaders file that name a broker, in order.
 func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.Partition] {
 	return func(yield func(logdir.PartitionDir, *described.Partition) bool) {
 		if c.Leaders == nil {
@@ -66,7 +66,7 @@ func (g *gathering) addAwaited(d *facts.LogDir) {
 	}
 }
 
-// census has the partitions by their names.
+// census checks that each broker has all its partitions. named indexes the partitions by their names.
 type census struct {
 	*Cluster
 	named map[string][]*Partition
@@ -149,9 +149,9 @@ func (c census) countNew(d *facts.LogDir) {
 	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
 	case d.Says.OnlyController():
 		const unknown = "nothing here shows that a majority of the controllers is running without it"
-		c.reportNewDisk(d, "starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
+		c.reportNewDisk(d, "the node starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
 	default:
-		c.reportNewDisk(d, "creates the partitions of that again, empty", againstLeaders)
+		c.reportNewDisk(d, "the broker creates the old disk's partitions again, empty", againstLeaders)
 	}
 }
 
@@ -185,7 +185,7 @@ func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) 
 	})
 }
 
-// leadersOutput is what the file of --leaders shows about one broker.
+// leadersOutput is what the --leaders file shows about one broker.
 type leadersOutput struct {
 	node  int32
 	given bool
@@ -222,21 +222,21 @@ func (o leadersOutput) shortcoming() string {
 	case !o.given:
 		return fmt.Sprintf("nothing here shows which partitions wait for broker %d", o.node)
 	case o.incomplete != nil:
-		return "the file of --leaders lacks lines of " + o.incomplete[0]
+		return "the --leaders file lacks some lines of the topic " + o.incomplete[0]
 	case o.cut:
-		return "the file of --leaders is cut short"
+		return "the --leaders file is cut short"
 	case o.stillInSync:
-		return fmt.Sprintf("the file of --leaders still has broker %d in sync: wait ten seconds, and ask again", o.node)
+		return fmt.Sprintf("the --leaders file still has broker %d in sync; save the output again in ten seconds", o.node)
 	case !o.listsBroker:
-		return fmt.Sprintf("the file of --leaders has no partition of broker %d", o.node)
+		return fmt.Sprintf("the --leaders file has no partition of broker %d", o.node)
 	case o.undescribed != nil:
-		return fmt.Sprintf("the file of --leaders lacks %s, so it may be cut short", o.undescribed)
+		return fmt.Sprintf("the --leaders file lacks %s, so it may be cut short", o.undescribed)
 	}
 	return ""
 }
 
 // Undescribed returns a partition that the files give to the broker of a log dir, and that the
-// running cluster's answer lacks, or nil. Either the answer is cut, or the topic was deleted.
+// running cluster's answer lacks, or nil. Either the --leaders file is cut, or the topic was deleted.
 func (c *Cluster) Undescribed(d *facts.LogDir) *logdir.PartitionDir {
 	if c.Leaders == nil {
 		return nil
@@ -249,7 +249,7 @@ func (c *Cluster) Undescribed(d *facts.LogDir) *logdir.PartitionDir {
 	return nil
 }
 
-// Lists reports whether the running cluster's answer gives a broker any partition.
+// Lists reports whether the --leaders file gives a broker any partition.
 func (c *Cluster) Lists(node int32) bool {
 	for range c.linesOf(node) {
 		return true
@@ -270,8 +270,8 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return p.Dir == d && p.Code == finding.LogDirsWrong })
 }
 
-// acceptReplacement takes back what was only said against a new disk because its partitions were
-// unknown. Those that wait for it are problems of their own now.
+// acceptReplacement withdraws the objections that a new disk only had because its partitions were unknown.
+// Each partition that waits for the disk is now reported separately.
 //
 // The empty metadata log of a format is harmless too. The controllers have taken this broker out of
 // the in-sync replicas, so a majority without it has committed more than it ever had.
@@ -280,12 +280,13 @@ func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
 }
 
-// saysEmpty reports whether a doubt is the one about a log dir without any file, as with ZooKeeper.
-func saysEmpty(d *facts.LogDir, doubt finding.Finding) bool {
-	return doubt.Code == finding.LogDirMissing && doubt.File == d.Path
+// saysEmpty reports whether an unverified finding says that a log dir is empty, as a new disk is with
+// ZooKeeper.
+func saysEmpty(d *facts.LogDir, f finding.Finding) bool {
+	return f.Code == finding.LogDirMissing && f.File == d.Path
 }
 
-// reportNewDisk reports a new disk whose partitions are unknown. The first start of a broker looks the same.
+// reportNewDisk reports a new disk whose partitions are unknown. The first startup of a broker looks the same.
 func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
@@ -307,13 +308,13 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	c.Report.NewDisk = true
 }
 
-// countBroker looks for partitions of a broker that are in none of its log dirs at hand.
+// countBroker looks for partitions of a broker that are in none of its available log dirs.
 func (c census) countBroker(d *facts.LogDir) {
 	node := d.Says.Node()
 	for name, line := range c.linesOf(node) {
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
 		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
-			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, and isn't in what was checked", name, node))
+			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return
 		}
 	}

@@ -1,12 +1,12 @@
 // Package survey compares the copies of each partition, and adds what only that shows to the
 // report of package facts. It finds facts; what to do about them is for package repair.
 //
-// A partition goes this way:
+// Each partition goes through these stages:
 //
 //	gather   its replicas in the log dirs, in digests and in backups
-//	cast     who may lead, by the newest metadata or by the running cluster's answer
+//	elect    who may lead, according to the newest metadata or the --leaders file
 //	read     which offsets each copy holds intact; only segments with findings, at first
-//	judge    held, lost or unknown (packages align and verdict)
+//	compare  whether each offset is held, lost or unknown (packages align and verdict)
 //	report   replica-incomplete, replica-diverged, replica-behind
 //
 // What wasn't read counts as held, and a gap in it as the cleaner's work. So a quick check may

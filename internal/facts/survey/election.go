@@ -16,7 +16,7 @@ import (
 // This file gathers what package election needs to know, from every source.
 
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
-// line of --leaders, before it has caught up. The line must be newer than the broker's stop.
+// line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
 func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
 	return c.electionIn(line, d).MayLead(d.Says.Node(), c.knowsEpoch(d))
 }
@@ -41,21 +41,21 @@ func nameOf(line *described.Partition) logdir.PartitionDir {
 }
 
 // knowsMetadataOf reports whether the metadata of a partition's cluster includes all that a node
-// has fetched: its copy is at hand, and has lost nothing.
+// has fetched: its copy is available, and has lost nothing.
 func (c *Cluster) knowsMetadataOf(p *Partition, node int32) bool {
 	copies, _ := c.Store.Clusters() // the report names those that can't be read
 	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool { return isCurrentCopyOf(copied, p.ClusterID, node) })
 }
 
-// isCurrentCopyOf reports whether a copy of the metadata log is that of a node, and has lost nothing.
+// isCurrentCopyOf reports whether a copy of the metadata log belongs to a node, and has lost nothing.
 func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) bool {
 	ofCluster := copied.ClusterID != nil && *copied.ClusterID == clusterID
 	ofNode := copied.NodeID != nil && *copied.NodeID == node
 	return node >= 0 && ofCluster && ofNode && copied.Current()
 }
 
-// LeadsOnlyByEpoch reports whether another broker leads, and a replica may follow it only because
-// its broker would register with the epoch of its clean stop.
+// LeadsOnlyByEpoch reports whether another broker leads, and a replica can only be elected next because its
+// clean-shutdown marker has a broker epoch, which keeps it in the ELR.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.sinceStopOf(r), r.Node)
 }
@@ -66,7 +66,7 @@ func leadsOnlyByEpoch(state *election.State, node int32) bool {
 	return !state.MayLead(node, false) && state.Leader != election.NoLeader
 }
 
-// Reassigned reports whether the answer of the cluster no longer gives the partition to a replica's broker.
+// Reassigned reports whether the --leaders file no longer gives the partition to a replica's broker.
 func (p *Partition) Reassigned(r *Replica) bool {
 	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
 }

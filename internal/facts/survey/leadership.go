@@ -17,13 +17,13 @@ type Leadership struct {
 	Assigned, Eligible []int32
 	// RunningLeader is a broker that is running and leads, or is in sync; −1 if none is known.
 	RunningLeader int32
-	// Described means that the running cluster's answer has the partition, and is newer than
-	// the stop of the brokers at hand. Outdated means that it is older, and Omitted that it lacks
-	// the partition, although it has others of these brokers.
+	// Described means that the --leaders file has the partition, and was saved after the given brokers stopped.
+	// Outdated means that it was saved before. Omitted means that it lacks the partition, although it has other
+	// partitions of these brokers.
 	Described, Outdated, Omitted bool
-	// StillInSync means that it is outdated because the cluster hasn't noticed the stop yet.
+	// StillInSync means that it is outdated because the cluster hasn't noticed the shutdown yet.
 	StillInSync bool
-	// Superseded means that the answer has a later topic of this name.
+	// Superseded means that the --leaders file has a later topic of this name.
 	Superseded bool
 
 	// assignedAt is the epoch and the offset at which the newest metadata ends.
@@ -67,7 +67,7 @@ func (p *Partition) ledLast(r *Replica) bool {
 }
 
 // learnLeader adds what is newer than the metadata of a stopped broker: a log dir that is in
-// use, and the answer of the running cluster.
+// use, and the --leaders file.
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
 		p.unclean.add(r.Config.UncleanElection)
@@ -83,16 +83,16 @@ func (p *Partition) learnLeader() {
 	}
 }
 
-// Stopped reports whether a broker's log dirs or digest are at hand, and it isn't running.
+// Stopped reports whether a broker's log dirs or digest are available, and it isn't running.
 func (c *Cluster) Stopped(node int32) bool {
 	isStopped := func(d *facts.LogDir) bool { return d.Says.Node() == node && !d.Says.Live }
 	return c.Digest(node) != nil || slices.ContainsFunc(c.Report.Dirs, isStopped)
 }
 
-// cast gives each copy its role.
-func (p *Partition) cast() {
+// assignRoles gives each copy its role.
+func (p *Partition) assignRoles() {
 	if p.Name.IsMetadata() {
-		p.castVoters()
+		p.assignVoterRoles()
 		return
 	}
 	current := p.Described || p.metadataIsCurrent()
@@ -167,7 +167,7 @@ func (e logEnd) mayBeUncleanLeader() bool {
 	return yetToLead && showsNoLoss && e.furthest > e.end
 }
 
-// sinceStopOf returns the controller's state if that is newer than the stop of a replica's broker,
+// sinceStopOf returns the controller's state if that is newer than the shutdown of a replica's broker,
 // or else nil. Older metadata proves nothing: the broker may have joined the ISR afterwards.
 func (p *Partition) sinceStopOf(r *Replica) *election.State {
 	if r.Node < 0 {
@@ -204,9 +204,9 @@ func (m metadataSources) outlast(stopped int32) bool {
 	return isMajority(len(slices.DeleteFunc(slices.Clone(m.voters), missing)), len(m.voters))
 }
 
-// metadataIsCurrent reports whether the metadata at hand is as new as the highest high
-// watermark. A broker that crashed still finds itself in sync in its own copy. Beside a disk
-// of a broker that went on, that must not pass for a loss.
+// metadataIsCurrent reports whether the available metadata is as new as the highest high watermark. A crashed
+// broker is still in sync in its own copy of the metadata. If another broker continued without it, its shorter
+// log must not be mistaken for a loss.
 func (p *Partition) metadataIsCurrent() bool {
 	furthest := p.Local()[0]
 	for _, r := range p.Replicas {
@@ -219,7 +219,7 @@ func (p *Partition) metadataIsCurrent() bool {
 	return ofOnlyVoter || p.cluster.hasMetadataOf(furthest.Node)
 }
 
-// hasMetadataOf reports whether a node's own copy of the metadata log is at hand.
+// hasMetadataOf reports whether a node's own copy of the metadata log is available.
 func (c *Cluster) hasMetadataOf(node int32) bool {
 	if b := c.Digest(node); b != nil {
 		return b.Metadata != nil
@@ -227,9 +227,9 @@ func (c *Cluster) hasMetadataOf(node int32) bool {
 	return slices.ContainsFunc(c.Store.Dirs(), func(d *logdir.Dir) bool { return d.Node() == node && d.Has(logdir.MetadataTopic, 0) })
 }
 
-// castVoters gives the copies of the metadata log their roles. Raft never elects a voter that
+// assignVoterRoles gives the copies of the metadata log their roles. Raft never elects a voter that
 // lacks committed records, unless it is the only one or has lost them.
-func (p *Partition) castVoters() {
+func (p *Partition) assignVoterRoles() {
 	voters := p.Local()[0].Dir.Says.Broker.Voters
 	for _, r := range p.Replicas {
 		mayBeController := r.Dir != nil && r.MayVote()

@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// This file finds an order of starts in which no lagging replica is elected.
+// This file finds an order in which to start the brokers, so that no lagging replica is elected.
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
 // its records. The first few start together, the others one after the other. It returns nil if
@@ -102,7 +102,7 @@ func (c *Cluster) hasEmptyDisk(node int32) bool {
 	})
 }
 
-// StartFirst says in which order the brokers get the lead.
+// StartFirst tells the operator in which order to start the brokers.
 func StartFirst(order []int32, together int) string {
 	first, rest := "start "+Brokers(order[:together]), order[together:]
 	if together > 1 {
@@ -110,9 +110,9 @@ func StartFirst(order []int32, together int) string {
 	}
 	switch {
 	case len(rest) > 0:
-		return first + ", then " + Brokers(rest) + ", then the others, each once the earlier ones lead"
+		return first + ", then " + Brokers(rest) + ", then the others, each when the earlier ones have become leaders"
 	case together > 1:
-		return first + ", and the others once they lead"
+		return first + ", and the others once these have become leaders"
 	}
-	return first + " first, and the others once it leads"
+	return first + " first, and the others once it has become the leader"
 }

@@ -11,7 +11,7 @@ import (
 // brokers were down. Nobody misses their records.
 //
 // Another id alone shows nothing: a cluster that has lost its metadata gives every topic a new
-// one, and an answer from an earlier outage has the id of a predecessor. So the answer must be
+// one, and an answer from an earlier outage has the id of a predecessor. So the --leaders file must be
 // current, and know another partition of these brokers by its id.
 func (c *Cluster) markSuperseded() {
 	knowsID := func(p *Partition) bool {
@@ -34,8 +34,8 @@ func (c *Cluster) markSuperseded() {
 	}
 }
 
-// hasSuccessor reports whether the answer has the topic with another id, and none of these brokers
-// may lead that.
+// hasSuccessor reports whether the --leaders file has the topic with another id, and none of the given brokers
+// can be elected for that new topic.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
 	if topic == nil || fits(topic.ID, p.ID) || !topic.Whole() {

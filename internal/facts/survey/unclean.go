@@ -10,7 +10,7 @@ import (
 
 // uncleanSources is what the sources say about the unclean.leader.election.enable of one topic.
 type uncleanSources struct {
-	// output is the value in the file of --leaders, which is newer than the broker's files.
+	// output is the value in the --leaders file, which is newer than the broker's files.
 	output described.Switch
 	// onInFiles means that the metadata log or --config has the setting on. onController means
 	// that this value comes from the dynamic settings of a controller.
@@ -90,12 +90,12 @@ func (p *Partition) MayElectUncleanly() bool {
 }
 
 // UncleanDespiteOutput reports whether unclean elections count as on because of a controller's
-// settings, although the file of --leaders has them off. Saving that file again can't change this.
+// settings, although the --leaders file has them off. Saving that file again can't change this.
 func (p *Partition) UncleanDespiteOutput() bool {
 	return p.unclean.output == described.Off && p.unclean.isOn()
 }
 
-// LacksSettings reports whether the file of --leaders has the partition without the summary of its topic.
+// LacksSettings reports whether the --leaders file has the partition without the summary of its topic.
 func (p *Partition) LacksSettings() bool {
 	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
 }

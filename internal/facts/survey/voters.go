@@ -74,7 +74,7 @@ func holdsMetadataLog(d *facts.LogDir) bool {
 	return d.Says.Listing.Has(logdir.MetadataTopic, 0)
 }
 
-// voterDirectories returns the voters in the file of --quorum, or else those in the metadata log.
+// voterDirectories returns the voters in the --quorum file, or else those in the metadata log.
 func (c *Cluster) voterDirectories(d *facts.LogDir) map[int32]statefile.UUID {
 	voters := make(map[int32]statefile.UUID)
 	switch {
