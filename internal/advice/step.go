@@ -16,6 +16,9 @@ type Step struct {
 	Reason string
 	// Commands run in order, each only if the one before succeeded. There may be none.
 	Commands []Command
+	// Why is a statement that explains the step, or "": "no partition is assigned to this broker".
+	// It is printed as a sentence before the instruction, and never after "next:".
+	Why string
 	// Stopped is set if the broker must be stopped first.
 	Stopped bool
 	// ReadOnly is set if the step takes the place of one that would change read-only files.

@@ -16,8 +16,8 @@ func (p *Printer) Conclude(s *store.Store) {
 		return
 	}
 	if step := triage.Next(s, p.faults); len(step.Commands) > 0 {
-		p.asideWrapped("", stepReason(step)+":")
-		p.asideLines(p.CommandLines("next: ", step))
+		p.asideWrapped("", stepSentences(step))
+		p.asideLines(p.CommandLines(nextLabel, step))
 	}
 }
 

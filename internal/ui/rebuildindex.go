@@ -301,7 +301,8 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	case v.needed == 0 && len(v.sparse) > 0 && !v.Packed && !v.readOnly:
 		step := advice.RebuildSparseIndex()
 		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
-		return step.Because("no index is damaged, but some are sparse: " + step.Reason)
+		step.Why = "no index is damaged, but some are sparse"
+		return step
 	case v.needed == 0:
 		return advice.Step{}
 	case v.Packed, !slices.ContainsFunc(v.neededFiles, v.isWritable):

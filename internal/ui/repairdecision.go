@@ -28,7 +28,8 @@ func (p *Printer) decision(d *repair.Decision) {
 
 // choice shows one of the things that the operator can do, and what to fill in.
 func (p *Printer) choice(label string, step advice.Step) {
-	p.Step(label, advice.Do(step.Reason, step.Commands...))
+	step.Stopped = false // not repeated for each choice
+	p.Step(label, step)
 	p.Lines(p.placeholderLines(strings.Repeat(" ", len(label)), step)...)
 }
 
