@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/sanity"
 )
 
@@ -34,6 +35,9 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		plan.Findings = checked.Faults()
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
+		}
+		if plan.Damage == nil && len(plan.Findings) > 0 {
+			plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
 		}
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
 		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() {

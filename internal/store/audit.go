@@ -165,7 +165,7 @@ func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	olderThanAllLogs := !named && base < p.Next(-1)
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.File.Kind,
-		offsets:       gapAt(p, base),
+		offsets:       OffsetsOf(p, base),
 		named:         named,
 		beingDeleted:  p.Interrupted(base) || p.Dir.Marker == logdir.Delete,
 		mayBeLeftOver: olderThanAllLogs || e.MayOutliveLog(),
@@ -183,8 +183,8 @@ func (a *audit) stray(file *stray) {
 	}
 }
 
-// gapAt returns the offsets from a base offset up to the partition's next log.
-func gapAt(p *logdir.Partition, base int64) offsets.Span {
+// OffsetsOf returns the offsets from a base offset up to the partition's next log.
+func OffsetsOf(p *logdir.Partition, base int64) offsets.Span {
 	if next := p.Next(base); next >= 0 {
 		return offsets.Span{First: base, Last: next - 1}
 	}

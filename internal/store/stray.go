@@ -279,7 +279,7 @@ func (s *straySearch) place(file *stray, partition string) (duplicate bool) {
 	}
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	base := t.File.File.BaseOffset
-	file.offsets = gapAt(p, base)
+	file.offsets = OffsetsOf(p, base)
 	return p.Next(base-1) == base
 }
 

@@ -116,6 +116,10 @@ func (v *rebuildView) plan(plan *rebuild.Plan) {
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
+	if len(plan.Lost) > 0 {
+		v.Show(plan.Lost...)
+		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+	}
 	v.unsure = v.unsure || plan.Spared
 	for _, note := range plan.Notes {
 		v.Note("note: %s: %s", plan.Log, note)

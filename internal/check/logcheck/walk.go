@@ -104,6 +104,12 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 // themselves explain all gaps.
 func (w *Walk) Gap() (position int64, ok bool) { return w.gap, w.gap >= 0 && !w.gapsLegal }
 
+// EndOffset returns the offset after the last batch of the log. It returns false if the walk hasn't
+// reached the end of the file, or if the log ends in damage.
+func (w *Walk) EndOffset() (offset int64, ok bool) {
+	return w.previous + 1, w.before.End == w.size && !w.afterDamage
+}
+
 func (w *Walk) offsetsOf(b *recordbatch.Batch, previous int64) (first, last int64) {
 	last = max(b.Offset, b.LastOffset())
 	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {

@@ -18,6 +18,7 @@ var laws = []struct {
 	check func(operator)
 }{
 	{"sanity-check", operator.sanityCheckIsQuiet},
+	{"dump", operator.dumpReportsNoLoss},
 	{"status", operator.statusIsQuiet},
 	{"quick", operator.quickStatusIsQuiet},
 	{"compare", operator.compareIsQuiet},
@@ -60,6 +61,12 @@ func (o operator) sanityCheckIsQuiet() {
 	for _, node := range o.NodeIDs() {
 		o.requireNoError(o.Dirs(node), "sanity-check")
 	}
+}
+
+// dumpReportsNoLoss tries the gaps that compaction, retention and lag leave between segments.
+func (o operator) dumpReportsNoLoss() {
+	findings := o.run(append([]string{"dump", "--only-damaged", "--from-offset", "0"}, o.Dirs()...)...).of("finding")
+	o.complain(o.Dirs(), slices.DeleteFunc(findings, func(l line) bool { return l.Code != "records-missing" || o.isStuck(l) }))
 }
 
 func (o operator) statusIsQuiet()      { o.requireNoError(o.Dirs(), "status", "--full") }

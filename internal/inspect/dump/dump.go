@@ -11,6 +11,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/packed"
 	"github.com/kafsck/kafsck/internal/text"
@@ -42,6 +43,7 @@ type run struct {
 	listed      map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
 	obsolete    []string              // the paths that a selection of records has left out
 	tailStarts  map[string]*tailStart // where the dump of a log begins with Tail, by path
+	suspect     []offsets.Span        // the offsets that the current partition may have lost
 	indexChecks indexChecks
 }
 
@@ -155,6 +157,7 @@ func (r *run) partition(p *logdir.Partition) error {
 		}
 		r.listed = servedNames(v)
 		r.files(files)
+		r.reportLosses(v.Partition)
 		r.listed = nil
 		r.indexChecks = indexChecks{}
 		return v.Unread()

@@ -147,6 +147,9 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if d.MaxBytes >= 0 {
 		end = min(end, d.MaxBytes)
 	}
+	if size == 0 {
+		r.logEnds(e, d.base)
+	}
 	if from >= end {
 		return nil
 	}
@@ -159,7 +162,13 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		counted := tally{Figures: &r.sink.summary.Figures, exact: r.Deep}
 		chunks = counted.observe(r.ctx, chunks)
 	}
-	return d.run(r.ctx, chunks, from, end, size)
+	if err := d.run(r.ctx, chunks, from, end, size); err != nil {
+		return err
+	}
+	if endOffset, ok := d.damage.walk.EndOffset(); ok && !d.reachedLimit() {
+		r.logEnds(e, endOffset)
+	}
+	return nil
 }
 
 // run dumps the chunks between two positions of a log of size bytes.
@@ -185,12 +194,14 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return err
 		}
 		result.release()
-		if d.Limit >= 0 && d.left <= 0 {
+		if d.reachedLimit() {
 			return nil
 		}
 	}
 	return d.damage.inKafkasWords(ctx)
 }
+
+func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.left <= 0 }
 
 // write writes the text, with the findings in their places.
 func (d *logDump) write(result *rendered, end, size int64) error {

@@ -76,6 +76,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	if err = cmp.Or(logdir.Named(gone), err); err == nil {
 		p.remote(s, r)
 		r.Unread = s.Narrow(p.passedOver(r))
+		if in.File == nil && len(r.Unread) == 0 {
+			p.addLosses(r)
+		}
 	}
 	return p, r, err
 }

@@ -35,6 +35,8 @@ type Result struct {
 	// Unread names files of segments that were not read, and that may have a better answer. With
 	// any of them, Found and Why only describe the other segments.
 	Unread []string
+	// Lost means that the answer skips records that are proven to be lost. Findings has them.
+	Lost bool
 
 	// Missed is the first record that is late enough although a broker doesn't find it,
 	// if Why is NoTimeInside; else nil.

@@ -1,0 +1,115 @@
+package cmd_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/cmd"
+	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// exampleSegments are the offsets in the segments of orders-1 in testdata/example.
+var exampleSegments = []offsets.Span{{First: 0, Last: 131}, {First: 132, Last: 263}, {First: 264, Last: 299}}
+
+func copyOfExamplePartition(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "data")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(fixture.Root(), "example"))); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(dir, "orders-1")
+}
+
+// expectLosses runs a command, and checks its exit code and the offsets that it reports as lost.
+func expectLosses(t *testing.T, line, path string, wantExit int, want ...offsets.Span) {
+	t.Helper()
+	var out, notes bytes.Buffer
+	exit := cmd.Run(t.Context(), append(strings.Fields(line), "-f", "json", path), cmd.Streams{Out: &out, Err: &notes})
+	var got []offsets.Span
+	for object := range bytes.Lines(out.Bytes()) {
+		var f struct {
+			Code               finding.Code
+			Offset, LastOffset int64
+		}
+		if json.Unmarshal(object, &f) == nil && f.Code == finding.RecordsMissing {
+			got = append(got, offsets.Span{First: f.Offset, Last: f.LastOffset})
+		}
+	}
+	if exit != wantExit || !slices.Equal(got, want) {
+		t.Errorf("%s: exit %d and losses %v, want %d and %v\n%s", line, exit, got, wantExit, want, &notes)
+	}
+}
+
+func expectLossEverywhere(t *testing.T, partition string, lost offsets.Span) {
+	t.Helper()
+	for _, line := range []string{
+		"sanity-check", "index", "dump", "dump --committed",
+		fmt.Sprint("dump --from-offset ", lost.Last),
+		fmt.Sprint("lookup --offset ", lost.First),
+		fmt.Sprint("lookup --offset ", lost.Last),
+	} {
+		expectLosses(t, line, partition, 3, lost)
+	}
+}
+
+// A log that is cut between two batches has no damaged byte.
+func TestAllCommandsReportALogThatWasCutBetweenBatches(t *testing.T) {
+	for _, segment := range exampleSegments {
+		partition := copyOfExamplePartition(t)
+		log := filepath.Join(partition, logdir.FileName(segment.First, logdir.KindLog))
+		data, err := os.ReadFile(log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for batch, err := range recordbatch.Headers(bytes.NewReader(data), int64(len(data)), 0) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(log, data[:batch.Position], 0o644); err != nil {
+				t.Fatal(err)
+			}
+			lost := offsets.Span{First: batch.BaseOffset(), Last: segment.Last}
+			expectLossEverywhere(t, partition, lost)
+			expectLosses(t, "rebuild-index --only-damaged", partition, 0, lost)
+			expectLosses(t, "dump", log, 0) // as Kafka's tool
+		}
+	}
+}
+
+func TestADeletedSegmentFailsOnlyTheAnswersThatNeedIt(t *testing.T) {
+	for _, lost := range exampleSegments[1:] {
+		partition := copyOfExamplePartition(t)
+		files, _ := filepath.Glob(filepath.Join(partition, fmt.Sprintf("%020d.*", lost.First)))
+		for _, file := range files {
+			if err := os.Remove(file); err != nil {
+				t.Fatal(err)
+			}
+		}
+		expectLossEverywhere(t, partition, lost)
+		expectLosses(t, fmt.Sprint("dump --to-offset ", lost.First-1), partition, 0)
+		expectLosses(t, fmt.Sprint("lookup --offset ", lost.First-1), partition, 0)
+		expectLosses(t, "lookup --offset 300", partition, 4)
+		expectLosses(t, "index", filepath.Join(partition, logdir.FileName(0, logdir.KindLog)), 0)
+
+		const timeOfOffset263 = "1798160184444"
+		if lost.Has(263) {
+			expectLosses(t, "lookup --timestamp "+timeOfOffset263, partition, 3, lost)
+			expectLosses(t, "lookup --offset 264", partition, 0)
+			expectLosses(t, "dump --tail 1", partition, 0)
+		} else {
+			expectLosses(t, "lookup --timestamp "+timeOfOffset263, partition, 0)
+			expectLosses(t, "lookup --timestamp latest", partition, 3, lost)
+			expectLosses(t, "dump --tail 1", partition, 3, lost)
+		}
+	}
+}

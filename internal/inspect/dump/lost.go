@@ -1,0 +1,34 @@
+package dump
+
+import (
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// logEnds remembers the gap after a log that was read up to its end. end is the offset after its
+// last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
+func (r *run) logEnds(log *logdir.Entry, end int64) {
+	if !r.listed[log.Name] {
+		return
+	}
+	if gap, ok := store.GapAfter(log.Partition(), log.File.BaseOffset, end); ok {
+		r.suspect = append(r.suspect, gap)
+	}
+}
+
+// reportLosses reports the records that the dump of a partition would have shown if they hadn't
+// been lost.
+func (r *run) reportLosses(p *logdir.Partition) {
+	wanted := offsets.Span{First: r.FromOffset, Last: r.ToOffset}
+	suspect := offsets.Union(r.suspect...).Within(wanted)
+	r.suspect = nil
+	if len(suspect) == 0 || r.ended() != nil {
+		return
+	}
+	for _, f := range r.store.LostRecords(p, wanted) {
+		if suspect.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
+			r.sink.out.Findings(f)
+		}
+	}
+}

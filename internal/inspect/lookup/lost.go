@@ -1,0 +1,34 @@
+package lookup
+
+import (
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// offsetBeforeAnswer returns an offset whose record would have changed the answer, if that may
+// have been lost between two segments or at an end of the log.
+func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
+	byOffset := !r.Target.ByTime && r.Target.Special == NotSpecial
+	switch {
+	case r.Found == nil && byOffset:
+		return r.Target.Offset, true
+	case r.Found == nil:
+		return r.LogEnd, r.LogEnd >= 0
+	case r.Found.BatchPosition > 0:
+		return 0, false
+	case byOffset:
+		return r.Target.Offset, r.Target.Offset < r.Found.BatchBaseOffset
+	}
+	return r.Found.BatchBaseOffset - 1, r.Found.BatchBaseOffset > 0
+}
+
+// addLosses adds a finding if the answer is wrong because the partition has lost records.
+func (p *Partition) addLosses(r *Result) {
+	offset, ok := offsetBeforeAnswer(r)
+	if !ok || !store.HasReached(p.listing, offset) {
+		return
+	}
+	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})
+	r.Lost = len(lost) > 0
+	r.Findings = append(r.Findings, lost...)
+}
