@@ -17,7 +17,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Output receives a dump: its bytes, and what is said about them.
+// Output receives the data of a dump, and the findings and notes that accompany it.
 type Output interface {
 	io.Writer
 	Findings(...finding.Finding)
@@ -28,7 +28,7 @@ type Output interface {
 	Flush()
 }
 
-// run is one dump.
+// run is the state of one dump, which goes through log dirs, partitions and files in turn.
 type run struct {
 	*Options
 	ctx   context.Context
@@ -37,9 +37,9 @@ type run struct {
 	rows  []Summary
 
 	registries  registries
-	consumed    string                // the path of the last partition, with Committed
-	served      map[string]bool       // the names of its logs
-	consumer    *consumer             // of that
+	consumed    string                // with Committed: the path of the partition that consumer describes
+	served      map[string]bool       // the names of the logs that a broker serves in that partition
+	consumer    *consumer             // what a read_committed consumer gets from that partition
 	listed      map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
 	obsolete    []string              // the paths that a selection of records has left out
 	tailStarts  map[string]*tailStart // where the dump of a log begins with Tail, by path
@@ -179,7 +179,7 @@ func (r *run) files(list []logdir.Entry) {
 
 // errUnknownKind means that the name of a file doesn't determine its kind. Kafka's
 // tool ignores such a file with a message.
-var errUnknownKind = errors.New("unknown kind of file: the name is none that a broker writes")
+var errUnknownKind = errors.New("unknown kind of file: a broker writes no file with such a name")
 
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open

@@ -12,13 +12,13 @@ import (
 )
 
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
-// its log, so it waits for its verdict: then one reading of the log serves both.
+// its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {
 	view    *logdir.View // nil for a file that was named by itself
 	waiting *logdir.Entry
 	row     int // of the waiting index
 
-	log      *logdir.Entry // whose indexes have the findings
+	log      *logdir.Entry // the log of the segment that was checked last
 	findings []finding.Finding
 	damage   []finding.Finding // of that log
 	reverts  bool              // see indexcheck.Convention
@@ -49,7 +49,7 @@ func (r *run) checkedChunks(yield func(*recordbatch.Chunk, error) bool) {
 	}
 }
 
-// checkWaitingIndex ends the wait of an index if dumped is its log.
+// checkWaitingIndex reports the faults of the waiting index once its log has been dumped.
 func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
 	index := r.indexChecks.waiting
 	if !r.indexChecks.waitsFor(dumped) || r.ended() != nil {

@@ -76,7 +76,7 @@ func (r *rendered) release() {
 // decoded. Their text is several times as large, and has to wait for its turn.
 const unitSize = 128 << 10
 
-// work is a run of batches, with their faults.
+// work is the part of a chunk of batches that one worker renders.
 type work struct {
 	*share
 	from, to int // items of the chunk
@@ -122,7 +122,7 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 	return d, err
 }
 
-// log dumps a .log or .checkpoint file, with its first line.
+// log dumps a .log or .checkpoint file, after the heading that Kafka's tool prints for it.
 func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	d, err := r.newLogDump(e)
 	if err != nil {

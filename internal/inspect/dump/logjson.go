@@ -10,8 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// AppendBatch appends the object of a batch in file, with a newline. first and
-// count are those of the header; for a legacy wrapper, those of its messages.
+// AppendBatch appends the object of a batch in file, with a newline. The first offset and
+// the count come from in, because the header of a legacy wrapper doesn't have them.
 func AppendBatch(dst []byte, file string, b *recordbatch.Batch, in recordbatch.Inspection) []byte {
 	return appendBatchJSON(dst, appendText(nil, file), b, in)
 }

@@ -18,10 +18,10 @@ var rawText = Decoder{append: func(dst, b []byte) []byte { return append(dst, b.
 type boundTemplate struct {
 	parts                   []templatePart
 	key, value, headerValue Decoder
-	plain                   Decoder // for all else that comes from the files
+	plain                   Decoder // for other text from the files, such as the names of headers
 	// cutsHeaders means that names and values of headers end at their first zero byte, as in kcat.
 	cutsHeaders bool
-	raw         bool // keys and values without a meaning are printed as they are
+	raw         bool // keys and values that no decoder understands are printed as they are
 }
 
 // bindTemplate prepares the format string for the records of a partition.

@@ -1,5 +1,5 @@
 // Package dump writes the contents of a partition's files: as text, equal byte for
-// byte to that of Kafka's DumpLogSegments if Kafka can read them, or as one JSON
+// byte to the output of Kafka's DumpLogSegments if Kafka can read them, or as one JSON
 // object per line.
 package dump
 

@@ -20,7 +20,7 @@ type recordWriter struct {
 	object *numbers    // the start of an object in JSON
 	part   []byte      // of a value, as text
 
-	markerMayBeLost bool // the marker of the batch may be lost
+	markerMayBeLost bool // damage hides whether the current batch was committed
 }
 
 // line returns the start of a line, up to the keys of the headers.

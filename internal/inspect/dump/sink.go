@@ -92,8 +92,8 @@ func (s *sink) faults(list []finding.Finding) {
 	s.out.Findings(list...)
 }
 
-// finding reports a finding about the file. Only JSON has those that a running broker
-// explains.
+// finding reports a finding about the file. If a running broker explains it, as with a batch
+// that is still being written, it only appears in JSON.
 func (s *sink) finding(f *finding.Finding) error {
 	if s.entry.File.Kind.HasBatches() {
 		s.entry.Partition().Excuse(f)

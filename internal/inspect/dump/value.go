@@ -21,7 +21,7 @@ import (
 type Decoder struct {
 	append func(dst, b []byte) []byte
 	// cut returns where a long value may be split, at or below a position, so that
-	// the texts of its parts add up to that of the whole. It is nil if the value
+	// the texts of its parts add up to the whole text. It is nil if the value
 	// can't be split.
 	cut func(b []byte, at int) int
 	// verbatim means that a pattern matches the text exactly if it matches the bytes.
