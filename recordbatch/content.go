@@ -41,7 +41,10 @@ func (b *Batch) read() ([]byte, error) {
 
 // SameContent reports whether two batches have the same bytes.
 func SameContent(a, b *Batch) (bool, error) {
-	if a.Data != nil && b.Data != nil || a.contentSize() != b.contentSize() {
+	if a.contentSize() != b.contentSize() {
+		return false, nil
+	}
+	if a.Data != nil && b.Data != nil {
 		return bytes.Equal(a.Data, b.Data), nil
 	}
 	var parts [2][64 << 10]byte
