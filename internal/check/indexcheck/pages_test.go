@@ -31,3 +31,48 @@ func TestSampleFindsAPageThatKeepsTheOrder(t *testing.T) {
 		}
 	}
 }
+
+// pagesWith returns an index whose entries rise by 10 and 100, except for the step into page 2.
+func pagesWith(count int, step point) *pages {
+	p := &pages{width: 8}
+	var at point
+	for slot := range count * 512 {
+		by := point{10, 100}
+		if slot == 1024 {
+			by = step
+		}
+		at = point{at.offset + by.offset, at.value + by.value}
+		p.add(at)
+	}
+	return p
+}
+
+func TestAnUnusualStepBetweenPagesIsSampled(t *testing.T) {
+	for step, want := range map[point]bool{{10, 100}: false, {9, 100}: true, {11, 100}: true, {10, 99}: true, {10, 101}: true} {
+		if sample := pagesWith(fewPages+1, step).sample(); slices.Contains(sample, 1024) != want {
+			t.Errorf("step %v: sampled %v", step, sample)
+		}
+	}
+}
+
+func TestEachPageOfASmallIndexIsSampledOnce(t *testing.T) {
+	want := []int{0}
+	for page := range fewPages {
+		want = append(want, 512*page+511)
+	}
+	if got := pagesWith(fewPages, point{1, 1}).sample(); !slices.Equal(got, want) {
+		t.Errorf("sampled %v", got)
+	}
+}
+
+func TestAFewSharedOffsetsSayNothing(t *testing.T) {
+	for shared, want := range map[int]bool{31: false, 32: true} {
+		p := pagesWith(fewPages+1, point{10, 100})
+		for slot := range shared {
+			p.share(slot)
+		}
+		if slices.Contains(p.sample(), 1023) != want {
+			t.Errorf("the first page shares %d offsets: sampled %v", shared, p.sample())
+		}
+	}
+}

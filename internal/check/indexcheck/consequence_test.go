@@ -1,0 +1,71 @@
+package indexcheck
+
+import "testing"
+
+func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"too early", ".....", pairs{{25, 100}, {49, 400}}, rolled, "", "read more of the log"},
+		{"position 0", ".....", pairs{{25, 0}}, rolled, "", "read more of the log"},
+		{"too late", ".....", pairs{{15, 300}}, rolled, "", "offsets 15-29:|offsets 15 to 29 start too late"},
+		{"too late for one offset", ".....", pairs{{29, 300}}, closed, "", "offsets 29 to 29 start too late|!clean shutdown"},
+		{"inside a batch", ".....", pairs{{19, 100}, {29, 250}, {49, 400}}, rolled, "", "offsets 29 to 48 start inside"},
+		{"past a rolled log", ".....", pairs{{29, 500}}, rolled, "", "skip to the next segment|!clean shutdown"},
+		{"past the newest log", ".....", pairs{{29, 500}}, closed, "", "consumers hang; after a clean shutdown"},
+		{"past the newest log, but not last", ".....", pairs{{29, 500}, {49, 400}}, closed, "", "consumers hang|!clean shutdown"},
+		{"an offset after the newest log", ".....", pairs{{50, 400}}, closed, "", "→ after a clean shutdown"},
+		{"the last offset of the newest log", ".....", pairs{{49, 450}}, closed, "", "!clean shutdown"},
+		{"the end of the log is damaged anyway", "...x", pairs{{50, 150}}, closed, "", "!clean shutdown"},
+		{"only the last entry decides the log end", ".....", pairs{{19, 150}, {39, 300}, {50, 400}}, closed, "", "or miss their records\n"},
+		{"a negative position", ".....", pairs{{29, -1}}, rolled, "", "IllegalArgumentException"},
+		{"a negative position and worse", ".....", pairs{{19, -1}, {29, 500}}, rolled, "", "!IllegalArgumentException"},
+		{"the second entry is worse", ".....", pairs{{19, 150}, {21, 260}}, rolled, "", "offsets 21-49:"},
+		{"equally bad entries", ".....", pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
+		{"harmless before a harmful one", ".....", pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
+		{"harmless after a harmful one", ".....", pairs{{19, 150}, {29, 200}, {35, 300}}, rolled, "", "offsets 35-35:"},
+		{"zeros that the broker searches", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offsets 19 to 19 "},
+		{"zeros that the broker skips", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, active, "", "offsets 19 to 28 "},
+	})
+}
+
+// Stored baselines identify a series of wrong entries by the first one.
+func TestOffsetOfFirstEntry(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		entries pairs
+		want    int64 // −1 if the finding needs none
+	}{
+		{"the first entry is the worst", pairs{{10, 150}, {45, 260}}, -1},
+		{"the second is the worst", pairs{{19, 150}, {21, 260}}, 19},
+	} {
+		got := int64(-1)
+		if first := drawnLog(".....").check(offsetsOf(t, c.entries.offsets()), rolled)[0].Detail.OffsetOfFirstEntry; first != nil {
+			got = *first
+		}
+		if got != c.want {
+			t.Errorf("%s: %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
+	runTimeRows(t, []indexRow{
+		{"too late", "....", pairs{{1500, 29}, {4000, 39}}, rolled, "", "times up to 2000 start at offset 29|!retention"},
+		{"too early", "....", pairs{{2500, 9}, {3000, 29}}, rolled, "", "find the right records"},
+		{"the right time at a wrong offset", "....", pairs{{4000, 9}}, rolled, "", "!retention"},
+		{"the last time is too small", "....", pairs{{0, 39}}, rolled, "", "delete the segment early"},
+		{"the last time is too large", "....", pairs{{9000, 39}}, rolled, "", "don't reach later segments"},
+		{"the last time is negative", "....", pairs{{-1, 39}}, rolled, "", "modification time"},
+		{"zeros follow the wrong entry", "....", pairs{{9000, 39}, {}}, rolled, "", "!retention uses|from 1970"},
+	})
+}
+
+func TestConsequenceOfPreallocatedSpace(t *testing.T) {
+	entries := pairs{{1000, 9}, {}}
+	runTimeRows(t, []indexRow{
+		{"active", ".", entries, active, "", "info|trims it at the next roll"},
+		{"after a clean shutdown", ".", entries, closed, "", "error|no recovery trims it"},
+		{"rolled by a running broker", ".", entries, End{Growing: true}, "", "error|in a rolled segment"},
+		{"without a log", "-", entries, rolled, "", "!error"},
+		{"stale entries remain a note", ".", pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},
+	})
+}

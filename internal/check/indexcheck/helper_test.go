@@ -1,0 +1,140 @@
+package indexcheck
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// pairs are entries of an .index (offset, position) or of a .timeindex (timestamp, offset).
+type pairs [][2]int64
+
+func (p pairs) offsets() []byte {
+	data := []byte{}
+	for _, e := range p {
+		data = batchtest.AppendIndex(data, 0, batchtest.IndexEntry{Offset: e[0], Position: e[1]})
+	}
+	return data
+}
+
+func (p pairs) times() []byte {
+	data := []byte{}
+	for _, e := range p {
+		data = batchtest.AppendTimeIndex(data, 0, batchtest.TimeEntry{Timestamp: e[0], Offset: e[1]})
+	}
+	return data
+}
+
+type logChecker interface {
+	Checker
+	Batch(*Batch)
+	Damage(from, to int64)
+	End(*End) []finding.Finding
+}
+
+// drawnLog describes a log with a letter for each batch. Batch n is at position 100n, and has ten
+// offsets from 10n on and the timestamp 1000(n+1).
+//
+//	.  intact           s  out of order     g  after bytes that can't be trusted
+//	x  damaged bytes    u  wrong content    1  only its last offset, after a gap
+//	=  timestamp 1000
+//
+// The empty drawing is an empty log, and "-" is a missing one.
+type drawnLog string
+
+// check passes the log to x. It adds the size and the last offset to end.
+func (d drawnLog) check(x logChecker, end End) []finding.Finding {
+	end.LastOffset = -1
+	if d == "-" {
+		return x.End(&End{Size: -1, LastOffset: -1, Damaged: true, Newest: true})
+	}
+	for i, letter := range d {
+		n := int64(i)
+		b := Batch{
+			Position: 100 * n, End: 100*n + 100, First: 10 * n, Last: 10*n + 9, MaxTimestamp: 1000 * (n + 1), Magic: 2,
+			Suspect: letter == 's', Unreliable: letter == 'u', AfterGap: letter == 'g',
+		}
+		end.Size = b.End
+		end.Damaged = letter == 'x'
+		switch letter {
+		case 'x':
+			x.Damage(b.Position, b.End)
+			continue
+		case '1':
+			b.First = b.Last
+		case '=':
+			b.MaxTimestamp = 1000
+		}
+		x.Batch(&b)
+		end.LastOffset = b.Last
+	}
+	return x.End(&end)
+}
+
+// statuses returns a word for each entry: ok, ? for unchecked, stale, or the end of its code.
+func statuses(x Checker) string {
+	var words []string
+	for slot := range x.Count().Entries {
+		e := x.Entry(slot)
+		_, fault, _ := strings.Cut(string(e.Code), "-")
+		words = append(words, [...]string{Unchecked: "?", Right: "ok", Stale: "stale", Wrong: fault}[e.Status])
+	}
+	return strings.Join(words, " ")
+}
+
+// requireText fails unless the findings contain each part, and lack each that begins with "!".
+func requireText(t *testing.T, findings []finding.Finding, parts ...string) {
+	t.Helper()
+	var all strings.Builder
+	for _, f := range findings {
+		fmt.Fprintf(&all, "%s %s at slots %d-%d, offsets %d-%d: %s → %s\n",
+			f.Severity, f.Code, f.Slot, f.LastSlot(), f.Offset, f.LastOffset, f.Message, f.Broker)
+	}
+	for _, part := range parts {
+		if text, absent := strings.CutPrefix(part, "!"); strings.Contains(all.String(), text) == absent {
+			t.Errorf("want %q in\n%s", part, &all)
+		}
+	}
+}
+
+// indexRow is an index with its log, and what the check must report.
+type indexRow struct {
+	name    string
+	log     drawnLog
+	entries pairs
+	end     End
+	want    string // as statuses returns it
+	says    string // parts for requireText, separated by "|"
+}
+
+func (r indexRow) run(t *testing.T, x logChecker) {
+	t.Run(r.name, func(t *testing.T) {
+		findings := r.log.check(x, r.end)
+		if got := statuses(x); r.want != "" && got != r.want {
+			t.Errorf("%q, want %q", got, r.want)
+		}
+		requireText(t, findings, strings.Split(r.says, "|")...)
+	})
+}
+
+func runOffsetRows(t *testing.T, rows []indexRow) {
+	for _, r := range rows {
+		r.run(t, offsetsOf(t, r.entries.offsets()))
+	}
+}
+
+func runTimeRows(t *testing.T, rows []indexRow) {
+	for _, r := range rows {
+		r.run(t, timesOf(t, r.entries.times()))
+	}
+}
+
+// The kinds of segment.
+var (
+	rolled = End{}
+	closed = End{Newest: true}
+	active = End{Newest: true, Growing: true}
+)

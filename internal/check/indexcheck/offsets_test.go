@@ -1,0 +1,135 @@
+package indexcheck
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOffsetsInADamagedLog(t *testing.T) {
+	excused := End{Excused: []Span{{10, 19}}}
+	runOffsetRows(t, []indexRow{
+		{"in the damage", ".x.", pairs{{19, 100}, {29, 200}}, rolled, "? ok", ""},
+		{"inside a batch before the damage", "..x.", pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
+		{"negative before the damage", "..x.", pairs{{-1, 150}}, rolled, "offset-out-of-range", ""},
+		{"in the first of two damages", ".xx.", pairs{{19, 150}}, rolled, "?", ""},
+		{"after a damaged end", "..x", pairs{{29, 200}, {39, 300}}, rolled, "? ?", ""},
+		{"inside the batch before a damaged end", "..x", pairs{{19, 150}}, rolled, "position-not-a-batch", ""},
+		{"at a misplaced batch", ".s.", pairs{{5, 100}}, rolled, "?", ""},
+		{"differs from a batch with wrong content", ".u.", pairs{{15, 100}}, rolled, "?", ""},
+		{"matches a batch with wrong content", ".u.", pairs{{19, 100}}, rolled, "ok", ""},
+		{"its append has a misplaced batch", "..s.", pairs{{25, 100}}, rolled, "?", ""},
+		{"its append has wrong content", "..u.", pairs{{25, 100}}, rolled, "?", ""},
+		{"its append has a gap", "..g.", pairs{{25, 100}}, rolled, "?", ""},
+		{"the offsets of a misplaced batch", ".....", pairs{{19, 100}, {10, 200}, {19, 450}}, excused, "ok ? ?", ""},
+		{"next to those offsets", ".....", pairs{{9, 200}, {20, 450}}, excused, "offset-mismatch position-not-a-batch", ""},
+	})
+}
+
+func TestOffsetsInALogThatWasNotReadToItsEnd(t *testing.T) {
+	x := offsetsOf(t, pairs{{9, 99}, {19, 100}}.offsets())
+	x.Batch(&Batch{End: 100, Last: 9})
+	x.End(&End{Size: 500, LastOffset: 9, Damaged: true})
+	if got := statuses(x); got != "position-not-a-batch ?" {
+		t.Error(got)
+	}
+}
+
+func TestOrderOfOffsets(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"repeated", "...", pairs{{19, 100}, {19, 100}}, rolled, "ok not-increasing", "follows offset 19"},
+		{"two for one batch", "...", pairs{{10, 100}, {19, 100}}, rolled, "ok not-increasing", ""},
+		{"the first is too early", ".....", pairs{{49, 400}, {19, 100}, {29, 200}}, rolled, "not-increasing ok ok", "out of order"},
+		{"two go back", ".....", pairs{{49, 400}, {29, 200}, {19, 100}}, rolled, "ok not-increasing not-increasing", "!follows offset 29"},
+		{"a wrong entry is no witness", ".....", pairs{{49, 400}, {19, 100}, {99, 900}, {29, 200}}, rolled, "not-increasing ok beyond-log ok", ""},
+		{"appends follow each other", ".....", pairs{{29, 100}, {49, 300}}, rolled, "ok ok", ""},
+		{"appends overlap", ".....", pairs{{39, 100}, {49, 200}}, rolled, "ok not-increasing", ""},
+		{"an append covers a batch with an entry", ".....", pairs{{39, 100}, {29, 200}}, rolled, "not-increasing ok", ""},
+		{"in order, without a log", "-", pairs{{19, 100}, {29, 200}}, rolled, "? ?", ""},
+		{"one offset twice, without a log", "-", pairs{{19, 100}, {19, 200}}, rolled, "? not-increasing", "without the log"},
+		{"zeros, without a log", "-", pairs{{19, 100}, {}, {29, 200}}, rolled, "? zero-hole ?", ""},
+		{"unchecked entries aren't compared", ".x.", pairs{{99, 100}, {29, 200}}, rolled, "? ok", ""},
+	})
+}
+
+func TestWrongOffsetEntryIsDescribed(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"offset 0", "...", pairs{{0, 100}}, rolled, "offset-mismatch", "holds offsets 10 to 19"},
+		{"a negative offset", "...", pairs{{-1, 100}}, rolled, "", "below the segment's base"},
+		{"position 0", "...", pairs{{9, 0}}, rolled, "", "first batch"},
+		{"a negative position", "...", pairs{{9, -1}}, rolled, "", "negative"},
+		{"an empty log", "", pairs{{9, 100}}, closed, "beyond-log", "!without the log|!clean shutdown"},
+	})
+}
+
+func TestShiftedPositions(t *testing.T) {
+	const three = "position-not-a-batch position-not-a-batch position-not-a-batch"
+	displaced := End{Displaced: true}
+	runOffsetRows(t, []indexRow{
+		{"inserted bytes", "....", pairs{{19, 93}, {29, 193}}, rolled, "", "7 bytes too small"},
+		{"removed bytes, with first offsets", "....", pairs{{10, 107}, {20, 207}}, rolled, "", "7 bytes too large"},
+		{"different distances", "....", pairs{{19, 93}, {29, 194}}, rolled, "", "no batch starts"},
+		{"offsets that no batch ends with", "....", pairs{{15, 93}, {25, 193}}, rolled, "", "no batch starts"},
+		{"offsets of misplaced batches", ".ss.", pairs{{19, 93}, {29, 193}}, rolled, "", "no batch starts"},
+		{"a single entry", "....", pairs{{19, 200}}, rolled, "offset-mismatch", ""},
+		{"a removed batch", ".1...", pairs{{15, 100}, {19, 200}, {29, 300}}, rolled, three, "100 bytes too large"},
+		{"after a different shift", ".....", pairs{{9, 100}, {29, 207}, {39, 307}}, rolled, "offset-mismatch position-not-a-batch position-not-a-batch", ""},
+		{"after another fault", "....", pairs{{-1, 50}, {19, 93}, {29, 193}}, displaced, "offset-out-of-range ? ?", ""},
+		{"explained by damage", "....", pairs{{19, 93}}, displaced, "?", ""},
+		{"an append is no shift", "....", pairs{{29, 100}}, displaced, "ok", ""},
+		{"overlapping appends are no shift", ".....", pairs{{39, 100}, {49, 200}}, displaced, "ok not-increasing", ""},
+	})
+}
+
+func TestStaleOffsets(t *testing.T) {
+	long := drawnLog(strings.Repeat(".", 100))
+	runOffsetRows(t, []indexRow{
+		{"after a truncation", "...", pairs{{29, 100}, {49, 400}, {59, 500}, {}}, active, "ok stale stale", "stale-tail at slots 1-2"},
+		{"after a truncation to nothing", "", pairs{{49, 400}, {59, 500}, {}}, active, "stale stale", "stale-tail at slots 0-1"},
+		{"in a rolled segment", "...", pairs{{49, 400}, {}}, rolled, "beyond-log", ""},
+		{"in a trimmed file", "...", pairs{{49, 400}}, active, "beyond-log", ""},
+		{"where an entry was due", long, pairs{{2000, 20000}, {}}, active, "beyond-log", ""},
+		{"after the entry of an append", long, pairs{{999, 9800}, {2000, 20000}, {}}, active, "ok stale", ""},
+		{"unchecked entries are not stale", ".x", pairs{{19, 100}, {}}, active, "?", ""},
+	})
+}
+
+func TestDistancesBetweenOffsets(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		entries    pairs
+		gapAt, gap int64
+		unindexed  int64
+		interval   Spacing
+	}{
+		{"no entry", nil, 0, 900, 1, NoSpacing},
+		{"even", pairs{{39, 300}, {69, 600}}, 0, 300, 601, Spacing{200, 299}},
+		{"an append", pairs{{19, 100}, {79, 600}}, 100, 500, 601, Spacing{400, 499}},
+		{"shorter later", pairs{{19, 100}, {59, 500}, {79, 700}}, 100, 400, 701, Spacing{300, 199}},
+		{"a wrong entry doesn't count", pairs{{19, 100}, {59, 555}}, 100, 800, 0, NoSpacing},
+	} {
+		x := offsetsOf(t, c.entries.offsets())
+		drawnLog(".........").check(x, rolled)
+		if at, gap := x.Gap(); at != c.gapAt || gap != c.gap || x.Unindexed() != c.unindexed {
+			t.Errorf("%s: a gap of %d at %d, no entry from %d on", c.name, gap, at, x.Unindexed())
+		}
+		if low, high := x.Interval(); (Spacing{low, high}) != c.interval {
+			t.Errorf("%s: the interval is %d to %d", c.name, low, high)
+		}
+	}
+}
+
+func TestEntryNamesItsBatch(t *testing.T) {
+	for _, x := range []logChecker{
+		offsetsOf(t, pairs{{19, 100}, {99, 900}}.offsets()),
+		timesOf(t, pairs{{2000, 19}, {9000, 99}}.times()),
+		txnsOf(t, 0, aborts{{1, 5, 19, 20}, {1, 50, 99, 100}}.encode()),
+	} {
+		drawnLog(".1").check(x, rolled)
+		if e := x.Entry(0); !e.HasBatch || e.BatchBase != 19 || e.BatchLast != 19 {
+			t.Errorf("%T, in the log: %+v", x, e)
+		}
+		if x.Entry(1).HasBatch || x.Entry(2) != (Entry{}) {
+			t.Errorf("%T, after the log: %+v, %+v", x, x.Entry(1), x.Entry(2))
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package indexcheck
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// screenFiles are the files of a segment that begins at offset 0. A nil index doesn't exist.
+type screenFiles struct{ log, offsets, times, txns []byte }
+
+func (f screenFiles) pass(s Screen) bool {
+	s.Log = bytes.NewReader(f.log)
+	s.LogSize = int64(len(f.log))
+	if f.offsets != nil {
+		s.Offsets = indexfile.NewOffsetReader(bytes.NewReader(f.offsets), int64(len(f.offsets)), 0)
+	}
+	if f.times != nil {
+		s.Times = indexfile.NewTimeReader(bytes.NewReader(f.times), int64(len(f.times)), 0)
+	}
+	if f.txns != nil {
+		s.Txns = indexfile.NewTxnReader(bytes.NewReader(f.txns), int64(len(f.txns)), 0)
+	}
+	return s.Passes()
+}
+
+var (
+	closedScreen = Screen{Next: -1}
+	activeScreen = Screen{Next: -1, Growing: true}
+)
+
+// Only the first and the last entry of a page are compared with the log, so a wrong entry between
+// them must fail by its order.
+func TestScreenOfOffsets(t *testing.T) {
+	first, last := [2]int64{19, ruleSize}, [2]int64{49, 4 * ruleSize}
+	for _, c := range []struct {
+		name   string
+		index  []byte
+		screen Screen
+		want   bool
+	}{
+		{"intact", pairs{first, {29, 2 * ruleSize}, last}.offsets(), Screen{Next: 50}, true},
+		{"one offset twice", pairs{first, {19, 2 * ruleSize}, last}.offsets(), closedScreen, false},
+		{"one position twice", pairs{first, {29, ruleSize}, last}.offsets(), closedScreen, false},
+		{"a wrong last entry", pairs{first, {48, 4 * ruleSize}}.offsets(), closedScreen, false},
+		{"an offset of the next segment", pairs{last}.offsets(), Screen{Next: 49}, false},
+		{"an incomplete entry", append(pairs{first}.offsets(), 1), closedScreen, false},
+		{"zeros while it is active", pairs{first, {}}.offsets(), activeScreen, true},
+		{"zeros after a clean shutdown", pairs{first, {}}.offsets(), closedScreen, false},
+		{"zeros in a rolled segment", pairs{first, {}}.offsets(), Screen{Next: 50, Growing: true}, false},
+	} {
+		if got := (screenFiles{log: ruleLog, offsets: c.index}).pass(c.screen); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+}
+
+func timedBatch(offset, timestamp int64, size int) []byte {
+	return batchtest.NewBatch(offset, timestamp, batchtest.Record{Value: make([]byte, size)}).Encode()
+}
+
+func TestScreenOfTimes(t *testing.T) {
+	untimed := timedBatch(0, -1, 0)
+	second := pairs{{1, int64(len(untimed))}}.offsets()
+	empty := []byte{}
+	large := slices.Concat(timedBatch(0, 5, 0), timedBatch(1, 5, screenReach), timedBatch(2, 5, 0))
+	for _, c := range []struct {
+		name  string
+		files screenFiles
+		want  bool
+	}{
+		{"one timestamp twice", screenFiles{log: ruleLog, times: pairs{{1000, 9}, {3000, 49}, {3000, 49}}.times()}, false},
+		{"a falling offset", screenFiles{log: ruleLog, times: pairs{{1000, 9}, {2000, 8}, {3000, 49}}.times()}, false},
+		{"timestamp 0 at offset 0", screenFiles{log: timedBatch(0, 0, 0), times: pairs{{}}.times()}, true},
+		{"a negative offset", screenFiles{log: batchtest.V1(0, 5, nil, nil).Append(nil), times: pairs{{5, -1}}.times()}, false},
+		{"format v0 has no timestamps", screenFiles{log: batchtest.V0(0, nil, nil).Append(nil), times: pairs{{5, 0}}.times()}, true},
+		{"empty, without timestamps", screenFiles{log: untimed, times: empty}, true},
+		{"empty, with format v1", screenFiles{log: batchtest.V1(0, 5, nil, nil).Append(nil), times: empty}, true},
+		{"empty, with a first timestamp", screenFiles{log: slices.Concat(timedBatch(0, 0, 0), timedBatch(1, -1, 0)), offsets: second, times: empty}, false},
+		{"empty, with a later timestamp", screenFiles{log: slices.Concat(untimed, timedBatch(1, 5, 0)), offsets: second, times: empty}, false},
+		{"a larger timestamp at the end of a large log", screenFiles{
+			log: slices.Concat(large, timedBatch(3, 5, 0), timedBatch(4, 6, 0)), offsets: pairs{{3, int64(len(large))}}.offsets(), times: pairs{{5, 0}}.times(),
+		}, false},
+	} {
+		if got := c.files.pass(closedScreen); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+	if (screenFiles{log: ruleLog, times: timeIndex(lastTime)}).pass(Screen{Next: 49}) {
+		t.Error("an offset of the next segment passes")
+	}
+}
+
+// txnLog returns a log of producer 1 with a letter for each offset: d is data in a transaction,
+// A aborts, C commits, p is plain data, P is 300 kB of it, and a space is a gap.
+func txnLog(drawing string) (log []byte) {
+	for i, letter := range drawing {
+		offset := int64(i)
+		data := batchtest.NewBatch(offset, 5, batchtest.KV("\x00\x00\x00\x00", "\x00\x00\x00\x00\x00\x00")).WithProducer(1, 0, 0)
+		switch letter {
+		case 'd':
+			log = data.WithAttributes(batchtest.AttrTransactional).Append(log)
+		case 'p':
+			log = data.Append(log)
+		case 'P':
+			log = append(log, timedBatch(offset, 5, 300<<10)...)
+		case 'A', 'C':
+			log = batchtest.Marker(offset, 5, 1, 0, letter == 'C', 0).Append(log)
+		}
+	}
+	return log
+}
+
+func TestScreenOfTxns(t *testing.T) {
+	for _, c := range []struct {
+		name, log string
+		index     []byte
+		want      bool
+	}{
+		{"intact", "dAdA", aborts{{1, 0, 1, 2}, {1, 2, 3, 4}}.encode(), true},
+		{"the stable offset stays", "dAdA", aborts{{1, 0, 1, 0}, {1, 2, 3, 0}}.encode(), true},
+		{"the stable offset falls", "dAdA", aborts{{1, 0, 1, 2}, {1, 2, 3, 1}}.encode(), false},
+		{"one entry twice", "dA", aborts{{1, 0, 1, 2}, {1, 0, 1, 2}}.encode(), false},
+		{"it begins at its marker", "dA", aborts{{1, 1, 1, 2}}.encode(), false},
+		{"the marker begins the segment", "A", aborts{{1, -5, 0, 1}}.encode(), true},
+		{"below the segment", "p", aborts{{1, -5, -1, 0}}.encode(), false},
+		{"another version", "dA", append([]byte{1}, aborts{{1, 0, 1, 2}}.encode()[1:]...), false},
+		{"another producer", "dA", aborts{{2, 0, 1, 2}}.encode(), false},
+		{"no marker", "dd", aborts{{1, 0, 1, 2}}.encode(), false},
+		{"a compacted marker", "d p", aborts{{1, 0, 1, 2}}.encode(), true},
+		{"the stable offset of a follower", "dApd", aborts{{1, 0, 1, 3}}.encode(), true},
+		{"a stable offset after the log", "dAp", aborts{{1, 0, 1, 3}}.encode(), false},
+		{"zeros", "dA", aborts{{1, 0, 1, 2}, {}}.encode(), false},
+	} {
+		if got := (screenFiles{log: txnLog(c.log), txns: c.index}).pass(activeScreen); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+	if (screenFiles{log: txnLog("dA"), txns: aborts{{1, 0, 1, 2}}.encode()}).pass(Screen{Next: 1}) {
+		t.Error("a marker in the next segment passes")
+	}
+}
+
+func TestScreenLooksForMissingAborts(t *testing.T) {
+	some := Screen{Next: -1, Aborts: SomeAborts}
+	around := Screen{Next: -1, Aborts: AbortsAround}
+	compacted := Screen{Next: -1, Aborts: SomeAborts, Compacted: true}
+	for _, c := range []struct {
+		name, log string
+		indexed   []int64 // the offsets in the .index
+		entries   aborts
+		screen    Screen
+		want      bool
+	}{
+		{"missing", "dA", nil, nil, some, false},
+		{"committed", "ddC", nil, nil, some, true},
+		{"indexed", "dA", nil, aborts{{1, 0, 1, 2}}, some, true},
+		{"the first of two is missing", "dAdA", []int64{2}, aborts{{1, 2, 3, 4}}, some, false},
+		{"missing after a compacted marker", "p pdA", nil, aborts{{1, 0, 1, 2}}, closedScreen, false},
+		{"it began in an earlier segment", "A", nil, nil, some, false},
+		{"the broker is about to add it", "A", nil, nil, activeScreen, true},
+		{"its records may be compacted", "pA", nil, nil, compacted, true},
+		{"its records survived compaction", "dA", nil, nil, compacted, false},
+		{"it had no records", "dCA", nil, nil, some, true},
+		{"a sampled batch shows transactions", "pdAp", []int64{1, 3}, nil, closedScreen, false},
+		{"late in a large log, with aborts in its neighbours", "PdA", nil, nil, around, false},
+		{"after the last entry in a large log", "PdAdA", []int64{2}, aborts{{1, 1, 2, 3}}, some, false},
+		// The screen must stay cheap, so it leaves these to the whole check.
+		{"nothing suggests transactions", "dA", nil, nil, closedScreen, true},
+		{"late in a large log", "PdA", nil, nil, some, true},
+		{"far from the last entry", "dAPdA", nil, aborts{{1, 0, 1, 2}}, around, true},
+	} {
+		var index pairs
+		for _, offset := range c.indexed {
+			index = append(index, [2]int64{offset, int64(len(txnLog(c.log[:offset])))})
+		}
+		if got := (screenFiles{log: txnLog(c.log), offsets: index.offsets(), txns: c.entries.encode()}).pass(c.screen); got != c.want {
+			t.Errorf("%s: passes is %v", c.name, got)
+		}
+	}
+}

@@ -1,0 +1,193 @@
+package indexcheck
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// aborts are entries of a .txnindex.
+type aborts []struct{ producer, first, last, stable int64 }
+
+func (a aborts) encode() []byte {
+	data := []byte{}
+	for _, e := range a {
+		data = batchtest.AppendTxnIndex(data, batchtest.AbortedTxn{ProducerID: e.producer, FirstOffset: e.first, LastOffset: e.last, LastStableOffset: e.stable})
+	}
+	return data
+}
+
+func txnsOf(t *testing.T, base int64, data []byte) *Txns {
+	var reader *indexfile.TxnReader
+	if len(data) > 0 {
+		reader = indexfile.NewTxnReader(bytes.NewReader(data), int64(len(data)), base)
+	}
+	x, err := NewTxns("0.txnindex", reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return x
+}
+
+// txnRow is a .txnindex of the segment that begins at offset 10, with its log.
+type txnRow struct {
+	name    string
+	entries aborts
+	log     []Batch
+	end     End
+	want    string // as statuses returns it
+	says    string // parts for requireText, separated by "|"
+}
+
+func runTxnRows(t *testing.T, rows []txnRow) {
+	for _, r := range rows {
+		t.Run(r.name, func(t *testing.T) {
+			x := txnsOf(t, 10, r.entries.encode())
+			for _, b := range r.log {
+				x.Batch(&b)
+			}
+			findings := x.End(&r.end)
+			if late := x.Late(); late != nil {
+				late.Message += " (late)"
+				findings = append(findings, *late)
+			}
+			if got := statuses(x); got != r.want {
+				t.Errorf("%q, want %q", got, r.want)
+			}
+			requireText(t, findings, strings.Split(r.says, "|")...)
+		})
+	}
+}
+
+// abortAt returns an abort marker of producer 1.
+func abortAt(offset int64, a Abort) Batch {
+	a.ProducerID = 1
+	return Batch{First: offset, Last: offset, Abort: &a}
+}
+
+func incomplete(b Batch) Batch {
+	b.Incomplete = true
+	return b
+}
+
+func TestTxnEntryAtItsMarker(t *testing.T) {
+	known := []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: 21, Since: 10, After: 2, Known: true})}
+	headless := []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: 21, Since: 10, After: 2})}
+	fromZero := []Batch{abortAt(20, Abort{After: -1, Known: true})}
+	withoutRecords := []Batch{abortAt(20, Abort{FirstOffset: -1, Stable: 21, Known: true})}
+	runTxnRows(t, []txnRow{
+		{"right", aborts{{1, 15, 20, 21}}, known, rolled, "ok", "!txnindex"},
+		{"another producer", aborts{{2, 15, 20, 21}}, known, rolled, "mismatch", "error|is for producer 2"},
+		{"another first offset", aborts{{1, 9, 20, 21}}, known, rolled, "mismatch", "begins at 15"},
+		{"another stable offset", aborts{{1, 15, 20, 18}}, known, rolled, "mismatch", "it is 21"},
+		{"before the marker", aborts{{1, 15, 19, 21}}, known, rolled, "mismatch", "no abort marker|entry-missing"},
+		{"it began before the log", aborts{{1, 9, 20, 5}}, headless, rolled, "ok", ""},
+		{"the log would show its start", aborts{{1, 10, 20, 21}}, headless, rolled, "mismatch", ""},
+		{"its start may be compacted", aborts{{1, 10, 20, 21}}, []Batch{incomplete(headless[0])}, rolled, "ok", ""},
+		{"it includes the previous marker", aborts{{1, 2, 20, 21}}, headless, rolled, "mismatch", "previous transaction"},
+		{"the log has first offset 0", aborts{{1, 1, 20, 0}}, fromZero, rolled, "mismatch", ""},
+		{"the log has stable offset 0", aborts{{1, 0, 20, 21}}, fromZero, rolled, "mismatch", ""},
+		{"no record is left", aborts{{1, 15, 20, 18}}, withoutRecords, rolled, "ok", ""},
+		{"it begins at its marker", aborts{{1, 20, 20, 21}}, withoutRecords, rolled, "mismatch", ""},
+		{"the stable offset is deleted", aborts{{1, 15, 20, 3}}, []Batch{abortAt(20, Abort{FirstOffset: 15, Stable: -1, Known: true})}, rolled, "ok", ""},
+	})
+}
+
+func TestTxnEntryWithoutAMarker(t *testing.T) {
+	entry := aborts{{1, 5, 10, 11}}
+	belowBase := aborts{{1, 5, 9, 10}}
+	compacted := End{Compacted: true, Next: 30}
+	runTxnRows(t, []txnRow{
+		{"a gap in a complete log", entry, []Batch{{First: 11, Last: 11}}, rolled, "mismatch", "!CorruptIndexException"},
+		{"a gap in a compacted log", entry, []Batch{{First: 11, Last: 11, Incomplete: true}}, rolled, "?", ""},
+		{"below the segment", belowBase, []Batch{{First: 11, Last: 11, Incomplete: true}}, rolled, "mismatch", "CorruptIndexException"},
+		{"a record", entry, []Batch{{First: 10, Last: 10, Incomplete: true}}, rolled, "mismatch", ""},
+		{"an emptied marker", entry, []Batch{{First: 10, Last: 10, Incomplete: true, Loose: true}}, rolled, "?", ""},
+		{"a compacted batch", entry, []Batch{{First: 10, Last: 12, Incomplete: true, Loose: true}}, rolled, "mismatch", ""},
+		{"a misplaced batch", entry, []Batch{{First: 10, Last: 12, Incomplete: true, Suspect: true}}, rolled, "?", ""},
+		{"wrong content", entry, []Batch{{First: 10, Last: 12, Incomplete: true, Unreliable: true}}, rolled, "?", ""},
+		{"after the log", entry, nil, End{Next: 30}, "mismatch", ""},
+		{"after a damaged end", entry, nil, End{Damaged: true}, "?", ""},
+		{"after a compacted end", entry, nil, compacted, "?", ""},
+		{"the active segment is never compacted", entry, nil, End{Compacted: true, Newest: true, Next: 30}, "mismatch", ""},
+		{"below a compacted segment", belowBase, nil, compacted, "mismatch", ""},
+		{"in the next segment", aborts{{1, 5, 30, 31}}, nil, compacted, "mismatch", ""},
+	})
+}
+
+func TestOrderOfTxnEntries(t *testing.T) {
+	noLog := End{Size: -1, Damaged: true}
+	runTxnRows(t, []txnRow{
+		{"the stable offset stays", aborts{{1, 5, 10, 3}, {1, 15, 20, 3}}, nil, noLog, "? ?", ""},
+		{"the stable offset falls", aborts{{1, 5, 10, 3}, {1, 15, 20, 2}}, nil, noLog, "? not-increasing", "has 10 and 3"},
+	})
+}
+
+func TestAbortWithoutAnEntry(t *testing.T) {
+	first := abortAt(20, Abort{FirstOffset: 15})
+	second := abortAt(30, Abort{FirstOffset: 25})
+	lookBack := func() int64 { return 5 }
+	runTxnRows(t, []txnRow{
+		{"no file", nil, []Batch{first, second}, rolled, "", "offsets 15-30|missing or empty|(late)"},
+		{"before another entry", aborts{{1, 25, 30, 31}}, []Batch{first, second}, rolled, "ok", "offsets 15-20|!missing or empty|!(late)"},
+		{"from offset 0", nil, []Batch{abortAt(20, Abort{LookBack: lookBack})}, rolled, "", "offsets 0-20"},
+		{"from an earlier segment", nil, []Batch{abortAt(20, Abort{FirstOffset: -1, LookBack: lookBack})}, rolled, "", "offsets 5-20"},
+		{"without records", nil, []Batch{abortAt(20, Abort{FirstOffset: -1})}, rolled, "", "!txnindex"},
+		{"emptied by compaction", nil, []Batch{abortAt(20, Abort{FirstOffset: 15, Emptied: true})}, rolled, "", "!txnindex"},
+		{"the marker of a later transaction", nil, []Batch{abortAt(20, Abort{FirstOffset: 15, OfLater: true})}, rolled, "", "!txnindex"},
+	})
+}
+
+func TestStableOffsetAheadOfItsMarker(t *testing.T) {
+	entry := aborts{{1, 15, 20, 25}}
+	marker := abortAt(20, Abort{FirstOffset: 15})
+	begins := func(producer, offset int64) Batch {
+		return Batch{First: offset, Last: offset, Begins: true, ProducerID: producer}
+	}
+	runTxnRows(t, []txnRow{
+		{"another producer begins there", entry, []Batch{marker, {First: 21, Last: 21}, begins(1, 22), begins(2, 25)}, rolled, "ok", ""},
+		{"the entry is wrong anyway", aborts{{3, 15, 20, 25}}, []Batch{marker, begins(2, 25)}, rolled, "mismatch", ""},
+		{"it begins later", entry, []Batch{marker, begins(2, 26)}, rolled, "mismatch", ""},
+		{"later, in a compacted log", entry, []Batch{marker, incomplete(begins(2, 26))}, rolled, "?", ""},
+		{"earlier, in a compacted log", entry, []Batch{marker, incomplete(begins(2, 24))}, rolled, "mismatch", ""},
+		{"nobody begins", aborts{{1, 5, 20, 25}}, []Batch{incomplete(marker)}, End{LastOffset: 25}, "mismatch", "last stable offset 25"},
+		{"damage follows", entry, []Batch{marker}, End{Damaged: true}, "?", ""},
+		{"compacted inside the log", entry, []Batch{marker}, End{Compacted: true, LastOffset: 25, Newest: true}, "?", ""},
+		{"compacted at its end", entry, []Batch{marker}, End{Compacted: true, Next: 26}, "?", ""},
+		{"in the next segment", entry, []Batch{marker}, End{Compacted: true, Next: 25}, "mismatch", ""},
+		{"after the active segment", entry, []Batch{marker}, End{Compacted: true, Newest: true, Next: 26}, "mismatch", ""},
+	})
+}
+
+func TestEntryThatHidesALaterAbort(t *testing.T) {
+	log := []Batch{abortAt(20, Abort{FirstOffset: -1}), abortAt(30, Abort{FirstOffset: -1})}
+	damaged := End{Damaged: true}
+	runTxnRows(t, []txnRow{
+		{"it begins below the stable offset", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, log, damaged, "? ok", "warning|offsets 24-24"},
+		{"it begins at the stable offset", aborts{{1, 15, 20, 25}, {1, 25, 30, 31}}, log, damaged, "? ok", "!warning"},
+		{"the later entry is wrong", aborts{{1, 15, 20, 25}, {2, 24, 30, 31}}, log, damaged, "? mismatch", "!warning"},
+		{"the marker is gone", aborts{{1, 15, 20, 25}, {1, 24, 30, 31}}, nil, damaged, "? ?", "!warning"},
+	})
+}
+
+// Kafka 4.3 and older read only the first byte of the version.
+func TestTxnVersionByRelease(t *testing.T) {
+	for _, c := range []struct {
+		release kafkaversion.Version
+		version int16
+		want    string
+	}{
+		{kafkaversion.Version{}, 1, "error"},
+		{kafkaversion.Version{4, 4}, 1, "error"},
+		{kafkaversion.Version{4, 3}, 1, "warning"},
+		{kafkaversion.Version{4, 3}, 256, "error"},
+	} {
+		x := txnsOf(t, 0, batchtest.AppendTxnIndex(nil, batchtest.AbortedTxn{Version: c.version}))
+		x.Release = c.release
+		requireText(t, x.End(&End{}), c.want+" txnindex-version")
+	}
+}
