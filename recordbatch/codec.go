@@ -58,7 +58,7 @@ const (
 	// keeps for the next payload: one lz4 block of the largest kind. More than
 	// that counts against the budget.
 	keptScratch = 4 << 20
-	// unfoldStep is how many plain bytes are requested from the budget at a
+	// unfoldStep is how many uncompressed bytes are requested from the budget at a
 	// time, once a payload has expanded unusually far.
 	unfoldStep = 64 << 10
 )
@@ -79,11 +79,11 @@ const (
 // The zero value is ready to use, with its own budget. A Decompressor must not
 // be used by several goroutines at a time.
 type Decompressor struct {
-	// Limit, if above 0, limits the plain bytes of one payload, besides the run's budget.
+	// Limit, if above 0, limits the uncompressed bytes of one payload, besides the run's budget.
 	Limit int64
 
 	share *budget.Share
-	held  int64 // of the memory of the budget
+	held  int64 // bytes taken from the run's memory budget
 
 	codec    Codec
 	magic    int8
@@ -91,7 +91,7 @@ type Decompressor struct {
 	pos      int    // first byte of src not consumed yet
 	plain    []byte // decoded but not handed out; part of buf or src
 	buf      []byte // scratch for decoded blocks
-	left     int64  // plain bytes that the budget has granted so far
+	left     int64  // uncompressed bytes that the budget has granted so far
 	produced int64  // bytes handed out
 	err      error  // what follows plain, once known
 	probe    [1]byte
@@ -122,7 +122,7 @@ func (d *Decompressor) Reset(c Codec, magic int8, src []byte) error {
 	return d.err
 }
 
-// Read returns the next plain bytes, and io.EOF at the clean end of the
+// Read returns the next uncompressed bytes, and io.EOF at the clean end of the
 // payload. It may use all of p as scratch space. It returns everything that
 // decodes before the damage first, then an error that is ErrDecompress or
 // ErrDecompressLimit; later Reads repeat it. The size of p affects neither the
@@ -187,7 +187,7 @@ func (d *Decompressor) budget() *budget.Share {
 	return d.share
 }
 
-// allow asks the budget for n more plain bytes.
+// allow asks the budget for n more uncompressed bytes.
 func (d *Decompressor) allow(n int64) error {
 	for d.left < n {
 		more, err := d.budget().Unfold(max(n-d.left, unfoldStep))

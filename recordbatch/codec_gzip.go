@@ -107,13 +107,13 @@ func (d *Decompressor) gzipTrailer() error {
 	g := &d.gzip
 	rest := d.src[d.pos:]
 	if len(rest) < gzipTrailerSize {
-		return d.cut(d.pos, "the member's trailer is cut")
+		return d.cut(d.pos, "the member's trailer is incomplete")
 	}
 	if crc := binary.LittleEndian.Uint32(rest); crc != g.crc {
-		return d.corrupt(d.pos, "the member's CRC is %#08x, its bytes have %#08x", crc, g.crc)
+		return d.corrupt(d.pos, "the member's CRC is %#08x, but the computed one is %#08x", crc, g.crc)
 	}
 	if size := binary.LittleEndian.Uint32(rest[4:]); size != g.size {
-		return d.corrupt(d.pos+4, "the member's length is %d, it decompressed to %d", size, g.size)
+		return d.corrupt(d.pos+4, "the member's length is %d, but it decompressed to %d", size, g.size)
 	}
 	d.pos += gzipTrailerSize
 	g.member = false
@@ -138,7 +138,7 @@ const (
 //	10      extra field (u16 length), name and comment (to a zero byte), u16 header CRC
 func (d *Decompressor) gzipHeader(b []byte) (int, error) {
 	if len(b) < 10 {
-		return 0, d.cut(d.pos, "the member's header is cut")
+		return 0, d.cut(d.pos, "the member's header is incomplete")
 	}
 	if b[0] != 0x1f || b[1] != 0x8b {
 		return 0, d.corrupt(d.pos, "no gzip magic")
@@ -149,7 +149,7 @@ func (d *Decompressor) gzipHeader(b []byte) (int, error) {
 	flags, n := b[3], 10
 	if flags&gzipExtra != 0 {
 		if len(b)-n < 2 {
-			return 0, d.cut(d.pos, "the member's header is cut")
+			return 0, d.cut(d.pos, "the member's header is incomplete")
 		}
 		n += 2 + int(binary.LittleEndian.Uint16(b[n:]))
 	}
@@ -162,13 +162,13 @@ func (d *Decompressor) gzipHeader(b []byte) (int, error) {
 			end = bytes.IndexByte(b[n:], 0)
 		}
 		if end < 0 {
-			return 0, d.cut(d.pos, "the member's header is cut")
+			return 0, d.cut(d.pos, "the member's header is incomplete")
 		}
 		n += end + 1
 	}
 	if flags&gzipHeaderCRC != 0 {
 		if len(b)-n < 2 {
-			return 0, d.cut(d.pos, "the member's header is cut")
+			return 0, d.cut(d.pos, "the member's header is incomplete")
 		}
 		if binary.LittleEndian.Uint16(b[n:]) != uint16(crc32.ChecksumIEEE(b[:n])) {
 			return 0, d.corrupt(d.pos+n, "the member's header does not match its CRC")
@@ -176,7 +176,7 @@ func (d *Decompressor) gzipHeader(b []byte) (int, error) {
 		n += 2
 	}
 	if n > len(b) {
-		return 0, d.cut(d.pos, "the member's header is cut")
+		return 0, d.cut(d.pos, "the member's header is incomplete")
 	}
 	return n, nil
 }

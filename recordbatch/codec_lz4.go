@@ -60,7 +60,7 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 	size := word &^ lz4Stored
 	if size == 0 { // with bit 31 set too
 		if l.contentChecksum && len(rest) < 8 {
-			return 0, d.cut(d.pos, "the content checksum is cut")
+			return 0, d.cut(d.pos, "the content checksum is incomplete")
 		}
 		return 0, io.EOF
 	}
@@ -73,13 +73,13 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 		tail = 4
 	}
 	if len(rest)-4 < n+tail {
-		return 0, d.cut(d.pos, "a block is cut")
+		return 0, d.cut(d.pos, "a block is incomplete")
 	}
 	block := d.src[at : at+n]
 	d.pos = at + n + tail
 	if l.blockChecksum {
 		if want, got := binary.LittleEndian.Uint32(rest[4+n:]), xxhash32(block); want != got {
-			return 0, d.corrupt(at+n, "a block's checksum is %#08x, its bytes have %#08x", want, got)
+			return 0, d.corrupt(at+n, "a block's checksum is %#08x, but the computed one is %#08x", want, got)
 		}
 	}
 	if word&lz4Stored != 0 {
@@ -115,7 +115,7 @@ func (d *Decompressor) lz4Block(p []byte, at int, block []byte) (int, error) {
 func (d *Decompressor) lz4Header() error {
 	b := d.src
 	if len(b) < 6 {
-		return d.cut(0, "the frame header is cut")
+		return d.cut(0, "the frame header is incomplete")
 	}
 	if binary.LittleEndian.Uint32(b) != lz4Magic {
 		return d.corrupt(0, "no lz4 frame magic")
@@ -138,11 +138,11 @@ func (d *Decompressor) lz4Header() error {
 		end += 8
 	}
 	if len(b) <= end {
-		return d.cut(0, "the frame header is cut")
+		return d.cut(0, "the frame header is incomplete")
 	}
 	if d.magic > 0 {
 		if want := byte(xxhash32(b[4:end]) >> 8); b[end] != want {
-			return d.corrupt(end, "the frame header's checksum is %#02x, its bytes have %#02x", b[end], want)
+			return d.corrupt(end, "the frame header's checksum is %#02x, but the computed one is %#02x", b[end], want)
 		}
 	}
 	d.pos = end + 1

@@ -36,7 +36,7 @@ func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 	if !d.snappy.started {
 		d.snappy.started = true
 		if len(d.src) == 0 {
-			return 0, d.cut(0, "an empty payload is no snappy block")
+			return 0, d.cut(0, "the payload is empty")
 		}
 		if len(d.src) < xerialHeaderSize || string(d.src[:len(xerialMagic)]) != xerialMagic {
 			d.pos = len(d.src)
@@ -56,7 +56,7 @@ func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 		return 0, d.corrupt(d.pos, "block length %d", int32(size))
 	}
 	if int64(size) > int64(len(rest)-4) {
-		return 0, d.cut(d.pos, "a block is cut")
+		return 0, d.cut(d.pos, "a block is incomplete")
 	}
 	at := d.pos + 4
 	d.pos = at + int(size)
@@ -68,7 +68,7 @@ func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 // skips the header, or, if nothing was decompressed yet, treats it as the end.
 func (d *Decompressor) xerialHeader(rest []byte) error {
 	if len(rest) < xerialHeaderSize {
-		return d.cut(d.pos, "the header of an appended stream is cut")
+		return d.cut(d.pos, "the header of an appended stream is incomplete")
 	}
 	if string(rest[:len(xerialMagic)]) == xerialMagic {
 		if v := int32(binary.BigEndian.Uint32(rest[8:])); v < 1 {
@@ -82,16 +82,16 @@ func (d *Decompressor) xerialHeader(rest []byte) error {
 }
 
 // snappyBlock decodes one raw block: uvarint decoded length, then literals and
-// copies. The length is only a claim. Three bytes of a copy yield at most 64
+// copies. The length may be wrong. Three bytes of a copy yield at most 64
 // plain ones, so the length is checked against the block's size before memory
 // is allocated.
 func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) {
 	declared, n := binary.Uvarint(block)
 	if n <= 0 || n > 5 || declared > math.MaxInt32 {
-		return 0, d.corrupt(at, "a block has no valid length of its plain bytes")
+		return 0, d.corrupt(at, "a block has an invalid uncompressed length")
 	}
 	if most := uint64(len(block)-n)/3*64 + 11; declared > most {
-		return 0, d.corrupt(at, "a block of %d bytes claims %d plain bytes", len(block), declared)
+		return 0, d.corrupt(at, "a block of %d bytes can't hold the %d uncompressed bytes that it declares", len(block), declared)
 	}
 	if err := d.allow(int64(declared)); err != nil {
 		return 0, d.overLimit(err)

@@ -276,13 +276,13 @@ func TestDecompressErrors(t *testing.T) {
 		is      error
 		text    string
 	}{
-		{"empty gzip", CodecGzip, "", io.ErrUnexpectedEOF, "gzip at byte 0 of 0: the member's header is cut: unexpected EOF"},
-		{"gzip CRC", CodecGzip, "1f8b08000000000000ff 010000ffff 01000000 00000000", nil, "gzip at byte 15 of 23: the member's CRC is 0x00000001, its bytes have 0x00000000"},
-		{"gzip length", CodecGzip, "1f8b08000000000000ff 010000ffff 00000000 01000000", nil, "gzip at byte 19 of 23: the member's length is 1, it decompressed to 0"},
+		{"empty gzip", CodecGzip, "", io.ErrUnexpectedEOF, "gzip at byte 0 of 0: the member's header is incomplete: unexpected EOF"},
+		{"gzip CRC", CodecGzip, "1f8b08000000000000ff 010000ffff 01000000 00000000", nil, "gzip at byte 15 of 23: the member's CRC is 0x00000001, but the computed one is 0x00000000"},
+		{"gzip length", CodecGzip, "1f8b08000000000000ff 010000ffff 00000000 01000000", nil, "gzip at byte 19 of 23: the member's length is 1, but it decompressed to 0"},
 		{"gzip method", CodecGzip, "1f8b07000000000000ff 010000ffff 00000000 00000000", nil, "gzip at byte 2 of 23: compression method 7 instead of deflate"},
-		{"snappy claim", CodecSnappy, "ffffffff07 00", nil, "snappy at byte 0 of 6: a block of 6 bytes claims 2147483647 plain bytes"},
+		{"snappy claim", CodecSnappy, "ffffffff07 00", nil, "snappy at byte 0 of 6: a block of 6 bytes can't hold the 2147483647 uncompressed bytes that it declares"},
 		{"xerial negative length", CodecSnappy, "82534e4150505900 00000001 00000001 ffffffff", nil, "snappy at byte 16 of 20: block length -1"},
-		{"xerial huge length", CodecSnappy, "82534e4150505900 00000001 00000001 7fffffff 00", io.ErrUnexpectedEOF, "snappy at byte 16 of 21: a block is cut: unexpected EOF"},
+		{"xerial huge length", CodecSnappy, "82534e4150505900 00000001 00000001 7fffffff 00", io.ErrUnexpectedEOF, "snappy at byte 16 of 21: a block is incomplete: unexpected EOF"},
 		{"lz4 magic", CodecLZ4, "04224d19 60 40 82", nil, "lz4 at byte 0 of 7: no lz4 frame magic"},
 		{"lz4 dependent", CodecLZ4, "04224d18 40 40 c0", errors.ErrUnsupported, "lz4 at byte 4 of 7: blocks that depend on each other: unsupported operation"},
 		{"lz4 block too large", CodecLZ4, "04224d18 60 40 82 01000100", nil, "lz4 at byte 7 of 11: a block of 65537 bytes, but the frame's maximum is 65536"},
@@ -290,9 +290,9 @@ func TestDecompressErrors(t *testing.T) {
 		{"zstd magic", CodecZstd, "28b52ffe", nil, "zstd at byte 0 of 4: no zstd frame begins here"},
 		{"zstd window", CodecZstd, "28b52ffd 00 89 010000", errors.ErrUnsupported, "zstd at byte 4 of 9: a window of 150994944 bytes: unsupported operation"},
 		{"zstd dictionary", CodecZstd, "28b52ffd 01 58 07 010000", errors.ErrUnsupported, "zstd at byte 6 of 10: a frame that needs dictionary 7: unsupported operation"},
-		{"zstd checksum", CodecZstd, "28b52ffd 04 58 010000 00000000", nil, "zstd at byte 0 of 13: the frame's checksum does not match its plain bytes"},
-		{"zstd size", CodecZstd, "28b52ffd 20 05 010000", nil, "zstd at byte 0 of 9: the frame's plain size is not the 5 bytes it claims"},
-		{"zstd cut", CodecZstd, "28b52ffd 00 58 4900001000", io.ErrUnexpectedEOF, "zstd at byte 0 of 11: a frame is cut: unexpected EOF"},
+		{"zstd checksum", CodecZstd, "28b52ffd 04 58 010000 00000000", nil, "zstd at byte 0 of 13: the frame's checksum does not match its uncompressed bytes"},
+		{"zstd size", CodecZstd, "28b52ffd 20 05 010000", nil, "zstd at byte 0 of 9: the frame doesn't decompress to the 5 bytes that it declares"},
+		{"zstd cut", CodecZstd, "28b52ffd 00 58 4900001000", io.ErrUnexpectedEOF, "zstd at byte 0 of 11: a frame is incomplete: unexpected EOF"},
 	} {
 		_, err := decompress(c.codec, 2, unhex(t, c.payload))
 		if !errors.Is(err, ErrDecompress) || c.is != nil && !errors.Is(err, c.is) {

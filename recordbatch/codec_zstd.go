@@ -20,7 +20,7 @@ type zstdReader struct {
 	streaming bool
 	in        zstdSource
 	frame     zstdFrame
-	decoded   uint64 // plain bytes of the frame so far
+	decoded   uint64 // uncompressed bytes of the frame so far
 }
 
 const (
@@ -69,7 +69,7 @@ func (d *Decompressor) zstdCut() error {
 	if d.zstd.frames > 0 && (d.pos-1)/zstdChunk == (len(d.src)-1)/zstdChunk {
 		return io.EOF
 	}
-	return d.cut(d.pos, "a frame is cut")
+	return d.cut(d.pos, "a frame is incomplete")
 }
 
 // zstdFrameAt starts decoding the frame at d.pos.
@@ -77,14 +77,15 @@ func (d *Decompressor) zstdFrameAt() error {
 	rest := d.src[d.pos:]
 	var magic [4]byte
 	copy(magic[:], "\x28\xb5\x2f\xfd")
-	if rest[0]&0xf0 == zstdSkippable&0xff {
+	skippable := rest[0]&0xf0 == zstdSkippable&0xff
+	if skippable {
 		copy(magic[:], "\x50\x2a\x4d\x18")
 		magic[0] = rest[0]
 	}
 	if got := rest[:min(4, len(rest))]; string(got) != string(magic[:len(got)]) {
 		return d.corrupt(d.pos, "no zstd frame begins here")
 	}
-	if magic[0] == rest[0] && magic[1] == 0x2a {
+	if skippable {
 		return d.zstdSkip(rest)
 	}
 	f := zstdFrame{start: d.pos}
@@ -159,9 +160,9 @@ func (d *Decompressor) zstdStream(p []byte) (int, error) {
 func (d *Decompressor) zstdCorrupt(f *zstdFrame, err error) error {
 	switch {
 	case errors.Is(err, zstd.ErrCRCMismatch):
-		return d.corrupt(f.start, "the frame's checksum does not match its plain bytes")
+		return d.corrupt(f.start, "the frame's checksum does not match its uncompressed bytes")
 	case errors.Is(err, zstd.ErrFrameSizeMismatch), errors.Is(err, zstd.ErrFrameSizeExceeded):
-		return d.corrupt(f.start, "the frame's plain size is not the %d bytes it claims", f.content)
+		return d.corrupt(f.start, "the frame doesn't decompress to the %d bytes that it declares", f.content)
 	}
 	return d.corrupt(f.start, "a block of the frame is corrupt")
 }

@@ -60,7 +60,7 @@ type Control struct {
 func ParseControl(r *Record) (Control, error) {
 	var c Control
 	if len(r.Key) < 4 {
-		return c, fmt.Errorf("%w: a key of %d bytes", ErrControl, r.KeySize())
+		return c, fmt.Errorf("%w: a key of %d bytes is too short", ErrControl, r.KeySize())
 	}
 	c.Version = int16(binary.BigEndian.Uint16(r.Key))
 	c.Type = ControlType(binary.BigEndian.Uint16(r.Key[2:]))
@@ -73,7 +73,7 @@ func ParseControl(r *Record) (Control, error) {
 	}
 	c.IsEndTransaction = true
 	if len(r.Value) < 6 {
-		return c, fmt.Errorf("%w: a value of %d bytes", ErrControl, r.ValueSize())
+		return c, fmt.Errorf("%w: a value of %d bytes is too short", ErrControl, r.ValueSize())
 	}
 	if version := int16(binary.BigEndian.Uint16(r.Value)); version < 0 {
 		return c, fmt.Errorf("%w: value version %d", ErrControl, version)

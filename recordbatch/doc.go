@@ -32,7 +32,7 @@
 // A v0 or v1 message is an entry of one message, or a wrapper whose value is a
 // compressed series of entries:
 //
-//	 0  offset      8   of a wrapper: that of its last message
+//	 0  offset      8   a wrapper has the offset of its last message
 //	 8  length      4
 //	12  CRC-32      4   of everything from byte 16 on
 //	16  magic       1   0 or 1

@@ -69,13 +69,9 @@ func (e *CorruptError) Unwrap() error { return e.Err }
 
 // batchError returns damage of the batch b as a whole.
 func batchError(b *Batch, cause error, detail string, args ...any) *CorruptError {
-	offset, last := b.Offset, b.LastOffset()
-	if last < offset {
-		last = offset
-	}
 	return &CorruptError{
 		Position: b.Position, EndPosition: b.EndPosition(),
-		Offset: offset, LastOffset: last, Record: -1,
+		Offset: b.Offset, LastOffset: max(b.Offset, b.LastOffset()), Record: -1,
 		Err: cause, Detail: fmt.Sprintf(detail, args...),
 	}
 }

@@ -51,7 +51,7 @@ func frame(b *Batch, head []byte, position, size int64) *CorruptError {
 		return regionError(position, size, ErrZeroTail, "zeros where a batch should start")
 	}
 	if len(head) < minHeader {
-		return regionError(position, size, ErrTornTail, "%d bytes are left", len(head))
+		return regionError(position, size, ErrTornTail, "only %d bytes are left, too few for a batch header", len(head))
 	}
 	parseHeader(b, head, position)
 	length := b.Size - LogOverhead
@@ -59,7 +59,7 @@ func frame(b *Batch, head []byte, position, size int64) *CorruptError {
 	case b.Magic < 0 || b.Magic > 2:
 		return regionError(position, size, ErrBadMagic, "magic %d", b.Magic)
 	case length < smallestLength(b.Magic):
-		return regionError(position, size, ErrBadSize, "length %d is below the smallest, %d", length, smallestLength(b.Magic))
+		return regionError(position, size, ErrBadSize, "length %d is below the minimum of %d", length, smallestLength(b.Magic))
 	case b.Size > size-position:
 		e := regionError(position, size, ErrTornTail, "the batch has %d bytes, but only %d are in the file", b.Size, size-position)
 		e.Offset, e.LastOffset = b.Offset, max(b.Offset, b.LastOffset())

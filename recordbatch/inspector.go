@@ -58,12 +58,12 @@ func (j *inspector) classify(position int64) (Item, error) {
 		return j.zeroRun(position)
 	}
 	if left < LogOverhead+minMessageV0 {
-		return region(position, j.end, ErrTornTail, "%d bytes are left", left), nil
+		return region(position, j.end, ErrTornTail, "only %d bytes are left, too few for a batch header", left), nil
 	}
 	var b Batch
 	parseHeader(&b, head, position)
 	switch {
-	case b.Size-LogOverhead < smallestLength(b.Magic) && b.Size-LogOverhead < minLengthV2:
+	case b.Size-LogOverhead < smallestLength(b.Magic):
 		return j.lostFraming(&b, head)
 	case b.Size > left:
 		return j.pastEnd(&b, head)
@@ -102,7 +102,7 @@ func (j *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 		end, _, err := j.goesOn(b.Position + 1)
 		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), err
 	}
-	return j.wrongLength(b, fmt.Sprintf("length %d is below the smallest, %d", length, smallestLength(b.Magic)))
+	return j.wrongLength(b, fmt.Sprintf("length %d is below the minimum of %d", length, smallestLength(b.Magic)))
 }
 
 // pastEnd classifies a batch that claims to end past the end of the file.

@@ -2,7 +2,7 @@ package recordbatch
 
 import "encoding/binary"
 
-// legacyState is where the decoder stands within a v0 or v1 entry: a single
+// legacyState is the position of the decoder within a v0 or v1 entry: a single
 // message, or a wrapper whose value is a compressed series of entries.
 //
 //	entry = offset (8), size (4), message
@@ -135,7 +135,7 @@ func (d *Decoder) nextInner(r *Record) bool {
 	offset := int64(binary.BigEndian.Uint64(d.window))
 	size := int32(binary.BigEndian.Uint32(d.window[8:]))
 	if size < minMessageV0 {
-		d.fail(ErrRecord, "an inner message of %d bytes", size)
+		d.fail(ErrRecord, "an inner message declares %d bytes, too few for a message", size)
 		return false
 	}
 	d.fill(LogOverhead + int(size))
@@ -143,7 +143,7 @@ func (d *Decoder) nextInner(r *Record) bool {
 		return false
 	}
 	if len(d.window) < LogOverhead+int(size) {
-		d.fail(ErrTrailingBytes, "the last message of a wrapper is cut: %d of %d bytes", len(d.window)-LogOverhead, size)
+		d.fail(ErrTrailingBytes, "the last message of a wrapper has only %d of %d bytes", len(d.window)-LogOverhead, size)
 		return false
 	}
 	message := d.window[LogOverhead : LogOverhead+int(size)]

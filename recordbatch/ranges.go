@@ -11,7 +11,7 @@ const (
 	// compute checksums that turn out wrong: directCredit bytes at first, and
 	// directPerByte more for each byte of the file before the position. Past
 	// that limit, checksums are computed from sums, in a time that doesn't
-	// depend on the number of bytes. Only a log that was made for it reaches
+	// depend on the number of bytes. Only a deliberately crafted log reaches
 	// the limit.
 	directCredit  = 16 << 20
 	directPerByte = 4

@@ -154,8 +154,8 @@ func parseRecord(r *Record, body []byte, b *Batch) error {
 	}
 	r.HeaderCount, r.headers = int(count), body[at:]
 	if count != 0 {
-		// A header takes at least two bytes; until it is checked, the count is
-		// only a claim.
+		// A header takes at least two bytes; until it is checked, the count
+		// may be wrong.
 		if count < 0 || int(count) > len(body)-at {
 			return fmt.Errorf("%w: %d", errHeaderCount, count)
 		}

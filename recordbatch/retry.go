@@ -13,7 +13,7 @@ const classifyTries = 4
 
 // againCredit is how many bytes a scan may always read again, to make sure that
 // what looked like damage wasn't a batch being written. The limit grows with
-// the position, like that of directCredit.
+// the position, as for directCredit.
 const againCredit = 64 << 20
 
 // classifyWithRetries is classify, but takes into account that a broker may be

@@ -141,7 +141,7 @@ func (s *Scanner) Chunks() iter.Seq2[*Chunk, error] {
 		for position < s.end {
 			var err error
 			at := blocks.Block{Position: position, Data: carry, Buffer: carried}
-			if need != inHand {
+			if need != inMemory {
 				at, err = reader.Next(carry, position, need)
 				carried.Release()
 			}
@@ -181,9 +181,9 @@ func (s *Scanner) ioError(err error) error {
 }
 
 const (
-	// inHand is returned as the size needed if the next entry is already in
+	// inMemory is returned as the size needed if the next entry is already in
 	// memory and only the chunk was full.
-	inHand = -1
+	inMemory = -1
 	// maxDamaged is how many damaged items a chunk holds. The description of
 	// damage takes more memory than the bytes of a small batch.
 	maxDamaged = 512
@@ -206,7 +206,7 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 		}
 		n := len(chunk.Items)
 		if n == maxItems {
-			return position, data, inHand, nil
+			return position, data, inMemory, nil
 		}
 		if n < cap(chunk.Items) {
 			chunk.Items = chunk.Items[:n+1]
@@ -255,7 +255,7 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 		position += step
 		data = data[min(step, int64(len(data))):]
 		if damaged++; damaged >= maxDamaged && len(data) > 0 {
-			return position, data, inHand, nil
+			return position, data, inMemory, nil
 		}
 	}
 }

@@ -15,7 +15,7 @@ func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 		return Item{}, err
 	}
 	if right >= 0 {
-		return region(b.Position, right, ErrBadSize, "length %d; the checksum is right for %d", length, right-b.Position-LogOverhead), nil
+		return region(b.Position, right, ErrBadSize, "length %d; the checksum is right for length %d", length, right-b.Position-LogOverhead), nil
 	}
 	mismatch := fmt.Sprintf("stored %d, computed %d", b.CRC, b.ComputedCRC)
 	whole := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
@@ -83,7 +83,7 @@ func (j *inspector) wrongLength(b *Batch, detail string) (Item, error) {
 	case err != nil:
 		return Item{}, err
 	case end >= 0:
-		detail += fmt.Sprintf("; the checksum is right for %d", end-b.Position-LogOverhead)
+		detail += fmt.Sprintf("; the checksum is right for length %d", end-b.Position-LogOverhead)
 	default:
 		if end, _, err = j.goesOn(b.Position + 1); err != nil {
 			return Item{}, err

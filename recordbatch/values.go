@@ -1,6 +1,6 @@
 package recordbatch
 
-// AppendValues is a short cut for a reader that needs only the values of a batch. It appends each
+// AppendValues is a fast path for a reader that needs only the values of a batch. It appends each
 // of them to dst, followed by a separator. That works if the batch is uncompressed, and all its
 // records are small, intact, without headers, and have rising offsets within those of the batch.
 // For any other batch it returns dst and false, and the caller must use a Decoder.

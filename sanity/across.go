@@ -45,7 +45,7 @@ func newAcross(apart bool) *across {
 }
 
 // ownerOf returns the broker that a partition belongs to. Directories without a
-// usable meta.properties are treated as those of one broker.
+// usable meta.properties are all assigned to the same broker.
 func ownerOf(d *logdir.Dir) owner {
 	o := owner{node: d.Node()}
 	if id := d.Meta().Value.ClusterID; id != nil {
@@ -71,7 +71,7 @@ func (a *across) topic(r *unitResult) {
 		return
 	}
 	if p.partitionState != nil && p.partitionState.Topic != nil && p.partitionState.Topic.Name == p.p.Dir.Topic {
-		// The cluster vouches for this id: the others are strays.
+		// The cluster's metadata has this id, so partitions with another one are strays.
 		a.topics[topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}] = seenTopic{p.topicID, p.p.Metadata.Path}
 		return
 	}
@@ -94,9 +94,9 @@ func (a *across) topic(r *unitResult) {
 	}
 	f := finding.At(finding.TopicIDMismatch, p.p.Metadata.Path)
 	f.Message = fmt.Sprintf("the topic id is %s, but %s has %s", p.topicID, first.path, first.id)
-	f.Broker = "the broker takes the partition for one of another topic with the same name: it renames it to -stray, or fails to load it"
+	f.Broker = "the broker assumes that the partition belongs to another topic with the same name, so it renames it to -stray or fails to load it"
 	if p.c.store.Evidence(p.p).Broker.Mode == evidence.ZooKeeper {
-		f.Broker = "the broker starts, and refuses the partitions whose id isn't the one in ZooKeeper: that may be this one, or the others"
+		f.Broker = "the broker starts, but refuses each partition whose topic id differs from the id in ZooKeeper; the files don't show which id is right"
 	}
 	r.report.add(f)
 }

@@ -55,7 +55,7 @@ func (s *segmentCheck) joins(f *finding.Finding) bool {
 	}
 	last.finding.EndPosition = f.EndPosition
 	if last.finding.Count() == 1 { // otherwise the message is about the first one
-		last.finding.Message += "; then " + text(f.EndPosition-f.Position) + " bytes, the rest of a batch"
+		last.finding.Message += "; then " + decimal(f.EndPosition-f.Position) + " bytes, the rest of a batch"
 	}
 	return true
 }

@@ -18,10 +18,10 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 		return
 	}
 	if n := len(e.checkpoint) - 1; n >= 0 && cur.epoch == e.last && cur.epoch == e.checkpoint[n].Epoch && cur.base >= e.checkpoint[n].StartOffset {
-		return // as most batches
+		return // the usual case: the batch continues the newest epoch
 	}
 	if cur.epoch < 0 {
-		f := s.of(cur, finding.EpochUnknown, "leader epoch %d; no epoch is below -1", cur.epoch)
+		f := s.of(cur, finding.EpochUnknown, "the batch has leader epoch %d, but the smallest valid epoch is -1", cur.epoch)
 		f.Broker = "followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
@@ -32,11 +32,11 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 	}
 	spike := next != nil && next.magic == 2 && next.epoch >= 0 && e.last >= 0 && next.epoch < cur.epoch && next.epoch >= e.last
 	if cur.epoch < e.last || spike && len(e.checkpoint) == 0 {
-		around := "after " + text(int64(e.last))
+		around := "an earlier batch has " + decimal(int64(e.last))
 		if spike {
-			around = "before " + text(int64(next.epoch))
+			around = "the next batch has " + decimal(int64(next.epoch))
 		}
-		f := s.of(cur, finding.EpochDecreased, "leader epoch %d %s", cur.epoch, around)
+		f := s.of(cur, finding.EpochDecreased, "the batch has leader epoch %d, but %s", cur.epoch, around)
 		f.Broker = "recovery accepts the epoch; followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
@@ -45,10 +45,10 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 }
 
 func (e *epochCheck) unknown(s *segmentCheck, cur *fact, entry statefile.EpochEntry) {
-	f := s.of(cur, finding.EpochUnknown, "leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
+	f := s.of(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
 	if newest := e.checkpoint[len(e.checkpoint)-1]; s.partition.env.live && entry == newest && cur.epoch > newest.Epoch {
 		f.Severity = finding.Info // LeaderEpochFileCache writes it in the background
 	}
-	f.Broker = "after an unclean stop, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"
+	f.Broker = "after an unclean shutdown, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"
 	s.fault(f)
 }

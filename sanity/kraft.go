@@ -45,7 +45,7 @@ var (
 	snapshotID     = regexp.MustCompile(`^\d{20}.\d{10}`)
 )
 
-// misnamedSnapshot reports whether a node takes a file for a snapshot, and finds no numbers
+// misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers
 // at their fixed positions in its name (Snapshots.parse).
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
 	return p.p.Dir.IsMetadata() && p.env.marker == logdir.NoMarker && snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
@@ -84,7 +84,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	}
 	defer f.Close()
 	p.looked(size)
-	fold := newFolder(p.report)
+	fold := newCombiner(p.report)
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
 		x.Position = position
@@ -131,6 +131,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	}
 }
 
+// kraftWalk is the state of the check of a KRaft snapshot between two batches.
 type kraftWalk struct {
 	header  bool // the header record has not been read yet
 	footer  bool // the last record was a footer
@@ -178,7 +179,7 @@ func (p *partitionCheck) replayed() {
 	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
 		return
 	}
-	own, _ := p.c.store.Copy(p.p.LogDir()) // its errors are those of the check
+	own, _ := p.c.store.Copy(p.p.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return
 	}
@@ -189,7 +190,7 @@ func (p *partitionCheck) replayed() {
 		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
 		p.report.add(f)
 	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.c.survey.Quick:
-		f.Broker = "a controller stops at a record about something that it doesn't know"
+		f.Broker = "a controller fails when it replays a record that refers to an unknown topic, partition or broker"
 		p.report.add(f)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // names reports names that a broker can't use, and leftovers.
 func (p *partitionCheck) names() {
-	fold := newFolder(p.report)
+	fold := newCombiner(p.report)
 	each := func(f finding.Finding) {
 		fold.endAllSeries()
 		fold.add(f)
@@ -45,7 +45,7 @@ func (p *partitionCheck) names() {
 		f := finding.At(finding.FileName, e.Path)
 		switch {
 		case !e.File.Kind.Numbered(), e.File.Kind == logdir.KindKRaftCheckpoint:
-			f.Message, f.Broker = "the file doesn't belong in this directory", "ignored"
+			f.Message, f.Broker = "the file doesn't belong in this directory", "the broker ignores it"
 		case !e.File.HasOffset:
 			f.Message = "the name doesn't begin with an offset"
 			f.Broker = "the partition does not load: NumberFormatException"
@@ -92,11 +92,11 @@ func (p *partitionCheck) directoryName() {
 		f := finding.At(finding.FileLeftover, p.p.Path)
 		switch d.Marker {
 		case logdir.Delete:
-			f.Message, f.Broker = "a partition being deleted", "loaded as an empty log, and deleted after the delay"
+			f.Message, f.Broker = "the partition is marked for deletion", "the broker loads it as an empty log, and deletes it after log.segment.delete.delay.ms"
 		case logdir.Future:
-			f.Message, f.Broker = "a copy of a partition that is moving to this log dir", "the move continues after the start"
+			f.Message, f.Broker = "a copy of a partition that is moving to this log dir", "the move continues after startup"
 		case logdir.Stray:
-			f.Message, f.Broker = "a partition that is not assigned to this broker", "kept as it is until somebody deletes it"
+			f.Message, f.Broker = "a partition that is not assigned to this broker", "the broker keeps the directory until you delete it"
 		}
 		p.report.add(f)
 	}
@@ -108,30 +108,30 @@ func (p *partitionCheck) directoryName() {
 		default:
 			f.Message = fmt.Sprintf("a broker writes the partition number as %d", d.Partition)
 		}
-		f.Broker = "loaded, but no client can reach the partition"
+		f.Broker = "the broker loads the partition, but no client can reach it"
 		p.report.add(f)
 	}
 }
 
-// leftover reports a file by the meaning of its suffix.
+// leftover describes a file with a temporary suffix, and what a broker does with it.
 func leftover(s logdir.Suffix) (message, broker string) {
 	switch s {
 	case logdir.Deleted:
-		return "waits for its deletion", "deleted after the delay, or at the next start"
+		return "the file is marked for deletion", "the broker deletes it after file.delete.delay.ms, or at the next startup"
 	case logdir.Cleaned:
-		return "incomplete output of the log cleaner or of a split", "deleted at the next start"
+		return "incomplete output of the log cleaner or of a split", "the broker deletes it at the next startup"
 	case logdir.Swap:
-		return "complete output of the log cleaner that hasn't replaced the old segments", "replaces the old segments at the next start, unless there is a .cleaned file too"
+		return "complete output of the log cleaner that hasn't replaced the old segments", "it replaces the old segments at the next startup, unless there is a .cleaned file too"
 	case logdir.Part:
-		return "an incomplete KRaft snapshot", "deleted at the next start"
+		return "an incomplete KRaft snapshot", "the broker deletes it at the next startup"
 	case logdir.Temporary:
-		return "a temporary file that wasn't renamed", "ignored"
+		return "a temporary file that wasn't renamed", "the broker ignores it"
 	case logdir.Backup:
-		return "the old index that rebuild-index kept", "ignored"
+		return "the backup of an index that rebuild-index has replaced", "the broker ignores it"
 	case logdir.Rebuilding:
-		return "an incomplete index of rebuild-index", "ignored"
+		return "an index that rebuild-index didn't finish", "the broker ignores it"
 	}
-	return "a leftover", "ignored"
+	return "a leftover", "the broker ignores it"
 }
 
 // issue reports a problem of a listing that can't be ignored.
@@ -145,7 +145,7 @@ func (r *report) issue(issue logdir.Issue, live bool) {
 		r.unreadable(issue.Path, -1, issue.Err)
 	case logdir.NotAFile:
 		f := finding.At(finding.FileName, issue.Path)
-		f.Message, f.Broker = issue.Err.Error(), "ignored"
+		f.Message, f.Broker = issue.Err.Error(), "the broker ignores it"
 		r.add(f)
 	}
 }
@@ -166,9 +166,9 @@ func (p *partitionCheck) orphans() {
 func (p *partitionCheck) orphan(e *logdir.Entry) {
 	f := finding.At(finding.FileOrphan, e.Path)
 	f.Message = "there is no " + cmp.Or(e.Sibling(logdir.KindLog), ".log") + " beside it"
-	f.Broker = "deleted at the next start; if the log was lost, its records are gone"
+	f.Broker = "the broker deletes it at the next startup; if the log was lost, its records are gone"
 	if e.File.HasOffset {
-		f.Broker += ", from offset " + text(e.File.BaseOffset) + " on"
+		f.Broker += ", from offset " + decimal(e.File.BaseOffset) + " on"
 	}
 	p.report.add(f)
 }

@@ -61,13 +61,13 @@ func (p *prober) look(b *recordbatch.Batch, out *probe) {
 // header checks only the header of a v2 batch.
 func (p *prober) header(b *recordbatch.Batch, out *probe) {
 	if unknown := b.Attributes.Unknown(); unknown != 0 {
-		out.fault(p, b, finding.BatchUnknownAttributes, "attributes %#04x: no version of Kafka uses %#04x", uint16(b.Attributes), uint16(unknown))
+		out.fault(p, b, finding.BatchUnknownAttributes, "the attributes are %#04x, but no version of Kafka uses the bits %#04x", uint16(b.Attributes), uint16(unknown))
 	}
 	if b.LastOffsetDelta < 0 {
 		out.add(*logcheck.HeaderEndsEarly(p.file, b, logcheck.NoRecord))
 		out.lastDisproved = true
 	} else if p.depth != Records && int64(b.Count) > int64(b.LastOffsetDelta)+1 {
-		out.fault(p, b, finding.BatchCountMismatch, "the header counts %d records in %d offsets", b.Count, int64(b.LastOffsetDelta)+1)
+		out.fault(p, b, finding.BatchCountMismatch, "the header counts %d records, but covers only %d offsets", b.Count, int64(b.LastOffsetDelta)+1)
 	}
 }
 

@@ -42,17 +42,17 @@ func newRelease(v kafkaversion.Version) *release {
 	return r
 }
 
-// before reports whether the reader is older than the given release. It is
-// false if no reader is named.
+// before reports whether the release is older than the given one. It is
+// false if no release is named.
 func (r *release) before(numbers ...int) bool { return r != nil && r.version.Before(numbers...) }
 
-// is reports whether the reader is one of the releases.
+// is reports whether the release is in a range.
 func (r *release) is(releases kafkaversion.Range) bool { return r != nil && releases.Has(r.version) }
 
 // name returns for example "Kafka 2.3".
 func (r *release) name() string { return "Kafka " + r.version.Name() }
 
-// addConsequences adds to the findings of a unit what the reader does about them.
+// addConsequences adds to the findings of a unit what the release does about them.
 func (r *release) addConsequences(u *unitResult) {
 	if r == nil {
 		return
@@ -81,7 +81,7 @@ func releaseReads(kind logdir.Kind, v kafkaversion.Version) bool {
 	return kind.About().Releases.Has(v)
 }
 
-// unread reports whether the reader ignores the file of the finding. If so, it
+// unread reports whether the release ignores the file of the finding. If so, it
 // makes the finding an info.
 func (r *release) unread(f *finding.Finding) bool {
 	if f.Code.Unchecked() || f.Code == finding.FileLeftover || f.Code == finding.FileName {

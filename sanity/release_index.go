@@ -18,10 +18,10 @@ import (
 // rebuilds all of its indexes; up to 0.8.2 it does not start. Since 2.3 indexes
 // are trusted (KAFKA-7283).
 
-// loadsIndexes reports whether the reader checks indexes when it loads them.
+// loadsIndexes reports whether the release checks indexes when it loads them.
 func (r *release) loadsIndexes() bool { return r.before(2, 3) }
 
-// loadOffsets makes the check of an .index.
+// loadOffsets applies the release's load-time check to an .index.
 func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 	if !r.loadsIndexes() {
 		return
@@ -38,7 +38,7 @@ func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 	}
 }
 
-// loadTimes makes the check of a .timeindex.
+// loadTimes applies the release's load-time check to a .timeindex.
 func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
 	if r.loadsIndexes() && !r.before(0, 10, 1) && failsLoad(x.KafkaSanity(x.File)) {
 		s.failing = append(s.failing, x.File)
@@ -63,7 +63,7 @@ func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 		}
 	}
 	env := s.partition.env
-	// After an unclean stop the newest segment is always recovered. Partitions
+	// After an unclean shutdown the newest segment is always recovered. Partitions
 	// that are being deleted don't matter.
 	recovered := env.live || s.next < 0 && !env.closedCleanly || env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
@@ -79,7 +79,7 @@ func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 			f.Broker = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
 		default:
 			f.Severity = finding.Warning
-			f.Broker = "rebuilt at the next start: " + baseName(s.failing[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
+			f.Broker = "the next startup rebuilds this index, because " + baseName(s.failing[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
 		}
 	}
 }

@@ -10,7 +10,7 @@ var errNewerFormat = errors.New("a file may have the format of a newer Kafka")
 
 // excuseNewer reports what a newer Kafka may have written as unsupported. What the checks
 // have concluded from such a file is void: a batch that kafsck can't read looks like lost
-// records, a wrong index and a log that the start truncates.
+// records, a wrong index and a log that startup truncates.
 func (c *checker) excuseNewer(u *unitResult) {
 	excused := make(map[string]bool) // by file; one finding says all about each
 	u.report.drop(func(f *finding.Finding) bool {

@@ -11,7 +11,7 @@ import (
 )
 
 // markerReleases are the releases that know a marker of a partition directory.
-// To others the name is not that of a partition (Log.parseTopicPartitionName).
+// To others the name is invalid (Log.parseTopicPartitionName).
 var markerReleases = map[logdir.Marker]kafkaversion.Range{
 	logdir.Delete: kafkaversion.Since(0, 10, 2),
 	logdir.Future: kafkaversion.Since(1, 1),    // KIP-113
@@ -24,14 +24,14 @@ var remoteCacheReleases = kafkaversion.Since(3, 5)
 
 const noPartition = "the broker does not start: the name isn't valid for a partition"
 
-// refusesMarker reports whether the reader can't parse the name because of its
+// refusesMarker reports whether the release can't parse the name because of its
 // marker.
 func (r *release) refusesMarker(m logdir.Marker) bool {
 	known, marked := markerReleases[m]
 	return r != nil && marked && !known.Has(r.version)
 }
 
-// refusedName returns the finding for a directory whose name the reader
+// refusedName returns the finding for a directory whose name the release
 // refuses.
 func (r *release) refusedName(path, what string, known kafkaversion.Range) finding.Finding {
 	f := finding.At(finding.FileName, path)
@@ -70,7 +70,7 @@ var metaRules = []struct {
 	},
 }
 
-// metaProperties reports what prevents the reader from using the directory.
+// metaProperties reports what prevents the release from using the directory.
 func (r *release) metaProperties(d *dirCheck) {
 	if r == nil {
 		return
@@ -91,7 +91,7 @@ func (r *release) metaProperties(d *dirCheck) {
 // kraft.version 1 writes (FileQuorumStateStore).
 var quorumReleases = kafkaversion.Since(3, 8)
 
-// quorumState reports a version that the reader does not know.
+// quorumState reports a version that the release does not know.
 func (r *release) quorumState(report *report, path string, q *statefile.QuorumState) {
 	if r == nil || q.DataVersion < 1 || quorumReleases.Has(r.version) {
 		return
@@ -106,7 +106,7 @@ func (r *release) quorumState(report *report, path string, q *statefile.QuorumSt
 // later releases may write it (PartitionMetadataReadBuffer).
 var metadataVersions = kafkaversion.Since(3, 7)
 
-// partitionMetadata reports a version that the reader does not accept.
+// partitionMetadata reports a version that the release does not accept.
 func (r *release) partitionMetadata(report *report, path string, m *statefile.PartitionMetadata) {
 	if r == nil || m.Version == 0 || metadataVersions.Has(r.version) || !releaseReads(logdir.KindPartitionMetadata, r.version) {
 		return

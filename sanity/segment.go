@@ -22,23 +22,23 @@ type segmentCheck struct {
 	base      int64 // base offset, from the name
 	next      int64 // base offset of the next segment, −1 if this is the newest
 	size      int64
-	fold      *folder
+	fold      *combiner
 	place     logcheck.Segment  // the same place, for the rules about offsets and the end
 	around    [3]logcheck.Batch // memory for the window of those rules
 
-	facts  [3]fact // take turns as the following three, so that none is copied
+	facts  [3]fact // memory for spare, held and before, which rotate so that no fact is copied
 	spare  *fact
 	held   *fact // waits for its successor
 	before *fact // the batch before held
 	holds  bool
 	faulty bool // held has a fault
 
-	indexes indexes
-	log     logFacts
-	astray  []indexcheck.Span // offsets of batches that are in the wrong place
+	indexes   indexes
+	log       logFacts
+	misplaced []indexcheck.Span // offsets of batches that are in the wrong place
 
 	refused map[*batchRule]refusal // by rules of the release that is going to read the log
-	failing []string               // index files that fail the reader's check when it loads them
+	failing []string               // index files that fail the release's check when it loads them
 }
 
 // logFacts is what the whole log of a segment shows.
@@ -51,7 +51,7 @@ type logFacts struct {
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
 	p.trust.segment = 0
-	s := &segmentCheck{partition: p, file: file, base: base, next: next, fold: newFolder(p.report), log: logFacts{maxTimestamp: -1}}
+	s := &segmentCheck{partition: p, file: file, base: base, next: next, fold: newCombiner(p.report), log: logFacts{maxTimestamp: -1}}
 	s.place = logcheck.Segment{File: file, Base: base, Next: next}
 	s.spare, s.held, s.before = &s.facts[0], &s.facts[1], &s.facts[2]
 	return s
@@ -82,8 +82,8 @@ func (s *segmentCheck) tooLarge() {
 	if s.size <= math.MaxInt32 {
 		return
 	}
-	f := s.at(finding.LogTooLarge, math.MaxInt32, s.size, "%d bytes; a segment can have at most %d", s.size, math.MaxInt32)
-	f.Broker = "the broker does not start, even after a clean stop: opening the segment throws KafkaException"
+	f := s.at(finding.LogTooLarge, math.MaxInt32, s.size, "the log has %d bytes, but a segment can have at most %d", s.size, math.MaxInt32)
+	f.Broker = "the broker does not start, even after a clean shutdown: opening the segment throws KafkaException"
 	s.partition.report.add(f)
 }
 
@@ -171,16 +171,16 @@ func (s *segmentCheck) stop() {
 	s.partition.report.summary.Bytes -= s.size - reached
 }
 
-// growing reports whether a running broker, or recovery at the next start, will
+// growing reports whether a running broker, or recovery at the next startup, will
 // trim the indexes of the newest segment.
 func (p *partitionCheck) growing() bool {
-	// The metadata log isn't trimmed at a clean stop, and doesn't need it. The
+	// The metadata log isn't trimmed at a clean shutdown, and doesn't need it. The
 	// same is true for partitions that are being deleted, and for strays.
 	topic, marker := p.p.Dir.Topic, p.p.Dir.Marker
 	return p.env.live || !p.env.closedCleanly || topic == logdir.MetadataTopic || marker.SetAside()
 }
 
-func text(n int64) string { return strconv.FormatInt(n, 10) }
+func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
 // corruptOf returns the *CorruptError in an error, or nil.
 func corruptOf(err error) *recordbatch.CorruptError {

@@ -13,8 +13,8 @@ import (
 // start checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) start() {
-	judged := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.walking || p.c.survey.Quick)
-	if !judged && !p.c.surveying {
+	reportsFailure := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.walking || p.c.survey.Quick)
+	if !reportsFailure && !p.c.surveying {
 		return
 	}
 	o := p.c.store.Start(p.p)
@@ -26,7 +26,7 @@ func (p *partitionCheck) start() {
 		return
 	}
 	// Unreadable files are reported where they were read.
-	if p.plan, p.planErr = startup.Partition(p.ctx, p.p, o); judged && p.planErr == nil && !p.plan.Loads {
+	if p.plan, p.planErr = startup.Partition(p.ctx, p.p, o); reportsFailure && p.planErr == nil && !p.plan.Loads {
 		p.loadFails(p.plan)
 	}
 }
@@ -51,7 +51,8 @@ func (p *partitionCheck) planAlarms() bool {
 	return p.planErr != nil || p.plan != nil && (!p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any())
 }
 
-// loadFails makes an error of the cause of a failed load.
+// loadFails reports the cause of a failed load as an error. If there is already a finding about
+// that cause, it updates the finding instead.
 func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	fails := plan.Failure
 	broker := "the partition does not load, so the broker does not start"

@@ -53,7 +53,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 		f.Position = b.Position
 		f.Offset, f.LastOffset = max(-1, b.StartOffset), max(-1, b.StartOffset)
 		f.Message = fmt.Sprintf("line %d: epoch %d at offset %d follows epoch %d at offset %d", b.Line, b.Epoch, b.StartOffset, a.Epoch, a.StartOffset)
-		f.Broker = "not noticed; followers that ask where an epoch ended get a wrong offset and truncate there"
+		f.Broker = "the broker accepts the file, so followers that ask where an epoch ended get a wrong offset and truncate there"
 		p.report.add(f)
 		return
 	}
@@ -82,7 +82,7 @@ func (p *partitionCheck) epochsBeyond() {
 		f.Position = e.Position
 		f.Offset, f.LastOffset = e.StartOffset, e.StartOffset
 		f.Message = fmt.Sprintf("line %d: epoch %d begins at offset %d, but the log ends at %d", e.Line, e.Epoch, e.StartOffset, p.endOffset)
-		f.Broker = "dropped at the next start"
+		f.Broker = "the broker drops the entry at the next startup"
 		if p.mayAwaitBatchAfterGap() {
 			f.Severity = finding.Info
 		}

@@ -5,7 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// afterSwaps runs a check on the segments that a broker has after its next start. It
+// afterSwaps runs a check on the segments that a broker has after its next startup. It
 // never reads those that complete .swap files replace.
 func (p *partitionCheck) afterSwaps(check func()) {
 	listed := p.p
@@ -14,7 +14,7 @@ func (p *partitionCheck) afterSwaps(check func()) {
 	p.p = listed
 	for _, f := range p.report.findings {
 		if f.Severity > finding.Info && f.Broker != "" && !f.Code.Unchecked() && logdir.ParseName(baseName(f.File)).Suffix == logdir.Swap {
-			f.Broker = "replaces the old file at the next start; " + f.Broker
+			f.Broker = "this file replaces the old one at the next startup; " + f.Broker
 		}
 	}
 }

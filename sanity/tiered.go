@@ -20,12 +20,12 @@ func (p *partitionCheck) tiered() {
 	if bounds.Tiered() {
 		f.Offset, f.LastOffset = bounds.LogStart, bounds.LocalStart-1
 	}
-	// Only a clean stop leaves a log start that is as new as the epochs.
+	// Only a clean shutdown leaves a log start that is as new as the epochs.
 	_, listed := p.p.Checkpointed(logdir.KindLogStarts)
 	switch entries := epochs.Value.Entries; {
 	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
-		f.Broker = "moves the log start past the remote offsets"
+		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent():
 		return
 	case len(entries) == 0, listed && p.env.closedCleanly && entries[0].StartOffset > bounds.LogStart:
@@ -34,7 +34,7 @@ func (p *partitionCheck) tiered() {
 		}
 		f.File = filepath.Join(p.p.Path, logdir.KindLeaderEpochCheckpoint.String())
 		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d", p.p.Dir, f.Offset, f.LastOffset)
-		f.Broker = "as the leader it can't find their segments, and deletes those of earlier epochs"
+		f.Broker = "as the leader, the broker can't find these offsets, and deletes the remote segments of earlier epochs"
 	default:
 		return
 	}

@@ -51,6 +51,7 @@ func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 // quickGhostSearch is how many bytes of a log a quick check searches for the end of a transaction.
 const quickGhostSearch = 64 << 20
 
+// ghosts reports the transactions that have ended, but will be open forever after startup.
 func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 	maxBytes := int64(math.MaxInt64)
 	if p.c.survey.Quick {

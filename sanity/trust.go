@@ -18,7 +18,7 @@ type trust struct {
 	here      distrust // since the last intact batch; explains the next faults
 }
 
-// lose adds a doubt about everything that follows.
+// lose adds a reason to distrust everything that follows.
 func (t *trust) lose(d distrust) {
 	t.partition |= d
 	t.segment |= d

@@ -27,7 +27,7 @@ func (x *Txns) awaitAhead(slot int) {
 	x.states[slot], x.ahead[producer] = unchecked, append(x.ahead[producer], slot)
 }
 
-// confirmAhead judges the entries that wait for the transaction that b begins.
+// confirmAhead checks the entries that wait for the transaction that b begins.
 func (x *Txns) confirmAhead(b *Batch) {
 	for producer, slots := range x.ahead {
 		if producer == b.ProducerID {
@@ -45,13 +45,15 @@ func (x *Txns) confirmAhead(b *Batch) {
 	}
 }
 
-// endAhead judges the entries that no transaction followed. A fetch goes into
+// endAhead checks the entries that no transaction followed. A fetch goes into
 // one segment.
 func (x *Txns) endAhead(end *End) {
 	for _, slots := range x.ahead {
 		for _, slot := range slots {
 			stable := x.entries[slot].LastStableOffset
-			if removed := end.Compacted && (stable <= end.LastOffset || !end.Newest && stable < end.Next); !removed && !end.Damaged {
+			beforeNextSegment := !end.Newest && stable < end.Next
+			cleaned := end.Compacted && (stable <= end.LastOffset || beforeNextSegment)
+			if !cleaned && !end.Damaged {
 				x.states[slot] = mismatch
 			}
 		}
@@ -71,8 +73,8 @@ func (x *Txns) hiding() (all []finding.Finding) {
 		if e.marker != nil && isAhead(e.TxnEntry) && earliest < e.LastStableOffset {
 			f := x.at(finding.TxnIndexMismatch, slot, slot)
 			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1
-			f.Message = fmt.Sprintf("last stable offset %d, as a follower writes it, but an aborted transaction begins at %d", e.LastStableOffset, earliest)
-			f.Broker = "if this replica serves a fetch that ends between the two, read_committed consumers get aborted records"
+			f.Message = fmt.Sprintf("the entry has last stable offset %d, as a follower writes it, but an aborted transaction already begins at %d", e.LastStableOffset, earliest)
+			f.Broker = "if this replica serves a fetch that ends between these offsets, read_committed consumers get aborted records"
 			all = []finding.Finding{f}
 		}
 		earliest = min(earliest, e.FirstOffset)

@@ -26,10 +26,10 @@ type Abort struct {
 	Since       int64 // offset from which on the log was read, and isn't deleted
 	After       int64 // offset of the producer's previous marker, −1 if there is none
 	Emptied     bool  // the cleaner has removed all of its records
-	OfLater     bool  // the marker is that of a later transaction: a gap has swallowed the one between
+	OfLater     bool  // the marker ends a later transaction, and the first one's own marker was in a gap
 	Known       bool  // FirstOffset and Stable are certain: the log was read from its first record on
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
-	// may have thinned. It returns the first offset if that record is still there, or else −1.
+	// may have compacted. It returns the first offset if that record is still there, or else −1.
 	LookBack func() int64
 }
 

@@ -44,8 +44,8 @@ func (s *slots) landing(slot int, key func(slot int) int64) (low, high int64) {
 	return low, high
 }
 
-// searched returns how many slots a broker searches. It takes the zeros of a
-// file that nobody trims for entries.
+// searched returns how many slots a broker searches. If nothing trims a preallocated
+// file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
 	if s.whole.Newest && s.whole.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
@@ -53,42 +53,42 @@ func (s *slots) searched() int {
 	return s.Layout.Slots
 }
 
-// harm is the keys whose lookups a wrong entry leads astray.
+// harm is the range of offsets or timestamps whose lookups fail because of a wrong entry.
 type harm struct {
 	slot      int
 	low, high int64
 }
 
-// worstHarm returns the wrong entry from slot first to last that leads most
-// lookups astray; false if none does.
-func (s *slots) worstHarm(first, last int, astray func(slot int) (low, high int64)) (worst harm, ok bool) {
+// worstHarm returns the wrong entry from slot first to last that breaks the most
+// lookups; false if none does.
+func (s *slots) worstHarm(first, last int, misdirected func(slot int) (low, high int64)) (worst harm, ok bool) {
 	for slot := first; slot <= last; slot++ {
 		if !s.states[slot].wrong() {
 			continue
 		}
-		if low, high := astray(slot); low <= high && (!ok || high-low > worst.high-worst.low) {
+		if low, high := misdirected(slot); low <= high && (!ok || high-low > worst.high-worst.low) {
 			worst, ok = harm{slot, low, high}, true
 		}
 	}
 	return worst, ok
 }
 
-// consequences says for each finding about wrong entries what consumers meet.
+// consequences says for each finding about wrong entries how they affect consumers.
 // Entries at which no lookup goes wrong are called harmless only if that holds
 // for the whole file.
-func (s *slots) consequences(all []finding.Finding, astray func(slot int) (low, high int64), tell func(f *finding.Finding, h harm, harmful bool)) {
-	ofFile, harmful := s.worstHarm(0, len(s.states)-1, astray)
+func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (low, high int64), explain func(f *finding.Finding, h harm, harmful bool)) {
+	ofFile, harmful := s.worstHarm(0, len(s.states)-1, misdirected)
 	for i := range all {
 		switch f := &all[i]; {
 		case f.Broker != "":
 		case s.whole.Size < 0:
-			f.Broker = "unknown without the log"
+			f.Broker = "without the log, kafsck can't tell how this affects consumers"
 		default:
-			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), astray)
+			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), misdirected)
 			if !own {
 				h = ofFile
 			}
-			tell(f, h, harmful)
+			explain(f, h, harmful)
 		}
 	}
 }
@@ -100,9 +100,9 @@ func (x *Offsets) key(slot int) int64 {
 	return x.base + int64(x.entries[slot].offset)
 }
 
-// astray returns the offsets whose lookup ends at an entry and starts to read
+// misdirected returns the offsets whose lookup ends at an entry and starts to read
 // the log after the record, or where no batch begins.
-func (x *Offsets) astray(slot int) (low, high int64) {
+func (x *Offsets) misdirected(slot int) (low, high int64) {
 	e := &x.entries[slot]
 	if e.position <= 0 { // LogSegment.translateOffset begins at 0 then
 		return 0, -1
@@ -124,13 +124,14 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 	return max(low, x.base), min(high, x.whole.LastOffset)
 }
 
-func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
+// explain sets the consequence of a finding. h is only valid if harmful is true.
+func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
 	if harmful {
 		f.Broker = fmt.Sprintf("lookups of offsets %d to %d %s", h.low, h.high, x.failure(&x.entries[h.slot]))
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
 			first := f.Offset
-			if low, high := x.astray(int(f.Slot)); low <= high {
+			if low, high := x.misdirected(int(f.Slot)); low <= high {
 				first = low
 			}
 			if f.Offset, f.LastOffset = h.low, h.high; first != f.Offset {
@@ -139,10 +140,10 @@ func (x *Offsets) tell(f *finding.Finding, h harm, harmful bool) {
 		}
 	}
 	if _, negative := x.worstHarm(int(f.Slot), int(f.LastSlot()), x.beforeLog); negative && !harmful {
-		f.Broker, harmful = "fetches find the right records; a lookup by time that uses it throws IllegalArgumentException", true
+		f.Broker, harmful = "fetches find the right records; a lookup by time that uses this entry throws IllegalArgumentException", true
 	}
 	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
-		lost := fmt.Sprintf("after a clean stop, the broker takes %d for the end of the log", x.base)
+		lost := fmt.Sprintf("after a clean shutdown, the broker assumes that the log ends at offset %d", x.base)
 		if harmful {
 			lost = f.Broker + "; " + lost
 		}
@@ -187,14 +188,15 @@ func (x *Times) key(slot int) int64 {
 	return x.entries[slot].timestamp
 }
 
-// astray returns the times whose lookup ends at an entry whose offset is past
+// misdirected returns the times whose lookup ends at an entry whose offset is past
 // their record.
-func (x *Times) astray(slot int) (low, high int64) {
+func (x *Times) misdirected(slot int) (low, high int64) {
 	low, high = x.landing(slot, x.key)
 	return max(low, 0), min(high, x.entries[slot].before)
 }
 
-func (x *Times) tell(f *finding.Finding, h harm, harmful bool) {
+// explain sets the consequence of a finding. h is only valid if harmful is true.
+func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	var parts []string
 	if harmful {
 		parts = append(parts, fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", h.high, x.base+int64(x.entries[h.slot].offset)))

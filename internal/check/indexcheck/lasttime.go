@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// A broker takes the last entry of a .timeindex for the largest timestamp of the segment, and
+// A broker uses the last entry of a .timeindex as the largest timestamp of the segment, and
 // never compares it with the log. It chooses the segment for a lookup by time with that value,
 // and retention deletes the segment by it. So a file that was cut, emptied or deleted has only
 // right entries, and still changes the broker's answers.
@@ -101,11 +101,11 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	case f.Severity == finding.Info:
 		f.Broker = "the broker adds the entry when it closes or recovers the segment"
 	case use == Rebuilt:
-		f.Broker = "the broker was not stopped cleanly, so its next start rebuilds this index"
+		f.Broker = "the broker was not shut down cleanly, so it rebuilds this index at the next startup"
 	case last < 0:
 		f.Broker = "retention and lookups by time use the file's modification time, so lookups may skip the segment, and retention may delete it early"
 	default:
-		f.Broker = "lookups of later times than the last entry skip the segment, and retention may delete it early"
+		f.Broker = "lookups of times after the last entry skip the segment, and retention may delete it early"
 	}
 	if f.Severity > finding.Info && last >= 0 {
 		f.Detail.EntryTimestamp, f.Detail.LogTimestamp = &last, new(x.largest)

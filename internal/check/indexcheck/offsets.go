@@ -11,7 +11,8 @@ import (
 // interval may have changed since they were written, so it is not the topic's.
 const leastDistance = 4096
 
-// Offsets checks an .index.
+// Offsets compares the entries of an .index with the log. Call Batch or Damage for each part of
+// the log in order, and then End, which returns the findings.
 type Offsets struct {
 	slots
 	base    int64
@@ -96,7 +97,7 @@ func (x *Offsets) Batch(b *Batch) {
 	x.last, x.size, x.end = max(x.last, clamp(b.Last-x.base)), clamp(b.End-b.Position), b.End
 }
 
-// meet checks an entry whose position is that of b, or before it.
+// meet checks an entry that points at b, or before it.
 func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
 	offset := x.base + int64(e.offset)
 	if int64(e.position) == b.Position {
@@ -184,18 +185,19 @@ func (x *Offsets) End(end *End) []finding.Finding {
 		x.states[slot] = x.pastBatches(&x.entries[slot], end)
 	}
 	for i := range x.states {
-		if x.states[i].wrong() && len(end.Excused) > 0 && end.excuses(x.base+int64(x.entries[i].offset)) {
+		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
 		}
 	}
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
-		return eb.offset <= ea.offset || eb.position <= ea.position || eb.atBatch() && x.states[a] == later && ea.offset > eb.before
+		appendsOverlap := x.states[a] == later && eb.atBatch() && ea.offset > eb.before
+		return eb.offset <= ea.offset || eb.position <= ea.position || appendsOverlap
 	})
 	x.forgiveTail(end, x.due())
 	x.shifted(end)
 	all := x.report(end, x.describe)
-	x.consequences(all, x.astray, x.tell)
+	x.consequences(all, x.misdirected, x.explain)
 	return all
 }
 
@@ -369,6 +371,13 @@ func (x *Offsets) shifted(end *End) {
 	}
 }
 
+func describeShift(position int32, by int64) string {
+	if by > 0 {
+		return fmt.Sprintf("all positions from %d on are %d bytes too small: bytes were inserted into the log before it", position, by)
+	}
+	return fmt.Sprintf("all positions from %d on are %d bytes too large: bytes were removed from the log before it", position, -by)
+}
+
 // why describes what is wrong with an entry.
 func (x *Offsets) why(slot int) string {
 	end := &x.whole
@@ -376,26 +385,25 @@ func (x *Offsets) why(slot int) string {
 	offset := x.base + int64(e.offset)
 	switch x.states[slot] {
 	case zero:
-		return "the entry is zero, but others follow"
+		return "the entry is all zeros, but more entries follow it"
 	case offsetRange:
 		if e.offset < 0 {
 			return fmt.Sprintf("the relative offset is %d, below the segment's base offset", e.offset)
 		}
-		return fmt.Sprintf("offset %d, but the log ends with offset %d", offset, end.LastOffset)
+		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
 	case outside:
 		if e.position < 0 {
-			return fmt.Sprintf("the position is %d", e.position)
+			return fmt.Sprintf("the position is %d, which is negative", e.position)
 		}
 		if e.position == 0 {
-			return "position 0; no broker writes an entry for it"
+			return "the position is 0, but no broker writes an entry for the first batch"
 		}
 		return fmt.Sprintf("the position is %d, but the log has only %d bytes", e.position, end.Size)
 	case pastLog:
 		return fmt.Sprintf("offset %d points to position %d, but the log ends at position %d", offset, e.position, end.Size)
 	case inside:
 		if by := x.shift(slot); by != 0 && slot+1 < len(x.states) && x.shift(slot+1) == by {
-			return fmt.Sprintf("all positions from %d on are %d bytes too %s: bytes were %s the log before it", e.position, max(by, -by),
-				map[bool]string{true: "small", false: "large"}[by > 0], map[bool]string{true: "inserted into", false: "removed from"}[by > 0])
+			return describeShift(e.position, by)
 		}
 		return fmt.Sprintf("no batch starts at position %d", e.position)
 	case mismatch:

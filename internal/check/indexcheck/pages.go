@@ -15,7 +15,7 @@ const fewPages = 16
 // stable offset.
 type point struct{ offset, value int64 }
 
-// pages gets all entries of an index, and chooses those to hold against the log.
+// pages gets all entries of an index, and chooses those to compare with the log.
 //
 // Zeros and garbage break the order of the entries. A page of a similar index may keep
 // it, and a read of the log for each page would cost as much as the log. But such a page
@@ -68,8 +68,8 @@ func (p *pages) add(at point) {
 // share notes that the other index has the offset of a slot too.
 func (p *pages) share(slot int) { p.all[slot*p.width/pageSize].shared++ }
 
-// sample returns the slots to hold against the log, in order: the first and the last, and
-// one of each doubtful page.
+// sample returns the slots to compare with the log, in order: the first and the last, and
+// one of each suspicious page.
 func (p *pages) sample() []int {
 	if p.slots == 0 {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Screen is a cheap look at the indexes of a segment. It reads them whole, holds their
-// entries against each other, and a sample of them against the log: see pages. An index
+// Screen is a quick check of the indexes of a segment. It reads all their entries, compares
+// them with each other, and compares a sample with the log (see pages). An index
 // that fails needs the whole check: only that can tell a wrong entry from a damaged log.
 // An index that can't be read fails too.
 type Screen struct {
@@ -23,7 +23,7 @@ type Screen struct {
 	// Growing means that a broker is writing, or a recovery will rebuild the
 	// indexes of the newest segment.
 	Growing bool
-	// Compacted means that a cleaner may have worked on the log.
+	// Compacted means that the log may have been compacted.
 	Compacted bool
 	Aborts    Aborts
 	// The indexes; nil if there is no such file.
@@ -48,11 +48,11 @@ type indexed struct{ relativeOffset, position int32 }
 var indexBuffers = sync.Pool{New: func() any { return new([]indexed) }}
 
 // screenReach is how many bytes of the log the screen walks to find the batch
-// of an entry. It believes an entry whose batch is further away.
+// of an entry. It accepts an entry whose batch is further away.
 const screenReach = 1 << 20
 
 // smallTail is how many bytes after the last entry of a .timeindex are all searched for a
-// larger timestamp. Of more, only those after the last entry of the .index are.
+// larger timestamp. If there are more, the search begins at the last entry of the .index.
 const smallTail = 256 << 10
 
 // Passes reports whether nothing looks wrong.

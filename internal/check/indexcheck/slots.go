@@ -35,7 +35,7 @@ const (
 	offsetRange // no offset of the segment
 	outside     // no position in the log
 	inside      // a position where no batch begins
-	mismatch    // differs from in the log
+	mismatch    // differs from the log
 	notRising   // not above the previous entry
 	pastLog     // offset and position are past the end of the log
 	version     // has an unknown version
@@ -78,7 +78,8 @@ var codes = [...]kindCodes{
 // index of the default size, 10 MiB, has 1.3 million.
 const Most = 1 << 21
 
-// slots holds the verdicts on the entries of one index.
+// slots holds the state of each entry of one index, and turns the states into findings. The
+// checks of the three kinds of index embed it.
 type slots struct {
 	File   string
 	Kind   indexfile.Kind
@@ -160,17 +161,17 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 			continue
 		}
 		if before >= 0 && conflict(before, i) {
-			liar := i
+			culprit := i
 			next := i + 1
 			for next < min(len(s.states), i+64) && !counts(next) {
 				next++
 			}
 			if s.states[before] == later && s.states[i] == right ||
 				next < min(len(s.states), i+64) && conflict(before, next) && !conflict(i, next) {
-				liar = before
+				culprit = before
 			}
-			s.states[liar] = notRising
-			if liar == i {
+			s.states[culprit] = notRising
+			if culprit == i {
 				continue
 			}
 		}
@@ -274,8 +275,8 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 	if staleFrom >= 0 {
 		last := len(s.states) - 1
 		f := s.at(codes[s.Kind].staleTail, staleFrom, last)
-		f.Message = fmt.Sprintf("entries %d to %d are old: they are from before a truncation", staleFrom, last)
-		f.Broker = "the broker overwrites them; after an unclean stop, recovery rebuilds the index"
+		f.Message = fmt.Sprintf("entries %d to %d are left over from before the log was truncated", staleFrom, last)
+		f.Broker = "the broker overwrites them; after an unclean shutdown, recovery rebuilds the index"
 		all = append(all, f)
 	}
 	if s.read != nil {
@@ -308,7 +309,7 @@ func (s *slots) shape(end *End) (all []finding.Finding) {
 		f := finding.At(codes[s.Kind].size, s.File)
 		f.Position, f.EndPosition = l.FileBytes-int64(l.Remainder), l.FileBytes
 		f.Message = fmt.Sprintf("the file has %d bytes, which isn't a multiple of %d", l.FileBytes, width)
-		f.Broker = "brokers since 2.3 ignore the last bytes; older ones rebuild the index at the next start, or don't start"
+		f.Broker = "brokers since 2.3 ignore the last bytes; older ones rebuild the index at the next startup, or don't start"
 		if s.Kind == indexfile.Txn {
 			f.Broker = "the broker ignores the last bytes: read_committed consumers may get the records of an aborted transaction"
 		}
@@ -322,7 +323,7 @@ func (s *slots) shape(end *End) (all []finding.Finding) {
 	if l.Preallocated() && s.Kind == indexfile.Txn { // no broker preallocates it
 		f := s.at(finding.TxnIndexMismatch, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
 		f.Detail.Count, f.Message = 0, text.Count(l.Entries, "entry")+", then zeros"
-		f.Broker = "the broker takes the zeros for entries; unless the segment begins at offset 0, the next start recovers it"
+		f.Broker = "the broker reads the zeros as entries; unless the segment begins at offset 0, the next startup recovers it"
 		all = append(all, f)
 	} else if l.Preallocated() {
 		f := s.at(codes[s.Kind].preallocated, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
@@ -335,18 +336,18 @@ func (s *slots) shape(end *End) (all []finding.Finding) {
 }
 
 // preallocated describes what happens to zeros at the end of an index. Only a
-// roll, a clean stop or a recovery trims them; otherwise a broker reads them as
+// roll, a clean shutdown or a recovery trims them; otherwise a broker reads them as
 // entries (AbstractIndex, TimeIndex.lastEntry).
 func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
-		return "preallocated space: the broker trims it at the next roll, clean stop or recovery"
+		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"
 	}
 	where := "preallocated space in a rolled segment"
 	if end.Newest {
-		where = "preallocated space after a clean stop, so no recovery trims it"
+		where = "preallocated space after a clean shutdown, so no recovery trims it"
 	}
 	if kind == indexfile.Time {
-		return where + ": the broker takes the zeros for the last entry; retention sees a segment from 1970 and may delete it"
+		return where + ": the broker reads the zeros as the last entry; retention sees a segment from 1970 and may delete it"
 	}
-	return where + ": the broker takes the zeros for entries; lookups that hit them scan from the segment's start, and the segment rolls early because the index looks full"
+	return where + ": the broker reads the zeros as entries; lookups that hit them scan from the segment's start, and the segment rolls early because the index looks full"
 }

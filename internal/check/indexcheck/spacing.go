@@ -55,7 +55,7 @@ const (
 // distances may all come from restarts.
 const fewestEntries = 4
 
-// sample returns the first entries of an .index, if each of them is that of one
+// sample returns the first entries of an .index, if each of them indexes a single
 // batch of the log, and else nil. Appends of several batches, as by a follower or
 // the cleaner, hide the interval.
 func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) *Offsets {

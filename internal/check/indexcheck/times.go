@@ -8,7 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// Times checks a .timeindex.
+// Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
+// the log in order, and then End, which returns the findings.
 type Times struct {
 	slots
 	base    int64
@@ -70,7 +71,7 @@ func (x *Times) Batch(b *Batch) {
 	x.largest, x.end, x.batch = max(x.largest, b.MaxTimestamp), b.End, max(x.batch, b.End-b.Position)
 }
 
-// acceptZeroEntry takes a file of twelve zeros for an entry, and not for preallocated space. A
+// acceptZeroEntry treats a file of twelve zeros as an entry, and not as preallocated space. A
 // broker writes such a file if the segment begins with its largest timestamp, and that is 0.
 func (x *Times) acceptZeroEntry() {
 	if l := &x.Layout; l.Slots == 1 && l.Entries == 0 {
@@ -122,7 +123,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		}
 	}
 	for i := range x.states {
-		if x.states[i].wrong() && len(end.Excused) > 0 && end.excuses(x.base+int64(x.entries[i].offset)) {
+		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
 		}
 	}
@@ -143,7 +144,7 @@ func (x *Times) End(end *End) []finding.Finding {
 	}
 	x.forgiveTail(end, x.overdue())
 	all := x.report(end, x.describe)
-	x.consequences(all, x.astray, x.tell)
+	x.consequences(all, x.misdirected, x.explain)
 	x.zeroTail(all)
 	return all
 }
@@ -186,11 +187,11 @@ func (x *Times) why(slot int) string {
 	held := e.last >= e.first
 	switch s := x.states[slot]; {
 	case s == zero:
-		return "the entry is zero, but others follow"
+		return "the entry is all zeros, but more entries follow it"
 	case s == offsetRange && e.offset < 0:
 		return fmt.Sprintf("the relative offset is %d, below the segment's base offset", e.offset)
 	case s == offsetRange:
-		return fmt.Sprintf("offset %d, but the log ends with offset %d", offset, end.LastOffset)
+		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
 	case s == notRising:
 		if before := x.slots.before(slot); before >= 0 {
 			b := &x.entries[before]
@@ -198,9 +199,9 @@ func (x *Times) why(slot int) string {
 		}
 		return fmt.Sprintf("timestamp %d of offset %d is out of order", e.timestamp, offset)
 	case held && e.timestamp != e.largest:
-		return fmt.Sprintf("timestamp %d for offset %d, but its batch has %d", e.timestamp, offset, e.largest)
+		return fmt.Sprintf("the entry has timestamp %d for offset %d, but its batch has %d", e.timestamp, offset, e.largest)
 	case held && e.before >= e.timestamp:
-		return fmt.Sprintf("timestamp %d for offset %d, but an earlier batch has %d", e.timestamp, offset, e.before)
+		return fmt.Sprintf("the entry has timestamp %d for offset %d, but an earlier batch has %d", e.timestamp, offset, e.before)
 	}
 	return fmt.Sprintf("no batch holds offset %d", offset)
 }

@@ -104,7 +104,7 @@ func LastTimedOffset(r *indexfile.TimeReader) (offset int64, ok bool) {
 }
 
 // Outlives reports after End whether the log was longer: the index has entries
-// past it, and is otherwise sound.
+// past it, and is otherwise valid.
 func (x *Offsets) Outlives() bool {
 	if !slices.Contains(x.states, pastLog) {
 		return false

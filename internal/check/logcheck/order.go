@@ -18,7 +18,7 @@ const (
 	BelowBase           // it begins below the base offset of its segment
 	GoesBack            // it begins at or below the last offset of the previous batch
 	Jumps               // it is too high, and the next batch continues after the previous one
-	LastTooHigh         // its header claims offsets that the next batch has
+	LastTooHigh         // its header declares offsets that the next batch has
 	Overflows           // an index of the segment can't store its last offset
 	InNextSegment       // it has offsets of the next segment
 )
@@ -90,7 +90,7 @@ func (s *Segment) jumps(w Window) bool {
 
 // What a broker does with offsets that are out of order.
 const (
-	brokerOverflow = "after an unclean stop, the broker splits the segment; the log cleaner fails on it"
+	brokerOverflow = "after an unclean shutdown, the broker splits the segment; the log cleaner fails on it"
 	brokerGoesBack = "if recovery writes an index entry for this batch, it throws InvalidOffsetException and empties the whole segment; otherwise lookups find the wrong batch"
 )
 
@@ -102,9 +102,9 @@ func (s *Segment) Describe(fault Fault, w Window) finding.Finding {
 	switch fault {
 	case BelowBase:
 		f = s.about(b, finding.OffsetBelowBase, "base offset %d is below the segment's base offset %d", b.First, s.Base)
-		f.Broker = "after an unclean stop, the broker does not start: LogSegmentOffsetOverflowException; lookups can't find the batch's records"
+		f.Broker = "after an unclean shutdown, the broker does not start: LogSegmentOffsetOverflowException; lookups can't find the batch's records"
 	case GoesBack:
-		f = s.about(b, finding.OffsetNotIncreasing, "base offset %d, but the previous batch ends with offset %d", b.First, w.Previous)
+		f = s.about(b, finding.OffsetNotIncreasing, "the batch has base offset %d, but the previous batch ends with offset %d", b.First, w.Previous)
 		f.Broker = brokerGoesBack
 		if b.repeats(w.Before) {
 			f.Message += "; the same batch is there twice"
@@ -122,8 +122,8 @@ func (s *Segment) Describe(fault Fault, w Window) finding.Finding {
 		f = s.about(b, finding.OffsetOverflow, "last offset %d is %d above the segment's base offset; the limit is 2147483647", b.Last, uint64(b.Last-s.Base))
 		f.Broker = brokerOverflow
 	case InNextSegment:
-		f = s.about(b, finding.OffsetOverlapsNextSegment, "last offset %d, but the next segment begins at %d", b.Last, s.Next)
-		f.Broker = "lookups of the shared offsets use the next segment: nobody reads them from this batch"
+		f = s.about(b, finding.OffsetOverlapsNextSegment, "the batch has last offset %d, but the next segment begins at %d", b.Last, s.Next)
+		f.Broker = "lookups of the shared offsets use the next segment, so nobody reads them from this batch"
 	}
 	return f
 }
@@ -160,8 +160,8 @@ func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.F
 	if !misplaced {
 		return nil
 	}
-	f := s.about(b, finding.OffsetNotIncreasing, "base offset %d, but this is the last batch of the log, and it belongs at offset %d", b.First, first)
+	f := s.about(b, finding.OffsetNotIncreasing, "the batch has base offset %d, but this is the last batch of the log, and it belongs at offset %d", b.First, first)
 	f.Offset, f.LastOffset = first, first+b.Last-b.First
-	f.Broker = "not noticed: consumers get the records under wrong offsets, and the log ends later than that of the other replicas"
+	f.Broker = "the broker doesn't notice it, so consumers get the records with wrong offsets, and this replica's log ends later than the others"
 	return &f
 }

@@ -23,7 +23,7 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 		return s
 	}
 	s.Base = name.BaseOffset
-	// A short number such as that of 2.log is more likely a person's than an offset.
+	// A short number as in 2.log was probably chosen by a person, and is not an offset.
 	if !name.Canonical && !name.Renamed {
 		if first, ok := log.FirstOffset(); ok {
 			s.Base = first

@@ -29,7 +29,7 @@ func (s *Segment) RateTail(f *finding.Finding, broker Broker) {
 	}
 	// Most base offsets begin with zeros, so a few zeros are the start of a header.
 	if size := f.EndPosition - f.Position; f.Code == finding.LogZeroTail && size < offsetFieldSize {
-		f.Code, f.Message = finding.LogTornTail, fmt.Sprintf("%d bytes of a batch", size)
+		f.Code, f.Message = finding.LogTornTail, fmt.Sprintf("the file ends after the first %d bytes of a batch", size)
 	}
 	switch {
 	case s.Next >= 0:
@@ -37,7 +37,7 @@ func (s *Segment) RateTail(f *finding.Finding, broker Broker) {
 	case broker.Running:
 		f.Severity, f.Broker = finding.Info, logdir.MidWrite
 	case broker.Deletes && f.Code == finding.LogZeroTail:
-		f.Severity, f.Broker = finding.Info, "never read: the broker deletes the directory"
+		f.Severity, f.Broker = finding.Info, "the broker deletes the directory without reading this file"
 	case broker.CleanShutdown:
 		f.Severity = finding.Error
 	default:

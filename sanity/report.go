@@ -16,7 +16,7 @@ import (
 type report struct {
 	findings []*finding.Finding
 	summary  Summary
-	// places has those of the first findings, as many as placed says.
+	// places caches the places of findings[:placed], for has.
 	places map[place]bool
 	placed int
 }
@@ -93,21 +93,21 @@ func (r *report) sorted() []*finding.Finding {
 	return r.findings
 }
 
-// folder combines consecutive faults with the same code in one file into one
+// combiner combines consecutive faults with the same code in one file into one
 // finding.
-type folder struct {
+type combiner struct {
 	report *report
 	open   map[finding.Code]*finding.Finding // findings that the next fault with this code extends
 	counts map[finding.Code]int
 	last   map[finding.Code]*finding.Finding
 }
 
-func newFolder(r *report) *folder {
-	return &folder{report: r, open: map[finding.Code]*finding.Finding{}, counts: map[finding.Code]int{}, last: map[finding.Code]*finding.Finding{}}
+func newCombiner(r *report) *combiner {
+	return &combiner{report: r, open: map[finding.Code]*finding.Finding{}, counts: map[finding.Code]int{}, last: map[finding.Code]*finding.Finding{}}
 }
 
 // add reports a fault, or adds it to the finding that it extends.
-func (d *folder) add(f finding.Finding) *finding.Finding {
+func (d *combiner) add(f finding.Finding) *finding.Finding {
 	if run := d.run(f.Code); run != nil {
 		run.Extend(&f)
 		d.open[f.Code] = run
@@ -120,7 +120,7 @@ func (d *folder) add(f finding.Finding) *finding.Finding {
 }
 
 // run returns the finding that the next fault with this code extends, or nil.
-func (d *folder) run(code finding.Code) *finding.Finding {
+func (d *combiner) run(code finding.Code) *finding.Finding {
 	if run := d.open[code]; run != nil {
 		return run
 	}
@@ -131,7 +131,7 @@ func (d *folder) run(code finding.Code) *finding.Finding {
 }
 
 // once combines all faults with this code in the file into one finding.
-func (d *folder) once(f finding.Finding) *finding.Finding {
+func (d *combiner) once(f finding.Finding) *finding.Finding {
 	if run := d.last[f.Code]; run != nil {
 		run.Extend(&f)
 		return run
@@ -140,7 +140,7 @@ func (d *folder) once(f finding.Finding) *finding.Finding {
 }
 
 // endAllSeries ends all series of faults, because something intact follows them.
-func (d *folder) endAllSeries() {
+func (d *combiner) endAllSeries() {
 	if len(d.open) > 0 {
 		clear(d.open)
 	}
