@@ -28,7 +28,7 @@ func backups(inner [][]byte, missing int) (outer [][]byte) {
 }
 
 func headOf(batch []byte) (b Batch) {
-	parseHeader(&b, batch[:HeaderSize], 0)
+	parseHeader(&b, batch, 0)
 	return b
 }
 

@@ -1,0 +1,176 @@
+package recordbatch
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func rawBatch(count int32, records []byte) batchtest.Batch {
+	b := batchtest.NewBatch(0, 1000)
+	b.Count = &count
+	b.RawRecords = records
+	return b
+}
+
+// The answer is the same for a batch in memory, in the file, and with compression.
+func TestMalformedRecords(t *testing.T) {
+	const null = "0c 00 00 00 01 01 00" // a record without a key and a value
+	for _, c := range []struct {
+		name    string
+		count   int32
+		records string
+		decoded int
+		err     error
+	}{
+		{"intact", 2, null + null, 2, nil},
+		{"a negative count", -1, null, 0, ErrCount},
+		{"too few records", 2, null, 1, ErrCount},
+		{"too many records", 1, null + null + null, 1, ErrCount},
+		{"records in an empty batch", 0, null, 0, ErrTrailingBytes},
+		{"a malformed extra record", 1, null + "02 00", 1, ErrTrailingBytes},
+		{"an incomplete length", 1, "80", 0, errShortRecord},
+		{"an endless length", 1, "8080808080 00", 0, errLongVarint},
+		{"a negative length", 1, "01", 0, ErrRecord},
+		{"length 0", 1, "00", 0, errShortRecord},
+		{"an incomplete record", 1, "0c 00 00", 0, ErrRecord},
+		{"a key that is too long", 1, "0c 00 00 00 08 01 00", 0, errShortRecord},
+		{"an endless offset delta", 1, "10 00 00 8080808080 00", 0, errLongVarint},
+		{"a negative header count", 1, "0c 00 00 00 01 01 01", 0, errHeaderCount},
+		{"too many headers", 1, "0c 00 00 00 01 01 02", 0, errHeaderCount},
+		{"a null header key", 1, "0e 00 00 00 01 01 02 01", 0, errHeaderKeySize},
+		{"an incomplete header key", 1, "0e 00 00 00 01 01 02 02", 0, errShortRecord},
+		{"a byte after the headers", 1, "0e 00 00 00 01 01 00 00", 0, errRecordLeft},
+	} {
+		for name, form := range batchForms {
+			for _, codec := range []batchtest.Codec{batchtest.None, batchtest.Snappy} {
+				data := rawBatch(c.count, unhex(t, c.records)).WithCodec(codec, batchtest.Compression{}).Encode()
+				var d Decoder
+				if in, err := d.Inspect(form(data)); in.Count != c.decoded || !errors.Is(err, c.err) || d.Next() {
+					t.Errorf("%s, %s, %v: %d records, %v", c.name, name, codec, in.Count, err)
+				}
+			}
+		}
+	}
+}
+
+func TestBatchesThatCannotBeDecoded(t *testing.T) {
+	record := batchtest.KV("k", "v").Append(nil)
+	gzip := func(count int32, records []byte) []byte {
+		return rawBatch(count, records).WithCodec(batchtest.Gzip, batchtest.Compression{Stored: true}).Encode()
+	}
+	wrongTrailer := func(data []byte) *Batch { return loadedBatch(patched(data, len(data)-1, 1)) }
+	vanished := func(data []byte) *Batch {
+		b := batchInFile(data)
+		b.source = failingReader{}
+		return b
+	}
+	for name, c := range map[string]struct {
+		batch *Batch
+		want  error
+	}{
+		"only the header was read":           {new(headOf(withValue("v"))), ErrRecord},
+		"only a message's header was read":   {&Batch{Magic: 1, Size: 34}, ErrRecord},
+		"a wrong trailer after all records":  {wrongTrailer(gzip(1, record)), ErrDecompress},
+		"a wrong trailer inside a record":    {wrongTrailer(gzip(1, record[:2])), ErrDecompress},
+		"the file can't be read":             {vanished(withValue("v")), ErrUnread},
+		"a compressed batch can't be read":   {vanished(gzip(1, record)), ErrUnread},
+		"a record above the limit":           {batchInFile(rawBatch(1, append(binary.AppendVarint(nil, MaxRecordSize+1), 0)).Encode()), ErrDecompressLimit},
+		"an incomplete record at that limit": {batchInFile(rawBatch(1, append(binary.AppendVarint(nil, MaxRecordSize), 0)).Encode()), ErrRecord},
+	} {
+		_, err := new(Decoder).Inspect(c.batch)
+		if !errors.Is(err, c.want) || errors.Is(err, ErrUnread) != errors.Is(c.want, ErrUnread) {
+			t.Errorf("%s: %v, want %v", name, err, c.want)
+		}
+	}
+	if new(Decoder).Next() {
+		t.Error("a decoder without a batch has a record")
+	}
+}
+
+var errDisk = errors.New("input/output error")
+
+type failingReader struct{}
+
+func (failingReader) ReadAt([]byte, int64) (int, error) { return 0, errDisk }
+
+func TestDecodingStopsWithTheRun(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var d Decoder
+	d.Within(budget.With(ctx, budget.Default))
+	cancel()
+	if _, err := d.Inspect(batchInFile(withValue("v"))); !errors.Is(err, budget.ErrStopped) {
+		t.Error(err)
+	}
+}
+
+func TestSingleLeavesUnusualBatchesToNext(t *testing.T) {
+	usual := withValue("value")
+	for name, b := range map[string]*Batch{
+		"a wrong count":  loadedBatch(patched(usual, batchtest.PosCount, 0, 0, 0, 2)),
+		"a wrong magic":  loadedBatch(patched(usual, MagicPosition, 3)),
+		"a codec":        loadedBatch(patched(usual, batchtest.PosAttributes, 0, 1)),
+		"no record":      loadedBatch(usual[:HeaderSize]),
+		"trailing bytes": loadedBatch(append(slices.Clone(usual), 0)),
+		"in the file":    batchInFile(usual),
+	} {
+		if _, ok := b.AppendValues(nil, "\n"); ok || new(Decoder).Single(b) != nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}
+
+func TestSameHeaders(t *testing.T) {
+	decode := func(headers ...batchtest.Header) *Record {
+		for r := range new(Decoder).Records(loadedBatch(batchtest.NewBatch(0, 0, batchtest.Record{Headers: headers}, batchtest.Record{}).Encode())) {
+			return r
+		}
+		return nil
+	}
+	all := []*Record{
+		decode(),
+		decode(batchtest.Header{Key: "a"}),
+		decode(batchtest.Header{Key: "b"}),
+		decode(batchtest.Header{Key: "a", Value: []byte{}}),
+		decode(batchtest.Header{Key: "a", Value: []byte("v")}),
+		decode(batchtest.Header{Key: "a"}, batchtest.Header{Key: "a"}),
+	}
+	for i, a := range all {
+		for j, b := range all {
+			if SameHeaders(a, b) != (i == j) {
+				t.Errorf("records %d and %d", i, j)
+			}
+		}
+	}
+	for h := range all[5].Headers() {
+		if bytes.Equal(h.Key, []byte("a")) {
+			return
+		}
+	}
+	t.Error("no header")
+}
+
+func TestErrorsSayWhere(t *testing.T) {
+	for want, e := range map[string]CorruptError{
+		"position 5: checksum mismatch":                     {Position: 5, Offset: -1, Err: ErrChecksum},
+		"a.log: position 5, offset 0: checksum mismatch: x": {File: "a.log", Position: 5, Err: ErrChecksum, Detail: "x"},
+	} {
+		if e.Error() != want {
+			t.Errorf("%q, want %q", e.Error(), want)
+		}
+	}
+	for _, file := range []string{"", "a.log"} {
+		for _, err := range NewScanner(failingReader{}, 100, Options{File: file}).Batches() {
+			if !errors.Is(err, errDisk) || !strings.HasPrefix(err.Error(), file) || strings.HasPrefix(err.Error(), ":") {
+				t.Errorf("%q: %v", file, err)
+			}
+		}
+	}
+}
