@@ -49,11 +49,37 @@ func (p *partition) atStake(problem *Remedy) *int64 {
 	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
 		return nil
 	}
-	onlyReplica := len(p.Assigned) <= 1 && len(p.replicas) == 1
-	switch lost := p.Verdict.Lost.Count(); {
-	case problem.Holder >= 0 && (lost == 0 || p.RunningLeader >= 0):
+	return damagedRecords{
+		reported:       problem.Records,
+		lostEverywhere: p.Verdict.Lost.Count(),
+		hasHolder:      problem.Holder >= 0,
+		leaderRuns:     p.RunningLeader >= 0,
+		startupLoses:   problem.Lost,
+		assigned:       len(p.Assigned),
+		copies:         len(p.replicas),
+		endUnknown:     p.Verdict.TailLost,
+		partlyRead:     !p.InFull(),
+	}.atStake()
+}
+
+// damagedRecords is what is known about the extent of the damage in one replica.
+type damagedRecords struct {
+	// reported is the replica's own count. lostEverywhere counts the offsets that no copy has.
+	reported, lostEverywhere int64
+	// hasHolder means that the advice takes the records from another broker.
+	hasHolder, leaderRuns bool
+	startupLoses          bool
+	// assigned counts the partition's brokers, 0 if unknown. copies counts the compared copies.
+	assigned, copies       int
+	endUnknown, partlyRead bool
+}
+
+func (d damagedRecords) atStake() *int64 {
+	onlyReplica := d.assigned <= 1 && d.copies == 1
+	switch lost := d.lostEverywhere; {
+	case d.hasHolder && (lost == 0 || d.leaderRuns):
 		return new(int64(0))
-	case problem.Lost && onlyReplica, lost == 0, lost >= problem.Records, p.Verdict.TailLost, !p.InFull():
+	case d.startupLoses && onlyReplica, lost == 0, lost >= d.reported, d.endUnknown, d.partlyRead:
 		return nil
 	default:
 		return &lost

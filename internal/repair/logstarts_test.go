@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,4 +46,38 @@ func TestLogStarts(t *testing.T) {
 		has(c, 1, "0\n1\nt 0 900\n")
 		c.gives(Options{IgnoreLogStart: []string{"t-0"}}, "abc", "abc")
 	})
+}
+
+func TestALogStartIsRestoredFromAnotherReplica(t *testing.T) {
+	o := kraft(t, "abc", "abc").write("0"+logStarts, garbage).write("1"+logStarts, entry(2)).repair()
+	o.is("write-checkpoint 0"+logStarts).leaves("0"+logStarts, entry(2)).lists("costs", o.Costs(), nil)
+}
+
+func TestALostLogStartIsNamedAsACost(t *testing.T) {
+	o := kraft(t, "abc").write("0"+logStarts, garbage).repair().leaves("0"+logStarts, "0\n0\n")
+	mentions(t, firstOf(t, o.Costs()), "1 partition", true)
+}
+
+func TestALostLogStartThatCostsNothing(t *testing.T) {
+	equal(t, "an empty log", len(zooKeeper(t, "").write("0"+logStarts, garbage).plan().Costs()), 0)
+	equal(t, "a digest has it", len(zooKeeper(t, "a", "a").write("0"+logStarts, garbage).digest(1).plan().Costs()), 0)
+}
+
+func TestAReadableLogStartStaysUnlessItIsPastTheEnd(t *testing.T) {
+	s := zooKeeper(t, "abc")
+	for offset, want := range map[int]string{0: entry(0), 3: entry(3), 4: "0\n0\n"} {
+		s.write("0"+logStarts, fmt.Sprintf("0\n2\nu 0 x\nt 0 %d\n", offset)).repair().leaves("0"+logStarts, want)
+	}
+}
+
+func TestAnEmptyLogStartFileIsOnlyDamageAfterACleanShutdown(t *testing.T) {
+	s := zooKeeper(t, "abc", "abc").write("1"+logStarts, entry(3))
+	s.write("0"+logStarts, "").plans()
+	s.cleanShutdown(0).plans("write-checkpoint 0/t-0")
+	s.write("0"+logStarts, "0\n0\n").plans()
+}
+
+func TestMissingRecordsThatWereDeletedOnlyNeedTheLogStart(t *testing.T) {
+	s := kraft(t, "ab|cd|e", "ab|cd|e").remove("0/t-0/*2.*").write("1"+logStarts, entry(4))
+	s.repair().is("write-checkpoint 0/t-0").leaves("0"+logStarts, entry(4))
 }

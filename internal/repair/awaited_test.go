@@ -1,0 +1,28 @@
+package repair
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/facts"
+)
+
+func TestACrashedNextLeaderIsComparedFirst(t *testing.T) {
+	s := zooKeeper(t, "ab", "ab").only("0").leaders(offline)
+	o := s.plans("unseen-replica? 0").offers("mkdir, scp, status --from", "ssh, scp, status", "status --assume-complete")
+	o.runs(o.AskForEvidence(), "mkdir, scp, status --from")
+	equal(t, "damage", o.LeavesDamage(), false)
+	o = s.from("1").plans()
+	o.runs(o.Status(), "status --from")
+}
+
+func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {
+	zooKeeper(t, "ab|c").zero(0, 0).leaders(offline).acceptLoss().plans("write-log 0/t-0", "lose 0..0")
+}
+
+func TestManyAwaitedPartitionsAreComparedByDigest(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	open := slices.Repeat([]facts.Awaited{{Partition: "t-0", Others: []int32{1}}}, MostNamed+1)
+	o.runs(o.evidenceChoices(open)[0], "ssh, scp, status")
+	o.runs(o.evidenceChoices(open[1:])[0], "mkdir, scp, status --from")
+}

@@ -1,0 +1,55 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+func (o outline) fixesUnloadable(want string) outline {
+	o.s.Helper()
+	var step advice.Step
+	if u := o.Unloadable(); u != nil {
+		step = u.Remedy
+	}
+	return o.runs(step, want).objects(finding.NeedsLoadableFiles)
+}
+
+func TestAnUnloadableReplicaIsOnlyReplacedOnRequest(t *testing.T) {
+	s := zooKeeper(t, ".1|2", ".1|2").unloadable(0)
+	s.plans().fixesUnloadable(prefer1).asks("")
+	s.prefer(1).plans("write-log 0/t-0").fixesUnloadable("")
+	s.prefer(0).plans().fixesUnloadable(whoLeads)
+}
+
+func TestAnUnloadableReplicaIsFetchedFromARunningLeader(t *testing.T) {
+	s := zooKeeper(t, "ab|c").unloadable(0)
+	s.plans().fixesUnloadable(whoLeads).asks(whoLeads)
+	s.leaders(unclean + ledByOther).plans().fixesUnloadable("configs, " + askAgain)
+	s.cleanShutdown(0).leaders(offline).plans().fixesUnloadable(byHand)
+	s.badIndex(0, 0).leaders(ledByOther).plans("move-away 0/t-0", "refetch 0").fixesUnloadable("")
+}
+
+func TestAnUnloadableFollowerStaysWithoutARunningLeader(t *testing.T) {
+	kraft(t, "ab", "ab").inSync(1).unloadable(0).plans().fixesUnloadable(prefer1)
+}
+
+func TestOffsetsAreSavedIfNoReplicaLoads(t *testing.T) {
+	o := kraft(t, "ab", "ab").unloadable(0).unloadable(1).plans().fixesUnloadable(byHand)
+	mentions(t, o.Unloadable().Message(), "1 more", true)
+	mentions(t, cannotLoad([]string{"t-0"}), "more", false)
+}
+
+func TestWhichCopyReplacesAnUnloadableOne(t *testing.T) {
+	beside := func(picture string) *scene { return zooKeeper(t, ".12|3", picture).unloadable(0) }
+	beside(".12|").plan().fixesUnloadable(prefer1)
+	beside(".1|").plan().fixesUnloadable(whoLeads)
+	beside(".12|3").keepsDeleted(1).plan().fixesUnloadable(whoLeads)
+	beside(".12|3").from("1").plan().fixesUnloadable(whoLeads)
+	beside(".12|34").zero(1, 3).plan().fixesUnloadable(whoLeads)
+}
+
+func TestADecisionComesBeforeAnUnloadableReplica(t *testing.T) {
+	zooKeeper(t, "ab|c").zero(0, 0).unloadable(0).plans(unseenReplica).objects()
+}

@@ -1,0 +1,31 @@
+package repair
+
+import (
+	"cmp"
+	"testing"
+)
+
+func TestOffsetsAtStake(t *testing.T) {
+	const unknown = -1
+	type d = damagedRecords
+	rows[d, int64]{
+		"another replica has all":            {d{reported: 9, hasHolder: true}, 0},
+		"the running leader has all":         {d{reported: 9, lostEverywhere: 2, hasHolder: true, leaderRuns: true}, 0},
+		"another replica has some":           {d{reported: 9, lostEverywhere: 2, hasHolder: true}, 2},
+		"nothing is known to be lost":        {d{reported: 9}, unknown},
+		"all is lost":                        {d{reported: 9, lostEverywhere: 9}, unknown},
+		"startup truncates the only replica": {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 1, copies: 1}, unknown},
+		"startup keeps the only replica":     {d{reported: 9, lostEverywhere: 2, assigned: 1, copies: 1}, 2},
+		"another broker has a replica":       {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 2, copies: 1}, 2},
+		"there is a backup":                  {d{reported: 9, lostEverywhere: 2, startupLoses: true, assigned: 1, copies: 2}, 2},
+		"the end is lost too":                {d{reported: 9, lostEverywhere: 2, endUnknown: true}, unknown},
+		"a quick check":                      {d{reported: 9, lostEverywhere: 2, partlyRead: true}, unknown},
+	}.check(t, func(in d) int64 { return *cmp.Or(in.atStake(), new(int64(unknown))) })
+}
+
+func TestCostsCountTheOtherPartitions(t *testing.T) {
+	plan := Plan{Losses: []*Loss{{Partition: "t-0"}}}
+	mentions(t, plan.lossText(), "more", false)
+	plan.Losses = append(plan.Losses, &Loss{Partition: "t-1"}, &Loss{Partition: "t-1"})
+	mentions(t, plan.lossText(), "1 more", true)
+}

@@ -1,0 +1,59 @@
+package repair
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/internal/topics/cluster"
+)
+
+func (o outline) copiesAre(want ...string) {
+	o.s.Helper()
+	var got []string
+	for _, c := range o.decision().Copies {
+		state := fmt.Sprintf("intact=%t", c.Intact)
+		if c.Held != nil {
+			state += fmt.Sprintf(" %d-%d", c.Held.First, c.Held.Last)
+		}
+		if c.InSync != nil {
+			state += fmt.Sprintf(" isr=%t", *c.InSync)
+		}
+		got = append(got, state)
+	}
+	o.lists("the copies", got, want)
+}
+
+func TestADecisionDescribesEachCopy(t *testing.T) {
+	zooKeeper(t, "ab", "ax", "ab").remove("2/t-0").plan().copiesAre("intact=true 0-1", "intact=true 0-1", "intact=false")
+}
+
+func TestTheISRIsOnlyShownIfItIsCurrent(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0")
+	s.plan().copiesAre("intact=false 1-2")
+	s.leaders(offline).plan().copiesAre("intact=false 1-2 isr=true")
+	s.from("1/t-0").plan().copiesAre("intact=false 1-2 isr=true", "intact=false 1-2")
+	kraft(t, "ab|cd|e").remove("0/t-0/*2.*").plan().copiesAre("intact=false 0-4 isr=true")
+}
+
+func TestOneCommandAnswersAllDecisionsOfAKind(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	o.Decisions = []*Decision{
+		{Kind: Lost},
+		{Kind: Lost, answer: advice.Run("--accept-loss", "t-0")},
+		{Kind: Lost, answer: advice.Run("--accept-loss", "t-1")},
+		{Kind: EmptyLogDir, answer: advice.Run("--fill", "dir"), next: advice.Do("fill it")},
+		{Kind: EmptyLogDir},
+	}
+	equal(t, "commands", len(o.Together()), 1)
+	o.runs(o.Together()[0], "repair --accept-loss --accept-loss")
+	o.runs(o.NextFor(&Remedy{WaitsFor: o.Decisions[3]}), byHand)
+}
+
+func TestEachEmptyLogDirIsOneDecision(t *testing.T) {
+	s := kraft(t, "ab", "ab", "ab").copyDir("0/t-0", "0/t-1")
+	s.settings = append(s.settings, cluster.PartitionRecord(statefile.UUID{7}, 1, &s.state))
+	s.write("0"+watermarks, "0\n2\nt 0 2\nt 1 2\n").writeMetadata().newDisk(1)
+	equal(t, "offsets", s.plans("empty-log-dir? 1").decision().Offsets, 4)
+}

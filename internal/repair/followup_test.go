@@ -1,0 +1,59 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/journal"
+)
+
+// followUpWith lets more damage appear after a repair, as if the first damage had hidden it.
+func (s *scene) followUpWith(damage func()) outline {
+	s.Helper()
+	applied := &Applied{Plan: s.repair().Plan}
+	damage()
+	j, err := journal.Open(s.TempDir(), s.paths, journal.Options{})
+	s.Must(err)
+	defer j.Close()
+	s.Must(applied.followUp(s.Context(), s.open(), j))
+	return outline{applied.Plan, s}
+}
+
+func TestDamageThatARepairRevealsIsRepairedToo(t *testing.T) {
+	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0)
+	s.followUpWith(func() { s.zero(1, 1) }).is("write-log 0/t-0", "write-log 1/t-0").logs("abcd", "abcd")
+}
+
+func TestAFollowUpMayRestoreMoreOfTheSameSegment(t *testing.T) {
+	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0)
+	s.followUpWith(func() { s.zero(0, 0, 1) }).logs("abcd")
+}
+
+func TestAFollowUpMovesNoReplicaAway(t *testing.T) {
+	s := zooKeeper(t, "ab|c").badIndex(0, 0).leaders(ledByOther)
+	s.followUpWith(func() { s.zero(0, 0) }).is("rebuild 0/t-0").logs("!bc")
+}
+
+func TestAFollowUpChangesNoMetadataLog(t *testing.T) {
+	s := kraft(t, "a", "a").controllers(0, 1).zeroMetadata(0)
+	s.followUpWith(func() { s.zeroMetadata(1) }).is(restoreMetadata0)
+}
+
+func TestAReplicaThatAFollowUpFillsIsNotFetchedAgain(t *testing.T) {
+	s := zooKeeper(t, "abc").zero(0, 1).leaders(ledByOther)
+	applied := &Applied{Plan: s.plan().Plan}
+	applied.add(&Plan{Steps: []*Step{{Kind: Rebuild, Path: s.Replica(0)}, {Kind: WriteLog, Path: "other"}}})
+	equal(t, "left to startup", applied.LeftToStart, 1)
+	applied.add(&Plan{Steps: []*Step{{Kind: WriteLog, Path: s.Replica(0)}}})
+	equal(t, "left to startup", applied.LeftToStart, 0)
+	equal(t, "refetches", len(applied.Refetches), 0)
+}
+
+func TestEachLossIsListedOnce(t *testing.T) {
+	known := []*Loss{{Partition: "t-0"}}
+	rows[*Loss, int]{
+		"the same":          {&Loss{Partition: "t-0"}, 1},
+		"another partition": {&Loss{Partition: "t-1"}, 2},
+		"other offsets":     {&Loss{Partition: "t-0", Span: offsets.Span{Last: 1}}, 2},
+	}.check(t, func(l *Loss) int { return len(withLosses(known, []*Loss{l})) })
+}

@@ -1,0 +1,139 @@
+package repair
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/statefile"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestATornTailIsLeftToStartup(t *testing.T) {
+	o := kraft(t, "ab").tear(segmentFile(0, 0, ".log")).plans("startup")
+	equal(t, "left to startup", o.LeavesAllToStart(), true)
+}
+
+func TestATornTailBesideABadIndexIsLeftToStartup(t *testing.T) {
+	o := zooKeeper(t, "ab|c").tear(segmentFile(0, 2, ".log")).badIndex(0, 0).plans("rebuild 0/t-0", "startup")
+	equal(t, "left to startup", o.LeavesAllToStart(), false)
+}
+
+func TestZerosAtTheEndAreOnlyTruncatedAfterACrash(t *testing.T) {
+	s, log := zooKeeper(t, "ab"), segmentFile(0, 0, ".log")
+	s.write(log, s.content(log)+strings.Repeat("\x00", 100)).plans("startup")
+	s.cleanShutdown(0).plans("write-log 0/t-0")
+}
+
+func TestAFollowerIsTruncatedByStartup(t *testing.T) {
+	zooKeeper(t, "abc").zero(0, 1).leaders(ledByOther).plans("startup", "refetch 0").advises(advice.ToStart, 1, byHand).objects()
+}
+
+func TestAFollowerWithDamageThatStaysIsMovedAway(t *testing.T) {
+	s := zooKeeper(t, "ab|c").zero(0, 0).badIndex(0, 0).leaders(ledByOther)
+	o := s.plans("move-away 0/t-0", "refetch 0").advises(advice.ToRestore, 1, repairOne)
+	equal(t, "moved bytes", firstOf(t, o.Refetches).Moved, int64(len(s.Log(0))))
+	s.repair().leaves("0"+watermarks, "0\n0\n")
+	equal(t, "the directory exists", s.exists("0/t-0"), false)
+}
+
+func TestAMissingFollowerIsFetchedAgain(t *testing.T) {
+	o := zooKeeper(t, "ab").remove("0/t-0").leaders(ledByOther).plans("startup", "refetch 0")
+	equal(t, "fit", firstOf(t, o.Refetches).Fit(), FitUnknown)
+}
+
+func TestBrokerZeroCanBeTheRunningLeader(t *testing.T) {
+	const row = "Topic: t Partition: 0 Leader: 0 Replicas: 0,1 Isr: 0 Elr: LastKnownElr:\n"
+	s := zooKeeper(t, "", "ab|c").zero(1, 0).only("1")
+	o := s.leaders(row).plans("move-away 1/t-0", "refetch 1").advises(advice.ToRestore, 0, repairOne)
+	equal(t, "at stake", *o.remedy().AtStake, 0)
+	s.leaders(unclean+row).acceptLoss().plans("unseen-replica? 1/t-0").offers(copyHere, "configs, "+askAgain)
+}
+
+func TestAnEligibleLeaderLeavesTheELRBeforeItFetches(t *testing.T) {
+	s := kraft(t, "ab", "ab").only("0").cleanShutdown(0).remove("0/t-0").leaders(eligible)
+	s.plans("leave-elr 0/.kafka_cleanshutdown", "startup", "refetch 0").advises(advice.ToRepair, 1, "repair").objects(finding.NeedsNoShortLeader)
+	s.repair().leaves("0/.kafka_cleanshutdown", "")
+}
+
+func TestAReassignedReplicaIsNotFetchedAgain(t *testing.T) {
+	summary := fmt.Sprintf("Topic: t TopicId: %s PartitionCount: 1 ReplicationFactor: 1 Configs:\n", statefile.UUID{7})
+	zooKeeper(t, "ab|c").zero(0, 0).leaders(summary + "Topic: t Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n").plans("move-away 0/t-0")
+}
+
+func TestAFollowerWithMalformedRecordsIsMovedAway(t *testing.T) {
+	kraft(t, "ab", "ab").inSync(0).malformed(1).plans("move-away 1/t-0", "refetch 1")
+}
+
+func TestAFollowerStaysIfNoReplicaCanServeIt(t *testing.T) {
+	kraft(t, "ab", "ab").inSync(0).malformed(0).malformed(1).plans("record-undecodable? 0/t-0", "record-undecodable? 1/t-0")
+}
+
+func TestAFollowerStaysWhileTheCopiesConflict(t *testing.T) {
+	kraft(t, "ab", "ax").inSync(0).malformed(1).plans("conflict? 0/t-0", "record-undecodable? 1/t-0")
+}
+
+func TestAPreferredFollowerIsNotMovedAway(t *testing.T) {
+	kraft(t, "ab", "ab").inSync(0).malformed(1).prefer(1).plans("record-undecodable? 1/t-0")
+}
+
+func TestAFollowerStaysWhileThePartitionWaitsForADecision(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|c", "ab|c").inSync(0, 2).zero(1, 0).newDisk(2)
+	s.disk("1", logdir.Space{}).plans("empty-log-dir? 2", "disk-full? 1")
+}
+
+func TestADamagedFollowerWithOtherRecordsStays(t *testing.T) {
+	kraft(t, "abcd|e", "axcd|e").inSync(0).zero(1, 3).plans("conflict? 0/t-0")
+}
+
+func TestAFollowerIsFilledIfTheMetadataMayChange(t *testing.T) {
+	s := kraft(t, "abcd", "ab").inSync(0).controllers(0).zeroMetadata(0)
+	s.malformed(1).plans(restoreMetadata0, "write-log 1/t-0", "record-undecodable? 1/t-0")
+}
+
+func TestALinkedReplicaKeepsItsDirectory(t *testing.T) {
+	for _, hasID := range []bool{true, false} {
+		s := zooKeeper(t, "ab|c").zero(0, 0).leaders(ledByOther)
+		want := "partition.metadata"
+		if !hasID {
+			s.remove("0/t-0/partition.metadata")
+			want = batchtest.FileName(0, ".log")
+		}
+		o := s.link("0/t-0").repair()
+		o.lists("files", s.Files(0, "*"), []string{s.at("0/t-0/" + want)})
+		mentions(t, firstOf(t, o.Steps).Text, "link", true)
+	}
+}
+
+// link moves a directory out of its log dir, and leaves a symbolic link.
+func (s *scene) link(path string) *scene {
+	s.rename(path, "elsewhere")
+	if err := os.Symlink(s.at("elsewhere"), s.at(path)); err != nil {
+		s.Skip(err)
+	}
+	return s
+}
+
+// withTopicU gives broker 0 an intact partition of a second topic.
+func (s *scene) withTopicU() *scene {
+	u := drawn.Partition("a")
+	u.Topic = "u"
+	u.TopicID = [16]byte{8}
+	_, err := u.Write(s.Dirs[0])
+	s.Must(err)
+	return s
+}
+
+func TestOnlyDamagedReplicasOfADeletedTopicAreMovedAway(t *testing.T) {
+	const summary = "Topic: %s TopicId: %s PartitionCount: 1 ReplicationFactor: 2 Configs:\n"
+	output := fmt.Sprintf(summary+ledByOther+summary+otherTopic, "t", statefile.UUID{9}, "u", statefile.UUID{8})
+	s := zooKeeper(t, "ab|c").withTopicU().leaders(output)
+	s.plans()
+	s.tear(segmentFile(0, 2, ".log")).plans()
+	s.zero(0, 0).plans("move-away 0/t-0").advises(advice.ToRepair, nobody, repairOne)
+}

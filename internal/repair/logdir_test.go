@@ -1,0 +1,110 @@
+package repair
+
+import (
+	"os"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+const uniqueID = ".0123456789abcdef0123456789abcdef"
+
+func TestADamagedCheckpointIsMovedAway(t *testing.T) {
+	for _, name := range []string{watermarks, recoveryPoints, cleanerOffsets} {
+		zooKeeper(t, "a").write("0"+name, garbage).plans("move-away 0" + name)
+	}
+}
+
+func TestTheLastSignThatABrokerHasRunStays(t *testing.T) {
+	damage := func(s *scene) *scene { return s.remove("0"+watermarks).write("0"+recoveryPoints, garbage) }
+	damage(zooKeeper(t, "a")).write("0"+cleanerOffsets, garbage).plans("move-away 0"+cleanerOffsets, "write-checkpoint 0"+recoveryPoints)
+	damage(zooKeeper(t, "a").cleanShutdown(0)).plans("move-away 0" + recoveryPoints)
+	damage(kraft(t, "a")).plans("move-away 0" + recoveryPoints)
+}
+
+func TestOnlyANewClusterNeedsItsBootstrapCheckpoint(t *testing.T) {
+	s := kraft(t, "a").controllers(0).write("0/bootstrap.checkpoint", garbage)
+	s.plans("move-away 0/bootstrap.checkpoint")
+	equal(t, "steps", len(s.remove("0"+metadataLog).plan().Steps), 0)
+}
+
+func TestAForeignDirectoryIsMovedAway(t *testing.T) {
+	zooKeeper(t, "a").write("0/notes/todo", "").plans("move-away 0/notes").advises(advice.ToRepair, nobody, "repair")
+}
+
+func TestADirectoryWithTheOnlyCopyOfAPartitionStays(t *testing.T) {
+	zooKeeper(t, "a").copyDir("0/t-0", "0/old/u-0").plans("file-name? 0/old").recommends(byHand)
+}
+
+func TestANestedLogDirIsOnlyMovedIfItIsABackup(t *testing.T) {
+	s := zooKeeper(t, "a").copyDir("0", "copy").rename("copy", "0/inner")
+	s.plans("log-dirs-wrong? 0/inner").offers(moveOut)
+	s.remove("0/t-0", "0/*-checkpoint").plans("log-dirs-wrong? 0/inner").offers(byHand, moveOut)
+}
+
+func TestASpareCopyStaysUntilItsPartitionIsDecided(t *testing.T) {
+	s := zooKeeper(t, "abc|d").zero(0, 0).copyDir("0/t-0", "0/t-0.bak").zero(0, 1).write("0/notes/todo", "")
+	o := s.plans("move-away 0/notes", unseenReplica, "file-name? 0/t-0.bak")
+	o.runs(o.Decisions[1].Recommended(), byHand)
+	s.acceptLoss().plans("move-away 0/notes", "move-away 0/t-0.bak", "write-log 0/t-0", "lose 0..0")
+}
+
+func TestAChosenPartitionLeavesTheLogDirAlone(t *testing.T) {
+	s := kraft(t, "a", "a").write("0/notes/todo", "")
+	s.opening.Filter.Topic = "t"
+	o := s.plans().advises(advice.ToRepair, nobody, "repair")
+	equal(t, "the plan covers everything", o.Scope() == "", false)
+	mentions(t, o.remedy().Step.Line(), s.Dirs[0], true)
+}
+
+func TestNothingChangesUnderARunningBroker(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).badIndex(0, 0).write("0/notes/todo", "").running(0)
+	o := s.plans("running? 0/t-0", "running? 0/notes").advises(advice.ToWait, nobody, byHand)
+	o.lists("paths to repair", o.stoppedPaths(), s.Dirs[1:])
+	o.runs(o.Decisions[1].Recommended(), byHand)
+}
+
+// otherUser lets the broker run as a user who doesn't own the files.
+func (s *scene) otherUser() *scene {
+	if runtime.GOOS == "windows" {
+		s.Skip("files have no numbered owners")
+	}
+	s.opening.User = &evidence.User{UID: 54321, Groups: []uint32{54321}}
+	return s
+}
+
+func TestTheFilesAreGivenToTheBrokersUser(t *testing.T) {
+	s := zooKeeper(t, "a").otherUser()
+	s.plans("chown 0").advises(advice.ToChown, nobody, "chown")
+	s.only("0/t-0").plans("owner-mismatch? 0").offers("chown")
+}
+
+func TestOwnersDoNotChangeUnderARunningBroker(t *testing.T) {
+	equal(t, "steps", len(zooKeeper(t, "a").otherUser().running(0).plan().Steps), 0)
+}
+
+func TestAFileThatItsOwnerCannotWriteNeedsChmod(t *testing.T) {
+	s := zooKeeper(t, "a").otherUser()
+	log := s.at(segmentFile(0, 0, ".log"))
+	s.Must(os.Chmod(log, 0o444))
+	o := s.plan()
+	o.runs(o.chown(o.report.Dirs[0], newFinding(finding.OwnerMismatch, finding.Error, log)), "chown, chmod")
+}
+
+func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
+	s := kraft(t, "ab", "ab").setting("retention.ms", "1000")
+	expiring := func() *Decision {
+		s.Helper()
+		return s.preview(facts.Options{Depth: facts.Full, Now: time.UnixMilli(1 << 43)}).is("retention-due? 0").decision()
+	}
+	both := expiring()
+	equal(t, "offsets", both.Offsets, 4)
+	mentions(t, both.Stake, "1 more", true)
+	s.running(1)
+	mentions(t, expiring().Stake, "more replica", false)
+}

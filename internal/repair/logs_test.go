@@ -1,0 +1,152 @@
+package repair
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestHealthyReplicasNeedNothing(t *testing.T) {
+	o := kraft(t, "ab|c", "ab|c").plans().asks("").objects()
+	for _, step := range []advice.Step{o.Next(), o.CatchUp(), o.CaughtUp(), o.FetchAll(), o.Rejoin(), o.AskForEvidence()} {
+		o.runs(step, "")
+	}
+	equal(t, "damage", o.LeavesDamage(), false)
+	equal(t, "left to startup", o.LeavesAllToStart(), false)
+	equal(t, "scope", o.Scope(), "")
+	equal(t, "costs", len(o.Costs()), 0)
+}
+
+func TestAHoleIsFilledFromAnotherReplica(t *testing.T) {
+	s := kraft(t, "abcd|e", "abcd|e").zero(0, 0, 2)
+	o := s.plans("write-log 0/t-0").advises(advice.ToRestore, 1, repairOne).objects()
+	step := firstOf(t, o.Steps)
+	o.lists("sources", step.Sources, []string{s.Replica(1)})
+	o.lists("files", step.Files, []string{batchtest.FileName(0, ".log")})
+	o.lists("unchecked keys", o.KeysUnchecked(), nil)
+	o.lists("costs", o.Costs(), nil)
+	o.runs(o.Next(), "repair")
+	equal(t, "restored", step.Restored, 2)
+	equal(t, "at stake", *o.remedy().AtStake, 0)
+	equal(t, "planned", o.remedy().Planned, true)
+	mentions(t, step.Text, "from broker 1", true)
+	mentions(t, step.Text, "marker", false)
+}
+
+func TestAFollowerIsFilledRatherThanMovedAway(t *testing.T) {
+	kraft(t, "ab|c", "ab|cd").inSync(1).zero(0, 0).repair().is("write-log 0/t-0").logs("abc")
+}
+
+func TestAFlippedBitIsCorrectedWithoutAnotherCopy(t *testing.T) {
+	s := zooKeeper(t, "abc|d")
+	s.Edit(0, 1, func(b []byte) { b[100] ^= 1 })
+	s.plans("write-log 0/t-0").advises(advice.ToSave, nobody, repairOne)
+}
+
+func TestGarbageWithoutRecordsIsRemoved(t *testing.T) {
+	zooKeeper(t, "ab|c").tear(segmentFile(0, 0, ".log")).plans("write-log 0/t-0").advises(advice.ToRepair, nobody, repairOne)
+}
+
+func TestRecordsDamagedInAllReplicasAreLeftOut(t *testing.T) {
+	o := kraft(t, "abc|d").zero(0, 1).plans("write-log 0/t-0", "lose 1..1").advises(advice.ToSave, nobody, repairOne)
+	equal(t, "damage", o.LeavesDamage(), true)
+	mentions(t, firstOf(t, o.Costs()), "offset 1 of t-0", true)
+	mentions(t, o.Steps[0].Text, "offset 1", true)
+}
+
+func TestADeletedSegmentIsOnlyGivenUpOnRequest(t *testing.T) {
+	s := kraft(t, "ab|cd|e").remove("0/t-0/*2.*")
+	o := s.plans("lost-records? 0/t-0").offers(fromBackup, giveUp).advises(advice.ToRestore, nobody, giveUp)
+	o.runs(o.remedy().Step, "") // a script may run this one
+	equal(t, "planned", o.remedy().Planned, false)
+	s.acceptLoss().plans("write-log 0/t-0", "lose 2..3")
+}
+
+func TestOtherDamageDoesNotGiveUpADeletedSegment(t *testing.T) {
+	kraft(t, "ab|cd|efg|h").remove("0/t-0/*2.*").zero(0, 5).plans("lost-records? 0/t-0")
+}
+
+func TestADeletedSegmentIsRestored(t *testing.T) {
+	kraft(t, "ab|cd|e", "ab|cd|e").remove("0/t-0/*2.*").plans("write-log 0/t-0").advises(advice.ToRestore, 1, repairOne).objects()
+}
+
+func TestRecordsThatOnlyABackupHasPreventStartup(t *testing.T) {
+	zooKeeper(t, "ab|c", "ab|c").remove("0/t-0").from("1").plans("write-log 0/t-0").objects(finding.NeedsCompleteLogs)
+}
+
+func TestRemoteStorageMayHaveAClosedSegment(t *testing.T) {
+	kraft(t, "abc|de").tiered().zero(0, 1).plans("unseen-replica? 0/t-0").offers(fromBackup, giveUp).recommends("")
+}
+
+func TestRemoteStorageNeverHasTheActiveSegment(t *testing.T) {
+	kraft(t, "abc|de").tiered().zero(0, 3).plans("write-log 0/t-0", "lose 3..3")
+}
+
+func TestAShortReplicaInSyncIsFilled(t *testing.T) {
+	kraft(t, "abcd", "ab").plans("write-log 1/t-0")
+}
+
+func TestALaggingFollowerIsLeftToKafka(t *testing.T) {
+	kraft(t, "abcd", "ab").inSync(0).catchUp().plans()
+}
+
+func TestUncommittedRecordsAreOnlyCopiedOnRequest(t *testing.T) {
+	s := kraft(t, "abcd", "ab").write("0"+watermarks, entry(2))
+	s.plans()
+	s.catchUp().plans("write-log 1/t-0")
+}
+
+func TestALeaderGetsBackWhatItsFollowerFetched(t *testing.T) {
+	kraft(t, "ab", "abcd").write("1"+watermarks, entry(2)).plans("write-log 0/t-0")
+}
+
+func TestALaggingReplicaThatMayLeadIsOnlyFilledOnRequest(t *testing.T) {
+	s := zooKeeper(t, "abcd", "ab")
+	o := s.plans().advises(advice.ToRepair, nobody, "repair --catch-up")
+	mentions(t, o.CatchUp().Reason, "broker 0", true)
+	o = s.catchUp().plans("write-log 1/t-0").advises(advice.ToRestore, 0, repairOne)
+	o.runs(o.CatchUp(), "")
+}
+
+func TestABackupThatGoesFurtherExtendsTheLog(t *testing.T) {
+	zooKeeper(t, "ab", "abcd").from("1").plans("write-log 0/t-0")
+}
+
+func TestABackupDoesNotMakeOtherReplicasCatchUp(t *testing.T) {
+	zooKeeper(t, "ab", "abcd", "abcd").from("2").plans()
+}
+
+func TestADamagedBackupIsNeverChanged(t *testing.T) {
+	zooKeeper(t, "abc|d", "abc|d").zero(1, 1).from("1").plans()
+}
+
+func TestAPreferredCopyLeavesEqualRecordsAlone(t *testing.T) {
+	zooKeeper(t, "ab", "abcd").prefer(1).plans()
+}
+
+func TestAPendingSwapPreventsARewrite(t *testing.T) {
+	s := zooKeeper(t, "ab|cd|e", "ab|cd|e").zero(0, 2).write(segmentFile(0, 0, ".index.deleted"), "")
+	s.write(segmentFile(0, 0, ".log.swap"), s.content(segmentFile(0, 0, ".log")))
+	o := s.plans("check-failed? 0/t-0").offers(moveOut, "salvage --from --heal --for")
+	mentions(t, o.decision().Recommended().Line(), ".deleted", false)
+
+	// Now the .swap file has the only copy of its records.
+	s.remove(segmentFile(0, 0, ".log")).plan().recommends("")
+}
+
+func TestAnEmptyLogDirIsOnlyFilledOnRequest(t *testing.T) {
+	s := kraft(t, "abc", "abc").newDisk(1)
+	s.plans("empty-log-dir? 1").offers(byHand, "repair --fill")
+	s.fill(1).repair().is("write-log 1/t-0").logs("abc", "abc")
+}
+
+func TestADamagedEndHasAnUnknownLastOffset(t *testing.T) {
+	s := kraft(t, "abc").write("0"+watermarks, entry(2)).remove("0/t-0/*.snapshot").cleanShutdown(0).remove("0" + recoveryPoints)
+	s.Edit(0, 2, func(b []byte) { copy(b, strings.Repeat(garbage, 9)) })
+	o := s.repair().logs("ab")
+	equal(t, "the loss", firstOf(t, o.Losses).Span, offsets.Span{First: 2, Last: -1})
+}

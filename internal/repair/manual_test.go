@@ -1,0 +1,114 @@
+package repair
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestAStrayIsSavedBeforeStartup(t *testing.T) {
+	o := kraft(t, "a").withTopicU().plans("partition-stray? 0/u-0").offers("salvage", moveOut)
+	o.advises(advice.ToSave, nobody, "salvage").runs(o.remedy().Step, "salvage")
+}
+
+func TestWhatABrokerHasSetAsideIsMovedAway(t *testing.T) {
+	kraft(t, "a").copyDir("0/t-0", "0/t-0"+uniqueID+"-stray").plan().offers(moveOut, "salvage")
+}
+
+func TestADeletedPartitionIsSavedEvenUnderARunningBroker(t *testing.T) {
+	s := zooKeeper(t, "a").withTopicU().rename("0/u-0", "0/u-0"+uniqueID+"-delete")
+	s.plan().offers(moveOut, "salvage")
+	s.running(0).plan().offers("salvage", moveOut)
+}
+
+func TestStraysWithoutAnyTopicMeanLostMetadata(t *testing.T) {
+	s := kraft(t, "a").controllers(0)
+	s.metadataOf(0, s.metadataRecords()[:2]...).plan().recommends("rebuild-metadata")
+}
+
+func TestTheShorterOfTwoDirectoriesIsMovedAway(t *testing.T) {
+	for shorter, pictures := range [][]string{{"ab", "abc", "a"}, {"abc", "ab", "a"}} {
+		s := zooKeeper(t, pictures...)
+		o := s.write("1/meta.properties", s.content("0/meta.properties")).plan().recommends(moveOut)
+		mentions(t, o.decision().Recommended().Line(), s.Replica(shorter), true)
+	}
+}
+
+func TestALogWithAShortNameIsRenamed(t *testing.T) {
+	zooKeeper(t, "ab|c").rename(segmentFile(0, 2, ".log"), "0/t-0/2.log").plans("file-name? 0/t-0").offers("mv")
+}
+
+func TestWhichLogNamesAreTooShort(t *testing.T) {
+	rows[string, bool]{
+		"no leading zeros":  {"0.log", true},
+		"20 digits":         {batchtest.FileName(450, ".log"), false},
+		"an index":          {"450.index", false},
+		"no number":         {"server.log", false},
+		"a negative number": {"-1.log", false},
+	}.check(t, hasShortOffset)
+}
+
+func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {
+	o := kraft(t, "ab").plan()
+	p := o.partitions[1]
+	r := p.replicas[0]
+	log, index := segmentFile(0, 0, ".log"), segmentFile(0, 0, ".index")
+	type at struct {
+		code finding.Code
+		file string
+	}
+	rows[at, string]{
+		"an index is too large":                   {at{finding.LoadFails, index}, "rebuild-index --in-place --interval"},
+		"a time index is too large":               {at{finding.LoadFails, segmentFile(0, 0, ".timeindex")}, "rebuild-index --in-place --interval"},
+		"an index without a log":                  {at{finding.LoadFails, segmentFile(0, 9, ".index")}, "salvage --heal --for"},
+		"a .txnindex has no size limit":           {at{finding.LoadFails, segmentFile(0, 0, ".txnindex")}, "salvage --heal --for"},
+		"a wrong index":                           {at{finding.IndexOffsetMismatch, index}, "explain"},
+		"an index with a bad name":                {at{finding.FileName, "0/t-0/1.index"}, moveOut},
+		"another file with a bad name":            {at{finding.FileName, "0/t-0/x.log"}, "explain"},
+		"damage in a log with a short name":       {at{finding.BatchCRCMismatch, "0/t-0/0.log"}, "salvage --heal --for"},
+		"missing records":                         {at{finding.RecordsMissing, log}, byHand},
+		"the id of an earlier topic of this name": {at{finding.TopicIDMismatch, "0/t-0"}, "explain"},
+		"an epoch past the end":                   {at{finding.CheckpointOffsetOutOfRange, "0" + leaderEpochs}, "explain"},
+	}.check(t, func(in at) string {
+		f := newFinding(in.code, finding.Error, o.s.at(in.file))
+		d := o.manual(f, r.Dir, r.Path)
+		p.refine(d, r, f)
+		equal(t, "only a warning", d.Warning, false)
+		return o.gist(d.Recommended())
+	})
+}
+
+func TestADirectoryWithTheIDOfAnotherTopicIsMovedAway(t *testing.T) {
+	kraft(t, "a").copyDir("0/t-0", "0/u-0").plans("topic-id-mismatch? 0/u-0").recommends(moveOut)
+}
+
+func TestEachCodeOfAReplicaGetsOneDecision(t *testing.T) {
+	s := zooKeeper(t, "a").malformed(0).malformed(0).found(0, finding.LoadFails, "0/t-0")
+	s.plans("record-undecodable? 0/t-0", "load-fails? 0/t-0")
+}
+
+func TestChoicesAreTheCommandsOfTheExplanation(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	var gists []string
+	for _, code := range finding.Codes {
+		for _, choice := range o.manual(new(finding.At(code, "file")), o.report.Dirs[0], "path").Choices {
+			gists = append(gists, o.gist(choice))
+			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.Shown()) {
+				t.Errorf("%s: a choice only prints this plan again", code)
+			}
+		}
+	}
+	equal(t, "a choice plans with more log dirs", slices.Contains(gists, "plan"), true)
+	equal(t, "a choice runs recovery", slices.Contains(gists, "recovery"), true)
+	equal(t, "a choice keeps its flags", slices.Contains(gists, "rebuild-index --in-place"), true)
+}
+
+func TestIndexesOutsideOfALogDirAreLeftToRebuildIndex(t *testing.T) {
+	lone := func(s *scene) outline { return s.copyDir("0/t-0", "lone/t-0").only("lone/t-0").plan() }
+	lone(zooKeeper(t, "ab|c")).is()
+	lone(zooKeeper(t, "ab|c").badIndex(0, 0)).offers("rebuild-index --in-place").advises(advice.ToRebuildIndex, nobody, "rebuild-index --in-place")
+	lone(zooKeeper(t, "ab|c").badIndex(0, 0).zero(0, 0)).recommends("salvage")
+}

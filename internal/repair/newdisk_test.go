@@ -1,0 +1,63 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/statefile"
+)
+
+const unknownDisk = "log-dir-missing? 0"
+
+func TestANewDiskAsksWhichPartitionsWait(t *testing.T) {
+	s := kraft(t, "a").newDisk(0)
+	const ask = "topics, status --leaders"
+	s.plans(unknownDisk).offers(ask, byHand, byHand).asks(ask)
+	s.leaders(stillInSync).plans(unknownDisk).asks("topics, status")
+	s.leaders(ledByOther).plans()
+}
+
+func TestANewNodeWithoutPartitionsMayBeAController(t *testing.T) {
+	s := kraft(t, "a").newDisk(0).leaders(otherBroker)
+	s.plans(unknownDisk).offers("status --config", byHand).asks("")
+	s.config("process.roles=broker", "node.id=0", "controller.quorum.voters=9@a:1").plans(unknownDisk).offers(byHand).asks("")
+	s.config("process.roles=broker,controller", "node.id=0", voters).plan().offers(byHand)
+}
+
+func TestANewVoterMayBeOnlyAController(t *testing.T) {
+	kraft(t, "a").newDisk(0).quorum().plans(unknownDisk).offers("status --config")
+}
+
+func TestANewZooKeeperBrokerWithoutPartitionsMayStart(t *testing.T) {
+	zooKeeper(t, "a").newDisk(0).leaders(otherBroker).plans(unknownDisk).offers(byHand)
+}
+
+func TestARestoredPartitionShowsThatTheOutputIsIncomplete(t *testing.T) {
+	s := zooKeeper(t, "a").remove("0/*-checkpoint")
+	s.leaders(otherTopic).plans(unknownDisk).offers("topics, status", byHand).recommends("").asks("")
+}
+
+func TestDamageComesBeforeTheQuestionAboutANewDisk(t *testing.T) {
+	s := zooKeeper(t, "a", "ab|c").newDisk(0)
+	s.tear(segmentFile(1, 2, ".log")).plan().asks("topics, status --leaders")
+	s.badIndex(1, 0).plan().asks("")
+}
+
+func TestAnEmptyDirectoryNeedsABrokerID(t *testing.T) {
+	s := zooKeeper(t, "a").remove("0/*")
+	s.config("zookeeper.connect=a:1").plans(unknownDisk).recommends("status --config")
+}
+
+func TestANewControllerAsksForTheQuorum(t *testing.T) {
+	s := kraft(t, "a").newDisk(0).config("process.roles=controller", "node.id=0", voters)
+	s.plans(unknownDisk).asks("metadata-quorum, status --config --quorum")
+	s.quorum().plans()
+}
+
+func TestAControllerWithANewDirectoryIDIsAddedAgain(t *testing.T) {
+	s := kraft(t, "a").newDisk(0).config("process.roles=controller", "node.id=0")
+	o := s.write("0/meta.properties", s.content("0/meta.properties")+"directory.id="+statefile.UUID{9, 9}.String()).plan()
+	rejoin := firstOf(t, o.Rejoin().More).Line()
+	for _, word := range []string{"remove-controller", "add-controller", s.at("config")} {
+		mentions(t, rejoin, word, true)
+	}
+}

@@ -1,0 +1,85 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/facts"
+)
+
+func (s *scene) preview(reading facts.Options) outline {
+	s.Helper()
+	plan, err := Preview(s.Context(), s.open(), s.options, reading)
+	s.Must(err)
+	return outline{plan, s}
+}
+
+// readsInFull checks whether repair --quick reads all of t-0.
+func (s *scene) readsInFull(want bool) {
+	s.Helper()
+	s.options.Quick = true
+	plan, err := Read(s.Context(), s.open(), s.options)
+	s.Must(err)
+	inFull, all := plan.Coverage()
+	equal(s.T, "read in full", inFull == all, want)
+}
+
+func TestAQuickRepairSkipsPartitionsThatNeedNothing(t *testing.T) {
+	s := zooKeeper(t, "ab|c")
+	s.readsInFull(false)
+	s.tear(segmentFile(0, 2, ".log")).readsInFull(false)
+}
+
+func TestAQuickRepairReadsWhatTheOperatorNames(t *testing.T) {
+	zooKeeper(t, "a").prefer(0).readsInFull(true)
+	zooKeeper(t, "a", "a").from("1").readsInFull(true)
+	zooKeeper(t, "a", "a").digest(1).from("1").readsInFull(true)
+}
+
+func TestAQuickRepairReadsPartitionsWithAStepOrAProblem(t *testing.T) {
+	zooKeeper(t, "abc", "abc").write("1"+logStarts, entry(2)).write("0"+logStarts, "").cleanShutdown(0).readsInFull(true)
+	zooKeeper(t, "a", "ab").readsInFull(true)
+}
+
+func TestAQuickCheckAdvisesAQuickRepair(t *testing.T) {
+	s := zooKeeper(t, "a").write("0/notes/todo", "")
+	s.preview(facts.Options{Depth: facts.Quick}).nextIs("repair --quick")
+	s.preview(facts.Options{Depth: facts.Full}).nextIs("repair")
+}
+
+func TestAForecastAdvisesAQuickRepairOnlyForTheRealStartup(t *testing.T) {
+	s := zooKeeper(t, "a")
+	forecast := func(logBytes int64) func(facts.Options) bool {
+		return func(reading facts.Options) bool {
+			reading.Forecast = true
+			report := s.preview(reading).Facts()
+			report.LogBytes = logBytes
+			return quickFindsAgain(report, reading)
+		}
+	}
+	rows[facts.Options, bool]{
+		"the next startup":          {facts.Options{Depth: facts.Quick}, true},
+		"a full check":              {facts.Options{Depth: facts.Full}, false},
+		"an imagined crash":         {facts.Options{Depth: facts.Quick, Unclean: true}, false},
+		"an imagined full recovery": {facts.Options{Depth: facts.Quick, NoRecoveryPoint: true}, false},
+	}.check(t, forecast(facts.FullUpTo+1))
+	equal(t, "small logs", forecast(facts.FullUpTo)(facts.Options{Depth: facts.Quick}), false)
+}
+
+func TestLargeLogsAreNotReadTwice(t *testing.T) {
+	narrowing := func(s *scene, logBytes int64) string {
+		o := s.plan()
+		o.report.LogBytes = logBytes
+		return o.Narrowing().Line()
+	}
+	const large = facts.FullUpTo + 1
+	s := zooKeeper(t, "ab|c").badIndex(0, 0)
+	equal(t, "one partition", narrowing(s, large), "--topic t --partition 0")
+	equal(t, "small logs", narrowing(s, large-1), "")
+	s.options.Quick = true
+	equal(t, "already quick", narrowing(s, large), "")
+	s.options.Quick = false
+	s.opening.Filter.Topic = "t"
+	equal(t, "already chosen", narrowing(s, large), "")
+	equal(t, "only the log dir", narrowing(zooKeeper(t, "a").write("0/notes/todo", ""), large), "--quick")
+	equal(t, "the metadata log", narrowing(kraft(t, "a").zeroMetadata(0), large), "")
+}

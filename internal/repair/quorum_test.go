@@ -1,0 +1,82 @@
+package repair
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+)
+
+// oneOfThreeVoters returns node 0 alone, which is a broker and a controller.
+func oneOfThreeVoters(t *testing.T) *scene {
+	return kraft(t, "ab|c", "ab|c").controllers(0, 1, 2).only("0")
+}
+
+const (
+	askBoth = "topics, metadata-quorum, "
+	voters  = "controller.quorum.voters=0@a:1,1@b:1,2@c:1"
+)
+
+func TestAVoterOnlyFetchesItsLogFromAProvenMajority(t *testing.T) {
+	s := oneOfThreeVoters(t).zeroMetadata(0)
+	const ask = askBoth + "repair --leaders --quorum"
+	o := s.plans(askMetadata0).offers(ask, makeDigest).asks(ask)
+	equal(t, "asks the controllers", o.decision().AsksQuorum(), true)
+	equal(t, "may be on another disk", o.Question().Quorum.OtherDisk, false)
+
+	o = s.quorum().plans(askMetadata0).asks(askBoth + "repair --leaders")
+	mentions(t, o.decision().Stake, "--leaders", true)
+	mentions(t, o.Question().Ask.Line(), "saved-quorum", true)
+
+	s.leaders(ledByOther).repair().is("move-away 0" + metadataLog)
+	equal(t, "the log exists", s.exists("0"+metadataLog), false)
+}
+
+func TestKnownLeadersAreNotAskedForAgain(t *testing.T) {
+	oneOfThreeVoters(t).zeroMetadata(0).leaders(ledByOther).plan().asks("metadata-quorum, repair --quorum")
+}
+
+func TestNobodyIsAskedIfNoMajorityCanRun(t *testing.T) {
+	oneOfThreeVoters(t).zeroMetadata(0).only("0", "1").plans(askMetadata0).offers(makeDigest).asks("")
+}
+
+func TestAControllerWithUnknownVotersIsNotChanged(t *testing.T) {
+	s := kraft(t, "a", "a").zeroMetadata(0).remove("*" + metadataLog + "/quorum-state")
+	s.plans(askMetadata0).offers(askBoth+"repair --leaders --quorum", makeDigest, "rebuild-metadata")
+}
+
+func TestALinkedMetadataLogNamesWhereItsFilesStay(t *testing.T) {
+	o := oneOfThreeVoters(t).zeroMetadata(0).link("0" + metadataLog).quorum().leaders(ledByOther).plan()
+	mentions(t, firstOf(t, o.Steps).Text, "elsewhere", true)
+}
+
+func TestAMissingMetadataLogMayBeOnAnotherDisk(t *testing.T) {
+	s := oneOfThreeVoters(t).remove("0" + metadataLog)
+	s.plans("metadata-log-missing? 0"+metadataLog).offers("status --config", byHand).asks("")
+	const ask = "metadata-quorum, status --quorum"
+	s.leaders(ledByOther).plan().offers(byHand, ask, makeDigest, "rebuild-metadata").asks(ask)
+	s.badIndex(0, 0).plan().asks("") // certain damage comes first
+}
+
+func TestAMissingMetadataLogAndDamageAreAskedAboutTogether(t *testing.T) {
+	oneOfThreeVoters(t).remove("0"+metadataLog).zero(0, 0).quorum().plan().asks(askBoth + "repair --leaders")
+}
+
+func TestTheConfigurationShowsThatAMetadataLogIsLost(t *testing.T) {
+	s := oneOfThreeVoters(t).remove("0"+metadataLog).config("process.roles=broker,controller", "node.id=0", voters)
+	s.plan().offers(askBoth+"status --config --leaders --quorum", makeDigest)
+	s.badIndex(0, 0).plan().offers(askBoth+"repair --config --leaders --quorum", makeDigest)
+	s.config("process.roles=broker,controller", "node.id=0", "controller.quorum.voters=0@a:1").plan().offers("rebuild-metadata")
+}
+
+func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {
+	o := Options{Reading: advice.Run("--leaders", "-", "--quorum", "-")}
+	o.ForgetLeadersPipe()
+	o.ForgetQuorumPipe()
+	equal(t, "flags", o.Reading.Line(), "--leaders topics.txt --quorum quorum.txt")
+	for _, flags := range []advice.Command{advice.Run("--user", "kafka"), advice.Run("--quorum")} {
+		o = Options{Reading: slices.Clone(flags)}
+		o.ForgetQuorumPipe()
+		equal(t, "flags without a pipe", o.Reading.Line(), flags.Line())
+	}
+}

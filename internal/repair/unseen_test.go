@@ -1,0 +1,94 @@
+package repair
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/terminal"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+const unseenReplica = "unseen-replica? 0/t-0"
+
+func TestOneBrokerAloneAsksWhoLeads(t *testing.T) {
+	o := zooKeeper(t, "ab|c").zero(0, 0).plans(unseenReplica).asks(whoLeads)
+	o.offers(whoLeads, makeDigest, moveOut, giveUp).recommends("").advises(advice.ToRestore, nobody, byHand)
+	o.runs(firstOf(t, o.NextStep(o.decision()).More), "plan")
+	equal(t, "asks the controllers", o.decision().AsksQuorum(), false)
+}
+
+func TestStartingIsAChoiceIfItTruncatesTheDamage(t *testing.T) {
+	zooKeeper(t, "abc").zero(0, 1).plans(unseenReplica).offers(whoLeads, makeDigest, byHand, moveOut, giveUp)
+}
+
+func TestAMissingDirectoryCannotBeMovedAway(t *testing.T) {
+	zooKeeper(t, "abc").remove("0/t-0").plans(unseenReplica).offers(whoLeads, makeDigest, byHand, giveUp)
+}
+
+func TestSeveralZooKeeperBrokersAreProbablyAll(t *testing.T) {
+	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0, 1).zero(1, 0)
+	o := s.plans(unseenReplica).offers(whoLeads, makeDigest, giveUp).recommends(giveUp).asks("")
+	mentions(t, o.decision().Stake, "1 offset", true)
+	s.digest(1).plans(unseenReplica).recommends(giveUp)
+}
+
+func TestALogDirWithoutAnIDIsNotSeveralBrokers(t *testing.T) {
+	zooKeeper(t, "ab|c").zero(0, 0).remove("0/meta.properties").plan().recommends("")
+}
+
+func TestNoLossIsRecommendedWhileAKnownReplicaIsUnseen(t *testing.T) {
+	o := kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0", "1").plans(unseenReplica).recommends("")
+	mentions(t, o.decision().Stake, "broker 2", true)
+	mentions(t, o.Scope(), "broker 2", true)
+}
+
+func TestOutdatedLeadersAreAskedForAgain(t *testing.T) {
+	o := zooKeeper(t, "ab|c").zero(0, 0).leaders(stillInSync).plans(unseenReplica).asks(askAgain)
+	mentions(t, o.decision().Stake, "--leaders", true)
+	mentions(t, o.Question().Ask.Line(), "saved-leaders", true)
+}
+
+func TestAReplicaThatTheLeadersFileOmitsIsNeverEmptied(t *testing.T) {
+	zooKeeper(t, "ab|c").withTopicU().zero(0, 0).leaders(otherTopic).plans(unseenReplica).offers(askAgain, giveUp).recommends("")
+}
+
+func TestAnOfflinePartitionNeedsACopyOfAnotherReplica(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0").leaders(offline)
+	o := s.plans(unseenReplica).offers(copyHere, giveUp).recommends("")
+	mentions(t, o.decision().Choices[0].Line(), "BROKER1:", true)
+	s.from("1").plans(unseenReplica).offers(fromBackup, giveUp).recommends(giveUp)
+}
+
+func TestARunningLeadersRecordsAreGivenUpOnlyAfterALookAtItsCopy(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).from("1").leaders(unclean + ledByOther)
+	s.plans(unseenReplica).offers("configs, "+askAgain, giveUp)
+	s.acceptLoss().plans("write-log 0/t-0", "lose 0..0")
+}
+
+func TestANewDiskThatMayBeElectedNeedsTheLeadersCopy(t *testing.T) {
+	s := kraft(t, "ab", "ab").newDisk(0).only("0").leaders(unclean + ledByOther)
+	s.plans(unseenReplica).offers(copyHere+" --fill", "configs, "+askAgain)
+	s.from("1/t-0").fill(0).plans("write-log 0/t-0")
+}
+
+func TestThePlanSaysWhyAReplicaCouldBeElected(t *testing.T) {
+	const waits = "Topic: u Partition: 0 Leader: none Replicas: 0,1 Isr: Elr: 0 LastKnownElr: 1\n"
+	s := kraft(t, "ab|c", "ab|c").only("0").cleanShutdown(0).zero(0, 0)
+	for output, fact := range map[string]string{
+		terminal.WithSummaries(otherTopic) + eligible: "settings",
+		eligible + waits: "for u-0",
+		strings.Replace(ledByOther, "LastKnownElr:", "LastKnownElr: 0", 1): "in sync",
+	} {
+		mentions(t, s.leaders(output).plans(unseenReplica).offers(copyHere, askAgain).decision().Stake, fact, true)
+	}
+	mentions(t, s.withTopicU().leaders(eligible).plan().decision().Stake, "lacks u-0", true)
+}
+
+func TestRecordsThatAnotherCopyHasAreNotCountedAsLost(t *testing.T) {
+	s := zooKeeper(t, "ab|cd|e", "ab|cd|e").remove("0/t-0").zero(1, 2)
+	remedies, _ := s.plan().Remedies()
+	i := slices.IndexFunc(remedies, func(r *Remedy) bool { return r.Code == finding.RecordsMissing })
+	equal(t, "records", remedies[i].Records, 1)
+}
