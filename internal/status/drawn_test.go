@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/drawn"
 	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/statefile/described"
 	"github.com/kafsck/kafsck/internal/status"
 )
 
@@ -51,5 +52,46 @@ func TestDiagnosisReadsADamagedLogOnceMore(t *testing.T) {
 	c.Must(err)
 	if more, size := diagnosed.FS().Counts().Bytes-checked.FS().Counts().Bytes, int64(len(c.Log(0))); more > size*19/10 {
 		t.Errorf("the plan reads %d bytes of a log of %d", more, size)
+	}
+}
+
+// With ZooKeeper, only --leaders shows that compaction can't have left the gap.
+func TestADeletedMiddleSegmentNeedsAnotherReplica(t *testing.T) {
+	c := drawn.New(t, "ab|cd|e", "ab|cd|e")
+	c.Remove(0, "*2.*")
+	c.Must(os.WriteFile(filepath.Join(c.Dirs[0], ".kafka_cleanshutdown"), nil, 0o600))
+	other := c.Replica(1)
+	c.Dirs = c.Dirs[:1]
+	for name, test := range map[string]struct {
+		configs      string
+		from, assume []string
+		want         facts.When
+		next         string
+	}{
+		"an ordinary topic":           {want: facts.Later, next: "--from FETCHED"},
+		"a compacted topic":           {configs: "cleanup.policy=delete,compact", want: facts.Yes},
+		"another replica has records": {from: []string{other}, want: facts.Later, next: "repair --apply"},
+		"the operator accepts it":     {assume: []string{"t-0"}, want: facts.Yes},
+	} {
+		leaders, err := described.Read(strings.NewReader("Topic: t\tPartitionCount: 1\tReplicationFactor: 2\tConfigs: " + test.configs +
+			"\n\tTopic: t\tPartition: 0\tLeader: none\tReplicas: 0,1\tIsr: 0\n"))
+		c.Must(err)
+		var o repair.Options
+		o.Leaders = leaders
+		o.From = test.from
+		o.AssumeComplete = test.assume
+		r, err := status.Read(t.Context(), c.Open(), o, facts.Options{})
+		if c.Must(err); r.Start != test.want || !strings.Contains(r.Next.Line(), test.next) {
+			t.Errorf("%s: %s (%s), next: %s", name, r.Start, r.Reason, r.Next.Line())
+		}
+	}
+}
+
+func TestALaggingReplicaIsOfferedToCatchUp(t *testing.T) {
+	for picture, lags := range map[string]bool{"ab": false, "a": true} {
+		screen := read(t, facts.Auto, drawn.New(t, picture, "ab").Dirs...).Screen(status.Verbatim, true)
+		if (screen.CatchUp != nil) != lags {
+			t.Errorf("%s beside ab: %v", picture, screen.CatchUp)
+		}
 	}
 }

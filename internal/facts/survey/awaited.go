@@ -50,18 +50,29 @@ func (c *Cluster) reportAwaited() {
 		if !p.wasCompared() {
 			continue
 		}
-		for _, r := range p.Where(p.awaits) {
-			compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, func(o *Replica) bool { return p.isOtherCopy(o, r) })
-			repaired := repairedSince(c.Leaders.Saved, r.Listing) && !copiedSince(c.Leaders.Saved, r.Dir)
-			assumed := matchesAny(c.AssumeComplete, p.Name.String())
-			c.Report.Awaited = append(c.Report.Awaited, facts.Awaited{
-				Partition: p.Name.String(),
-				Replica:   r.Seen,
-				Others:    p.othersThan(r),
-				Evidence:  endEvidence(compared, repaired, assumed),
-			})
+		for _, r := range p.Local() {
+			if gap := p.unverifiedGap(r); gap != nil || p.awaits(r) {
+				c.Report.Awaited = append(c.Report.Awaited, facts.Awaited{
+					Partition: p.Name.String(),
+					Replica:   r.Seen,
+					Others:    p.othersThan(r),
+					Evidence:  p.evidenceFor(r, gap),
+					Gap:       gap,
+				})
+			}
 		}
 	}
+}
+
+// evidenceFor returns what shows that a replica is complete. gap may be nil. A copy that ends before
+// the end of the gap says nothing about it, and neither does a repair that has left the gap.
+func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
+	saved := p.cluster.Leaders.Saved
+	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gap.End() }
+	compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
+	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.Dir)
+	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
+	return endEvidence(compared, repaired, assumed)
 }
 
 // awaits reports whether a copy is a replica in the log dirs that needs evidence.
@@ -77,8 +88,9 @@ func (p *Partition) awaits(r *Replica) bool {
 	}.needsEvidence()
 }
 
+// othersThan returns the other brokers in the --leaders file, which must have the partition.
 func (p *Partition) othersThan(r *Replica) []int32 {
-	return slices.DeleteFunc(slices.Clone(p.newest.Replicas), func(node int32) bool { return node == r.Node })
+	return slices.DeleteFunc(slices.Clone(p.describedState().Replicas), func(node int32) bool { return node == r.Node })
 }
 
 // onlyInCopies returns the offsets past the end of an awaited replica that a copy in --from has.

@@ -50,6 +50,11 @@ func (t *Topic) MinISR() int {
 	return max(value, 0)
 }
 
+// Uncompacted reports whether the summary shows that a topic isn't compacted now. Kafka's default is "delete".
+func (t *Topic) Uncompacted() bool {
+	return !t.LacksSettings() && !strings.Contains(strings.ToLower(t.Configs["cleanup.policy"]), "compact")
+}
+
 // LacksSettings reports whether the summary of a topic is missing. Options such as
 // --under-replicated-partitions print none.
 func (t *Topic) LacksSettings() bool { return t.PartitionCount == 0 }

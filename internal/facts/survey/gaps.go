@@ -1,0 +1,53 @@
+package survey
+
+import (
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// This file finds gaps that only the --leaders file makes suspicious. With ZooKeeper, a broker's files
+// don't show whether a topic is compacted, so a gap between two segments is only a note.
+
+// gapContext is what is known about the topic of a replica that has a gap between two segments.
+type gapContext struct {
+	// policyInFiles is the cleanup policy according to the broker's files and --config.
+	policyInFiles evidence.Policy
+	// uncompactedNow means that the --leaders file has the topic's settings, without compaction.
+	uncompactedNow bool
+	// compactionSeen means that a checkpoint or a batch of some copy suggests an earlier compaction.
+	compactionSeen bool
+	otherReplicas  int
+}
+
+// needsEvidence reports whether another replica must show that the gap is no loss. It isn't a proved
+// loss, because the topic may have been compacted in the past. The replica's role doesn't matter:
+// replication never fills a gap, so a follower still has it when it is elected later.
+//
+// If the files show the policy, the check of the replica has already taken it into account.
+func (g gapContext) needsEvidence() bool {
+	unexplained := g.policyInFiles == evidence.PolicyUnknown && g.uncompactedNow && !g.compactionSeen
+	return unexplained && g.otherReplicas > 0
+}
+
+// unverifiedGap returns the offsets between the segments of a local replica that need such evidence.
+func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
+	// A file that is too old to show who leads still shows the topic's settings.
+	listed := p.Described || p.Outdated
+	if !listed || p.Reassigned(r) {
+		return nil
+	}
+	topic := gapContext{
+		policyInFiles:  r.Compaction.Policy,
+		uncompactedNow: p.cluster.Leaders.Topics[p.Name.Topic].Uncompacted(),
+		compactionSeen: p.Compacted(),
+		otherReplicas:  len(p.othersThan(r)),
+	}
+	if !topic.needsEvidence() {
+		return nil
+	}
+	for _, m := range r.State.Uncertain {
+		gap = gap.Plus(offsets.Between(m.First, m.Last+1))
+	}
+	// Records that some replica has already deleted are no longer needed.
+	return gap.Intersect(offsets.Between(max(r.State.Start, p.Verdict.Start), r.State.End))
+}
