@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -80,4 +81,38 @@ func TestRepairedSince(t *testing.T) {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
+}
+
+// awaited names the evidence for each replica that needs some, followed by the offsets of its gap.
+func awaited(c *Cluster) string {
+	names := map[facts.EndEvidence]string{facts.NoEvidence: "none", facts.ByOtherCopy: "copy", facts.ByRepair: "repair", facts.ByOperator: "operator"}
+	var all []string
+	for _, a := range c.Report.Awaited {
+		all = append(all, names[a.Evidence]+digits(a.Gap))
+	}
+	return strings.Join(all, " ")
+}
+
+var (
+	// tomorrow is a rounded time that is later than all files of a test.
+	tomorrow = time.Now().Add(24 * time.Hour).Truncate(time.Hour)
+	repaired = together(savedAt(tomorrow), touch("0/t-0/*.log", tomorrow.Add(time.Minute)))
+)
+
+func assumeComplete(s *site) { s.AssumeComplete = []string{"t-*"} }
+
+func TestEvidenceForACrashedLeader(t *testing.T) {
+	offline := leaders(-1, 0)
+	checkExamples(t, awaited, []example{
+		{"only its own files", "ab", after(offline), "none"},
+		{"the partition waits for another broker", "ab", after(leaders(-1, 1)), ""},
+		{"a lost directory is a problem of its own", "ab", after(offline, remove("0/t-0")), ""},
+		{"the digest of another broker", "ab ab", after(offline, digested("1")), "copy"},
+		{"the only other replica is gone", "ab ab", after(offline, assigned(0, 1), remove("1/t-0")), "copy"},
+		{"no repair since the file was saved", "ab", after(offline, savedAt(tomorrow)), "none"},
+		{"a repair", "ab", after(offline, repaired), "repair"},
+		{"the whole log dir was copied", "ab", after(offline, repaired, touch("0/meta.properties", tomorrow.Add(time.Minute))), "none"},
+		{"a repair onto a new disk", "ab", after(offline, repaired, remove("0/*-checkpoint"), touch("0/meta.properties", tomorrow.Add(time.Minute))), "repair"},
+		{"a repair without meta.properties", "ab", after(offline, repaired, remove("0/meta.properties")), "repair"},
+	})
 }

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -60,4 +61,67 @@ func TestIsLongAfter(t *testing.T) {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
+}
+
+func leadersState(c *Cluster) string {
+	p := drawnPartition(c)
+	return flags{"current": p.Described, "outdated": p.Outdated, "omitted": p.Omitted, "superseded": p.Superseded, "all": c.Report.LeadersKnown}.String()
+}
+
+// secondTopic adds u-0 to broker 0, and to the --leaders file.
+var secondTopic = together(copyDir("0/t-0", "0/u-0"), withID("0/u-0", otherID), describe("u", otherID, 1, 1))
+
+func TestWhenTheLeadersFileCounts(t *testing.T) {
+	later := tomorrow.Add(time.Hour)
+	checkExamples(t, leadersState, []example{
+		{"no file", "a", nil, ""},
+		{"saved after the shutdown", "a", after(kraft(0, 0), leaders(1, 1), savedAt(tomorrow)), "all current"},
+		{"the broker is still in sync", "a", after(leaders(1, 0, 1), secondTopic), "outdated"},
+		{"a broker with a digest is still in sync", "a a", after(leaders(1, 1), digested("1")), "outdated"},
+		{"a later record", "a", after(leaders(1, 1), savedAt(tomorrow), touch("0/t-0/*.log", later)), "outdated"},
+		{"a later epoch", "a", after(leaders(1, 1), savedAt(tomorrow), touch("0"+epochsFile, later)), "outdated"},
+		{"it only has another topic", "a", after(secondTopic), "omitted"},
+	})
+}
+
+func TestWhenATopicWasCreatedAgain(t *testing.T) {
+	newID := statefile.UUID{9}
+	recreated := describe("t", newID, 1, 1)
+	withoutID := describe("u", statefile.ZeroUUID, 1, 1)
+	checkExamples(t, leadersState, []example{
+		{"another topic has kept its id", "a", after(recreated, secondTopic), "omitted superseded"},
+		{"both have kept their ids", "a", after(leaders(1, 1), secondTopic), "all current"},
+		{"all topics have new ids", "a", after(recreated), ""},
+		{"the file has no id for the other topic", "a", after(recreated, secondTopic, withoutID), "omitted"},
+		{"nobody has one", "a", after(recreated, secondTopic, withoutID, remove("0/u-0/partition.metadata")), "omitted"},
+		{"rows may be missing", "a", after(recreated, secondTopic, noSummary, assigned(1)), "omitted"},
+		{"the broker may lead the new topic", "a", after(recreated, secondTopic, uncleanOn), "omitted"},
+		{"it has no replica of the new topic", "a", after(recreated, secondTopic, uncleanOn, assigned(1)), "omitted superseded"},
+		{"another row is outdated", "a", after(recreated, secondTopic, copyDir("0/u-0", "0/v-0"), describe("v", otherID, 1, 0, 1)), "omitted"},
+	})
+	checkExamples(t, problems, []example{
+		{"nobody misses the old directory", "a", after(secondTopic, kraft(0, 0), recreated, remove("0/t-0")), "0:partition-stray"},
+	})
+}
+
+func TestWhenAPartitionWaitsForAnEmptyReplica(t *testing.T) {
+	waits := func(p *Partition, _ *Replica) bool { return p.WaitsForEmpty() }
+	checkVariants(t, newSite(t, "a", replaceDisk(0), leaders(-1, 0)).partition, waits, []variant{
+		{"its disk was replaced", unchanged, true},
+		{"nothing shows that it is offline", func(p *Partition, _ *Replica) { p.Described = false }, false},
+		{"it has a leader", func(p *Partition, _ *Replica) { p.RunningLeader = 0 }, false},
+		{"there is no other replica", func(p *Partition, _ *Replica) { p.Assigned = nodes(0) }, false},
+		{"a copy shows what is missing", func(p *Partition, _ *Replica) { p.Verdict.End = 1 }, false},
+		{"the directory exists", func(_ *Partition, r *Replica) { r.Seen.Partition = r.Listing }, false},
+	})
+}
+
+func TestAReassignedReplicaIsStillLoaded(t *testing.T) {
+	moved := together(leaders(2, 2), assigned(2))
+	checkExamples(t, func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).Assigned) }, []example{
+		{"it is still assigned", "a", after(leaders(2, 2)), "[0 1 2]"},
+		{"with ZooKeeper", "a", after(moved), "[2 0]"},
+		{"with KRaft", "a", after(kraft(0, 0), moved), "[2 0]"},
+		{"the broker knows of the move", "a", after(kraft(0, 0), record(reassignment(2)), moved), "[2]"},
+	})
 }

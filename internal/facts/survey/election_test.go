@@ -1,11 +1,13 @@
 package survey
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/election"
 	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
@@ -144,4 +146,28 @@ func TestBrokersForMajority(t *testing.T) {
 			t.Errorf("%s: got %v, %v", name, got, ok)
 		}
 	}
+}
+
+func TestWhichPartitionNeedsTheBrokerEpoch(t *testing.T) {
+	needing := func(c *Cluster) string {
+		return cmp.Or(c.NeedingEpoch(c.Report.Dirs[0]), new(logdir.PartitionDir)).Topic
+	}
+	other := describe("u", otherID, 1, 1)
+	checkExamples(t, needing, []example{
+		{"other brokers lead everything", "a", after(kraft(0, 0), leaders(1, 1)), ""},
+		{"a directory isn't in the file", "a", after(other), "t"},
+		{"a deleted directory isn't", "a", after(other, copyDir("0/t-0", marked("0", "delete")), remove("0/t-0")), ""},
+		{"a partition on another disk isn't", "a", after(onOtherDisk, other), "t"},
+		{"only the file shows that one waits", "a", after(remove("0/t-0"), leaders(-1), inELR), "t"},
+	})
+}
+
+func TestWhichReplicaLeadsOnlyByItsBrokerEpoch(t *testing.T) {
+	s := newSite(t, "a", kraft(0, 0), leaders(1, 1), inELR, clean(0))
+	checkVariants(t, s.partition, (*Partition).LeadsOnlyByEpoch, []variant{
+		{"it is in the ELR", unchanged, true},
+		{"it is in the ISR", func(p *Partition, _ *Replica) { p.newest.ISR = nodes(0, 1) }, false},
+		{"it can't lead at all", func(_ *Partition, r *Replica) { r.Role = verdict.Follower }, false},
+		{"it is on another machine", func(_ *Partition, r *Replica) { r.Dir = nil }, false},
+	})
 }

@@ -1,14 +1,18 @@
 package survey
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/statefile/described"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
@@ -94,5 +98,53 @@ func TestVoterListing(t *testing.T) {
 		{"a broker", func(d *controllerDisk) { d.voters, d.newController = voters{2: other}, false }, facts.ListedAsIs},
 		{"no source has the voters", func(d *controllerDisk) { d.voters = nil }, facts.ListingUnknown},
 		{"the configuration has them", func(d *controllerDisk) { d.voters, d.staticConfig = nil, true }, facts.ListedAsIs},
+	})
+}
+
+func TestWhichControllersMayBeRunning(t *testing.T) {
+	others := func(c *Cluster) string {
+		d := c.Report.Dirs[0]
+		return flags{"some": c.VotersUnseen(d), "majority": c.MajorityMayRun(d)}.String()
+	}
+	checkExamples(t, others, []example{
+		{"the voters are unknown", "a", after(kraft(0, 0)), "majority some"},
+		{"one of three is stopped", "a", after(kraft(0, 0), voters(0, 1, 2)), "majority some"},
+		{"two of three are stopped", "a a", after(kraft(0, 0), voters(0, 1, 2)), "some"},
+		{"the only one is stopped", "a", after(kraft(0, 0), voters(0)), ""},
+		{"only another node knows them", "a a", after(kraft(0, 0), voters(0), register(0, 0), replaceDisk(0), format("0", 0, 1)), ""},
+		{"that node is in another cluster", "a a", after(kraft(0, 0), voters(0), replaceDisk(0), inCluster(0, "b")), "majority some"},
+	})
+}
+
+func TestARunningQuorumReplacesALostMetadataLog(t *testing.T) {
+	lost := together(kraft(0, 0), remove("0"+metadataDir), configure(asBoth))
+	objects := func(c *Cluster) string {
+		return fmt.Sprint(strings.Contains(censusOf(c), string(finding.MetadataLogMissing)))
+	}
+	checkExamples(t, objects, []example{
+		{"no --quorum", "a", after(lost, leaders(1, 1)), "true"},
+		{"the controllers may have lost the topics", "a", after(lost, quorumRuns), "true"},
+		{"they know the topics", "a", after(lost, quorumRuns, leaders(1, 1)), "false"},
+	})
+}
+
+func TestWhichNodeMayHaveLostItsVote(t *testing.T) {
+	const dynamic = "process.roles=controller controller.quorum.bootstrap.servers=h:1 "
+	replaced := together(kraft(0, 0), replaceDisk(0))
+	checkExamples(t, func(c *Cluster) string { return text.Int(len(c.Report.NonVoters)) }, []example{
+		{"a new disk in a dynamic quorum", "a", after(replaced, configure(dynamic)), "1"},
+		{"only the disk for the metadata log counts", "a", after(replaced, format("new", 0, 1), only("0", "new"), configure(dynamic+"log.dirs=~/0,~/new")), "1"},
+		{"a static quorum", "a", after(replaced, configure(asController)), "0"},
+		{"a broker", "a", after(replaced, configure(dynamic+"process.roles=broker")), "0"},
+		{"a used disk", "a", after(kraft(0, 0), configure(dynamic)), "0"},
+	})
+}
+
+func TestOnlyANodesOwnTopicsNeedConfirming(t *testing.T) {
+	confirmed := func(p *Partition, r *Replica) bool { return p.cluster.TopicsConfirmed(r.Dir) }
+	checkVariants(t, newSite(t, "a", kraft(0, 0)).partition, confirmed, []variant{
+		{"it has a partition", unchanged, false},
+		{"only another node has one", func(_ *Partition, r *Replica) { r.Node = 1 }, true},
+		{"it only has a stray", func(p *Partition, _ *Replica) { p.Name.Marker = logdir.Stray }, true},
 	})
 }

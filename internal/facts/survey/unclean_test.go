@@ -88,3 +88,19 @@ func TestLacksSummary(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyUncleanElectionsMayBeOn(t *testing.T) {
+	reasons := func(c *Cluster) string {
+		p := drawnPartition(c)
+		return flags{"may": p.MayElectUncleanly(), "controller": p.UncleanDespiteOutput(), "no-summary": p.LacksSettings()}.String()
+	}
+	const key = "unclean.leader.election.enable"
+	off := func(s *site) { s.Leaders.Topics["t"].Configs[key] = "false" }
+	checkExamples(t, reasons, []example{
+		{"nothing turns them on", "a", after(leaders(1, 1)), ""},
+		{"the output has them off", "a", after(leaders(1, 1), off), ""},
+		{"the output lacks the settings", "a", after(leaders(1, 1), noSummary), "may no-summary"},
+		{"--config has them on", "a", after(configure("broker.id=0 zookeeper.connect=h:1 " + key + "=true")), "may"},
+		{"the default before Kafka 0.11", "a", after(leaders(1, 1), remove("0/log-start-*")), "may"},
+	})
+}

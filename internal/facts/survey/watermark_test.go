@@ -1,6 +1,9 @@
 package survey
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestWhenKafkaMayOmitAHighWatermark(t *testing.T) {
 	for _, c := range []struct {
@@ -21,4 +24,15 @@ func TestWhenKafkaMayOmitAHighWatermark(t *testing.T) {
 			t.Errorf("%s: %t", c.name, got)
 		}
 	}
+}
+
+func TestWhichCheckpointsMayLackAHighWatermark(t *testing.T) {
+	optional := func(c *Cluster) string { return fmt.Sprint(drawnPartition(c).On(0).WatermarkOptional) }
+	empty, arrived := write("0/"+watermarks, ""), checkpoint(0, recoveryPoints, 0)
+	checkExamples(t, optional, []example{
+		{"an empty file", "a", after(empty), "false"},
+		{"a crash just after the replica arrived", "a", after(empty, arrived), "true"},
+		{"a clean shutdown writes the file", "a", after(empty, arrived, clean(0)), "false"},
+		{"the recovery point is gone too", "a", after(empty, remove("0/"+recoveryPoints)), "false"},
+	})
 }

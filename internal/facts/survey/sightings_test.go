@@ -1,0 +1,75 @@
+package survey
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// withSums returns a partition of two copies, with checksums that follow the letters of their pictures.
+func withSums(a, b string) *Partition {
+	p := partitionOf(a, b)
+	p.cluster.sightings = sightings{sums: true, of: map[string]*sighted{}}
+	for i, picture := range []string{a, b} {
+		seen := new(sighted)
+		for offset, char := range strings.ReplaceAll(picture, "|", "") {
+			if char != '.' {
+				seen.cells.AddBatch(&recordbatch.Batch{Magic: 2, Offset: int64(offset), CRC: uint32(char)}, 0)
+			}
+		}
+		p.Replicas[i].Path = text.Int(i)
+		p.cluster.sightings.of[text.Int(i)] = seen
+	}
+	return p
+}
+
+func TestWhatTheChecksumsShow(t *testing.T) {
+	for _, c := range []struct {
+		name, a, b       string
+		alike, different string
+		sameClosed       bool
+	}{
+		{"equal logs", "abc|d", "abc|d", "0123", "", true},
+		{"a difference may reach into the next cell", "abc|d", "aBc|d", "03", "1", false},
+		{"the last closed batch differs", "abc|d", "abC|d", "01", "2", false},
+		{"the active segment differs", "abc|d", "abc|D", "012", "3", true},
+		{"a difference below the cleaner offset", "abc|d", "Abc|d", "23", "", false},
+		{"one has a gap", "abc|d", "a.c|d", "03", "", false},
+		{"both have a gap", "a.c|d", "a.c|d", "023", "", true},
+	} {
+		p := withSums(c.a, c.b)
+		a, b, sums := p.On(0), p.On(1), &p.cluster.sightings
+		alike, different := digits(p.Alike(a, b)), digits(sums.differences(a, b, 1))
+		if same := sums.sameWhenClosed(a, b); alike != c.alike || different != c.different || same != c.sameClosed {
+			t.Errorf("%s: alike %q, different %q, closed segments equal: %v", c.name, alike, different, same)
+		}
+	}
+}
+
+func TestWithoutChecksumsNoCopiesAreEqual(t *testing.T) {
+	equal := func(p *Partition, r *Replica) bool {
+		sums := &p.cluster.sightings
+		return sums.sameWhenClosed(r, p.On(1)) || sums.sameWhenClosed(p.On(1), r)
+	}
+	checkVariants(t, func() *Partition { return withSums("a|b", "a|b") }, equal, []variant{
+		{"both have checksums", unchanged, true},
+		{"none were collected", func(p *Partition, _ *Replica) { p.cluster.sightings.sums = false }, false},
+		{"a backup has none", func(_ *Partition, r *Replica) { r.Path = "backup" }, false},
+		{"a copy has no segments", func(_ *Partition, r *Replica) { r.Segments = nil }, false},
+	})
+}
+
+func TestChecksumsAreKeptOnlyForARepair(t *testing.T) {
+	alike := func(c *Cluster) string {
+		p := drawnPartition(c)
+		return digits(p.Alike(p.On(0), p.Replicas[len(p.Replicas)-1]).Intersect(offsets.Between(0, 4)))
+	}
+	checkExamples(t, alike, []example{
+		{"intact replicas", "abcd abcd", nil, ""},
+		{"a damaged one", "abcd abcd", after(damage(0, 1)), "03"},
+		{"a replica is like itself", "abcd", nil, "0123"},
+	})
+}
