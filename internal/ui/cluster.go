@@ -12,7 +12,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// Cluster prints the metadata of a cluster as far as it was read, which may be nil.
+// Cluster prints the metadata of a cluster as far as it could be read. result may be nil.
 func (p *Printer) Cluster(result *cluster.Result, err error) {
 	if errors.Is(err, cluster.ErrTooEarly) {
 		p.complain(ExitNotFound, err)
@@ -30,12 +30,12 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.clusterText(result)
 	}
 	if result.OpenTransaction != nil {
-		p.Note("the metadata transaction %q has no end: %s of it left out", *result.OpenTransaction, text.Count(result.Pending, "record"))
+		p.Note("the metadata transaction %q is unfinished, so the output leaves out its %s", *result.OpenTransaction, text.Count(result.Pending, "record"))
 	}
 	p.noteSkipped(result.Skipped)
 }
 
-// clusterTopicRows returns a row for each topic, with its unusual properties.
+// clusterTopicRows returns a row for each topic, which counts its offline and under-replicated partitions.
 func clusterTopicRows(r *cluster.Result) [][]string {
 	var rows [][]string
 	for _, t := range r.SortedTopics() {
@@ -65,7 +65,7 @@ func (p *Printer) clusterText(r *cluster.Result) {
 		p.Line("leader of the quorum: %d in epoch %d", r.LeaderID, r.LeaderEpoch)
 	}
 	if q := r.QuorumState; q != nil {
-		p.Line("quorum-state: epoch %d, leader %s, voted for %s", q.LeaderEpoch, nodeOrNone(q.LeaderID), nodeOrNone(q.VotedID))
+		p.Line("quorum-state: epoch %d, leader %s, voted for %s", q.LeaderEpoch, numberOrNone(q.LeaderID), numberOrNone(q.VotedID))
 	}
 	var features [][]string
 	for _, name := range slices.Sorted(maps.Keys(r.Features)) {
@@ -86,7 +86,7 @@ func (p *Printer) clusterText(r *cluster.Result) {
 	for _, t := range r.SortedTopics() {
 		for _, n := range slices.Sorted(maps.Keys(t.Partitions)) {
 			part := t.Partitions[n]
-			partitions = append(partitions, []string{t.Name, text.Int(n), clusterLeader(part.Leader), text.Int(part.LeaderEpoch),
+			partitions = append(partitions, []string{t.Name, text.Int(n), numberOrNone(part.Leader), text.Int(part.LeaderEpoch),
 				commaList(part.Replicas), commaList(part.ISR), commaList(part.ELR), clusterPartitionNote(part)})
 		}
 	}
@@ -101,13 +101,6 @@ func (p *Printer) clusterText(r *cluster.Result) {
 	}
 	p.Columns("configs", []string{"of", "name", "value"}, configs)
 	p.clusterAccessText(r)
-}
-
-func nodeOrNone(id int32) string {
-	if id < 0 {
-		return "none"
-	}
-	return text.Int(id)
 }
 
 // clusterAccessText prints quotas, users and ACLs.
@@ -162,13 +155,6 @@ func endpointList(list []cluster.Endpoint) string {
 		parts = append(parts, fmt.Sprintf("%s://%s:%d", e.Name, e.Host, e.Port))
 	}
 	return strings.Join(parts, " ")
-}
-
-func clusterLeader(n int32) string {
-	if n < 0 {
-		return "none"
-	}
-	return text.Int(n)
 }
 
 func resourceText(r cluster.Resource) string {

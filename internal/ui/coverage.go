@@ -8,8 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
-// Conclude ends the output of a command that prints data. It says what the run didn't check,
-// and advises what sanity-check would.
+// Conclude ends the output of a command that prints data. It reports the files that weren't
+// checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {
 	p.LeftOut(s)
 	if p.JSON() || p.Packed || p.Quiet {
@@ -21,8 +21,8 @@ func (p *Printer) Conclude(s *store.Store) {
 	}
 }
 
-// ConcludeDump is Conclude, but advises only about indexes. A damaged batch gets its one
-// line, as people dump damaged logs on purpose.
+// ConcludeDump is like Conclude, but suggests a step only for damaged indexes, because people dump
+// damaged logs on purpose.
 func (p *Printer) ConcludeDump(s *store.Store) {
 	if slices.ContainsFunc(p.faults, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex }) {
 		p.faults = nil
@@ -30,8 +30,8 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 	p.Conclude(s)
 }
 
-// LeftOut says on stderr which files the run didn't read, and sets the exit code by that. The
-// frame calls it after every command. It does nothing if the output has already reported them.
+// LeftOut reports on stderr which files weren't read, and sets the exit code accordingly. It is
+// called after every command, and does nothing if the output has already reported them.
 func (p *Printer) LeftOut(s *store.Store) {
 	if !p.reportedCoverage {
 		coverage := s.Coverage()
@@ -40,7 +40,8 @@ func (p *Printer) LeftOut(s *store.Store) {
 	}
 }
 
-// exitByCoverage must be called after all findings were counted.
+// exitByCoverage fails the run if it left out files that it should have read. It must be called
+// after all findings were counted.
 func (p *Printer) exitByCoverage(c store.Coverage) {
 	if c.Fails(p.code == ExitDamage) {
 		p.Exit(ExitFailed)
@@ -75,7 +76,7 @@ func leftOutText(t store.Tally) string {
 	return t.String() + ", such as " + example
 }
 
-// leftOutClauses returns what a verdict leaves out, to be appended to its line.
+// leftOutClauses describes the unchecked files, in clauses to append to the summary line.
 func leftOutClauses(c store.Coverage) (clauses string) {
 	for _, t := range c.ForPeople() {
 		clauses += "; " + t.String()

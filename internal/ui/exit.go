@@ -8,11 +8,11 @@ import (
 
 // Exit codes. Scripts and CI jobs branch on them.
 const (
-	ExitOK          = 0   // did it; nothing wrong found
-	ExitFailed      = 1   // could not do it, or could not check part of it
+	ExitOK          = 0   // finished, and found nothing wrong
+	ExitFailed      = 1   // failed, or could not check everything
 	ExitUsage       = 2   // unknown command or flag, bad flag value, wrong number of arguments
-	ExitDamage      = 3   // did it, and found damage
-	ExitNotFound    = 4   // did it; what was asked for doesn't exist
+	ExitDamage      = 3   // finished, and found damage
+	ExitNotFound    = 4   // finished, but the requested item doesn't exist
 	ExitInterrupted = 130 // Ctrl-C or SIGTERM
 )
 

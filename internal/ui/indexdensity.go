@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// density collects where entries are: positions, timestamps or offsets. It keeps
-// enough of them to draw each cell correctly.
+// density draws how the entries of an index are distributed over positions, timestamps or offsets.
+// It keeps a sample of them that is large enough to draw each cell correctly.
 type density struct {
 	values []int64
 	stride int // one in every stride values is kept
@@ -77,15 +77,15 @@ func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 		}
 		line.WriteString(p.paint(gold, string(marks[(n*len(marks)-1)/most])))
 	}
-	unit, left, right := "log", "position 0", fmt.Sprintf("position %d", hi)
+	unit, left, right := "log position", "position 0", fmt.Sprintf("position %d", hi)
 	switch kind {
 	case indexfile.Time:
 		unit, left, right = "time", text.Timestamp(lo), text.Timestamp(hi)
 	case indexfile.Txn:
-		unit, left, right = "offsets", fmt.Sprintf("offset %d", lo), fmt.Sprintf("offset %d", hi)
+		unit, left, right = "offset", fmt.Sprintf("offset %d", lo), fmt.Sprintf("offset %d", hi)
 	}
 	p.Line("")
-	p.Line("  entries over the %s: · none, █ %d in a cell", unit, most*d.stride)
+	p.Fit("  distribution of the entries by %s (· none, █ %d per cell)", unit, most*d.stride)
 	p.Line("  %s", line.String())
 	if kind == indexfile.Time && text.Width(left+right) >= len(cells) {
 		left, right = text.Time(lo), text.Time(hi)

@@ -6,8 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Opened reports what a run was asked for and can't give: paths that could not be opened,
-// and the store's notes.
+// Opened reports the paths that could not be opened, and the store's notes about the others.
 func (p *Printer) Opened(s *store.Store) {
 	p.unsupported = s.Unsupported
 	p.Failed(errors.Join(s.Failed()...))

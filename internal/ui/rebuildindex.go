@@ -20,8 +20,8 @@ import (
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// RebuildIndex prints the plans of a run as they come. flags are those that the
-// run needs if it is repeated.
+// RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
+// step. flags are the flags that a suggested command must repeat.
 func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
 	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
 	v.chooses = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
@@ -60,7 +60,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	}
 }
 
-// rebuildView is what rebuild-index has printed so far.
+// rebuildView collects the results of rebuild-index for the summary and the next step.
 type rebuildView struct {
 	*Printer
 	options  *rebuild.Options
@@ -76,17 +76,17 @@ type rebuildView struct {
 
 	sources                                              map[rebuild.Source]int // partitions by the source of their interval
 	partitions                                           []string
-	byInterval                                           map[int64][]string // partitions that need a file, by the interval that they suggest
+	byInterval                                           map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
 	segments, unread, files                              int
 	identical, valid, optional, needed, written, refused int
 	backups                                              bool
-	damagedLog                                           string // the first partition with one
+	damagedLog                                           string // the first partition with a damaged log
 
 	neededFiles []string
 	sparse      []string // the partitions with an .index that is intact, but sparse
 	unsure      bool     // a log was left alone although not all of it could be read
 
-	readOnly bool                // nobody may write in one of the partitions
+	readOnly bool                // one of the partitions is read-only
 	outFiles map[string][]string // what was written to --out-dir, by partition
 }
 
@@ -136,7 +136,7 @@ func (v *rebuildView) suggest() {
 		return
 	}
 	v.head()
-	hint := "the intact indexes suggest another interval: add --interval " + text.Int(*v.settings.Suggested)
+	hint := "the intact indexes seem to use a different interval; to match them, add --interval " + text.Int(*v.settings.Suggested)
 	if v.options.Config == "" {
 		hint += ", or --config FILE"
 	}
@@ -241,14 +241,14 @@ func (v *rebuildView) outcome(plan *rebuild.Plan) {
 		v.Failed(plan.Err)
 		if errors.Is(plan.Err, rebuild.ErrDamaged) {
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
-			v.Note("note: --damaged prefix indexes the part before the damage")
+			v.Note("note: to index only the part before the damage, add --damaged prefix")
 		} else if errors.Is(plan.Err, rebuild.ErrFull) && !v.options.Fit {
-			v.Note("note: segment.index.bytes is too small for this segment; --only-damaged rebuilds a damaged index nevertheless")
+			v.Note("note: segment.index.bytes is too small for this segment; to rebuild a damaged index anyway, add --only-damaged")
 		}
 	case d != nil && d.InUse:
-		v.Note("note: %s: position %d: a broker is writing there, or has preallocated it: the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
+		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
 	case d != nil && d.Tail:
-		v.Note("note: %s: the last %s are no complete batch, as after a crash: they are not indexed", plan.Log, text.Count(d.Left, "byte"))
+		v.Note("note: %s: the last %s are not a complete batch, which is common after a crash, so they are not indexed", plan.Log, text.Count(d.Left, "byte"))
 	case d != nil:
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
@@ -268,7 +268,7 @@ func (v *rebuildView) summary() {
 	}
 	others := ""
 	if v.valid > 0 {
-		others = fmt.Sprintf(", %d different but sound", v.valid)
+		others = fmt.Sprintf(", %d different but valid", v.valid)
 	}
 	if v.optional > 0 {
 		others += fmt.Sprintf(", %d absent but not needed", v.optional)
@@ -279,7 +279,7 @@ func (v *rebuildView) summary() {
 	v.Wrap("", "  ", fmt.Sprintf("%s, %s: %d identical%s, %d written, %d refused",
 		text.Count(v.segments, "segment"), text.Count(v.files, "index file"), v.identical, others, v.written, v.refused))
 	if v.unread > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("Quick: the indexes of %s look right, so their logs were not read. A wrong entry that keeps the order shows only without --quick.", text.Count(v.unread, "segment")))
+		v.Wrap("", "  ", fmt.Sprintf("Quick check: the indexes of %s look right, so their logs were not read. To find entries that are in order but wrong, run it without --quick.", text.Count(v.unread, "segment")))
 	}
 	switch {
 	case v.backups:
@@ -287,7 +287,7 @@ func (v *rebuildView) summary() {
 	case v.written > 0 && v.options.OutDir != "":
 		v.Line("the new files are in %s", text.Quote(v.options.OutDir))
 	case v.needed > 0 && !v.options.InPlace && v.options.OutDir == "":
-		v.Line("this was a dry run")
+		v.Line("this was a dry run, so no file was changed")
 	}
 }
 
@@ -295,13 +295,13 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	o := v.options
 	switch {
 	case v.damagedLog != "":
-		return advice.Do("see what the damaged log needs", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+		return advice.Do("find out how to repair the damaged log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
 	case v.readOnly && o.InPlace && v.refused > 0:
 		return v.again(flags)
 	case v.Code() != ExitOK:
 		return advice.Step{}
 	case o.InPlace && v.written > 0:
-		return advice.Do("check again before the broker starts", v.checkAgain())
+		return advice.Do("check the result before you start the broker", v.checkAgain())
 	case v.needed == 0 && len(v.sparse) > 0 && !v.Packed && !v.readOnly:
 		step := advice.RebuildSparseIndex()
 		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
@@ -310,7 +310,7 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	case v.needed == 0:
 		return advice.Step{}
 	case v.Packed, !slices.ContainsFunc(v.neededFiles, v.isWritable):
-		return advice.Do("run it with --only-damaged --in-place on the broker's own files")
+		return advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
 	case v.readOnly && o.OutDir != "":
 		return v.copyBack()
 	}
@@ -319,7 +319,7 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 
 func (v *rebuildView) isWritable(path string) bool { return !v.fsys.Packed(path) }
 
-// allClear says that nothing has to be done, and what that holds for.
+// allClear reports that no index needs a rebuild, and how far that was checked.
 func (v *rebuildView) allClear() {
 	switch {
 	case v.Code() != ExitOK:
@@ -348,7 +348,7 @@ func (v *rebuildView) copyBack() advice.Step {
 	return step
 }
 
-// again returns the run that writes the files which this one found necessary.
+// again returns the rebuild-index command that writes the files which this run found necessary.
 func (v *rebuildView) again(flags []advice.Word) advice.Step {
 	step := advice.RebuildIndex()
 	switch allSnapshots := v.options.Snapshots && !v.options.OnlyDamaged; {
@@ -367,7 +367,7 @@ func (v *rebuildView) again(flags []advice.Word) advice.Step {
 // withIntervals completes a command with the paths and the suggested interval. Partitions
 // that suggest different intervals get a command each.
 func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.Command) {
-	oneRunOnly := v.readOnly && len(v.partitions) > 1 // there is one OUT, for all of them
+	oneRunOnly := v.readOnly && len(v.partitions) > 1 // all partitions share one OUT
 	if oneRunOnly || len(v.byInterval) == 0 {
 		return []advice.Command{command.Paths(v.Paths...)}
 	}
@@ -384,8 +384,8 @@ func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.C
 	return commands
 }
 
-// narrowed returns the paths that the other commands name for the damaged indexes of one
-// partition. If there are several, or flags choose among them, it returns the typed paths.
+// narrowed returns only the logs whose indexes are damaged, as the advice of sanity-check does.
+// For several partitions, or if flags select among them, it returns the paths that the user typed.
 func (v *rebuildView) narrowed(partitions []string) []string {
 	if len(partitions) > 1 || v.options.Snapshots || v.chooses {
 		return v.Paths
@@ -401,8 +401,8 @@ func (v *rebuildView) narrowed(partitions []string) []string {
 	return triage.PathsToIndex(p, p.Path, names)
 }
 
-// checkAgain returns the status that follows a rebuild. If that has spared the other logs
-// of its partitions, so does the status.
+// checkAgain returns the status command to run after a rebuild. If the rebuild read only some of
+// the logs, the command gets --quick, so that it doesn't read all of them either.
 func (v *rebuildView) checkAgain() advice.Command {
 	status, paths := advice.Kafsck("status"), v.Paths
 	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
@@ -412,7 +412,7 @@ func (v *rebuildView) checkAgain() advice.Command {
 	if namesLogs || len(v.partitions) == 1 {
 		paths = v.partitions
 		v.Paths = slices.Concat(v.Paths, paths) // so that they are spelled as they were typed
-	} else if len(paths) == 0 { // those of --config
+	} else if len(paths) == 0 { // the log dirs came from --config
 		paths = []string{logdir.Parent(v.partition)}
 	}
 	return status.Paths(paths...)

@@ -62,9 +62,9 @@ func copyRow(c repair.CopyState) []string {
 	case c.Intact:
 		state = "intact"
 	case c.Held == nil:
-		state = "gone"
+		state = "missing"
 	case c.Lacks > 0:
-		state = "lacks " + text.Number(c.Lacks)
+		state = "lacks " + text.Count(c.Lacks, "offset")
 	}
 	if c.Held != nil {
 		held = fmt.Sprintf("%d-%d", c.Held.First, c.Held.Last)

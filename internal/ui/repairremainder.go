@@ -13,7 +13,7 @@ func (p *Printer) repairRemainder(plan *repair.Plan) {
 	if plan.Refetches == nil {
 		return
 	}
-	p.Line("\n%s: these partitions have one copy less until the broker has fetched them", p.paint(yellow, "after the start"))
+	p.Line("\n%s: these partitions have one replica fewer until the broker has fetched them again", p.paint(yellow, "after startup"))
 	for _, f := range plan.Refetches {
 		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
 	}
@@ -28,10 +28,10 @@ func someNames(names []string) string {
 }
 
 func refetchedAmount(f *repair.Refetch) string {
-	amount := "about " + text.Size(f.Bytes) + ", and what was written since the stop"
+	amount := "about " + text.Size(f.Bytes) + ", plus what was produced since the shutdown"
 	switch {
 	case f.Unsized > 0 && f.Bytes == 0:
-		amount = "no file here shows how much that is"
+		amount = "the size is unknown"
 	case f.Unsized > 0:
 		amount = "more than " + text.Size(f.Bytes)
 	}
@@ -41,11 +41,11 @@ func refetchedAmount(f *repair.Refetch) string {
 	free := text.Size(f.Free) + " are free"
 	switch f.Fit() {
 	case repair.Fits:
-		return amount + ". That fits: " + free
+		return amount + ". The disk has enough space: " + free
 	case repair.FitsAfterMove:
-		return amount + ". That fits only if OUT is on another file system: " + free
+		return amount + ". The disk has enough space only if OUT is on another file system: " + free
 	case repair.DoesNotFit:
-		return amount + ". That doesn't fit: " + free + ". Make room before the start"
+		return amount + ". The disk doesn't have enough space: " + free + ". Free some space before you start the broker"
 	}
 	return amount + ". " + free
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Finding is Findings for one finding, as the replay of an internal topic reports it.
+// Finding writes and counts one finding. It is the callback for the replay of an internal topic.
 func (p *Printer) Finding(f finding.Finding) { p.Findings(f) }
 
-// complain reports errors that have another exit code than a failure.
+// complain reports errors with the given exit code instead of ExitFailed.
 func (p *Printer) complain(code int, errs ...error) {
 	for _, err := range errs {
 		p.Exit(code)
@@ -32,6 +32,14 @@ func cellOf[T any](value *T) string {
 		return "-"
 	}
 	return fmt.Sprint(*value)
+}
+
+// numberOrNone formats a node id or an epoch, for which Kafka stores -1 if there is none.
+func numberOrNone[T text.Integer](n T) string {
+	if n < 0 {
+		return "none"
+	}
+	return text.Int(n)
 }
 
 // commaList returns text such as "1,2,3".

@@ -40,7 +40,7 @@ func (s *Stream) Write(b []byte) (int, error) {
 // Unwrap returns the writer below the stream.
 func (s *Stream) Unwrap() io.Writer { return s.to }
 
-// Err returns why output was lost. A reader that went away, as head does, is no error.
+// Err returns why output was lost. A reader that went away, as head does, is not an error.
 func (s *Stream) Err() error {
 	if errors.Is(s.err, syscall.EPIPE) || errors.Is(s.err, io.ErrClosedPipe) {
 		return nil
@@ -61,7 +61,7 @@ func descriptor(w io.Writer) int {
 
 func isTerminal(w io.Writer) bool { return term.IsTerminal(descriptor(w)) }
 
-// TerminalWidth returns the columns of the terminal that w writes to, or 0 if it is none.
+// TerminalWidth returns the columns of the terminal that w writes to, or 0 if w isn't a terminal.
 func TerminalWidth(w io.Writer) int {
 	width, _, err := term.GetSize(descriptor(w))
 	if err != nil {

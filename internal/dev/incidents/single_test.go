@@ -72,7 +72,7 @@ func leavingZooKeeper(p *page, k *oracle.Client) {
 	want := up.Read("orders")["orders-0"]
 	up.Stop()
 	config := p.config("process.roles=broker,controller", "node.id=1", "controller.quorum.voters=1@127.0.0.1:9093", "log.dirs="+dir)
-	stopped, _, _ := strings.Cut(p.next(config, "LOGDIRS="+dir, p.out()), "when all nodes run")
+	stopped, _, _ := strings.Cut(p.next(config, "LOGDIRS="+dir, p.out()), "When all nodes are running")
 	p.follow(stopped)
 	p.mayStart("--config", strings.TrimPrefix(config, "CONFIG="))
 	if got := p.serves(k, dir, "orders")["orders-0"]; got.Digest != want.Digest || got.Records != 100 {

@@ -95,6 +95,6 @@ func newBar(logs []Log) bar {
 			b.Boxes = append(b.Boxes, box{at, w, h[0], h[1], string(r.Kind), fmt.Sprintf("%s, position %d to %d: %s", l.Name, from, to, r.Kind)})
 		}
 	}
-	b.Text = fmt.Sprintf("%s, %s in all; %d of them not sound throughout.", text.Count(len(logs), "segment"), text.Size(total), troubled)
+	b.Text = fmt.Sprintf("%s, %s in total; %d of them with damaged or removed parts.", text.Count(len(logs), "segment"), text.Size(total), troubled)
 	return b
 }

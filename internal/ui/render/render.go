@@ -33,7 +33,7 @@ type Outcome struct {
 // exits explains the exit codes of a check.
 var exits = map[int]string{
 	0:   "the check passed",
-	1:   "a part could not be checked",
+	1:   "some files could not be checked",
 	3:   "damage was found",
 	130: "interrupted: not everything was checked",
 }
@@ -43,7 +43,7 @@ func (o *Outcome) verdict() string {
 	if s, ok := exits[o.Exit]; ok {
 		return s
 	}
-	return "the check did not end as it should"
+	return "the check ended unexpectedly"
 }
 
 // Fails reports whether a finding counts as a failure. Something that could not be

@@ -33,8 +33,8 @@ type SARIF struct {
 	rules    map[finding.Code]int
 }
 
-// NewSARIF returns a SARIF that writes to w. The version is that of kafsck; with
-// baseline, each result has a field for whether it is new.
+// NewSARIF returns a SARIF that writes to w. version is kafsck's version. With baseline, each
+// result has a field for whether it is new.
 func NewSARIF(w io.Writer, version string, baseline bool) *SARIF {
 	s := &SARIF{lines: lines{w: w}, version: version, baseline: baseline, rules: map[finding.Code]int{}}
 	for i, e := range finding.Explanations() {
@@ -141,8 +141,8 @@ func (s *SARIF) Close(o Outcome) error {
 	s.open()
 	s.write("],\n\"invocations\":[")
 	s.json(map[string]any{
-		// A run that was interrupted, or could not check everything, is no success;
-		// one that found damage is.
+		// A run counts as successful even if it found damage, but not if it was interrupted or could not
+		// check everything.
 		"executionSuccessful": o.Exit == 0 || o.Exit == 3,
 		"exitCode":            o.Exit,
 		"exitCodeDescription": o.verdict(),
@@ -237,8 +237,8 @@ func fileURI(path string) string {
 	return (&url.URL{Path: slashed}).String()
 }
 
-// fingerprints identify a finding across runs. The versions differ only for several
-// wrong index entries: v1 has the offset of the first, and v2 that of the most harmful.
+// fingerprints identify a finding across runs. The versions differ only for several wrong index
+// entries: v1 has the offset of the first, and v2 the offset of the most harmful.
 func fingerprints(f *finding.Finding) map[string]string {
 	if first := f.Detail.OffsetOfFirstEntry; first != nil {
 		return map[string]string{"kafsckFinding/v1": fingerprint(f, *first), "kafsckFinding/v2": fingerprint(f, f.Offset)}

@@ -95,7 +95,7 @@ function drawIndex() {
   }
   const warm = Math.max(0, n - 1 - warmEntries);
   const text = n === 0 ? "No entry: every lookup scans from the start of the log."
-    : (each > 1 ? `A cell is ${each} entries. ` : "A cell is one entry. ") + (cell < 14 ? "" : "Numbers tell the order of the reads. ") + "A gold frame marks the entry that is used. " +
+    : (each > 1 ? `A cell is ${each} entries. ` : "A cell is one entry. ") + (cell < 14 ? "" : "The numbers show the order of the reads. ") + "A gold frame marks the entry that is used. " +
       (warm === 0 ? "All of it is the warm section, which a broker searches first." : `The last ${warmEntries + 1} entries are the warm section, which a broker searches first.`);
   $("indexText").textContent = text;
   $("index").setAttribute("aria-label", `${number(n)} entries, ${found.read.length} read.`);
@@ -138,7 +138,7 @@ function strip(id, height, from, to) {
 function drawLog() {
   strip("log", 64, 0, Math.max(data.size, 1));
   const { found } = state, a = found.start, z = found.found < 0 ? batches.n - 1 : found.found;
-  $("logText").textContent = `The whole log, ${bytesText(data.size)}, true to size. Ticks below: batches that the index remembers.`;
+  $("logText").textContent = `The whole log, ${bytesText(data.size)}, drawn to scale. The ticks below mark batches with an index entry.`;
   if (batches.n === 0) return;
   const from = batches.position[a], to = batches.position[z] + batches.size[z];
   const pad = Math.max((to - from) * 0.25, batches.size[z]);
