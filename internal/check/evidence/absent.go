@@ -10,9 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// Absent returns the accounts of the partitions that belong in this log dir, and that its
-// broker doesn't have. It will create them again, empty. An account has missing offsets if
-// a checkpoint proves any.
+// Absent returns the state of each partition that belongs in this log dir, but that the broker
+// doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
+// had records, its state lists them as missing.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	if d.Live {
 		return nil
@@ -55,13 +55,13 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	return absent
 }
 
-// standsForPartition reports whether a directory in one of the broker's log dirs explains why
-// this one has no other of its name.
+// standsForPartition reports whether a directory in one of the broker's log dirs counts as the
+// partition, so that the partition isn't reported as absent from this log dir.
 func (d *Dir) standsForPartition(ref logdir.PartitionRef, in *logdir.Dir) bool {
 	switch ref.Dir.Marker {
 	case logdir.Future:
-		// A start keeps the target of a move only if the partition belongs there by now
-		// (LogManager.recoverAbandonedFutureLogs). Any other follows the new, empty log.
+		// Startup keeps a -future directory only if the partition is now assigned to that log dir
+		// (LogManager.recoverAbandonedFutureLogs). Otherwise it becomes a copy of the new, empty log.
 		return in == d.Listing
 	case logdir.Stray:
 		return d.wasOnlyReplica(ref)
@@ -69,8 +69,8 @@ func (d *Dir) standsForPartition(ref logdir.PartitionRef, in *logdir.Dir) bool {
 	return true
 }
 
-// wasOnlyReplica reports whether a stray is all that is left of a partition; its own account
-// then has that error. Any other stray may have been lying there for months.
+// wasOnlyReplica reports whether a -stray directory is all that is left of a partition. The error
+// is then reported for that directory. Any other -stray directory may be months old.
 func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 	p, err := stray.Open()
 	if err != nil || d.Cluster == nil {
@@ -84,8 +84,8 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 }
 
 // shouldHave reports whether a partition that the broker lacks belongs in this log dir. The
-// metadata may name another disk than the one that has it, so without all of the broker's
-// disks, only this one's own checkpoint counts.
+// metadata may name the wrong disk, so unless all of the broker's disks were given, the decision
+// rests on this log dir's own checkpoint.
 func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 	switch placed := d.placed(topic.Partitions[n]); {
 	case d.Offsets(topic.Name, n).HighWatermark >= 0:
@@ -97,7 +97,7 @@ func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 	}
 }
 
-// seesAllDisks reports whether nothing shows that the broker has a log dir that isn't at hand.
+// seesAllDisks reports whether the given log dirs seem to be all that the broker has.
 func (d *Dir) seesAllDisks() bool {
 	if d.Broker.Configured {
 		return true

@@ -24,7 +24,7 @@ type Cluster struct {
 
 	names      map[string]*cluster.Topic
 	short      bool // other files of the copy prove later records
-	summarised bool // it comes from a digest, without its records
+	summarised bool // it comes from a digest, which has the state but not the records
 }
 
 // Clusters are the available copies of metadata logs: those of several nodes,

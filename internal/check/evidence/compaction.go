@@ -25,10 +25,10 @@ func ParsePolicy(name string) (Policy, error) {
 	return PolicyUnknown, fmt.Errorf("cleanup policy %q: auto, delete or compact", name)
 }
 
-// Compaction says what a cleaner may have done to a replica. Only the store makes one.
+// Compaction says what the log cleaner may have done to a replica. Package store creates it.
 //
-// CleanedTo may excuse a gap, but it proves neither that offsets existed nor that these
-// files were cleaned. The checkpoint has names, not topic ids, and belongs to the log dir:
+// CleanedTo may explain a gap, but it proves neither that offsets existed nor that these files
+// were cleaned. The checkpoint has names, not topic ids, and belongs to the log dir:
 //
 //   - Kafka keeps the line of a topic that was deleted while the broker was down. A new
 //     topic of that name inherits it.
@@ -37,7 +37,7 @@ func ParsePolicy(name string) (Policy, error) {
 // Nor does CleanedTo limit the gaps. A follower that fetches a compacted log copies the
 // leader's gaps, and the cleaner writes its line only after it has replaced the segments.
 type Compaction struct {
-	// Policy is PolicyCompact also if the topic was compacted earlier: its gaps remain.
+	// Policy is also PolicyCompact if the topic was compacted earlier, because the gaps remain.
 	Policy Policy
 	// CleanedTo is the replica's line in cleaner-offset-checkpoint, 0 if there is none.
 	CleanedTo int64
@@ -48,8 +48,9 @@ type Compaction struct {
 	Active int64
 }
 
-// Foreign reports whether the line was certainly not written for these files: it is a
-// namesake's, or the directory is older than the line, or has lost its newest segments.
+// Foreign reports whether the checkpoint line was certainly not written for these files. Either it
+// belongs to an earlier topic of the same name, or the directory is older than the line, or it has
+// lost its newest segments.
 func (c Compaction) Foreign() bool { return c.CleanedTo > c.Active }
 
 // Reach returns the offset below which the replica's own cleaner may have removed records,
@@ -61,8 +62,8 @@ func (c Compaction) Reach() int64 {
 	return c.CleanedTo
 }
 
-// Possible reports whether something other than the batches leaves room for a cleaner:
-// the topic is compacted, or neither its policy nor the checkpoint is known.
+// Possible reports whether the replica may be compacted, without looking at its batches. That is
+// the case if the policy is compact, or if neither the policy nor the checkpoint is known.
 func (c Compaction) Possible() bool {
 	if c.Policy == PolicyUnknown {
 		return !c.Checkpointed

@@ -13,7 +13,7 @@ import (
 type Copies struct {
 	// Known is false if no metadata log has the partition.
 	Known bool
-	// Leader is −1 if there is none, as after a clean stop of all brokers.
+	// Leader is −1 if there is none, as after a clean shutdown of all brokers.
 	Leader int32
 	// InSync are the last in-sync replicas, including the one in this log dir
 	// if it was in sync.
@@ -39,7 +39,8 @@ func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 	return c
 }
 
-// Election returns what elections go by in a partition of the metadata, without its settings.
+// Election returns the part of a partition's metadata that decides leader elections, without the
+// topic's settings.
 func Election(p *cluster.Partition) *election.State {
 	return &election.State{Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, LastKnownELR: p.LastKnownELR}
 }
@@ -55,8 +56,9 @@ func (d *Dir) Node() int32 {
 	return -1
 }
 
-// configuredID returns the id that a ZooKeeper broker writes into a log dir without meta.properties.
-// If its configuration has none, it takes that of its other log dirs (KafkaServer.getOrGenerateBrokerId).
+// configuredID returns the id that a ZooKeeper broker writes into a log dir without
+// meta.properties. If its configuration has none, it takes the id from its other log dirs
+// (KafkaServer.getOrGenerateBrokerId).
 func (b *Broker) configuredID() int32 {
 	id := b.Config.NodeID
 	for _, d := range b.Dirs {

@@ -11,7 +11,7 @@ import (
 
 // Dir is a log dir together with what its cluster knows.
 type Dir struct {
-	// Listing is the log dir. For a partition that is alone, it has no files.
+	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
 	Path    string
 	// Clean means that there is a clean-shutdown marker, Live that a broker is
@@ -21,7 +21,7 @@ type Dir struct {
 	Meta *statefile.MetaProperties
 	// Cluster is the content of the metadata log, nil if none is available.
 	Cluster *Cluster
-	// Broker is who starts on the log dir.
+	// Broker is the process that uses the log dir.
 	Broker Broker
 
 	setup  Setup

@@ -1,19 +1,17 @@
-// Package evidence compares the files of a partition with each other. It finds
-// out which offsets existed and are gone, and which data the next start of the
-// broker removes.
+// Package evidence compares the files of a partition with each other. It finds out which offsets
+// existed and are gone, and which data the broker removes at its next startup.
 //
-// A log that lost its end looks like a shorter log. But an index may still have
-// later offsets, a producer snapshot a later number in its name, and a
-// checkpoint a later high watermark, or the next segment may begin later than
-// this one ends. Each of them is a claim: offsets up to here existed. An
-// Account combines these claims with the content of the log and with what was
-// deleted on purpose.
+// A log that lost its end looks like a shorter log. But an index may still have later offsets, a
+// producer snapshot a later number in its name, and a checkpoint a later high watermark, or the
+// next segment may begin later than this one ends. Each of them is evidence that the offsets up to
+// there existed. A PartitionState combines this evidence with the content of the log and with what
+// was deleted on purpose.
 //
-//	account, err := store.Evidence(partition).Partition(partition, evidence.Known{})
-//	account.Missing, account.Uncertain, account.Fate, account.Findings …
+//	state, err := store.Evidence(partition).Partition(partition, evidence.Known{})
+//	state.Missing, state.Uncertain, state.StartupAction, state.Findings …
 //
-// An offset without a batch gets one of three answers. Here is a compacted log, with a
-// pair of brackets for each segment:
+// An offset without a batch falls into one of three classes. Here is a compacted log, with a pair
+// of brackets for each segment:
 //
 //		[0 . 2 .] [4 5] . . [8 9] . . [12 13] . .
 //		          ^ cleaned to 4                 ^ high watermark 16
@@ -22,14 +20,14 @@
 //	    below the log start, and for old entries in an index of full size, which a follower's
 //	    truncation leaves.
 //	  - It is lost, with a proof. The snapshot at 8 says that a producer wrote offset 7, so
-//	    this replica had 6 and 7, and its cleaner never came there. After a clean stop, the
+//	    this replica had 6 and 7, and compaction never reached them. After a clean shutdown, the
 //	    high watermark proves 14 and 15.
 //	  - It is uncertain. No file names 10 or 11: a follower may have fetched this gap from a
-//	    leader that had cleaned more. The other replicas' checkpoints settle that.
+//	    leader that had cleaned more. The other replicas' checkpoints decide that.
 //
-// Only a proof makes an error. Only the ends of logs are read, and the headers beside a gap
-// that nothing else explains.
+// Only a proven loss is an error. The package reads only the ends of logs, and the batch headers
+// next to a gap that nothing else explains.
 //
-// Dir.Fit holds a log dir against the broker that starts on it: its user, ids,
-// mode, disks and release.
+// Dir.Fit checks whether a log dir matches the broker that will use it: its user, ids, mode, disks
+// and release.
 package evidence

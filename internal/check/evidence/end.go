@@ -78,13 +78,13 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 	e.Producers = e.Producers || b.ProducerID >= 0
 }
 
-// smallLog is the size in bytes up to which a log without a matching index
-// entry is read completely. Of a larger one only the headers are read.
+// smallLog is the size in bytes up to which a log without a matching index entry is read
+// completely. In a larger log, only the headers are read.
 const smallLog = 1 << 20
 
-// lastIndexed returns the position of the batch that the last entry inside the
-// log points to. If that doesn't match, it tries ever earlier ones, so that a bad
-// page costs only its part of the log. It returns 0 if none matches.
+// lastIndexed returns the position of the batch that the last entry inside the log points to. If
+// that doesn't match, it tries earlier entries, so that one bad page of the index doesn't force a
+// read of the whole log. It returns 0 if none matches.
 func lastIndexed(s *logdir.Segment, log io.ReaderAt, size int64) int64 {
 	if s.Index == nil || s.Index.Size < indexfile.OffsetEntrySize {
 		return 0

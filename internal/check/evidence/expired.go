@@ -19,8 +19,8 @@ import (
 
 // deletedSegment describes a segment before the log whose files have the suffix .deleted.
 type deletedSegment struct {
-	// indexed is the timestamp by which the broker dated it, −1 if its time index has none.
-	// largest is the real one of its batches.
+	// indexed is the timestamp by which the broker dated it, −1 if its time index has none. largest is
+	// the largest timestamp in its batches.
 	indexed, largest int64
 	// end is the offset after its last batch, and logBegin the base offset of the remaining log.
 	end, logBegin int64
@@ -38,7 +38,7 @@ func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now tim
 	return misdated && !droppedByFollower && limits.Expired(s.indexed, now) && !limits.Expired(s.largest, lastWrite)
 }
 
-// expiredEarly reports the records that retention took by mistake, and whose files are still there.
+// expiredEarly reports the records that retention deleted by mistake, and whose files are still there.
 func (a *stateBuilder) expiredEarly() {
 	segments := a.deletedSegments()
 	if len(segments) == 0 || !a.servedAfterStartup() {

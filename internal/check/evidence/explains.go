@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Explains reports whether a finding about the partition only repeats what the
-// account shows: it follows from missing records, from converted line endings,
-// or from an unfinished deletion.
+// Explains reports whether a finding about the partition only repeats what its state already
+// shows: it follows from missing records, from converted line endings, or from an unfinished
+// deletion.
 func (a *PartitionState) Explains(f *finding.Finding) bool {
 	if a.StartupAction == Delete && (f.Code == finding.FileOrphan || f.Code == finding.FileLeftover) {
 		return true

@@ -58,7 +58,7 @@ func isEmptyFiller(b *recordbatch.Batch) bool {
 }
 
 // IsUnsafeFiller reports whether a batch is an empty filler in a log that must have none. Earlier
-// versions of kafsck wrote those, and whoever copies one writes a Filler in its place.
+// versions of kafsck wrote those, so code that copies one must write a Filler in its place.
 func IsUnsafeFiller(directory string, b *recordbatch.Batch) bool {
 	return isEmptyFiller(b) && needsRecordInFiller(directory)
 }

@@ -6,16 +6,17 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// Fit is how a log dir suits the broker that starts on it. Its files may all be intact.
+// Fit is the result of checking a log dir against the broker that will use it. There can be a
+// mismatch even if all files are intact.
 type Fit struct {
-	// Faults are what the files prove.
+	// Faults are the mismatches that the files prove.
 	Faults []finding.Finding
-	// Unverified findings hold only if a broker starts on just the given files: they are no faults
-	// of a partial copy, or of one disk among several.
+	// Unverified findings apply only if the broker starts with just the given files. They mean nothing
+	// for a partial copy, or for one disk of several.
 	Unverified []finding.Finding
-	// NoLogDir means that the configuration names the wrong directory: its content is no fault.
+	// NoLogDir means that the configuration names the wrong directory, so its content isn't reported.
 	NoLogDir bool
-	// Nested are the directories in it that hold a log dir. Their names are no fault of their own.
+	// Nested are the subdirectories that hold a log dir. Their names aren't reported separately.
 	Nested []string
 }
 
@@ -27,9 +28,9 @@ type fit struct {
 
 const noStart = "the broker does not start"
 
-// Fit follows a start up to the loading of the logs (KafkaRaftServer.initializeLogDirs,
-// KafkaServer.startup), and through the registration with the controllers. A broker that
-// is running has passed all of it, but may still be moved to another release.
+// Fit repeats the checks that a broker makes at startup before it loads the logs
+// (KafkaRaftServer.initializeLogDirs, KafkaServer.startup), and when it registers with the
+// controllers. A running broker has passed them all, but may still be moved to another release.
 func (d *Dir) Fit() Fit {
 	f := &fit{Dir: d}
 	if d.Broker.Mode == Graylog {
@@ -65,7 +66,7 @@ func (d *Dir) Fit() Fit {
 	return f.Fit
 }
 
-// report adds an error if sure is set, and else a warning to the doubts.
+// report adds an error to Faults if sure is set, and otherwise a warning to Unverified.
 func (f *fit) report(sure bool, code finding.Code, file, broker, format string, args ...any) {
 	x := finding.At(code, file)
 	x.Message, x.Broker = fmt.Sprintf(format, args...), broker

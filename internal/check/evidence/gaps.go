@@ -26,9 +26,9 @@ func (g gap) evidence(because string) finding.Claim {
 	return finding.Claim{File: g.after.Log.Path, Says: fmt.Sprintf("it begins at offset %d%s", g.after.BaseOffset, because), LastOffset: g.last()}
 }
 
-// weigh returns the claims for the part of a gap that no cleaner explains, and where that
-// part begins. If they are no proof, doubt says why.
-func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, claims []finding.Claim, doubt string) {
+// weigh returns the evidence for the part of a gap that compaction doesn't explain, and where that
+// part begins. If the evidence doesn't prove a loss, caveat says why.
+func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []finding.Claim, caveat string) {
 	if unended, ok := a.endsTransaction(g); ok {
 		return g.first, []finding.Claim{unended}, ""
 	}
@@ -40,15 +40,15 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, claims []finding
 		return 0, nil, ""
 	}
 	if c.Policy == PolicyDelete {
-		claims, doubt = a.weighUncompacted(g)
+		evidence, caveat = a.weighUncompacted(g)
 	} else {
-		claims, doubt = a.weighCompacted(g, cleanedTo)
+		evidence, caveat = a.weighCompacted(g, cleanedTo)
 	}
-	return g.first, claims, doubt
+	return g.first, evidence, caveat
 }
 
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
-// still there. A cleaner removes a marker only after them.
+// still there. Compaction removes a marker only after the records.
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	for _, claim := range a.known.Unended {
 		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
@@ -60,25 +60,25 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 
 const compactedEarlier = "the topic was compacted earlier"
 
-// weighUncompacted judges a gap in a topic that isn't compacted now. A replica that joined
-// after the policy was changed has the gaps of its leader, but no line of the cleaner. One whose
-// checkpoint was deleted has no line either, and has once held what its own cleaner removed.
-func (a *stateBuilder) weighUncompacted(g gap) (claims []finding.Claim, doubt string) {
-	claims = []finding.Claim{g.evidence("")}
+// weighUncompacted is weigh for a topic that isn't compacted now. It may have been compacted
+// earlier, even if cleaner-offset-checkpoint doesn't list it: the replica may have fetched the
+// gaps after the policy was changed, or the checkpoint may have been deleted.
+func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
+	evidence = []finding.Claim{g.evidence("")}
 	if a.cleanersTraces(g, 0).compacted {
-		return claims, compactedEarlier
+		return evidence, compactedEarlier
 	}
 	if held, ok := a.heldByProducer(g); ok {
-		return append(claims, held), ""
+		return append(evidence, held), ""
 	}
 	if a.cleanedElsewhere(g) {
-		return claims, compactedEarlier
+		return evidence, compactedEarlier
 	}
-	return claims, ""
+	return evidence, ""
 }
 
-// weighCompacted judges a gap above the offset that the replica's own cleaner has reported.
-func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (claims []finding.Claim, doubt string) {
+// weighCompacted is weigh for a gap above the replica's offset in cleaner-offset-checkpoint.
+func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
 	if a.dir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
@@ -107,7 +107,7 @@ func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 	})
 }
 
-// traces are what a cleaner leaves in a segment.
+// traces are the signs of compaction in a segment.
 type traces struct {
 	compacted bool // a batch has fewer records than offsets
 	gapped    bool // whole batches are gone, which damage may have done too
@@ -115,7 +115,7 @@ type traces struct {
 
 func (t traces) any() bool { return t.compacted || t.gapped }
 
-// cleanersTraces looks at the batches from an offset on in the segments beside a gap.
+// cleanersTraces looks for signs of compaction in the segments on both sides of a gap, from an offset on.
 func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
@@ -169,7 +169,7 @@ func (a *stateBuilder) sequenceJumps(g gap) bool {
 	})
 }
 
-// cleanedElsewhere reports whether the cleaner of another log dir at hand has reached the gap.
+// cleanedElsewhere reports whether the cleaner of another available log dir has reached the gap.
 func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 	return slices.ContainsFunc(a.dir.peers(), func(d *logdir.Dir) bool {
 		cleanedTo, _ := d.Checkpoint(logdir.KindCleanerOffsets).Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
@@ -177,7 +177,7 @@ func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 	})
 }
 
-// allCleanersSeen reports whether the cleaner's checkpoint of every replica is at hand.
+// allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.
 func (a *stateBuilder) allCleanersSeen() bool {
 	copies := a.dir.Copies(a.p.Dir.Topic, a.ID, a.p.Dir.Partition)
 	if !copies.Known || a.p.Dir.Marker != logdir.NoMarker {
@@ -185,14 +185,14 @@ func (a *stateBuilder) allCleanersSeen() bool {
 	}
 	unseen := func(node int32) bool {
 		return !slices.ContainsFunc(a.dir.peers(), func(d *logdir.Dir) bool {
-			settled := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !d.Running()
-			return d.Node() == node && d.Has(a.p.Dir.Topic, a.p.Dir.Partition) && settled
+			upToDate := d.Checkpoint(logdir.KindCleanerOffsets).OK() && !d.Running()
+			return d.Node() == node && d.Has(a.p.Dir.Topic, a.p.Dir.Partition) && upToDate
 		})
 	}
 	return !slices.ContainsFunc(copies.Others, unseen)
 }
 
-// peers returns the log dirs at hand that are of this one's cluster, including itself.
+// peers returns the available log dirs of the same cluster, including this one.
 func (d *Dir) peers() []*logdir.Dir {
 	return slices.DeleteFunc(slices.Clone(d.setup.Dirs), func(o *logdir.Dir) bool { return ClusterID(o) != ClusterID(d.Listing) })
 }

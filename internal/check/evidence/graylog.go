@@ -18,7 +18,7 @@ func (f *fit) journal() {
 	}
 }
 
-// readOffset holds the offset that Graylog has processed against the end of its log.
+// readOffset compares the offset that Graylog has processed with the end of its log.
 func (f *fit) readOffset() {
 	file := f.Listing.ReadOffset()
 	switch {

@@ -6,8 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file tells the files of a broker that has run from those that show nothing: what
-// kafka-storage.sh format writes, the empty checkpoints of a failed start, and restored partitions.
+// This file finds out whether a broker has ever run on a log dir. Some files don't prove that: the
+// output of kafka-storage.sh format, the empty checkpoints of a failed startup, and restored
+// partitions.
 
 // HasRun reports whether this is the metadata of a cluster that has run. Since Kafka 3.9, a format
 // may write a checkpoint with nothing but features and voters. c may be nil.
@@ -20,7 +21,7 @@ func (d *Dir) HasHistory() bool {
 	if d.Listing.Clean() {
 		return true
 	}
-	// A full disk can empty the checkpoints too, and with ZooKeeper no other file is left to ask.
+	// A full disk can empty the checkpoints too, and with ZooKeeper there is no other evidence.
 	emptyOnesCount := d.Broker.Mode != KRaft && hasTopics(d.Listing)
 	counts := func(checkpoint *logdir.Entry) bool {
 		return checkpoint != nil && (checkpoint.Size > 0 || emptyOnesCount)
@@ -48,7 +49,7 @@ func (d *Dir) newlyFormatted() bool {
 }
 
 // PastMetadata returns the metadata of the log dir's cluster, if that has run. For a new disk it
-// is that of the other log dirs with its cluster id. It returns nil if there is none.
+// comes from the other log dirs with its cluster id. It returns nil if there is none.
 func (d *Dir) PastMetadata() *Cluster {
 	if d.Cluster.HasRun() {
 		return d.Cluster
@@ -61,8 +62,8 @@ func (d *Dir) PastMetadata() *Cluster {
 	return nil
 }
 
-// OnUnseenDisks returns the partitions that the metadata has on those disks of the broker that
-// aren't at hand.
+// OnUnseenDisks returns the partitions that the metadata assigns to log dirs of the broker that
+// weren't given.
 func (d *Dir) OnUnseenDisks() (names []string) {
 	here := d.Broker.names()
 	for _, id := range d.Elsewhere() {

@@ -19,8 +19,8 @@ func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaPr
 // of partitions.
 func used(d *logdir.Dir) bool { return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean() }
 
-// formatted reports a log dir without meta.properties. With ZooKeeper the broker writes
-// the file, and takes any empty directory for a new disk.
+// formatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
+// and treats any empty directory as a new disk.
 func (f *fit) formatted() {
 	empty := len(f.Listing.Partitions) == 0 && !used(f.Listing)
 	switch b := &f.Broker; {
@@ -30,14 +30,14 @@ func (f *fit) formatted() {
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft):
 		f.report(true, finding.LogDirUnformatted, f.Path, noStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
-		f.report(false, finding.LogDirMissing, f.Path, "the broker creates the partitions of this disk again, empty", "%s is empty: its disk may not be mounted", f.Path)
+		f.report(false, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
 		f.report(false, finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
 	}
 }
 
-// nodeID holds the log dir's node against the configuration (MetaPropertiesEnsemble.verify)
-// and against the registrations (ClusterControlManager.registerBroker).
+// nodeID compares the log dir's node id with the configuration (MetaPropertiesEnsemble.verify) and
+// with the registrations (ClusterControlManager.registerBroker).
 func (f *fit) nodeID() {
 	node := f.Node()
 	if b := &f.Broker; f.Meta == nil || node < 0 {
@@ -49,7 +49,7 @@ func (f *fit) nodeID() {
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
 		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
 	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "%s says node %d, but broker %d has registered its directory.id", f.Path, node, owner)
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
 }
 
@@ -65,7 +65,7 @@ func (b *Broker) generatesID() bool {
 // Registered reports whether a broker has registered the directory as one of its log.dirs.
 func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
 
-// ownerOf returns the broker that has registered a directory id, or −1. Both may be nil.
+// ownerOf returns the broker that has registered a directory id, or −1. c and id may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {
 		for _, b := range c.SortedBrokers() {
@@ -77,7 +77,7 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	return -1
 }
 
-// otherDisks compares meta.properties with those of the log dirs before this one.
+// otherDisks checks meta.properties for conflicts with the log dirs that were given before this one.
 func (f *fit) otherDisks() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
 		why := conflict(f.Listing, o)
@@ -100,7 +100,7 @@ func ClusterID(d *logdir.Dir) string {
 	return ""
 }
 
-// clusterID reports a node whose id differs from that of most nodes of its cluster.
+// clusterID reports a node that has a different cluster id than most nodes of its cluster.
 func (f *fit) clusterID() {
 	own := ClusterID(f.Listing)
 	for _, o := range f.setup.Dirs {
@@ -117,12 +117,12 @@ func (f *fit) clusterID() {
 	}
 }
 
-// hasNode reports whether a log dir at hand is that of a node of a cluster.
+// hasNode reports whether a log dir of this node and cluster was given.
 func (s *Setup) hasNode(clusterID string, node int32) bool {
 	return slices.ContainsFunc(s.Dirs, func(d *logdir.Dir) bool { return ClusterID(d) == clusterID && d.Node() == node })
 }
 
-// expects reports whether the metadata of a cluster has a node that isn't at hand.
+// expects reports whether the metadata of a cluster has a node whose log dirs weren't given.
 func (s *Setup) expects(clusterID string, node int32) bool {
 	return !s.hasNode(clusterID, node) && slices.ContainsFunc(s.Clusters, func(c *Cluster) bool {
 		if c.ClusterID == nil || *c.ClusterID != clusterID {
@@ -166,8 +166,7 @@ func shareTopic(a, b *logdir.Dir) bool {
 	return false
 }
 
-// Elsewhere returns the ids of the log dirs that the broker has registered, and that
-// aren't at hand.
+// Elsewhere returns the ids of the log dirs that the broker has registered, but that weren't given.
 func (d *Dir) Elsewhere() []statefile.UUID {
 	if d.Cluster == nil || d.Cluster.Brokers[d.Node()] == nil {
 		return nil
@@ -180,8 +179,8 @@ func (d *Dir) Elsewhere() []statefile.UUID {
 	})
 }
 
-// Unseen returns how many log dirs the broker has beyond those at hand. One that has
-// partitions and has lost its directory.id is one of the registered ones.
+// Unseen returns how many of the broker's log dirs weren't given. A given log dir that has
+// partitions but has lost its directory.id counts as one of the registered ones.
 func (d *Dir) Unseen() int {
 	unseen := len(d.Elsewhere())
 	for _, o := range d.Broker.Dirs {
@@ -192,8 +191,8 @@ func (d *Dir) Unseen() int {
 	return max(unseen, 0)
 }
 
-// missingDisk reports partitions on a disk that the configuration doesn't lead to. The
-// broker creates them again in another log dir (Partition.createLogInAssignedDirectoryId).
+// missingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
+// in another log dir (Partition.createLogInAssignedDirectoryId).
 func (f *fit) missingDisk() {
 	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
@@ -203,7 +202,7 @@ func (f *fit) missingDisk() {
 		for _, id := range f.Elsewhere() {
 			ids = append(ids, id.String())
 		}
-		f.report(true, finding.LogDirMissing, f.Path, "the broker creates these partitions again, empty",
+		f.report(true, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"log.dirs has no disk with the directory.id %s, which holds %s", text.List(ids, "or"), text.Count(len(lost), "partition"))
 	}
 }
@@ -222,8 +221,8 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 	}
 }
 
-// lostID reports one of several log dirs that no longer has its directory.id. It gets a
-// new one, and the controller takes the old one for a failed disk.
+// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one,
+// and the controller treats the old one as a failed disk.
 func (f *fit) lostID() {
 	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return
@@ -238,8 +237,8 @@ func (f *fit) lostID() {
 	}
 }
 
-// wiped reports a log dir without partitions and checkpoints, although the cluster has put
-// only replicas there. No file is left to prove how many records they had.
+// wiped reports a log dir without partitions and checkpoints, although it should hold the only
+// replica of some partitions. No file is left to prove how many records they had.
 func (f *fit) wiped() {
 	if used(f.Listing) || hasTopics(f.Listing) {
 		return
@@ -253,7 +252,7 @@ func (f *fit) wiped() {
 		}
 	}
 	if len(lost) > 0 {
-		f.report(true, finding.LogDirMissing, f.Path, "the broker creates these partitions again, empty",
+		f.report(true, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"%s has no partitions, but had the only replica of %s, such as %s", f.Path, text.Count(len(lost), "partition"), lost[0])
 	}
 }

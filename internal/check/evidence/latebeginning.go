@@ -27,8 +27,9 @@ type lateBeginning struct {
 	mayBeSplit bool
 }
 
-// explanation says why the offsets before the first segment may be no loss, or returns "". The
-// severity is a warning if the explanation depends on topic settings that kafsck hasn't seen.
+// explanation says why the offsets before the first segment may have been deleted on purpose, or
+// returns "". The severity is a warning if the explanation depends on topic settings that kafsck
+// hasn't seen.
 func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 	const (
 		due      = "retention was due to delete them"
@@ -39,7 +40,7 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 	switch {
 	case !b.inLogDir:
 		return "kafsck can't tell without the log dir: this may be a partial copy of a partition, or a tiered one", finding.Info
-	case mayBeTiered && b.logStart == 0: // a broker lists no other partition with that start
+	case mayBeTiered && b.logStart == 0: // only tiered partitions are listed with log start 0
 		return "the topic seems to be tiered", finding.Info
 	case b.overSize && b.retention.BytesKnown, b.overAge && b.retention.MsKnown:
 		return due, finding.Info

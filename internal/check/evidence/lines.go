@@ -12,7 +12,7 @@ import (
 // line is a partition's entry in a checkpoint of its log dir.
 type line struct {
 	file   string
-	says   string // with a verb for the offset
+	says   string // a format string that takes the offset
 	offset int64
 	listed bool
 }
@@ -30,41 +30,41 @@ func (l line) evidence() finding.Claim {
 }
 
 // evidencePast returns the checkpoint lines that name an offset past the end of a log.
-func evidencePast(end int64, lines ...line) (claims []finding.Claim) {
+func evidencePast(end int64, lines ...line) (evidence []finding.Claim) {
 	for _, l := range lines {
 		if l.past(end) {
-			claims = append(claims, l.evidence())
+			evidence = append(evidence, l.evidence())
 		}
 	}
-	return claims
+	return evidence
 }
 
-// checkpointed returns what the checkpoints claim past the end of the log. If that is no
-// proof, doubt says why.
+// checkpointed returns the evidence in the checkpoints for offsets past the end of the log. If it
+// doesn't prove a loss, caveat says why.
 //
-// A clean stop writes the recovery points and the high watermarks anew. After a crash they
-// are seconds or a minute old. The cleaner's line may be of any age, so it proves nothing.
-func (a *stateBuilder) checkpointed(end int64) (claims []finding.Claim, doubt string) {
+// A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
+// seconds or a minute old. The cleaner's line may be of any age, so it proves nothing.
+func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
 	if !a.p.HasName || a.dir.Live {
 		return nil, ""
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
 	committed := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	if !flushed.listed && !committed.listed {
-		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was cleaned up to offset %d")), namesakesLine
+		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was compacted up to offset %d")), namesakesLine
 	}
-	claims = evidencePast(end, flushed, committed)
+	evidence = evidencePast(end, flushed, committed)
 	switch {
-	case claims == nil, a.dir.Clean, a.endsInDamage():
-		return claims, ""
+	case evidence == nil, a.dir.Clean, a.endsInDamage():
+		return evidence, ""
 	case a.mayHaveHadNamesake(flushed):
-		return claims, namesakesLine
+		return evidence, namesakesLine
 	case committed.listed && !committed.past(end):
-		return claims, "the follower may have truncated them since: no high watermark shows that they were committed"
+		return evidence, "the follower may have truncated them since then, and no high watermark shows that they were committed"
 	case a.mayHaveFollowedUncleanLeader(flushed, end):
-		return claims, "the follower may have truncated them since: the topic allows unclean elections"
+		return evidence, "the follower may have truncated them since then, because the topic allows unclean elections"
 	}
-	return claims, ""
+	return evidence, ""
 }
 
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
@@ -123,7 +123,8 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed line) bool {
 }
 
 // EndIsCheckpointed reports whether a log dir shows where the log of a partition ended: a clean
-// stop wrote its recovery point. After a crash, the checkpoints are older than the last record.
+// shutdown wrote its recovery point. After a crash, the checkpoints are older than the last
+// record.
 func EndIsCheckpointed(d *logdir.Dir, name logdir.PartitionDir) bool {
 	_, listed := d.Checkpoint(logdir.KindRecoveryPoints).Value.Lookup(name.Topic, name.Partition)
 	return listed && d.Clean()

@@ -8,14 +8,14 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// level reports a path in log.dirs that is above or below the log dir. It returns false
-// if it does.
+// level checks that a path in log.dirs is the log dir itself, and not a directory above or below
+// it. It returns false after reporting a wrong path.
 func (f *fit) level() bool {
 	d := f.Listing
 	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
 		return true
 	}
-	near, _ := d.FS().Find(d.Path) // too many directories are a fault of their own
+	near, _ := d.FS().Find(d.Path) // an error here is reported separately
 	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.File.HasOffset }) {
 		near = []string{logdir.Parent(d.Path)}
 	}
@@ -47,8 +47,8 @@ func (f *fit) twice() {
 	}
 }
 
-// leftOut reports a disk at hand that log.dirs lacks, where missingDisk has no ids to go
-// by. A copy of a disk shares partitions with it.
+// leftOut reports a given log dir that is missing from log.dirs, if there are no directory ids
+// that would show it. A log dir that shares partitions with a configured one is only a copy.
 func (f *fit) leftOut() {
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.names)
 	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
@@ -58,6 +58,6 @@ func (f *fit) leftOut() {
 	if !slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
 	}) {
-		f.report(true, finding.LogDirsWrong, f.Path, "the broker creates these partitions again, empty", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
+		f.report(true, finding.LogDirsWrong, f.Path, "the broker recreates these partitions without any records", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
 	}
 }

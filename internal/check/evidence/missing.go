@@ -19,7 +19,7 @@ func (a *stateBuilder) missing() {
 		return
 	}
 	if a.p.Dir.IsMetadata() {
-		// Its checkpoints contain all records before them.
+		// The metadata snapshots contain all records before them.
 		next := a.End
 		if n := len(a.p.Checkpoints); n > 0 {
 			next = max(next, a.p.Checkpoints[n-1].File.BaseOffset)
@@ -48,18 +48,19 @@ func (a *stateBuilder) missing() {
 		}
 		end := a.Ends[s.BaseOffset]
 		before, next, open = s, max(next, end.Next), nil
-		if claims := a.indexed(s, end); len(claims) > 0 {
+		if evidence := a.indexed(s, end); len(evidence) > 0 {
 			open = a.gapAt(end.Next)
-			open.Evidence = claims
+			open.Evidence = evidence
 		}
 	}
 	a.tail(open, next)
 }
 
-// withoutLog adds the claims of a segment's indexes to what is missing. open may be nil.
+// withoutLog handles a segment that has indexes but no log. It adds their evidence to open, the
+// missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
-	claims := a.indexed(s, End{Next: s.BaseOffset})
-	if len(claims) == 0 || a.p.Interrupted(s.BaseOffset) {
+	evidence := a.indexed(s, End{Next: s.BaseOffset})
+	if len(evidence) == 0 || a.p.Interrupted(s.BaseOffset) {
 		return open
 	}
 	if open == nil {
@@ -68,25 +69,25 @@ func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, 
 			open.First = min(open.First, next)
 		}
 	}
-	open.Evidence = append(open.Evidence, claims...)
+	open.Evidence = append(open.Evidence, evidence...)
 	return open
 }
 
-// between adds what a gap between two logs proves to what is missing. open may be nil.
+// between adds the evidence of a gap between two logs to open, the missing range so far, which may be nil.
 func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
-	first, claims, doubt := a.weigh(g, c)
+	first, evidence, caveat := a.weigh(g, c)
 	switch {
-	case claims == nil:
+	case evidence == nil:
 		return open
-	case doubt != "":
+	case caveat != "":
 		if open == nil {
-			a.reportUnverified(a.gapAt(first), claims, doubt)
+			a.reportUnverified(a.gapAt(first), evidence, caveat)
 		}
 		return open
 	case open == nil:
 		open = a.gapAt(first)
 	}
-	open.First, open.Evidence = min(open.First, first), append(open.Evidence, claims...)
+	open.First, open.Evidence = min(open.First, first), append(open.Evidence, evidence...)
 	return open
 }
 
@@ -147,29 +148,29 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 	}
 	for i := range a.p.Snapshots {
 		s := &a.p.Snapshots[i]
-		later(s.Path, "the state of the producers before offset %d", s.File.BaseOffset)
+		later(s.Path, "it was written when the log had reached offset %d", s.File.BaseOffset)
 	}
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
 		later(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
 	}
-	claims, doubt := a.checkpointed(max(next, m.First))
-	onlyEpochs := m.Evidence != nil && !provedWithoutEpochs && claims == nil
+	evidence, caveat := a.checkpointed(max(next, m.First))
+	onlyEpochs := m.Evidence != nil && !provedWithoutEpochs && evidence == nil
 	switch {
 	case onlyEpochs && a.mayHaveCrashedBeforeGap():
 		a.reportUnverified(m, m.Evidence, "the follower may have crashed while it fetched a gap of a compacted log")
 		return
-	case doubt == "":
-		m.Evidence = append(m.Evidence, claims...)
-	case claims != nil && m.Evidence == nil:
-		a.reportUnverified(m, claims, doubt)
+	case caveat == "":
+		m.Evidence = append(m.Evidence, evidence...)
+	case evidence != nil && m.Evidence == nil:
+		a.reportUnverified(m, evidence, caveat)
 	}
 	a.close(m, math.MaxInt64)
 }
 
-// mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may be
-// those of batches that were never appended. A follower records the epochs of a fetch first. If its
-// log ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
+// mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may belong to
+// batches that were never appended. A follower records the epochs of a fetch first. If its log
+// ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	watermark := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	crashed := !a.dir.Clean && !a.endsInDamage() && watermark.listed
@@ -233,12 +234,12 @@ func (a *stateBuilder) close(m *Missing, most int64) {
 	}
 	lost := "1 offset is " + state
 	if n := f.Records(); n > 1 {
-		lost = fmt.Sprintf("%d offsets are %s", n, state)
+		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
 	}
 	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
-	f.Message = fmt.Sprintf("%s; the proof is in %s", lost, m.furthestEvidence())
+	f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())
 	if len(ignored) > 0 {
 		f.Message += fmt.Sprintf("; they may be in %s, but a broker doesn't load a file with such a name", ignored[0])
 	}
@@ -253,9 +254,9 @@ func (a *stateBuilder) close(m *Missing, most int64) {
 }
 
 // reportUnverified reports missing offsets that some files name, but whose loss isn't proved.
-func (a *stateBuilder) reportUnverified(from *Missing, claims []finding.Claim, why string) {
+func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim, why string) {
 	m := *from
-	if m.Evidence = claims; !a.limitToEvidence(&m, math.MaxInt64) {
+	if m.Evidence = evidence; !a.limitToEvidence(&m, math.MaxInt64) {
 		return
 	}
 	a.Uncertain = append(a.Uncertain, m)

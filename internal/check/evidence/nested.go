@@ -9,8 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file looks into the directories that stop a broker. A volume that is mounted one level off
-// puts the real log dir into the configured one. Moving that away lets the broker start, without any topic.
+// This file examines unknown subdirectories of a log dir, which keep a broker from starting. If a
+// volume is mounted one level too high, such a subdirectory is the real log dir. Moving it away
+// would let the broker start, but without any topics.
 
 // Inside is what a directory within a log dir holds, at any depth.
 type Inside struct {
@@ -24,7 +25,7 @@ type Inside struct {
 	Err error
 }
 
-// Harmless reports whether the broker is known to miss nothing without the directory.
+// Harmless reports whether it is certain that the broker needs nothing in the directory.
 func (i Inside) Harmless() bool { return i == Inside{} }
 
 // IsBackup reports whether the directory holds a log dir, and the broker has everything that this has.
@@ -59,8 +60,8 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 	return inside
 }
 
-// reaches reports whether the broker's high watermarks are at least those of another log dir. A
-// broker that has run on the wrong directory has all its partitions too, but they may be empty.
+// reaches reports whether the broker's high watermarks are at least as high as in another log dir.
+// A broker that has run on the wrong directory has all its partitions too, but they may be empty.
 func (b *Broker) reaches(other *logdir.Dir) bool {
 	theirs := other.Checkpoint(logdir.KindHighWatermarks)
 	for _, entry := range theirs.Value.Sorted() {
@@ -85,7 +86,7 @@ func (f *fit) nested() bool {
 		paths = append(paths, e.Path)
 	}
 	nothingWasLoaded := len(f.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted()) == 0
-	if nothingWasLoaded { // a volume such as data-0 passes for a partition
+	if nothingWasLoaded { // a volume such as data-0 looks like a partition
 		for _, ref := range f.Listing.Partitions {
 			paths = append(paths, ref.Path)
 		}

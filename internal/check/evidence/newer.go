@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// MayBeNewer reports whether a release that kafsck doesn't know could have written on
-// purpose what a finding calls a fault.
+// MayBeNewer reports whether a finding could be caused by the format of a newer Kafka release,
+// rather than by damage.
 func MayBeNewer(fsys *logdir.FS, f *finding.Finding) bool {
 	switch f.Code {
 	case finding.BatchBadMagic, finding.BatchBadCodec, finding.ControlMalformed, finding.RecordUndecodable,

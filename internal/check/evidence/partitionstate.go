@@ -12,15 +12,14 @@ import (
 
 // Known is what the caller already knows about a partition.
 type Known struct {
-	// Unclean plans a start as after a crash, even if there is a clean-shutdown
-	// marker.
+	// Unclean assumes that the broker crashed, even if there is a clean-shutdown marker.
 	Unclean bool
 	// ReportUnverified also reports files that the broker may be unable to write, if its user is only a guess.
 	ReportUnverified bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
-	// Unended are producer snapshots after a gap. Each has ended a transaction that is
-	// still open in the log.
+	// Unended are producer snapshots after a gap. Each shows that a transaction has ended, although
+	// the log has no marker for it.
 	Unended []finding.Claim
 	// Producers means that the caller has seen a batch with a producer id.
 	Producers bool
@@ -29,7 +28,7 @@ type Known struct {
 // StartupAction is what the broker does with a partition directory at its next startup.
 type StartupAction string
 
-// The fates.
+// The startup actions.
 const (
 	Stays  StartupAction = ""
 	Delete StartupAction = "delete" // the directory is deleted
@@ -52,11 +51,11 @@ type PartitionState struct {
 	Missing []Missing
 	// Uncertain are offsets that may be missing. Only another replica can show it.
 	Uncertain []Missing
-	// Proofs has the files of their claims, each with the first offset that it proves missing.
+	// Proofs maps each file with evidence of a loss to the first offset that it proves missing.
 	Proofs        map[string]int64
 	StartupAction StartupAction
-	// Retired means that the cluster has deleted or moved the partition on purpose, so
-	// that its Fate is no loss.
+	// Retired means that the cluster has deleted or moved the partition on purpose, so its
+	// StartupAction loses nothing.
 	Retired bool
 	// Start and End are the first offset in the logs, and the one after the
 	// last.
@@ -97,11 +96,11 @@ type stateBuilder struct {
 	known Known
 
 	producers bool
-	swaps     []logdir.Entry // which p has in place already
+	swaps     []logdir.Entry // the .swap files, which p already treats as renamed
 }
 
-// Partition returns the account of a partition. The error is about files that
-// could not be read; the account is still based on the others.
+// Partition returns the state of a partition. The error is about files that could not be read; the
+// state is still based on the others.
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, error) {
 	swaps := p.Swapped()
 	p = p.AfterSwaps()

@@ -21,8 +21,8 @@ func (d *Dir) ownCopy() *Cluster {
 	return nil
 }
 
-// staticVoters holds controller.quorum.voters against the voters of the last run. Only
-// releases up to 3.7 compare them (QuorumState.initialize).
+// staticVoters compares controller.quorum.voters with the voters of the last run. Only releases up
+// to 3.7 compare them (QuorumState.initialize).
 func (f *fit) staticVoters() {
 	b, own := &f.Broker, f.ownCopy()
 	if own == nil || b.Config == nil || len(own.Voters) > 0 || own.QuorumState == nil || own.QuorumState.DataVersion > 0 {
@@ -42,9 +42,9 @@ func (f *fit) staticVoters() {
 	}
 }
 
-// forgottenLead is about a controller that has lost quorum-state. It ends when a voter tells it
-// that it is the leader (KafkaRaftClient.maybeTransition). witness is such a voter, or −1;
-// unseen means that there are voters whose files aren't at hand.
+// forgottenLead checks a controller that has lost its quorum-state file. Such a node exits if
+// another voter tells it that it is the leader (KafkaRaftClient.maybeTransition). witness is such
+// a voter, or −1. unseen means that the files of some voters weren't given.
 func (d *Dir) forgottenLead() (witness int32, unseen bool) {
 	own := d.ownCopy()
 	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
@@ -65,7 +65,7 @@ const endsAsLeader = "the node exits as soon as another voter names it as the le
 
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLead(); unseen && len(f.ownCopy().Damage) == 0 {
-		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state: the others must elect a leader before it starts", f.Node())
+		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
 	}
 }
 

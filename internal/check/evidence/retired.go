@@ -8,9 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A broker that was down while a topic was deleted or a partition was reassigned still has
-// the directory. So has one whose cluster has lost its metadata, or has gone back to an old
-// copy of it. The start sets both aside, but only the second is a loss.
+// A broker that was down while a topic was deleted or a partition was reassigned still has the
+// directory. So does a broker whose cluster has lost its metadata, or has gone back to an old copy
+// of it. Startup sets the directory aside in both cases, but only the second is a loss.
 
 // retirement returns the severity of a directory that the metadata doesn't assign to its
 // broker: a note if the cluster has retired it on purpose, an error if it can't have, and a
@@ -37,7 +37,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 	return finding.Warning
 }
 
-// brokersCopy returns the broker's own copy of the metadata log, nil if it isn't at hand.
+// brokersCopy returns the broker's own copy of the metadata log, nil if it isn't available.
 func (d *Dir) brokersCopy() *Cluster {
 	for _, c := range d.setup.Clusters {
 		sameNode := c.NodeID != nil && *c.NodeID == d.Node()
@@ -49,8 +49,8 @@ func (d *Dir) brokersCopy() *Cluster {
 	return nil
 }
 
-// hidesChangesSince reports whether c knows changes only from a snapshot or a summary that
-// an older copy lacks. older may be nil.
+// hidesChangesSince reports whether c knows some changes since an older copy only from a snapshot
+// or a summary, without their records. older may be nil.
 func (c *Cluster) hidesChangesSince(older *Cluster) bool {
 	seen := int64(-1)
 	if older != nil {
@@ -67,8 +67,8 @@ func (c *Cluster) assigns(r cluster.Replica) bool {
 	return t != nil && t.Partitions[r.Partition] != nil && slices.Contains(t.Partitions[r.Partition].Replicas, r.Node)
 }
 
-// knowsOtherPartitions reports whether the metadata is that under which the broker ran: it
-// has the topic id of at least one of its directories.
+// knowsOtherPartitions reports whether the metadata has the topic id of at least one of the
+// broker's directories, which shows that the broker ran with this metadata.
 func (d *Dir) knowsOtherPartitions() bool {
 	known := func(ref logdir.PartitionRef) bool {
 		if d.Cluster.names[ref.Dir.Topic] == nil {

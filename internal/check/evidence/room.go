@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// demand is what a start writes to a disk before retention can free anything.
+// demand is the disk space and the number of files that startup needs before retention can free anything.
 type demand struct{ bytes, files int64 }
 
 // The parts of a demand. They are upper bounds.
@@ -25,8 +25,8 @@ const (
 	segmentFiles = 3
 )
 
-// Room measures the disk of a path now, and returns the finding if it is too full for a start.
-// The path is the file of an earlier finding.
+// Room measures the disk of a path now, and returns the finding if it is too full for startup. The
+// path is the file of an earlier finding.
 func (d *Dir) Room(path string) *finding.Finding {
 	f := &fit{Dir: d}
 	f.room()
@@ -38,14 +38,14 @@ func (d *Dir) Room(path string) *finding.Finding {
 	return nil
 }
 
-// room reports each disk that is too full for a start.
+// room reports each disk that is too full for startup.
 func (f *fit) room() {
 	for _, volume := range f.Listing.Volumes() {
 		f.roomOn(volume)
 	}
 }
 
-// roomOn judges one disk. A copy that nobody may write isn't where the broker starts.
+// roomOn checks one disk. It skips a read-only copy, because the broker won't start on that.
 func (f *fit) roomOn(volume logdir.Volume) {
 	space, path := volume.Space, volume.Path
 	if space.Size == 0 || space.ReadOnly || f.runner.readOnly {
@@ -68,8 +68,8 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	}
 }
 
-// demand estimates what the start writes to a disk. It lists the partitions only if the
-// disk would lack room in case all its files were logs without indexes.
+// demand estimates what startup writes to a disk. To save time, it lists the partitions only if
+// the disk would be too full in the worst case, in which all its files are logs without indexes.
 func (f *fit) demand(volume logdir.Volume, space logdir.Space) demand {
 	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions)) // larger blocks are shared
 	need := demand{(nodeBlocks + partitions*partitionBlocks) * block, nodeFiles + partitions*partitionFiles}

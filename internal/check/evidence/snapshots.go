@@ -2,7 +2,7 @@ package evidence
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// producerFiles describes what a broker has to restore the producers of a partition from.
+// producerFiles describes the files from which a broker restores the producer state of a partition.
 type producerFiles struct {
 	cleanShutdown bool
 	hasSnapshot   bool

@@ -115,15 +115,15 @@ func (a *stateBuilder) unknown() string {
 	return ""
 }
 
-// knowsTopics reports whether the metadata at hand proves that a topic doesn't exist. A
-// broker's own copy may have been emptied: then it lacks even the broker's registration.
+// knowsTopics reports whether the available metadata proves that a topic doesn't exist. A broker's
+// own copy may have been emptied: then it lacks even the broker's registration.
 func (d *Dir) knowsTopics() bool {
 	c := d.Cluster
 	if c == nil {
 		return false
 	}
 	if !c.Whole {
-		// The only controller truncates a damaged end, and goes on with what is before it.
+		// The only controller truncates a damaged end, and continues with what is before it.
 		only := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
 		return only && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset && filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() &&
 			c.Damage[0].Code.IsTail()
@@ -134,8 +134,8 @@ func (d *Dir) knowsTopics() bool {
 	return !d.onlyOwnCopy() || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil
 }
 
-// emptiedVoter reports whether the node may be one of several controllers, and the only metadata
-// at hand is its own log, which has no record. The others may have the real one.
+// emptiedVoter reports whether the node may be one of several controllers, and the only available
+// metadata is its own log, which has no record. The others may have the real one.
 func (d *Dir) emptiedVoter() bool {
 	c := d.Cluster
 	if c == nil || d.Broker.Role == RoleBroker || len(d.Broker.Voters) == 1 {
@@ -156,8 +156,8 @@ func (d *Dir) onlyOwnCopy() bool {
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
 }
 
-// strayed reports the records that an earlier start has set aside, unless other brokers
-// have the partition. That is an error unless somebody may have deleted the topic.
+// strayed reports the records that an earlier startup has set aside, unless other brokers have the
+// partition. That is an error unless somebody may have deleted the topic.
 func (a *stateBuilder) strayed() {
 	f := a.at(finding.StrayRecords)
 	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
@@ -177,8 +177,8 @@ func (a *stateBuilder) strayed() {
 	a.Findings = append(a.Findings, f)
 }
 
-// lostTopics reports whether the cluster has begun anew. Its clients may have created
-// topics again, but nobody deletes __consumer_offsets.
+// lostTopics reports whether the cluster has started again with empty metadata. Its clients may
+// have created topics again, but nobody deletes __consumer_offsets.
 func (d *Dir) lostTopics() bool {
 	return len(d.Cluster.Topics) == 0 || slices.ContainsFunc(d.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.Stray && topics.IsInternal(ref.Dir.Topic) && d.Listing.Has(ref.Dir.Topic, ref.Dir.Partition)

@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// Summary is the part of an intact metadata log that decides about log dirs. It travels
-// in digests, so it has no secret, and its fields may be added to, but not changed.
+// Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
+// digests, so it must contain no secrets. Fields may be added, but not changed.
 type Summary struct {
 	Epoch     int32                  `json:"epoch"`
 	Offset    int64                  `json:"offset"`

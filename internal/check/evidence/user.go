@@ -23,10 +23,10 @@ func ParseUser(spec string) (*User, error) {
 	if hasGroups {
 		groups = strings.Split(list, ",")
 	}
-	if state, err := user.Lookup(name); err == nil {
-		if name = state.Uid; !hasGroups {
-			more, _ := state.GroupIds() // without them, less is allowed
-			groups = append([]string{state.Gid}, more...)
+	if account, err := user.Lookup(name); err == nil {
+		if name = account.Uid; !hasGroups {
+			more, _ := account.GroupIds() // on an error, the check assumes fewer permissions
+			groups = append([]string{account.Gid}, more...)
 		}
 	}
 	uid, err := strconv.ParseUint(name, 10, 32)

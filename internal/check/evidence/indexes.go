@@ -10,30 +10,30 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// indexed returns the evidence from a segment's indexes for offsets after the
-// end of its log. Only an index that is otherwise sound is evidence.
+// indexed returns the evidence from a segment's indexes for offsets after the end of its log. Only
+// an index that is otherwise valid is evidence.
 func (a *stateBuilder) indexed(s *logdir.Segment, end End) []finding.Claim {
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
 		return nil
 	}
-	var claims []finding.Claim
-	claim := func(e *logdir.Entry, offset int64) {
-		claims = append(claims, finding.Claim{File: e.Path, Says: fmt.Sprintf("an entry for offset %d", offset), LastOffset: offset})
+	var evidence []finding.Claim
+	add := func(e *logdir.Entry, offset int64) {
+		evidence = append(evidence, finding.Claim{File: e.Path, Says: fmt.Sprintf("it has an entry for offset %d", offset), LastOffset: offset})
 	}
 	if offset, ok := a.lastOffset(s, end); ok {
-		claim(s.Index, offset)
+		add(s.Index, offset)
 	}
 	// A time entry has no position. If the log has batches, a wrong entry looks
 	// the same as one whose batch is missing.
 	if end.Next > s.BaseOffset {
-		return claims
+		return evidence
 	}
 	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		if offset, ok := indexcheck.LastTimedOffset(indexfile.NewTimeReader(r, size, s.BaseOffset)); ok {
-			claim(s.TimeIndex, offset)
+			add(s.TimeIndex, offset)
 		}
 	})
-	return claims
+	return evidence
 }
 
 // lastOffset returns the offset of the last entry of an .index, if its batch is
