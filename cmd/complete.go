@@ -10,9 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// The extensions of files in partitions and log dirs, by which shells choose.
-// Shells that can't (fish and PowerShell) offer all files, and all of them offer
-// directories.
+// The file extensions that shells offer when they complete a PATH. fish and PowerShell can't
+// filter, and offer all files. All shells offer directories.
 var (
 	logExtensions   = []string{"log"}
 	indexExtensions = []string{"log", "index", "timeindex", "txnindex"}

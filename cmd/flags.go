@@ -18,7 +18,7 @@ type flagSet struct {
 	set     *pflag.FlagSet
 }
 
-// flagValue is the value of every flag but a switch.
+// flagValue holds the value of any flag that isn't boolean.
 type flagValue struct {
 	flag     *pflag.Flag
 	complete cobra.CompletionFunc
@@ -103,7 +103,7 @@ func (v *flagValue) then(use func() error) *flagValue {
 	return v
 }
 
-// repeatable marks a flag whose values add up.
+// repeatable marks a flag whose values accumulate.
 func (v *flagValue) repeatable() *flagValue {
 	v.adds = true
 	return v

@@ -14,11 +14,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text/similar"
 )
 
-// People guess flags from other programs, and from kafsck's other commands. A guess works
-// if it has one meaning, and only changes what is read or printed. Any other gets a hint,
-// so that no guess makes a command write.
+// People try flags that they know from other programs, or from kafsck's other commands. Such a
+// guess is accepted if it has only one possible meaning, and only changes what is read or printed.
+// Any other guess gets a hint, so that no guess makes a command write.
 
-// synonyms work in a command that lacks the first flag and has the second.
+// synonyms are pairs of flags. A command that has only the second flag also accepts the first.
 var synonyms = [][2]string{{"timestamp", "from-time"}, {"from-time", "timestamp"}, {"time", "timestamp"}, {"all", "notes"}, {"last", "tail"}}
 
 // meantFlags are the flags that a guess may mean. The hint names those that the command has.
@@ -50,7 +50,7 @@ var (
 	brokerGuesses = []string{"bootstrap-server", "bootstrap-servers", "broker-list", "brokers", "zookeeper", "b"}
 	pathGuesses   = []string{"log-dir", "log-dirs", "data-dir", "dir", "directory", "path", "file", "files"}
 	dryRunGuesses = []string{"dry-run", "dryrun", "dry", "n", "plan", "check", "noop"}
-	// needlessGuesses ask other tools for what kafsck does anyway.
+	// needlessGuesses are flags of other tools for things that kafsck does by default.
 	needlessGuesses = []string{"describe", "list", "all-groups", "all-topics", "from-beginning", "recursive", "r", "R"}
 )
 
@@ -113,7 +113,7 @@ func (r *request) declareGuesses() {
 // isListed reports whether a flag exists, and the help shows it.
 func isListed(flag *pflag.Flag) bool { return flag != nil && !flag.Hidden }
 
-// checkDryRun refuses --dry-run beside a flag that writes.
+// checkDryRun refuses --dry-run together with a flag that writes.
 func (r *request) checkDryRun() error {
 	if i := slices.IndexFunc(writingFlags, r.changed); r.dryRun && i >= 0 {
 		return fmt.Errorf("--dry-run contradicts --%s, which writes: leave one of them out", writingFlags[i])
@@ -159,7 +159,7 @@ func flagHint(cmd *cobra.Command, name string) string {
 	return similar.Question(similarFlags(cmd, name), otherwise)
 }
 
-// dryRunHint answers a flag with which somebody wants to make sure that nothing is written.
+// dryRunHint returns the hint for an unknown flag that is meant to prevent writing.
 func dryRunHint(cmd *cobra.Command) string {
 	if instead := alwaysWriting[cmd.Name()]; instead != "" {
 		return fmt.Sprintf("; %s has no dry run, but %s", cmd.Name(), instead)
@@ -185,7 +185,7 @@ func howToWrite(cmd *cobra.Command) string {
 
 func similarFlags(cmd *cobra.Command, name string) (near []string) {
 	if len(name) == 1 {
-		return nil // every flag has some letter
+		return nil // a single letter would match too many flags
 	}
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -228,8 +228,8 @@ func (r *request) formatHint() string {
 	return ""
 }
 
-// argsOf returns the command line of a process. Under the name of Kafka's tool, as with a
-// link kafka-dump-log.sh, that is one of dump.
+// argsOf returns the arguments of a process. If it was started under the name of Kafka's tool, for
+// example through a link kafka-dump-log.sh, they become a dump command line.
 func argsOf(process []string) []string {
 	name := filepath.Base(process[0])
 	if strings.TrimSuffix(name, filepath.Ext(name)) == "kafka-dump-log" {

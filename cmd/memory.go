@@ -6,8 +6,8 @@ import (
 	"runtime/metrics"
 )
 
-// softMemory is the size from which on garbage is collected sooner than at twice the
-// memory in use. What needs more gets it.
+// softMemory is the heap size above which garbage is collected more often than by default. It
+// isn't a hard limit.
 const softMemory = 224 << 20
 
 // limitMemory keeps the soft limit above the memory in use, and sets it again after each

@@ -79,8 +79,9 @@ func flagError(cmd *cobra.Command, err error) error {
 	return &exitError{code: ui.ExitUsage, err: err}
 }
 
-// firstMistake replaces a usage error that only follows from another mistake. The parser takes
-// -format for -f with the value "ormat", and of "topics --list" it sees the flag first.
+// firstMistake replaces a usage error that is only the result of an earlier mistake. For example,
+// the parser reads -format as -f with the value "ormat", and in "topics --list" it reports the
+// unknown flag instead of the unknown command.
 func firstMistake(cmd *cobra.Command, args []string, err error) error {
 	if coded, ok := errors.AsType[*exitError](err); !ok || coded.code != ui.ExitUsage {
 		return err

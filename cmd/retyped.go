@@ -9,7 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 )
 
-// retyped returns those of the flags that were typed, for a command that is printed.
+// retyped returns those of the named flags that the user gave, so that a suggested command can
+// repeat them.
 func (f *flagSet) retyped(names ...string) (words advice.Command) {
 	f.set.Visit(func(flag *pflag.Flag) {
 		v, ok := flag.Value.(*flagValue)
@@ -27,7 +28,7 @@ func (f *flagSet) retyped(names ...string) (words advice.Command) {
 	return words
 }
 
-// forPlan sets the typed flags that the commands of a plan repeat.
+// forPlan records the user's flags that the suggested commands of a repair plan must repeat.
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.Choosing = f.retyped("topic", "partition")
 	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")

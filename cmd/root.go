@@ -37,8 +37,8 @@ func (g *globalOptions) declare(f *flagSet) {
 	f.declareCommonGuesses()
 }
 
-// parseFormat accepts any value, because each command checks it. Only in a format string
-// of dump does case matter.
+// parseFormat accepts any value, because each command checks it. Case only matters in a format
+// string of dump.
 func parseFormat(s string) (ui.Format, error) {
 	if dump.IsTemplate(s) {
 		return ui.Format(s), nil

@@ -18,20 +18,21 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Consumer is what a read_committed consumer gets from a partition. Records and dump both ask it.
+// Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
+// dump command use it.
 type Consumer struct {
 	isolation.Outcomes
 	First, Last int64 // the log start, and the offset before the first open transaction
 	// Misplaced are intact batches that are left out, because they contradict the others.
 	Misplaced []*Left
 
-	files map[string][]offsets.Span // the positions of the batches that count
+	files map[string][]offsets.Span // by file, the positions of the valid batches
 	path  string
-	kept  []offsets.Span // those in path
+	kept  []offsets.Span // the entry of files for path
 }
 
-// Consume reads the logs that a broker serves, until all is decided up to an offset. If
-// only the log start is unknown, it returns both a result and an error.
+// Consume reads the logs that a broker serves, until it knows the outcome of every transaction up
+// to the offset last. If only the log start is unknown, it returns both a result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	unknown := errors.Join(job.configure(s), job.trace(ctx))
@@ -43,14 +44,15 @@ func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*
 	return c, unknown
 }
 
-// In chooses the file that later questions are about.
+// In selects the file that later calls of Gets refer to.
 func (c *Consumer) In(path string) {
 	if c != nil && path != c.path {
 		c.path, c.kept = path, c.files[filepath.Clean(path)]
 	}
 }
 
-// Gets reports whether the batch at a position has records for the consumer; nil gets all.
+// Gets reports whether the batch at a position has records for the consumer. A nil Consumer gets
+// all batches.
 func (c *Consumer) Gets(b *recordbatch.Batch, position int64) bool {
 	return c == nil || c.counts(position) && b.LastOffset() >= c.First && b.LastOffset() <= c.Last && !c.Hides(b)
 }
@@ -64,8 +66,8 @@ func (c *Consumer) counts(position int64) bool {
 // errDecided ends a walk early.
 var errDecided = errors.New("all outcomes are known")
 
-// consume uses up the pass. It begins at the first log, since any open transaction stops
-// a consumer, and goes past last until all before is decided.
+// consume builds a Consumer, and uses up the pass. It begins at the first log, because any open
+// transaction stops a consumer, and reads past last until all earlier transactions have ended.
 func (p *pass) consume(last int64) (*Consumer, error) {
 	defer p.close()
 	n, kept, due := &Consumer{files: map[string][]offsets.Span{}}, map[*intact.Log][]offsets.Span{}, int64(-1)
@@ -119,8 +121,8 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	return n, nil
 }
 
-// mayEnd reports whether a hole may have had the marker of a transaction, while no file
-// shows which.
+// mayEnd reports whether the marker of a transaction may have been in a hole, and no file shows
+// its outcome.
 func (p *pass) mayEnd(t isolation.Open, h hole) bool {
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }) {
 		return true

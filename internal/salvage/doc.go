@@ -3,12 +3,12 @@
 //
 // # How it reads
 //
-// Package intact decides which batches of a replica count, and package align merges the
-// replicas and leaves out what compaction removed. A pass over the merged log then leaves out
-// what DeleteRecords removed, and adds markers in place of lost ones. Where that depends on
-// later batches, it reads ahead once. Batches are copied byte for byte, and an offset is never
-// guessed. Memory depends on the size of batches and the number of producers, and in a merge
-// of compacted replicas on the number of keys.
+// Package intact decides which batches of a replica are valid, and package align merges the
+// replicas and leaves out what compaction removed. A pass over the merged log then leaves out what
+// DeleteRecords removed, and adds markers in place of lost ones. Where that depends on later
+// batches, it reads ahead once. Batches are copied byte for byte, and an offset is never guessed.
+// Memory depends on the size of batches and the number of producers, and in a merge of compacted
+// replicas on the number of keys.
 //
 // # What it writes
 //

@@ -14,9 +14,9 @@ import (
 type Fit struct {
 	Path    string         // of the existing partition; the result gets its owner
 	TopicID statefile.UUID // zero: the result gets none
-	// Restart means that the existing topic is another one, which was created
-	// again: its leader epochs begin at 0. With the old epochs, all records
-	// could be read, but followers would permanently drop out of sync.
+	// Restart means that the existing topic was deleted and created again, so its leader epochs begin
+	// at 0. With the old epochs, all records could be read, but followers would permanently drop out
+	// of sync.
 	Restart bool
 }
 
@@ -46,9 +46,9 @@ func (n *session) fit() error {
 	}
 	for _, name := range absent {
 		if topics[name.Topic] {
-			n.listener.Note("%s: has no %s; another broker must have it, or the topic was created with too few partitions", n.For, name)
+			n.listener.Note("%s: has no partition %s; either it is on another broker, or the topic was created with too few partitions", n.For, name)
 		} else {
-			n.listener.Failed(fmt.Errorf("%s: has no %s: create the topic first, with as many partitions as it had", n.For, name))
+			n.listener.Failed(fmt.Errorf("%s: has no partition %s; create the topic first, with as many partitions as it had", n.For, name))
 		}
 	}
 	n.jobs = slices.DeleteFunc(n.jobs, func(job *Job) bool { return job.Fit == nil })

@@ -10,14 +10,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// stretch is batches of a transaction that holes separate from the producer's next batch.
-// Their marker may have been in a hole.
+// stretch is a series of batches of one transaction, with holes (lost offset ranges) between it
+// and the producer's next batch. The transaction's marker may have been in one of the holes.
 type stretch struct {
 	Transaction
-	last             recordbatch.Batch // its header
+	last             recordbatch.Batch // the header of its last batch
 	coordinatorEpoch int32             // of the producer's marker before it
 	holes            []hole
-	holesBefore      int   // how many holes of the log lie before those
+	holesBefore      int   // the number of earlier holes in the log
 	next             int64 // the offset of the producer's next batch
 	// goesOn means that the producer's sequence accounts for every offset of the holes.
 	goesOn bool
@@ -82,7 +82,7 @@ func (n *interruptions) add(k *intact.Entry) {
 	}
 }
 
-// end returns the transactions of a log that ends before an offset.
+// end returns the interrupted transactions, given the log end offset.
 func (n *interruptions) end(offset int64) []*interrupted {
 	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
@@ -92,7 +92,8 @@ func (n *interruptions) end(offset int64) []*interrupted {
 	return n.found
 }
 
-// cut ends the current stretch if holes have come since, and returns it, or nil.
+// cut ends and returns the current stretch if there were holes after its last batch. Otherwise it
+// returns nil.
 func (t *interrupted) cut(holes []hole, next int64) *stretch {
 	if t.seen == len(holes) {
 		return nil

@@ -16,11 +16,12 @@ const (
 	manifestVersion = 1
 )
 
-// manifest writes the events of a partition, and tells them.
+// manifest writes the events of a partition to its manifest file, and passes them on to Options.Tell.
 type manifest struct {
 	tell    func(Event) error
 	encoder *json.Encoder
-	// provisional holds events back while the partition may be begun again: see errWithheld.
+	// provisional holds events back while the salvage of the partition may still have to restart: see
+	// errWithheld.
 	provisional bool
 	held        []Event
 	added, told int

@@ -15,8 +15,8 @@ const (
 	Commit Outcome = "commit"
 )
 
-// Transaction is the records of a producer before lost offsets, among which their marker
-// may have been.
+// Transaction describes transactional records that are followed by lost offsets, which may have
+// held their marker.
 type Transaction struct {
 	ProducerID  int64 `json:"producerId"`
 	FirstOffset int64 `json:"firstOffset"`
@@ -35,8 +35,9 @@ type Marker struct {
 	Batch []byte `json:"-"`
 }
 
-// marker encodes the end of a stretch (EndTransactionMarker). A broker gives the record
-// the base timestamp of its batch. This one is a millisecond later: see intact.Entry.StandsIn.
+// marker encodes the end of a stretch (EndTransactionMarker). A broker gives the record the base
+// timestamp of its batch. Here it is a millisecond later, so that intact.Entry.StandsIn can
+// recognize the marker as a replacement.
 func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
 	const transactional = 1 << 4
 	time := max(s.last.MaxTimestamp, 1)

@@ -2,12 +2,13 @@ package salvage
 
 import "sort"
 
-// suspects are the holes of a log that may have had a marker. A transaction whose producer never
-// writes again has all later holes, so each hole is judged once, and not for each transaction.
+// suspects are the holes (lost offset ranges) of a log that may have had a transaction marker. A
+// transaction whose producer never writes again spans all later holes, so each hole is classified
+// only once, and not for each transaction.
 type suspects struct {
 	witnesses *witnesses
 	holes     []hole
-	// before has, for each hole of the log and for its end, how many suspects lie before it.
+	// before has, for each hole of the log and for its end, how many suspects come before it.
 	before []int
 	// uncoveredBefore has, for each suspect and for their end, how many before it may have had an
 	// abort that no index knows.
@@ -29,7 +30,7 @@ func (all *suspects) consider(h hole) {
 	}
 	w := all.witnesses
 	if h.isTail() {
-		// A transaction may simply be open, unless a file shows that the log went on.
+		// A transaction may simply be open, unless a file shows that the log continued.
 		h.Last = w.wentOnTo(h.First) - 1
 		if h.Last < h.First {
 			return

@@ -17,7 +17,7 @@ import (
 func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 	report, err := b.findings(ctx, t)
 	forecast := report
-	if err == nil && t.Partition != nil { // recovery assumes another stop than status does
+	if err == nil && t.Partition != nil { // for a single partition, recovery assumes a crash and status doesn't
 		var o facts.Options
 		if b.result.Findings.Errors > 0 {
 			o.Depth = facts.Full
@@ -35,7 +35,7 @@ func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 		return err
 	}
 	if t.File != nil {
-		b.result.LeftOut = append(b.result.LeftOut, Omission{What: recoveryName + ", what a broker does on its next start", Why: "a single file has no start"})
+		b.result.LeftOut = append(b.result.LeftOut, Omission{What: recoveryName + ", what a broker does at its next startup", Why: "startup can't be predicted for a single file"})
 		return nil
 	}
 	if err := b.recovery(forecast.Forecast(ctx)); err != nil {
@@ -66,7 +66,7 @@ func (b *builder) findings(ctx context.Context, t *logdir.Target) (report *statu
 }
 
 func (b *builder) recovery(f *status.Forecast) error {
-	l := b.lines(recoveryName, "what a broker does with the files on its next start, as recovery's JSON")
+	l := b.lines(recoveryName, "what a broker does with the files at its next startup, as recovery's JSON")
 	f.Each(b.names, l.put)
 	b.recoveryExit = new(f.Exit())
 	for _, r := range f.Unknown {

@@ -22,7 +22,7 @@ const (
 	statusName   = "status.ndjson"
 	bundleType   = "kafsck-report"
 	bundleFormat = 1
-	// DefaultMaxBatches keeps a bundle small enough for a mail.
+	// DefaultMaxBatches keeps a bundle small enough for an email.
 	DefaultMaxBatches = 10000
 )
 
@@ -144,7 +144,7 @@ func (b *builder) item(ctx context.Context, it *item) error {
 // file is invalid, or was deleted by a running broker after it was listed.
 func (b *builder) omit(it *item, err error) {
 	var pathErr *fs.PathError
-	why := "malformed, so that it may hold anything"
+	why := "it is malformed, so it may contain record data"
 	switch {
 	case errors.Is(err, errStrange):
 		why = errStrange.Error()

@@ -12,7 +12,7 @@ import (
 
 // errStrange means that a file isn't copied, because it may contain data of another
 // file.
-var errStrange = errors.New("has bytes that no such file has, which may be of another file: a file system repair does that")
+var errStrange = errors.New("has implausible bytes that may come from another file, as can happen in a file system repair")
 
 // binary adds a copy of an index or a producer snapshot, without preallocated zeros
 // and without an incomplete last entry.

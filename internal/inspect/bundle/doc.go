@@ -1,8 +1,7 @@
 // Package bundle makes a support bundle of a broker's files: everything needed to
 // diagnose them, and nothing of the records' content.
 //
-// Lists of what is allowed decide what goes into it, never lists of what is
-// forbidden:
+// Only what is explicitly allowed goes into a bundle:
 //
 //   - Batches: the fields of their headers, as numbers. Records, if requested:
 //     lengths and SHA-256 of keys, values, header keys and values.

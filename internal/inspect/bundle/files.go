@@ -106,10 +106,10 @@ func (b *builder) learn(d *logdir.Dir) {
 // unread records which parts of a log directory aren't read.
 func (b *builder) unread(d *logdir.Dir) {
 	for _, e := range d.UnknownDirs {
-		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(e.Path), What: "the directory", Why: "its name is not that of a partition"})
+		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(e.Path), What: "the directory", Why: "its name is not a partition name"})
 	}
 	if d.RemoteIndexCache != nil {
-		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(d.RemoteIndexCache.Path), What: "the directory", Why: "its files belong to segments that are elsewhere"})
+		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(d.RemoteIndexCache.Path), What: "the directory", Why: "its files belong to segments that are in remote storage"})
 	}
 	if left := len(d.Partitions) - len(b.store.Filter().Select(d.Partitions)); left > 0 {
 		b.result.LeftOut = append(b.result.LeftOut, Omission{What: fmt.Sprintf("%d partitions", left), Why: "--topic or --partition"})

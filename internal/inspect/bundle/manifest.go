@@ -39,7 +39,7 @@ type Member struct {
 	SHA256 string `json:"sha256"`
 	Note   string `json:"note,omitempty"`
 
-	modTime int64 // epoch seconds; 0 if it is no copy of a file
+	modTime int64 // epoch seconds; 0 if it isn't a copy of a file
 	at, len int64 // in the spool
 }
 
@@ -58,12 +58,12 @@ func (m *Manifest) encode() ([]byte, error) {
 // never returns the kinds of content that this bundle can't contain.
 func never(o *Options) []Omission {
 	list := []Omission{
-		{What: "the logs themselves: keys, values and headers of records", Why: "they are what a bundle must not hold"},
-		{What: "what records of Kafka's own topics say: groups, transactional ids, topic configurations, credentials, voters; status.ndjson has only the ids of brokers with other replicas", Why: "they are payloads like others"},
-		{What: "properties of meta.properties other than version, cluster.id, node.id, broker.id and directory.id", Why: "nobody knows what is in them"},
-		{What: "the content of files of unknown kinds", Why: "nobody knows what is in them; files.ndjson has their names and sizes"},
-		{What: "what messages quote from files", Why: "a damaged file may hold anything"},
-		{What: "the path above what was asked for", Why: "it says nothing about the files"},
+		{What: "the logs themselves: keys, values and headers of records", Why: "a bundle must not contain record data"},
+		{What: "what records of Kafka's own topics say: groups, transactional ids, topic configurations, credentials, voters; status.ndjson has only the ids of brokers with other replicas", Why: "they are record data too"},
+		{What: "properties of meta.properties other than version, cluster.id, node.id, broker.id and directory.id", Why: "they may contain secrets"},
+		{What: "the content of files of unknown kinds", Why: "they may contain secrets; files.ndjson has their names and sizes"},
+		{What: "what messages quote from files", Why: "a damaged file may contain record data"},
+		{What: "the parent directories of the given path", Why: "it says nothing about the files"},
 	}
 	if !o.Records {
 		list = append(list, Omission{What: "lengths and checksums of keys and values", Why: "--records adds them"})

@@ -18,7 +18,7 @@ func (b *builder) state(it *item) error {
 	if err != nil {
 		return err
 	}
-	name, what := "files/"+it.shown, "what "+it.shown+" says, written anew"
+	name, what := "files/"+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
 	if it.entry.File.Kind == logdir.KindQuorumState {
 		name += ".json"
 	}

@@ -2,7 +2,8 @@ package compare
 
 import "github.com/kafsck/kafsck/internal/replicas/digest"
 
-// cell is a range of offsets. Each copy covers all or part of it.
+// cell is a range of offsets for which a digest stores one checksum. Each copy of the partition
+// covers all or part of it.
 type cell struct {
 	first, width int64
 	copies       []member
@@ -79,8 +80,8 @@ func (c *cell) vote(members []member) (d difference, differ bool) {
 	return d, true
 }
 
-// pair compares copies without a majority. The one that lacks a batch is the odd
-// one. If they differ otherwise, it is unknown which is wrong.
+// pair compares copies without a majority. The one that lacks a batch is considered wrong. If they
+// differ otherwise, it is unknown which is wrong.
 func (c *cell) pair(members []member) difference {
 	d := difference{first: members[0].begin, last: members[0].end - 1}
 	if len(members) != 2 {

@@ -17,8 +17,7 @@ const (
 	Equal Agreement = "equal"
 	// Single: there is one copy, and no other is known.
 	Single Agreement = "single"
-	// Compacted: the copies were cleaned at different times, but don't contradict
-	// each other.
+	// Compacted: the copies were compacted at different times, but don't contradict each other.
 	Compacted Agreement = "compacted"
 	// Differs: different records under the same leader epochs.
 	Differs Agreement = "differs"
@@ -37,7 +36,7 @@ type digestResult struct {
 	odd     []int // copies that differ from most others; empty if unknown
 	// first and last are the affected offsets, −1 for none.
 	first, last int64
-	// exact means that they are those of a single batch.
+	// exact means that these offsets belong to a single batch.
 	exact bool
 	// byKeys means that only the keys show the difference.
 	byKeys bool
@@ -127,9 +126,8 @@ func minority(differs []int, copies int) (odd []int) {
 	return odd
 }
 
-// differences compares the cells of all copies. Each copy covers its own range of
-// offsets. cleaned reports whether they differ in cleaned parts of the log, where
-// the sums prove nothing.
+// differences compares the cells of all copies. Each copy covers its own range of offsets. cleaned
+// reports whether they differ in compacted parts of the log, where the sums prove nothing.
 func differences(copies []*digest.Partition, there []int) (list []difference, cleaned bool) {
 	shift, cleanedTo := uint8(0), int64(0)
 	for _, i := range there {

@@ -1,12 +1,11 @@
 // Package compare compares the replicas of partitions.
 //
-// Sets compares all copies of all partitions by their digests (package digest). It
-// makes the digests by reading the files, or reads them from files made on the
-// brokers. judge decides what the digests of a partition show: leader epochs reveal
-// diverging histories, the sums of cells reveal the batches that differ, and the
-// majority reveals the odd copy. If the files are available, they are read to
-// confirm it. Where a cleaner has worked, sums prove nothing, and package align
-// decides by the keys.
+// Sets compares all copies of all partitions by their digests (package digest). It makes the
+// digests by reading the files, or reads them from files made on the brokers. compareDigests
+// decides what the digests of a partition show: leader epochs reveal diverging histories, the sums
+// of cells reveal the batches that differ, and the majority reveals the odd copy. If the files are
+// available, they are read to confirm it. In compacted ranges, sums prove nothing, and package
+// align decides by the keys.
 //
 // Replicas compares two replicas by offset. It reports which ranges are equal byte
 // for byte, which hold the same records in other batches, which differ, and which

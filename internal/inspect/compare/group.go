@@ -107,15 +107,15 @@ func (c *comparison) group() error {
 	switch {
 	case a.broken+b.broken > 0:
 		difference(first)
-		r.Kind, r.Message = Different, fmt.Sprintf("not all records can be decoded: %d batches of a, %d of b", a.broken, b.broken)
+		r.Kind, r.Message = Different, fmt.Sprintf("not all records can be decoded: %d batches in replica a, %d in replica b", a.broken, b.broken)
 	case r.Differing+r.AloneInA+r.AloneInB > 0:
 		r.Kind = Different
 	case bounds || a.part.Batches != b.part.Batches:
-		r.Message = "the batches have other boundaries"
+		r.Message = "the batches have different boundaries"
 	case epochs:
 		r.Message = "the leader epochs of the batches differ"
 	default:
-		r.Message = "the batches have other headers or another compression"
+		r.Message = "the batches have different headers or compression"
 	}
 	c.add(r)
 	return nil

@@ -58,7 +58,7 @@ func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, err
 	for i := range groups {
 		files := slices.DeleteFunc(groups[i].files(), func(p *logdir.Partition) bool { return p == nil })
 		if len(files) == 0 {
-			return nil, fmt.Errorf("%s: a digest doesn't know each batch: give the log dirs", groups[i].replicas[0].set.Path)
+			return nil, fmt.Errorf("%s: a digest doesn't list single batches: give the log dirs instead", groups[i].replicas[0].set.Path)
 		}
 		err := files[0].View(ctx, func(v *logdir.View) error {
 			for _, log := range v.Logs() {

@@ -32,10 +32,10 @@ type Partition struct {
 	// EndsApart is the number of offsets between the shortest and the longest copy on
 	// stopped brokers. If the shortest one leads next, the others lose them.
 	EndsApart int64 `json:"endsApart"`
-	// KeepDeleted are the paths of copies that still have keys which the others have deleted:
-	// they were away for longer than delete.retention.ms.
+	// KeepDeleted are the paths of copies that still have keys which the others have deleted: they
+	// were offline for longer than delete.retention.ms.
 	KeepDeleted []string `json:"keepDeleted"`
-	// Unproved means that this would explain the missing records too, but nothing shows it.
+	// Unproved means that missed tombstones would explain the missing records too, but nothing shows it.
 	Unproved bool `json:"unproved"`
 	// Leftovers are the paths of diverged copies that their brokers no longer use. The verdict
 	// is about the others.
@@ -95,8 +95,8 @@ type SetOptions struct {
 	Failed func(error)
 }
 
-// Sets compares all partitions of log dirs, partition directories and digests, matched
-// by topic id and number. Without two of them that can be read, the result is nil.
+// Sets compares all partitions of log dirs, partition directories and digests, matched by topic id
+// and number. If fewer than two of them can be read, the result is nil.
 func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 	sets := openSets(ctx, s, o.Failed)
 	defer closeSets(sets)
@@ -189,8 +189,8 @@ func (g *group) paths(copies []int) []string {
 	return list
 }
 
-// endsApart compares the ends of the copies on stopped brokers. Those of the metadata
-// log always differ, and the longest one wins the election.
+// endsApart compares the ends of the copies on stopped brokers. The ends of the metadata log
+// always differ, and the longest one wins the election.
 func (g *group) endsApart(copies []*digest.Partition) int64 {
 	var ends []int64
 	for i, c := range copies {

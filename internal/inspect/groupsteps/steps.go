@@ -17,7 +17,7 @@ func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
-	return advice.Do("stop its consumers, and set the group back to these offsets",
+	return advice.Do("while the group's consumers are stopped, reset the group to these offsets",
 		export.With(advice.Into).Args("offsets.csv"), advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
 }
 
@@ -42,6 +42,8 @@ func IntoRange(g *groups.Group) advice.Step {
 	for _, topic := range chosen {
 		reset = reset.Flag("--topic", topic)
 	}
-	return advice.Do("stop the consumers of "+g.Name+", and move its offsets that are out of range to the nearest end of the log; otherwise auto.offset.reset decides where they go on",
+	step := advice.Do("while its consumers are stopped, move these offsets to the nearest end of the log",
 		reset.Args("--shift-by", "0", "--execute"))
+	step.Why = "some offsets of " + g.Name + " are out of range, so auto.offset.reset would decide where it continues"
+	return step
 }

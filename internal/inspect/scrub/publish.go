@@ -47,7 +47,7 @@ func (s *scrub) publish(ctx context.Context) error {
 	return s.state.dir.WriteFile(digestFile, data, 0o644)
 }
 
-// age returns the class of kafsck_verified_bytes for data verified so long ago.
+// age returns the age label of the metric kafsck_verified_bytes.
 func age(since time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

@@ -46,10 +46,9 @@ type Summary struct {
 	Type     string `json:"type"` // scrub-summary
 	Segments int64  `json:"segments"`
 	Bytes    int64  `json:"bytes"` // bytes read
-	// OpenErrors counts those of all logs, including findings of earlier runs.
+	// OpenErrors counts the errors of all logs, including findings of earlier runs.
 	OpenErrors int64 `json:"openErrors"`
-	// BytesTotal is the size of all logs, BytesNever that of logs never read by any
-	// run.
+	// BytesTotal is the size of all logs, BytesNever the size of the logs never read by any run.
 	BytesTotal int64 `json:"bytesTotal"`
 	BytesNever int64 `json:"bytesNever"`
 	Exit       int   `json:"exit"`
@@ -122,7 +121,7 @@ func (s *scrub) open() (err error) {
 	}
 	var damaged int
 	if s.state, damaged, err = openState(s.options.State, sources); damaged > 0 {
-		s.failed(fmt.Errorf("%s: %d records are damaged: their logs will be verified again", filepath.Join(s.options.State, stateFile), damaged))
+		s.failed(fmt.Errorf("%s: %d records are damaged, so the logs that they describe will be verified again", filepath.Join(s.options.State, stateFile), damaged))
 	}
 	return err
 }

@@ -30,7 +30,7 @@ const stateVersion = 1
 // Modified, which is in nanoseconds.
 type record struct {
 	Path string `json:"Path"` // absolute
-	// Size and Modified are those of the file when it was read.
+	// Size and Modified describe the file when it was read.
 	Size     int64 `json:"Size"`
 	Modified int64 `json:"Modified"`
 	// Verified is when its last full verification began, 0 if it could not be read;

@@ -17,14 +17,13 @@ type Transaction struct {
 	ProducerID    int64  `json:"producerId"`
 	ProducerEpoch int16  `json:"producerEpoch"`
 	FirstOffset   int64  `json:"firstOffset"`
-	// LastOffset is that of the marker or, for an open transaction, of its last
-	// data.
+	// LastOffset is the offset of the marker or, for an open transaction, of its last data.
 	LastOffset int64 `json:"lastOffset"`
 	State      State `json:"state"`
 	// AgeMs is the time from its beginning to the largest timestamp of the log;
 	// null if its beginning has no time.
 	AgeMs *int64 `json:"ageMs"`
-	// CoordinatorEpoch is that of the marker, −1 if there is none.
+	// CoordinatorEpoch comes from the marker, −1 if there is none.
 	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
 	Batches          int64 `json:"batches"` // number of data batches
 	Records          int64 `json:"records"`
@@ -33,8 +32,8 @@ type Transaction struct {
 	FromSnapshot *string `json:"fromSnapshot"`
 	// Abort is the command that ends an open transaction, unless it is Decided as committed.
 	Abort *string `json:"abort"`
-	// Decided is how an open transaction ended according to its coordinator's log: this
-	// replica lacks the marker. It is null if that log isn't at hand, or shows no end.
+	// Decided is how an open transaction ended according to its coordinator's log: this replica lacks
+	// the marker. It is null if that log isn't available, or shows no end.
 	Decided *State `json:"decided"`
 }
 
@@ -77,8 +76,7 @@ type Summary struct {
 	Committed int64  `json:"committed"`
 	Aborted   int64  `json:"aborted"`
 	Ghosts    int64  `json:"ghosts"`
-	// Forgotten is the number of transactions that are open in the log, but unknown
-	// to a broker after a start.
+	// Forgotten is the number of transactions that are open in the log, but unknown to a broker after startup.
 	Forgotten        int64 `json:"forgotten"`
 	Producers        int64 `json:"producers"`
 	LargestTimestamp int64 `json:"largestTimestamp"`

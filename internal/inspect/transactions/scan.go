@@ -30,7 +30,7 @@ type scan struct {
 	source
 	report   Report
 	state    *producerstate.State
-	broker   *brokerState       // nil if no start counts
+	broker   *brokerState       // nil if startup isn't modelled
 	believes isolation.Snapshot // of that broker
 	open     map[int64]txn
 	first    int64 // offset of the log's first batch; −1 before that
@@ -147,8 +147,8 @@ func (s *scan) completed(t txn) {
 	}
 }
 
-// keep holds an ended transaction back: its age counts from the end of the log. Beyond
-// half a million, Report.Ended reads the log again instead.
+// keep stores an ended transaction until the end of the log is known, because its age counts from
+// there. If there are more than half a million, Report.Ended reads the log again instead.
 func (s *scan) keep(t txn) {
 	const block, blocks = 1 << 10, 1 << 9
 	if n := len(s.kept); n == 0 || len(s.kept[n-1]) == block {

@@ -29,15 +29,15 @@ type Proposal struct {
 	Reason Reason `json:"reason"`
 	// Command deletes the files, from any directory.
 	Command string `json:"command"`
-	// Assumed means that the records are only due if the topic has no settings of its
-	// own, which is unknown, or if a Disproof is mistaken. Disproved means the latter.
+	// Assumed means that the records have only expired under an assumption: that the topic has no
+	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
 	Assumed   bool `json:"assumed"`
 	Disproved bool `json:"disproved"`
 	Settings
 
-	// inherited means that the records are only due by the broker's settings.
+	// inherited means that the records have only expired by the broker's settings.
 	inherited bool
-	// whole means that the directory goes too.
+	// whole means that the directory is deleted too.
 	whole bool
 	// running means that a broker uses the files: only it may delete them, by moving
 	// the log start to before.
@@ -63,12 +63,11 @@ const (
 	lost
 )
 
-// Free proposes files that free so many bytes, or all that may be deleted, and
-// returns how many they free. Only unused files and segments that retention would
-// delete anyway count as free of loss: if a replica lacks its oldest segments, the
-// others delete theirs once it leads. All other files come after these. Free never
-// proposes topics that are or may be compacted, Kafka's internal topics, or the
-// only copy of records that retention is known to keep.
+// Free proposes files that free need bytes, or all that may be deleted, and returns how many they
+// free. Only unused files and segments that retention would delete anyway count as free of loss:
+// if a replica lacks its oldest segments, the others delete theirs once it leads. All other files
+// come after these. Free never proposes topics that are or may be compacted, Kafka's internal
+// topics, or the only copy of records that retention is known to keep.
 func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	var all []Proposal
 	for _, p := range r.Partitions {
@@ -209,8 +208,8 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	}
 }
 
-// unusedFiles returns the files that a broker deletes at its next start. A .cleaned
-// file decides what happens to .swap files next to it, and must be kept.
+// unusedFiles returns the files that a broker deletes at its next startup. A .cleaned file decides
+// what happens to .swap files next to it, and must be kept.
 func unusedFiles(p *logdir.Partition) (files []string) {
 	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.File.Suffix == logdir.Swap })
 	for _, e := range p.Leftovers {

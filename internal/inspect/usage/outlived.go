@@ -58,8 +58,8 @@ func ranUntil(dir *logdir.Dir) (last time.Time) {
 	return last
 }
 
-// distrust takes back what was due by the settings of the partition's broker. One segment
-// disproves them for all partitions that inherit them.
+// distrust withdraws the proposals that rely on the broker's retention settings. One segment that
+// has outlived these settings disproves them for all partitions that inherit them.
 func (u *Partition) distrust() {
 	if u.why[Due] -= u.inherited; u.why[Due] <= 0 {
 		delete(u.why, Due)

@@ -80,7 +80,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	return err
 }
 
-// weigh looks in a log for a disproof of its broker's settings.
+// weigh looks for a segment that shows that the broker runs with a longer retention than kafsck assumes.
 func (s *scan) weigh(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
 	if u.broker = dir.Broker.Dirs[0]; s.disproved[u.broker] {
@@ -91,7 +91,7 @@ func (s *scan) weigh(u *Partition, p *logdir.Partition, l *log) {
 	}
 }
 
-// log reads everything that decides about the segments of a partition. If something
+// log reads everything that determines how long the segments of a partition are kept. If something
 // can't be read, the result has the segments before it.
 func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) {
 	config, zooKeeper := s.store.Config(p), p.LogDir().Meta().Value.BrokerID != nil
@@ -134,8 +134,8 @@ func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) 
 	return l, p.FS().Listed(p.Path, err)
 }
 
-// afterStart takes away the bytes that the next start cuts off: retention.bytes applies to
-// the rest.
+// afterStart subtracts the bytes that the next startup truncates, because retention.bytes applies
+// to the rest.
 func (s *scan) afterStart(ctx context.Context, p *logdir.Partition, l *log) error {
 	plan, err := startup.Partition(ctx, p, s.store.Start(p))
 	if err != nil || !plan.Loads {

@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// policy is what a partition's settings allow to say about its data.
+// policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {
 	config store.TopicConfig
 	// limits has only what is known or assumed to delete data.
@@ -18,8 +18,8 @@ type policy struct {
 	// unknown means that the policy is unknown: data that the cleaner keeps must not be
 	// mistaken for data that retention deletes.
 	unknown bool
-	// assumed means that the broker's settings stand in for the topic's, which weren't
-	// seen. What they make due is never free of loss.
+	// assumed means that the broker's settings stand in for the topic's, which weren't seen. Deleting
+	// data by these settings never counts as safe.
 	assumed bool
 }
 

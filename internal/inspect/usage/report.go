@@ -98,9 +98,10 @@ type Report struct {
 	// NoMetadata means that the settings of topics are unknown because there is no
 	// metadata log.
 	NoMetadata bool
-	// ZooKeeper means that the settings of topics are there, and in no log dir.
+	// ZooKeeper means that the settings of topics are in ZooKeeper, where kafsck can't see them.
 	ZooKeeper bool
-	// FindLed has status name the replicas that can be moved away because other brokers lead them.
+	// FindLed is the status command that lists the replicas which can be moved away, because other
+	// brokers lead them.
 	FindLed advice.Step
 
 	tools advice.Tools

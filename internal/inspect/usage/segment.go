@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// segment is one segment, with the values that decide about it.
+// segment is one segment, with the values that determine when it is deleted.
 type segment struct {
 	*logdir.Segment
 	bytes int64 // allocated, of all its files

@@ -28,7 +28,8 @@ type scan struct {
 	report  Report
 	seen    map[any]bool // files with several names
 	errs    []error
-	// disproved has the first log dir of each broker whose settings are not those seen.
+	// disproved has the first log dir of each broker that evidently runs with other settings than
+	// kafsck has seen.
 	disproved map[*logdir.Dir]bool
 }
 

@@ -89,8 +89,8 @@ type newEntry struct {
 	kind fs.FileMode
 }
 
-// model returns the access for a new file or directory at a path: that of what is
-// there, or of the nearest one that the broker wrote.
+// model returns the owner and mode for a new file or directory. They are copied from the entry
+// that it replaces, or else from the nearest entry that the broker wrote.
 func (m *models) model(at string, kind fs.FileMode) (place.Node, error) {
 	if info, err := os.Stat(at); err == nil && info.Mode().Type() == kind {
 		return place.Describe(at, info)

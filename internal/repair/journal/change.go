@@ -11,9 +11,8 @@ const (
 	OpPermit   Op = "permit"
 )
 
-// Change is one change to an entry of a log directory or of a partition's directory.
-// New files get the access of the file that they replace, or of their
-// neighbours.
+// Change is one change to an entry of a log directory or of a partition's directory. New files get
+// the owner and mode of the file that they replace, or of their neighbours.
 type Change struct {
 	Op   Op
 	Path string

@@ -1,5 +1,5 @@
-// Package journal applies the changes of a repair, so that a killed run can go on or
-// back, and undoes them.
+// Package journal applies the changes of a repair so that an interrupted run can be resumed, and
+// so that all changes can be undone.
 //
 // The changes of one [Journal.Apply] are a round:
 //
@@ -11,9 +11,9 @@
 //  3. Each step is recorded, and then taken by one rename. After a kill only the last
 //     recorded step is in doubt, and the disk shows whether it was taken.
 //
-// If a disk lacks the room for part 2, the new files wait in the journal's directory, and
-// each is copied beside its place just before its step. Directories that are moved away
-// go first if the other steps need their room.
+// If a disk lacks the room for part 2, the new files wait in the journal's directory, and each is
+// copied next to its destination just before its step. Directories that are moved away go first if
+// the other steps need their room.
 //
 // An undo is a round of the opposite steps, so it survives a kill in the same way.
 //

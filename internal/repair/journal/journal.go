@@ -18,7 +18,7 @@ import (
 // ErrUsed means that the log directories have changed since the journal's last round.
 var ErrUsed = errors.New("name a new directory for another repair")
 
-// Options are optional.
+// Options configure a Journal. All fields are optional.
 type Options struct {
 	// Progress is called with the bytes of a round that are prepared so far.
 	Progress func(done, total int64)
@@ -28,8 +28,7 @@ type Options struct {
 	Space func(path string) (logdir.Space, error)
 }
 
-// Journal changes log directories while it holds their locks. It is for one
-// goroutine.
+// Journal changes log directories while it holds their locks. It isn't safe for concurrent use.
 type Journal struct {
 	history
 	dir      string
@@ -42,8 +41,8 @@ type Journal struct {
 	linked   map[string]bool // staged files that have a name in a log directory
 }
 
-// Open locks the log directories and opens the journal in dir, which is new, empty,
-// or that of an earlier run on the same log directories.
+// Open locks the log directories and opens the journal in dir, which is new, empty, or from an
+// earlier run on the same log directories.
 func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 	j := &Journal{progress: o.Progress, space: o.Space, linked: make(map[string]bool)}
 	if j.dir, err = filepath.Abs(dir); err != nil {
@@ -56,7 +55,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		}
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
-			return nil, fmt.Errorf("%s: %w: it has the old files of a repair, and is no log dir", filepath.Dir(old), place.ErrRefused)
+			return nil, fmt.Errorf("%s: %w: it has the old files of a repair, and is not a log dir", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
@@ -96,7 +95,7 @@ func (j *Journal) load(logDirs []string) (err error) {
 		}
 		return j.write(record{Type: typeHeader, Version: Version, Dir: dir, LogDirs: logDirs})
 	case !slices.Equal(slices.Sorted(slices.Values(j.logDirs)), logDirs):
-		return fmt.Errorf("%s: %w: it belongs to a repair of %s; name these log dirs, or a new directory",
+		return fmt.Errorf("%s: %w: it belongs to a repair of %s; give the same log dirs, or use a new directory for --keep-in",
 			j.dir, place.ErrRefused, strings.Join(j.logDirs, ", "))
 	}
 	return j.editor.RemoveAll(j.staged())
@@ -141,7 +140,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
 }
 
-// Untold returns what the round that Resume found gives up: its run could not report that.
+// Untold returns the losses of the round that Resume found, which the interrupted run could not report.
 func (j *Journal) Untold() []Loss {
 	if r := j.resumed; r != nil && r == j.last() && !r.Steps[0].Access {
 		return r.Lost
@@ -156,7 +155,7 @@ func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) err
 	if j.open != nil {
 		return fmt.Errorf("%s: an interrupted repair must be resumed first", j.dir)
 	}
-	// Owners come first: new files get those of the old ones.
+	// Owners are changed first, because new files inherit the owners of the old ones.
 	for _, plan := range []func([]Change) ([]step, error){j.accessSteps, j.fileSteps} {
 		steps, err := plan(changes)
 		if err != nil {

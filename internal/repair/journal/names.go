@@ -8,8 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// The name of a file is any bytes but NUL, and JSON holds only UTF-8. So the journal has
-// NUL and two hexadecimal digits for each byte that is no UTF-8.
+// A file name can have any byte except NUL, but JSON holds only UTF-8. So the journal writes each
+// byte that isn't valid UTF-8 as NUL and two hexadecimal digits.
 const escapeMark = "\x00"
 
 func escape(name string) string {

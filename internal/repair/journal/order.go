@@ -13,12 +13,12 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// phase orders the steps of all log directories. What keeps a broker from starting
-// also keeps it from truncating a damaged log, so it is mended last.
+// phase orders the steps of all log directories. What keeps a broker from starting also keeps it
+// from truncating a damaged log, so it is repaired last.
 type phase int
 
 const (
-	phaseEpoch      phase = iota // in the marker of a clean stop: with it, an emptied replica may be elected
+	phaseEpoch      phase = iota // the broker epoch in the clean-shutdown marker, which would let an emptied replica be elected
 	phaseLogs                    // and what is derived from them
 	phaseLogStarts               // without them, deleted records come back
 	phaseMetadata                // the metadata log
@@ -83,8 +83,8 @@ func (j *Journal) ordered(steps []step) []step {
 			r.turn = turnShrinking
 		}
 		if r.file == fileIndex && s.Before.Size() > 0 && !s.Before.IsDir() && log.After.Size() < log.Before.Size() && len(log.After) > 0 {
-			// The old index would point past the end of the shorter log, and a
-			// broker would take the segment for empty. An empty index fits both.
+			// The old index would point past the end of the shorter log, and a broker would treat the segment
+			// as empty. An empty index fits both.
 			blank := ranked{r, step{location: s.location, Before: s.Before, After: slices.Clone(s.Before)}}
 			blank.file, blank.After[0].Size = fileBlankIndex, 0
 			s.Before = blank.After

@@ -29,8 +29,8 @@ const (
 const (
 	typeHeader = "repair-journal"
 	typeRound  = "round" // a round is about to be prepared
-	typeStep   = "step"  // so many steps are taken, and the next one is about to be
-	typeEnd    = "end"   // so many steps are taken, and no more will be
+	typeStep   = "step"  // counts the finished steps; the next one is about to begin
+	typeEnd    = "end"   // counts the finished steps; no more will follow
 )
 
 // record is one line of the journal.
@@ -45,14 +45,15 @@ type record struct {
 
 // round is a list of steps that are prepared together.
 type round struct {
-	// Undo means that the steps take back those of the last round.
+	// Undo means that the steps revert the last round.
 	Undo  bool   `json:"undo,omitempty"`
 	Steps []step `json:"steps"`
 	Lost  []Loss `json:"lost,omitempty"`
 	// OneByOne means that a disk lacks the room for all new files at once: each is made
 	// just before its step.
 	OneByOne bool `json:"one_by_one,omitempty"`
-	// Stamps has for each log directory the state of all that no step replaces.
+	// Stamps has, for each log directory, a hash of every entry that no step replaces. They reveal
+	// later changes by other programs.
 	Stamps []stamps `json:"stamps"`
 
 	number   int
@@ -88,7 +89,7 @@ type step struct {
 	sources map[string]place.Source // of the files of After
 }
 
-// history is what the records of a journal add up to.
+// history is the state that results from replaying the records of a journal.
 type history struct {
 	logDirs []string
 	applied []*round // rounds that have ended, and have steps in effect
@@ -211,7 +212,7 @@ func (j *Journal) write(r record) error {
 		return err
 	}
 	line = append(line, '\n')
-	// The records of the steps follow a round, and its undo takes as much again.
+	// Leave room for the records of the round's steps, and as much again for its undo.
 	if err := limit.RepairJournal.Check(3 * (j.size + int64(len(line)))); err != nil && r.Round != nil && !r.Round.Undo {
 		return fmt.Errorf("%w: this repair with its undo %w; repair fewer topics at a time, each with a new --keep-in", place.ErrRefused, err)
 	}

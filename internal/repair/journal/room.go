@@ -15,11 +15,13 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file has the rounds on disks that lack the room for all new files at once.
+// This file handles a round (the changes of one Apply or Undo) on disks that don't have room for
+// all new files at once.
 
 // fit chooses the safest way to take the next round for which the disks have room.
 func (j *Journal) fit(r *round) error {
-	// An undo only brings back what was there, and that may have been in root's reserve.
+	// An undo only brings back what was there, and that may have been in the blocks that are reserved
+	// for root.
 	m := &place.Meter{Space: j.space, Reserve: r.Undo && os.Geteuid() == 0}
 	if m.Check(j.uses(m, r)) == nil {
 		return nil
@@ -33,7 +35,8 @@ func (j *Journal) fit(r *round) error {
 		}
 		return err
 	}
-	// Other directories than replicas keep a broker from starting, so they stay if they can.
+	// Directories other than replicas keep a broker from starting too early, so they are moved last if
+	// possible.
 	for _, goesFirst := range []func(step) bool{step.removesReplica, step.removesDir} {
 		if err == nil {
 			break
@@ -43,7 +46,7 @@ func (j *Journal) fit(r *round) error {
 	}
 	keepsInPlace := func(s step) bool { return len(s.Before) > 0 && j.keepsOnItsDisk(m, s) }
 	if errors.Is(err, place.ErrRefused) && slices.ContainsFunc(r.Steps, keepsInPlace) {
-		return fmt.Errorf("%w; the old files only make room if --keep-in is on another file system", err)
+		return fmt.Errorf("%w; moving the old files away only frees space if --keep-in is on another file system", err)
 	}
 	return err
 }
@@ -150,7 +153,7 @@ func (j *Journal) bring(ctx context.Context, i int, progress func(bytes int64)) 
 		err = j.editor.LockRest() // another program may have freed an inode meanwhile
 	}
 	if err != nil {
-		_ = j.editor.RemoveAll(c.Path) // or the next run does
+		_ = j.editor.RemoveAll(c.Path) // if this fails, the next run removes it
 	}
 	return err
 }

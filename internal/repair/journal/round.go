@@ -115,7 +115,7 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 		case len(s.After) == 0:
 		case !r.OneByOne:
 			copies = append(copies, j.tempCopy(s))
-		case !r.Undo: // those of an undo are kept already
+		case !r.Undo: // the files that an undo restores are already in the journal's directory
 			copies = append(copies, place.Copy{Path: j.waitingPath(number, i), Tree: s.After, Sources: s.sources, Private: true})
 		}
 	}
@@ -154,7 +154,7 @@ func (j *Journal) prepare(ctx context.Context, copies []place.Copy) error {
 	return ctx.Err()
 }
 
-// takeSteps takes the steps of the open round from one on. Renames are quick, so an
+// takeSteps takes the steps of the open round from the given index on. Renames are quick, so an
 // interrupt only stops the copies between them.
 func (j *Journal) takeSteps(ctx context.Context, from int) error {
 	if err := ctx.Err(); err != nil {

@@ -19,7 +19,7 @@ import (
 // prepared files would no longer fit, and could replace new records.
 var ErrWritten = errors.New("a broker or another program has written there since the repair")
 
-// stamps has a stamp for each entry of a log directory.
+// stamps maps each entry of a log directory to a hash of its state, to detect later changes.
 type stamps map[string]string
 
 // unknown is the stamp of a directory that couldn't be listed.
@@ -39,7 +39,7 @@ func stampOf(t place.Tree) string {
 	return strconv.FormatUint(sum, 16)
 }
 
-// expected returns the tree at each location of a round after so many steps.
+// expected returns the tree at each location of a round after the given number of steps.
 func (r *round) expected(taken int) map[location]place.Tree {
 	trees := make(map[location]place.Tree)
 	for i, s := range r.Steps {
@@ -85,8 +85,8 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 	return all, nil
 }
 
-// verify returns ErrWritten unless the changed log directories are as the latest
-// round left them after so many steps.
+// verify returns ErrWritten unless the changed log directories are as the latest round left them
+// after the given number of steps.
 func (j *Journal) verify(r *round, taken int) error {
 	written := func(l location) error { return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten) }
 	changed := make(map[int]bool)

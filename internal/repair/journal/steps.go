@@ -18,7 +18,7 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// goal is what the changes want at one location.
+// goal is the state that one path should have after all changes.
 type goal struct {
 	clear bool             // nothing of what is there stays
 	file  *Change          // not nil if it is to be a file
@@ -185,7 +185,7 @@ func restorable(path string) (place.Tree, error) {
 		case n.Unread:
 			return nil, fmt.Errorf("%s: %w: this user can't read it, so it can't be kept; run kafsck as root", n.In(path), place.ErrRefused)
 		case n.Mode.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0:
-			return nil, fmt.Errorf("%q: %w: it is no plain file; move it away yourself", n.In(path), place.ErrRefused)
+			return nil, fmt.Errorf("%q: %w: it is not a regular file; move it away yourself", n.In(path), place.ErrRefused)
 		}
 	}
 	return tree, cmp.Or(err, tree.ReadAttributes(path))
@@ -221,7 +221,7 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 		if err != nil {
 			return err
 		}
-		// Retention goes by the time of a log whose records have no timestamps.
+		// If the records have no timestamps, retention uses the modification time of the log.
 		n.Size, modified = info.Size(), info.ModTime()
 		source.Link = j.mayLink(c.from)
 	}

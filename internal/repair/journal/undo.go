@@ -11,9 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// Undo takes back all changes of the journal in dir, also those of a killed run, and
-// returns the number of paths that it restored. If a broker has written to a changed
-// log directory since, it changes nothing and returns [ErrWritten].
+// Undo reverts all changes of the journal in dir, including those of a killed run, and returns the
+// number of paths that it restored. If a broker has written to a changed log directory since, it
+// changes nothing and returns [ErrWritten].
 func Undo(ctx context.Context, dir string, o Options) (restored int, err error) {
 	h, err := readHistory(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -71,7 +71,7 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 	return len(restored), j.sweep()
 }
 
-// opposite returns the round that takes back r, if all old files are still kept.
+// opposite returns the round that reverts r, if all old files are still kept.
 func (j *Journal) opposite(r *round) (*round, error) {
 	back := &round{Undo: true}
 	for _, s := range slices.Backward(r.Steps[:r.taken]) {

@@ -10,8 +10,8 @@ import (
 // copies of an extent have many batches.
 const mostSeen = 1 << 20
 
-// copies finds runs that have the same batches: older copies of a file that
-// defragmentation, log cleaning or a move left on the disk.
+// copies finds runs (series of consecutive batches) that have the same batches: older copies of a
+// file that defragmentation, log cleaning or a move left on the disk.
 type copies struct {
 	seen  map[uint64]int32 // a batch → the first run that has it
 	shift uint             // batches whose hash ends in this many zero bits are remembered

@@ -3,7 +3,7 @@
 //
 // # Finding batches
 //
-// A batch may begin at any byte. Its checksum decides, so every batch found was
+// A batch may begin at any byte. It only counts if its checksum matches, so every batch found was
 // written by a broker. Consecutive batches are a run.
 //
 // # Joining runs

@@ -1,6 +1,7 @@
 package carve
 
-// groups are the runs known to belong together.
+// groups is a union-find structure of the runs (series of consecutive batches) that belong to one
+// partition.
 type groups struct {
 	runs   []*run
 	parent []int32 // of a run; its own number for the first of a group

@@ -35,7 +35,7 @@ const (
 	goesOn                        // a producer's next sequence, or a later one that the missing offsets explain
 )
 
-// compare judges whether b follows a, by the producers at their ends.
+// compare checks whether run b can follow run a, by the producer sequences at their ends.
 func compare(a, b *run) evidence {
 	missing := b.first - a.due()
 	result := unknown
@@ -50,9 +50,8 @@ func compare(a, b *run) evidence {
 	return result
 }
 
-// goOn judges whether a producer continues where the producers of tail stopped.
-// There are missing offsets between them: a sequence can't grow by more than
-// that.
+// goOn checks whether a producer continues where the producers of tail stopped. There are missing
+// offsets between them: a sequence can't grow by more than that.
 func goOn(tail []producer, next *producer, missing int64) evidence {
 	for i := range tail {
 		last := &tail[i]

@@ -38,15 +38,15 @@ func CheckVersion(saved []byte) error {
 	return nil
 }
 
-// coder writes numbers to data, or reads them from it. One description of a
-// value serves both.
+// coder writes numbers to data, or reads them from it. The same code describes a value for both
+// directions.
 type coder struct {
 	data    []byte
 	reading bool
 	failed  bool
 }
 
-// number codes a number as a varint.
+// number encodes or decodes a number as a varint.
 func number[T int | int16 | int32 | int64 | uint](c *coder, n *T) {
 	if !c.reading {
 		c.data = binary.AppendVarint(c.data, int64(*n))
@@ -60,7 +60,7 @@ func number[T int | int16 | int32 | int64 | uint](c *coder, n *T) {
 	*n, c.data = T(v), c.data[size:]
 }
 
-// list codes a slice. Each element takes at least one byte.
+// list encodes or decodes a slice. Each element takes at least one byte.
 func list[T any](c *coder, all *[]T, one func(*coder, *T)) {
 	n := len(*all)
 	number(c, &n)
@@ -102,8 +102,8 @@ type place struct {
 	ended  int64 // position where the last run before it ends
 }
 
-// code codes what was found before a place. It returns false if data belongs to
-// other sources, or is damaged.
+// code encodes or decodes what was found before a place. It returns false if data belongs to other
+// sources, or is damaged.
 func (f *finder) code(c *coder, at *place) bool {
 	sources := crc32.NewIEEE()
 	for _, s := range f.sources {

@@ -67,8 +67,8 @@ func (c *Copy) SameHistory(o *Copy) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(c.Topics)), func(id UUID) bool { return o.Topics[id] != nil })
 }
 
-// Dropped returns how many records a damaged copy had after the end of the base, and that copy.
-// The result lacks them, because the records after a gap can't be replayed.
+// Dropped returns how many records a damaged copy had after the end of the copy in use, and that
+// copy. The result lacks them, because the records after a gap can't be replayed.
 func (p *NewMetadata) Dropped() (records int64, from *Copy) {
 	if p.Base == nil {
 		return 0, nil

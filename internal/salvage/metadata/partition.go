@@ -19,11 +19,11 @@ type Partition struct {
 	Written bool
 }
 
-// InSync returns the replicas that can lead after the start. After a clean stop of
-// all brokers, the copy only has those that were in sync last.
+// InSync returns the replicas that can lead after startup. After a clean shutdown of all brokers,
+// the copy only has those that were in sync last.
 func (p *Partition) InSync() []int32 { return electable(p.Partition) }
 
-// Leads returns the replica that leads after the start, −1 if there is none.
+// Leads returns the replica that leads after startup, −1 if there is none.
 func (p *Partition) Leads() int32 {
 	if in := p.InSync(); p.Leader < 0 && len(in) > 0 {
 		return in[0]
@@ -107,10 +107,9 @@ func fresh(number int32, held []*Replica) *cluster.Partition {
 // revised returns the state of a partition in the copy, corrected by the logs. If
 // they agree, it returns known itself.
 //
-// The logs count if they have a leader epoch that the copy lacks, or if a replica
-// that could become the leader lacks records of another one. Nothing is known about
-// replicas whose log dir isn't available: if one of them could lead, the copy's
-// state is kept.
+// The logs take precedence if they have a leader epoch that the copy lacks, or if a replica that
+// could become the leader lacks records of another one. Nothing is known about replicas whose log
+// dir isn't available: if one of them could lead, the copy's state is kept.
 func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
 	stale := lastEpoch(held) > known.LeaderEpoch
 	if !stale { // a directory that the copy doesn't assign to its broker is a leftover
@@ -153,7 +152,7 @@ func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
 	return &p
 }
 
-// electable returns the replicas that can become the leader after a start.
+// electable returns the replicas that can become the leader after startup.
 func electable(p *cluster.Partition) []int32 {
 	for _, nodes := range [][]int32{p.ISR, p.ELR, p.LastKnownELR} {
 		if len(nodes) > 0 {

@@ -4,9 +4,9 @@ import (
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 )
 
-// settings returns the configs of a topic whose own are lost. Nothing in it
-// expires. Kafka's internal topics get the configs with which Kafka creates them;
-// without compaction they would grow forever.
+// settings returns the configs of a topic whose original configs are lost. Nothing in it expires.
+// Kafka's internal topics get the configs with which Kafka creates them; without compaction they
+// would grow forever.
 func settings(topic string, replicas int) map[string]string {
 	switch topic {
 	case "__consumer_offsets":
@@ -37,8 +37,8 @@ func minInSync(replicas int) string {
 // withDirectories is the first metadata.version in which replicas have a log dir.
 const withDirectories = 17
 
-// levelOf returns the metadata.version for a release, 0 if it can't run without
-// ZooKeeper. Later releases get that of 3.9, although they support higher ones.
+// levelOf returns the metadata.version for a release, 0 if it can't run without ZooKeeper. Later
+// releases get the level of 3.9, although they support higher ones.
 func levelOf(v kafkaversion.Version) int16 {
 	return min(v.MetadataLevel(), kafkaversion.Version{3, 9}.MetadataLevel())
 }
