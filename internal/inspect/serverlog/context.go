@@ -64,7 +64,7 @@ var batchDamage = []finding.Code{
 	finding.BatchDecompressFailed, finding.BatchCountMismatch, finding.RecordMalformed, finding.LogZeroTail,
 }
 
-// appendFailed is what a leader logs when it doesn't append a producer's batch.
+// appendFailed is what a leader logs when it fails to append a producer's batch.
 const appendFailed = "Error processing append operation on partition"
 
 // producing is what leaders and producers log about a request to append.
@@ -76,8 +76,8 @@ var producing = []string{
 // fetching is what a follower logs about its leader's answer.
 var fetching = []string{"invalid messages during fetch", "Error for partition"}
 
-// loadingLogs is what shows that a start was loading its logs. Old releases report every
-// error of that as one of deleting the clean shutdown file.
+// loadingLogs are texts which show that the broker was loading its logs at startup. Old releases
+// report any error in that phase as a failure to delete the clean shutdown file.
 var loadingLogs = []string{"deleting the clean shutdown file", "Error while loading log dir", "logs loading", "LogLoader", "loadSegment"}
 
 // The following reasons replace those that the context rules out.
@@ -107,7 +107,7 @@ var fetchedCorrupt = Reason{
 	Why:   "This broker only fetches it, and stays out of sync. Check the broker that the log names as the leader.",
 	Possible: []Possibility{
 		{finding.BatchCRCMismatch, "The leader's log is damaged, and the error repeats at the same offset."},
-		{Text: "The leader truncated or compacted the log during the fetch. The check finds nothing, and the follower goes on."},
+		{Text: "The leader truncated or compacted the log during the fetch. The check finds nothing, and the follower continues."},
 		{Text: "It happens with several leaders, at changing offsets: this machine's memory or network changes the bytes. Replace the machine."},
 	},
 	next:   checkLeader,
@@ -116,10 +116,11 @@ var fetchedCorrupt = Reason{
 
 var openAtStart = Reason{
 	Kind:  Elsewhere,
-	Title: "Windows can't replace an open file during the start's recovery",
-	Why: "After an unclean stop, Kafka deletes or renames files that it has mapped itself, so each start fails again. The records are intact. " +
-		"If the file is an .index or a .timeindex, move both of that segment away while no broker runs: the start rebuilds them. " +
-		"For a lasting cure, run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system.",
+	Title: "Windows can't replace an open file during log recovery at startup",
+	Why: "After an unclean shutdown, Kafka deletes or renames files that it has mapped itself, so each startup fails again. " +
+		"The records are intact. If the file is an .index or a .timeindex, " +
+		"move both indexes of that segment away while the broker is stopped, and startup rebuilds them. To fix it permanently, " +
+		"run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system.",
 }
 
 var outside = Reason{
@@ -130,14 +131,15 @@ var outside = Reason{
 
 var notKafka = Reason{
 	Kind:  Elsewhere,
-	Title: "another program than Kafka can't use its files",
+	Title: "a program other than Kafka can't use its files",
 	Why:   "Check the path that the message names, and its owner. kafsck reads only Kafka's log dirs.",
 }
 
 var otherDiskFull = Reason{
 	Kind:  Elsewhere,
 	Title: "a disk is full, and the file isn't in a log dir",
-	Why:   "Run df -h and df -i on the file's directory, and free space there. If a broker shares that disk, kafsck usage LOGDIR shows its part.",
+	Why: "Run df -h and df -i on the file's directory, and free space there. If a broker shares that disk, " +
+		"kafsck usage LOGDIR shows how much of it the broker uses.",
 }
 
 var streamsState = Reason{
@@ -145,7 +147,7 @@ var streamsState = Reason{
 	Title: "Kafka Streams can't use its state directory",
 	Why:   "These are the application's files, and not a broker's. Streams restores them from the changelog topics if you move them away while it is stopped.",
 	Possible: []Possibility{
-		{Text: "state.dir is missing or not writable, or it is in /tmp and was cleaned. Set it to a lasting directory of the application's user."},
+		{Text: "state.dir is missing or not writable, or it is in /tmp and was cleaned. Set it to a permanent directory that the application's user can write."},
 		{Text: "Two instances share state.dir, or a thread still holds its lock. Give each instance its own."},
 		{Text: "A store is damaged, or Windows can't delete an open file."},
 	},
@@ -166,10 +168,10 @@ var streamsState = Reason{
 var zooKeeperFiles = Reason{
 	Kind:  Elsewhere,
 	Title: "ZooKeeper can't load its own files",
-	Why:   "These are not Kafka's files, and kafsck doesn't read them. Copy dataDir before you change it: only ZooKeeper knows the topics. If a majority of the ensemble runs, this member can fetch their data again.",
+	Why:   "These are not Kafka's files, and kafsck doesn't read them. Copy dataDir before you change it: only ZooKeeper knows the topics. If a majority of the ensemble is running, this member can fetch their data again.",
 	Possible: []Possibility{
 		{Text: "A full disk or a crash left the newest log or snapshot in version-2 empty or short. Free space, and move an empty file away."},
-		{Text: "ZooKeeper's user may not write dataDir or dataLogDir."},
+		{Text: "ZooKeeper's user isn't allowed to write dataDir or dataLogDir."},
 		{Text: "There are logs and no snapshot: dataDir wasn't kept together with dataLogDir, or this is an upgrade from 3.4, which needs snapshot.trust.empty=true."},
 	},
 	general: true,

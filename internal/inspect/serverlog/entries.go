@@ -18,7 +18,7 @@ const mostText = 256 << 10
 // longestPrefix limits what precedes the level in a line.
 const longestPrefix = 250
 
-// level is how seriously the broker took an entry.
+// level is the log level of an entry.
 type level uint8
 
 const (

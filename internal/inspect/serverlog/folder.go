@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Logs returns the logs at a path, each as its files, the oldest first. A file is one log.
-// Of a folder, or of its subfolder logs, the broker's and its cleaner's logs count. If it
-// has no server.log, all logs in it do.
+// Logs returns the logs at a path, each as its files, the oldest first. A file is one log. In a
+// folder, or in its subfolder logs, it finds the logs of the broker and of the log cleaner. If
+// there is no server.log, it returns all logs.
 func Logs(path string) ([][]string, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return [][]string{{path}}, nil //nolint:nilerr // the read reports it

@@ -65,7 +65,7 @@ func (h *history) readFile(ctx context.Context, path string, in io.Reader) error
 	return nil
 }
 
-// ReadMessage reads a pasted message. It always has a cause, if only an unknown one.
+// ReadMessage reads a pasted message. It always has a cause, which may be the unknown one.
 func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 	d, err := Read(ctx, strings.NewReader(message))
 	if err != nil || len(d.Causes) > 0 {

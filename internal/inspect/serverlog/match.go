@@ -14,7 +14,7 @@ type pattern struct {
 	exception string
 	parts     [][]byte
 	length    int  // of its text; 0 if it is only the name of an exception
-	info      bool // the broker logs it as a mere information
+	info      bool // the broker logs it at level INFO
 	rank      int  // its place among all patterns
 }
 

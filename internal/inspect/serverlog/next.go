@@ -18,15 +18,15 @@ func (c *Cause) Next() advice.Step {
 	case c.Kind == Elsewhere, c.Kind == Routine:
 		return advice.Step{}
 	case c.Code == finding.ReleaseMismatch:
-		return advice.Do("check the files against the release", status.Args("--kafka-version").With(advice.Placeholder("VERSION")).With(c.logDirWords()...))
+		return advice.Do("check whether the files suit the broker's Kafka release", status.Args("--kafka-version").With(advice.Placeholder("VERSION")).With(c.logDirWords()...))
 	case c.Code == finding.OwnerMismatch:
 		return checkOwners(&c.Place)
 	case c.Code.Area() == finding.AreaStart, c.Code == finding.PartitionDuplicate, c.Code == finding.MetaPropertiesConflict:
 		return advice.Do("check all log dirs against the broker's configuration", status.Args("--config", "server.properties"))
 	case len(c.Possible) > 0:
-		return advice.Do("see which it is; this changes nothing", status.Args("--full").With(c.logDirWords()...))
+		return advice.Do("check the files to find out which cause applies (this changes nothing)", status.Args("--full").With(c.logDirWords()...))
 	default:
-		return advice.Do("check the files; this changes nothing", status.Args("--full").With(c.logDirWords()...))
+		return advice.Do("check the broker's files (this changes nothing)", status.Args("--full").With(c.logDirWords()...))
 	}
 }
 
@@ -66,7 +66,7 @@ func showRecord(p *Place) advice.Step {
 		offset = advice.Literal(text.Int(*p.Offset))
 	}
 	dump := advice.Kafsck("dump", "--print-data-log", "--from-offset").With(offset).Args("--to-offset").With(offset)
-	return advice.Do("see the record", dump.With(p.replica()))
+	return advice.Do("show the record at which the consumer fails", dump.With(p.replica()))
 }
 
 func checkOwners(p *Place) advice.Step {
@@ -76,13 +76,13 @@ func checkOwners(p *Place) advice.Step {
 
 // showOwner is for a log dir that may be empty. kafsck status doesn't take that for a log dir.
 func showOwner(p *Place) advice.Step {
-	return advice.Do("see whether the broker's user may write the directory", listOwner(p.LogDir, "DIRECTORY"))
+	return advice.Do("check whether the broker's user can write to the directory", listOwner(p.LogDir, "DIRECTORY"))
 }
 
 // showOwnerOfParent is for a log dir that doesn't exist.
 func showOwnerOfParent(p *Place) advice.Step {
 	parent := p.LogDir[:strings.LastIndexAny(p.LogDir, `/\`)+1]
-	return advice.Do("see whether the broker's user may write the parent directory", listOwner(parent, "PARENT"))
+	return advice.Do("check whether the broker's user can write to the parent directory", listOwner(parent, "PARENT"))
 }
 
 // listOwner returns the command that shows who may use a directory on the broker's machine.
@@ -97,11 +97,11 @@ func listOwner(dir, placeholder string) advice.Command {
 }
 
 func checkLeader(*Place) advice.Step {
-	return advice.Do("check the leader's files; this changes nothing", advice.Kafsck("status", "--full").With(advice.Placeholder("LEADER-LOGDIR")))
+	return advice.Do("check the files of the partition's leader (this changes nothing)", advice.Kafsck("status", "--full").With(advice.Placeholder("LEADER-LOGDIR")))
 }
 
 func compareReplicas(p *Place) advice.Step {
-	return advice.Do("compare this replica with a copy of the leader's", advice.Kafsck("compare").With(p.replica(), p.replicaIn("LEADER-LOGDIR")))
+	return advice.Do("compare this replica with a copy of the leader's replica", advice.Kafsck("compare").With(p.replica(), p.replicaIn("LEADER-LOGDIR")))
 }
 
 func checkAllNodes(p *Place) advice.Step {
@@ -109,7 +109,8 @@ func checkAllNodes(p *Place) advice.Step {
 	return advice.Do("check this node together with copies of the controllers' log dirs", status.With(advice.Placeholder("CONTROLLER-LOGDIR...")))
 }
 
-// provedByMessage are the findings outside of a start's area whose message names all that their remedy needs.
+// provedByMessage are the findings outside of finding.AreaStart for which the broker's message is
+// enough to know the remedy.
 var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch, finding.CheckpointMalformed}
 
 // Remedies returns what to do about owners, ids, modes, releases and checkpoints. The broker compared most of these

@@ -42,7 +42,7 @@ func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	return best, nil
 }
 
-// hasInnerCause reports whether an exception of a trace has decided.
+// hasInnerCause reports whether the cause was taken from an inner exception of a stack trace.
 func (d *Diagnosis) hasInnerCause() bool {
 	return len(d.Causes) > 0 && d.Causes[0].saysWhy() && isCauseLine([]byte(d.Causes[0].Message))
 }

@@ -10,7 +10,8 @@ import (
 	"sync"
 )
 
-// Place is what a message names, as the broker's machine calls it. Unknown parts are empty.
+// Place has the paths and the partition that a message names, as they are on the broker's machine.
+// Unknown parts are empty.
 type Place struct {
 	LogDir, Partition, File string
 	// MoreLogDirs follow LogDir in a message that lists several.

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// Kind says where a reason is.
+// Kind says where to look for the cause of a message.
 type Kind string
 
 // The kinds, as JSON has them.
@@ -129,10 +129,10 @@ var unknown = Reason{
 // recovering is a cause only as long as the log doesn't show that the recovery ended.
 var recovering = Reason{
 	Kind:  Routine,
-	Title: "the broker recovers its logs after an unclean stop",
+	Title: "the broker is recovering its logs after an unclean shutdown",
 	Why: "It reads all unflushed segments, which can take hours. If a probe or a timeout kills it meanwhile, it begins again. " +
 		"Give it time to start and to stop, and raise num.recovery.threads.per.data.dir.",
-	next: onLogDirs("see how much the start must read", "recovery"),
+	next: onLogDirs("see how much data startup must read", "recovery"),
 	logged: texts(
 		"INFO Recovering unflushed segment",
 		"INFO since no clean shutdown file was found",

@@ -6,13 +6,13 @@ import "github.com/kafsck/kafsck/internal/finding"
 var cleanerReasons = []Reason{
 	{
 		Kind:  OnDisk,
-		Title: "the cleaner has given up a partition",
+		Title: "the log cleaner has stopped compacting a partition",
 		Why:   "It isn't compacted until the broker restarts, so it grows.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt."},
 			{finding.IndexMissing, "A file of a segment has vanished."},
-			{Text: "The cleaner met a fault of Kafka. The check finds nothing; restart the broker."},
+			{Text: "The cleaner hit a bug in Kafka. If the check of the files finds nothing, restart the broker."},
 		},
 		general: true,
 		logged: []finding.Message{
@@ -41,7 +41,7 @@ var cleanerReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the cleaner's buffer is too small",
+		Title: "the log cleaner's buffer is too small",
 		Why:   "Compaction stops, so the topics grow. Raise log.cleaner.dedupe.buffer.size, or lower log.cleaner.threads. Old releases need room for every offset in the range of a segment, also for those that compaction has removed: if the message counts billions, upgrade.",
 		logged: texts(
 			"offset map is too small",
@@ -63,7 +63,7 @@ var cleanerReasons = []Reason{
 	},
 	{
 		Kind:  Routine,
-		Title: "the cleaner's checkpoint is outside of the log",
+		Title: "the log cleaner's checkpoint is outside of the log",
 		Why:   "Retention or a truncation removed that offset. The cleaner begins at the start of the log again, which is harmless.",
 		logged: texts(
 			"Resetting first dirty offset",
@@ -71,15 +71,16 @@ var cleanerReasons = []Reason{
 		),
 	},
 	{
-		Kind:   OnDisk,
-		Title:  "the cleaner's checkpoint doesn't fit the log",
-		Why:    "Before 0.10 the cleaner stops at that; upgrade. If the last clean offset isn't 0, the topic was truncated or made again: stop the broker, and move cleaner-offset-checkpoint away.",
+		Kind:  OnDisk,
+		Title: "the log cleaner's checkpoint doesn't match the log",
+		Why: "Before 0.10 the cleaner stops with this error; upgrade. If the last clean offset isn't 0, " +
+			"the topic was truncated or recreated: stop the broker, and move cleaner-offset-checkpoint away.",
 		logged: texts("Last clean offset is … but segment base offset is"),
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the cleaner and another thread changed a partition at once",
-		Why:   "That is a fault of Kafka, often while a topic is deleted or moved. If compaction has stopped, restart the broker.",
+		Title: "the log cleaner and another thread changed a partition at once",
+		Why:   "That is a bug in Kafka, often while a topic is deleted or moved. If compaction has stopped, restart the broker.",
 		logged: texts(
 			"Compaction for partition … cannot be",
 			"In-progress partition … cannot be in",
@@ -91,22 +92,22 @@ var cleanerReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: "the cleaner meets a batch that is larger than the topic allows",
+		Title: "the log cleaner found a batch that is larger than the topic allows",
 		Why:   "Compaction stops, so the topic grows.",
 		Possible: []Possibility{
-			{Text: "max.message.bytes was lowered after the batch was written, or compression made it larger. The check finds nothing; raise the limit, and restart the broker."},
+			{Text: "max.message.bytes was lowered after the batch was written, or compression made it larger. If the check of the files finds nothing, raise the limit, and restart the broker."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 		},
 		logged: texts("This log contains a message larger than maximum allowable size"),
 	},
 	{
 		Kind:  OnDisk,
-		Title: "the cleaner's thread has died",
+		Title: "the log cleaner's thread has died",
 		Why:   "No topic is compacted until the broker restarts, so __consumer_offsets grows.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt, and the cleaner dies there again after a restart."},
-			{Text: "The cleaner met a fault of Kafka. The check finds nothing; restart the broker, and upgrade: since 2.1 it only skips the partition."},
+			{Text: "The cleaner hit a bug in Kafka. If the check of the files finds nothing, restart the broker, and upgrade: since 2.1 it only skips the partition."},
 		},
 		general: true,
 		logged:  texts("kafka-log-cleaner-thread … Error due to"),
@@ -118,15 +119,16 @@ var cleanerReasons = []Reason{
 		logged: texts("can not be deleted due to the configured policy"),
 	},
 	{
-		Kind:   Routine,
-		Title:  "the cleaner's thread has ended",
-		Why:    "That is normal when the broker stops. If the broker runs on, nothing is compacted until it restarts: an earlier error in log-cleaner.log says why.",
+		Kind:  Routine,
+		Title: "the log cleaner's thread has ended",
+		Why: "That is normal when the broker stops. If the broker is still running, nothing is compacted until it restarts: " +
+			"an earlier error in log-cleaner.log says why.",
 		logged: texts("kafka-log-cleaner-thread … Stopped"),
 	},
 	{
 		Kind:  OnDisk,
 		Code:  finding.TimeIndexPreallocated,
-		Title: "retention takes segments for decades old",
+		Title: "retention treats segments as decades old",
 		Why:   "Their largest timestamp is 0, so it deletes them at once. Set retention.ms of the topic to -1 until you know why.",
 		Possible: []Possibility{
 			{finding.TimeIndexPreallocated, "It happens after a restart: the .timeindex ends with zeros, because a crash or the file system left it untrimmed. Rebuild the indexes while the broker is stopped."},

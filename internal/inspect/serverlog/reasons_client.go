@@ -18,11 +18,11 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a group has no coordinator",
-		Why:   "That is normal for a moment after a broker starts or stops. If it lasts, describe the topic __consumer_offsets.",
+		Why:   "That is normal for a moment after a broker starts or stops. If it persists, describe the topic __consumer_offsets.",
 		Possible: []Possibility{
-			{Text: "The topic can't be made: offsets.topic.replication.factor exceeds the number of brokers."},
+			{Text: "The topic can't be created: offsets.topic.replication.factor exceeds the number of brokers."},
 			{Text: "The leader of the group's partition is down, or its advertised address is wrong."},
-			{Text: "The leader still loads a huge partition, because the cleaner has died. kafsck usage LOGDIR shows that."},
+			{Text: "The leader is still loading a huge partition, because the cleaner has died. kafsck usage LOGDIR shows that."},
 		},
 		logged: []finding.Message{
 			{Exception: "CoordinatorNotAvailableException"},
@@ -92,7 +92,7 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the broker lacks a producer's last sequence",
-		Why:   "Retention or producer.id.expiration.ms removed the state of an idle producer, or a new leader lacks its last batches. Current clients go on by themselves; restart an older one.",
+		Why:   "Retention or producer.id.expiration.ms removed the state of an idle producer, or a new leader lacks its last batches. Current clients continue by themselves; restart an older one.",
 		logged: []finding.Message{
 			{Exception: "OutOfOrderSequenceException"},
 			{Exception: "UnknownProducerIdException"},
@@ -107,8 +107,9 @@ var clientReasons = []Reason{
 	},
 	{
 		Kind:  Routine,
-		Title: "a producer's transaction was ended for it",
-		Why:   "It took longer than transaction.timeout.ms, another producer has the same transactional.id, or the id expired while the producer was idle. Make a new producer.",
+		Title: "a producer's transaction was aborted, or the producer was fenced",
+		Why: "It took longer than transaction.timeout.ms, another producer has the same transactional.id, " +
+			"or the id expired while the producer was idle. Create a new producer.",
 		logged: []finding.Message{
 			{Exception: "ProducerFencedException"},
 			{Exception: "InvalidProducerEpochException"},
@@ -124,7 +125,7 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a fetch session has expired",
-		Why:   "The client makes a new one. If that is frequent, raise max.incremental.fetch.session.cache.slots.",
+		Why:   "The client opens a new one. If that is frequent, raise max.incremental.fetch.session.cache.slots.",
 		logged: texts(
 			"FETCH_SESSION_ID_NOT_FOUND",
 			"INVALID_FETCH_SESSION_EPOCH",
@@ -153,7 +154,7 @@ var clientReasons = []Reason{
 	{
 		Kind:   Elsewhere,
 		Title:  "two threads use one consumer",
-		Why:    "Give each thread of the application its own.",
+		Why:    "Give each thread of the application its own consumer.",
 		logged: texts("ConcurrentModificationException … is not safe for multi-threaded access"),
 	},
 	{

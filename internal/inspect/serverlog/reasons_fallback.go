@@ -2,15 +2,15 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// fallbackReasons are for unknown exceptions. The classes in the entry show who failed.
+// fallbackReasons are for unknown exceptions. The classes in the entry show which component failed.
 var fallbackReasons = []Reason{
 	{
 		Kind:  OnDisk,
-		Title: "Kafka failed in the code for its logs",
+		Title: "Kafka's log storage code threw an exception",
 		Why:   "kafsck doesn't know this exception.",
 		Possible: []Possibility{
-			{Text: "A segment, an index or a checkpoint is damaged. The check names it."},
-			{Text: "Kafka has a fault. The check finds nothing; restart the broker, and look for the message in Kafka's issues."},
+			{Text: "A segment, an index or a checkpoint is damaged. The check of the files names it."},
+			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker, and look for the message in Kafka's issues."},
 		},
 		fallback: true,
 		logged: texts(
@@ -26,11 +26,11 @@ var fallbackReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: "Kafka failed in the code for its metadata",
+		Title: "Kafka's metadata code threw an exception",
 		Why:   "kafsck doesn't know the exception, or the text lacks it.",
 		Possible: []Possibility{
-			{Text: "Kafka has a fault. The check finds nothing; restart the node, and upgrade if it fails again."},
-			{Text: "This node's metadata log is damaged, or differs from that of the controllers."},
+			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the node, and upgrade if it fails again."},
+			{Text: "This node's metadata log is damaged, or differs from the controllers' log."},
 		},
 		fallback: true,
 		next:     checkAllNodes,
@@ -59,7 +59,7 @@ var fallbackReasons = []Reason{
 	},
 	{
 		Kind:     OnDisk,
-		Title:    "a user may not use a file",
+		Title:    "access to a file was denied",
 		Why:      "kafsck can't tell from the text whether it belongs to a log dir. Check the owner and the mode of the path.",
 		fallback: true,
 		next:     checkOwners,
@@ -73,7 +73,7 @@ var fallbackReasons = []Reason{
 	failureOf("a client", "clients.consumer.", "clients.producer.", "clients.admin.", "springframework.kafka.", "org.apache.spark.", "org.apache.flink.", "io.debezium."),
 	{
 		Kind:     Elsewhere,
-		Title:    "the broker failed at a connection or a request",
+		Title:    "the broker failed to handle a connection or a request",
 		Why:      "kafsck doesn't know this exception. Most often a client sent something that the broker can't parse: check its version, port and security.protocol.",
 		fallback: true,
 		logged:   texts("Exception … kafka.network.Processor"),
@@ -102,7 +102,7 @@ var fallbackReasons = []Reason{
 // lastWords is what a broker logs when it gives up. It holds only if the entry has no exception.
 var lastWords = Reason{
 	Kind:     Echo,
-	Title:    "the broker gave up, and the text doesn't say why",
+	Title:    "the broker exited, and the text doesn't say why",
 	Why:      "The cause is the exception below this line, or an earlier error. Give kafsck explain the whole log.",
 	fallback: true,
 	logged: texts(
@@ -116,9 +116,10 @@ var lastWords = Reason{
 // failureOf returns the reason for an unknown exception of a program, which has these Java packages.
 func failureOf(program string, packages ...string) Reason {
 	r := Reason{
-		Kind:     Elsewhere,
-		Title:    program + " failed, and not a broker",
-		Why:      "kafsck doesn't know this message. Look at the last \"Caused by\" of the trace. If a broker logged an error at the same time, explain that one.",
+		Kind:  Elsewhere,
+		Title: program + " failed, and not a broker",
+		Why: "kafsck doesn't know this message. Look at the last \"Caused by\" of the trace. " +
+			"If a broker logged an error at the same time, give that to kafsck explain.",
 		fallback: true,
 	}
 	for _, name := range packages {

@@ -29,9 +29,9 @@ var fileReasons = []Reason{
 		Title: "a file of the log dir has vanished",
 		Why:   "The broker expected the file or its directory, and didn't find it.",
 		Possible: []Possibility{
-			{Text: "Another program deletes files while the broker runs, such as a cleaner of /tmp or a rotation of *.log, or a disk was unmounted. Keep log.dirs out of /tmp. In a test: the temporary directory was deleted before the broker stopped."},
+			{Text: "Another program deletes files while the broker runs, such as a job that cleans /tmp or a rotation of *.log, or a disk was unmounted. Keep log.dirs out of /tmp. In a test: the temporary directory was deleted before the broker stopped."},
 			{Text: "The log dir is on a Windows share, such as Azure Files, which can't make a file again while its old version is open. Use a block device."},
-			{Text: "The broker itself deleted, compacted or moved the segment at that moment, which is a fault of Kafka. The check finds nothing; restart the broker."},
+			{Text: "The broker itself deleted, compacted or moved the segment at that moment, which is a bug in Kafka. If the check of the files finds nothing, restart the broker."},
 		},
 		logged: []finding.Message{
 			{Exception: "NoSuchFileException", Text: "NoSuchFileException … in dir"},
@@ -50,10 +50,10 @@ var fileReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "another process holds the log dir",
+		Title: "another process has locked the log dir",
 		Why:   "lsof or fuser on its .lock names the process. Don't delete .lock: two brokers would then write the same files.",
 		Possible: []Possibility{
-			{Text: "A broker still runs on it, or is still stopping. Stop that process, or wait for it."},
+			{Text: "A broker is still running on it, or is still stopping. Stop that process, or wait for it."},
 			{Text: "Two brokers or pods have the same log.dirs or volume. Give each its own."},
 			{Text: "An NFS server keeps the lock of a machine that died, or an earlier start in the same JVM failed and kept the lock."},
 		},
@@ -70,11 +70,11 @@ var fileReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "Graylog can't lock its journal",
-		Why:   "Graylog tries again after a failed start, and then meets its own lock. So this message often hides the first error of the log.",
+		Why:   "Graylog tries again after a failed startup, and then finds the lock that it took itself. So this message often hides the first error of the log.",
 		Possible: []Possibility{
 			{finding.FileName, "The journal's directory has a foreign directory, such as lost+found. Set message_journal_dir to a subdirectory."},
-			{Text: "A full disk or a crash has damaged a file of the journal, or Graylog's user may not write it."},
-			{Text: "Another Graylog still runs. The check finds nothing; stop that process."},
+			{Text: "A full disk or a crash has damaged a file of the journal, or Graylog's user isn't allowed to write it."},
+			{Text: "Another Graylog is still running. If the check of the files finds nothing, stop that process."},
 		},
 		logged: texts(
 			"Failed to acquire lock on file .lock … graylog",
@@ -85,7 +85,10 @@ var fileReasons = []Reason{
 		Kind:  Elsewhere,
 		Title: "Windows can't rename or delete an open file",
 		about: openOnWindows,
-		Why:   "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it; seldom a virus scanner or a second broker has. The records are intact. Run the broker on Linux, in WSL or in a container, with its log dirs on a Linux file system. Until then, set log.retention.ms=-1 and log.cleaner.enable=false, and delete no topic.",
+		Why: "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it. Less often, " +
+			"a virus scanner or a second broker has it open. The records are intact. Run the broker on Linux, " +
+			"in WSL or in a container, with its log dirs on a Linux file system. Until then, " +
+			"set log.retention.ms=-1 and log.cleaner.enable=false, and delete no topic.",
 		logged: []finding.Message{
 			{Exception: "FileSystemException", Text: "being used by another process"},
 			{Text: "AccessDeniedException … :\\ …  -> "},
@@ -97,11 +100,11 @@ var fileReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: "the broker may not rename or resize one of its files",
+		Title: "the broker isn't allowed to rename or resize one of its files",
 		Why:   "It has opened the file or its log dir before, so the owner is seldom the cause.",
 		Possible: []Possibility{
 			{Text: "The log dir is on a Windows disk or share, such as Azure Files or a folder of Docker Desktop, which refuses that while a file is open. Use a block device or a Docker volume."},
-			{finding.OwnerMismatch, "The broker's user may not write the directory."},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory."},
 		},
 		next: checkOwners,
 		logged: texts(
@@ -135,7 +138,7 @@ var fileReasons = []Reason{
 		Why:   "Windows gives this error for several reasons.",
 		Possible: []Possibility{
 			{Text: "The file is open or mapped, in the broker itself or in a virus scanner. Resource Monitor shows who has it."},
-			{Text: "The broker's user may not write it, or it is read-only. icacls and attrib show that."},
+			{Text: "The broker's user isn't allowed to write it, or it is read-only. icacls and attrib show that."},
 			{Text: "The message names a directory, and Kafka is 3.0.0: that release syncs directories, which Windows refuses. Upgrade."},
 		},
 		logged: texts(
@@ -154,7 +157,7 @@ var fileReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "the broker used a file that it had closed",
-		Why:   "It deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a fault of Kafka, and the files are intact: restart the broker.",
+		Why:   "It deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a bug in Kafka, and the files are intact: restart the broker.",
 		logged: texts(
 			"ClosedChannelException … in dir",
 			"ClosedChannelException … FileChannelImpl",
@@ -164,9 +167,10 @@ var fileReasons = []Reason{
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "a thread was interrupted while it used a file or a connection",
-		Why:    "Java then closes that channel. It happens at a stop, at a timeout and at the end of a test, and the files are intact. If a log dir went offline, restart the broker.",
+		Kind:  Elsewhere,
+		Title: "a thread was interrupted while it used a file or a connection",
+		Why: "Java then closes that channel. It happens at shutdown, at a timeout and at the end of a test, and the files are intact. " +
+			"If a log dir went offline, restart the broker.",
 		logged: texts("ClosedByInterruptException"),
 	},
 	{
@@ -247,7 +251,7 @@ var fileReasons = []Reason{
 		Why:   "Its report, hs_err_pid*.log, names the signal. Keep that file out of the log dirs.",
 		Possible: []Possibility{
 			{Text: "SIGBUS, or a segfault of the native image: the disk of a mapped index or of /tmp is full or gone."},
-			{Text: "SIGSEGV: a fault of Kafka, of a compression library or of the JVM. The check finds nothing; upgrade them, and start the broker again."},
+			{Text: "SIGSEGV: a bug in Kafka, in a compression library or in the JVM. If the check of the files finds nothing, upgrade them, and start the broker again."},
 		},
 		general: true,
 		logged: texts(
@@ -265,10 +269,11 @@ var fileReasons = []Reason{
 		logged: texts("File name too long"),
 	},
 	{
-		Kind:    OnDisk,
-		Code:    finding.FileName,
-		Title:   "the log dir has a foreign file or directory",
-		Why:     "Kafka takes every directory for a partition, and the name of every .log and .index file in it for an offset. Move other files, such as copies and the logs of other programs, out of the log dir.",
+		Kind:  OnDisk,
+		Code:  finding.FileName,
+		Title: "the log dir has a foreign file or directory",
+		Why: "Kafka treats every directory as a partition, and the name of every .log and .index file in it as an offset. " +
+			"Move other files, such as copies and the logs of other programs, out of the log dir.",
 		general: true,
 		logged: texts(
 			"NumberFormatException: For input string … .log\"",
@@ -290,8 +295,8 @@ var fileReasons = []Reason{
 		Title: "a text file isn't UTF-8",
 		Why:   "The stack trace shows what Java was reading.",
 		Possible: []Possibility{
-			{finding.CheckpointMalformed, "A power loss or a fault of the disk left other bytes in a checkpoint of the log dir."},
-			{Text: "A configuration or an input file has another encoding. The check finds nothing; convert the file."},
+			{finding.CheckpointMalformed, "A power loss or a disk fault left other bytes in a checkpoint of the log dir."},
+			{Text: "A configuration or an input file has another encoding. If the check of the files finds nothing, convert the file."},
 		},
 		general: true,
 		logged: []finding.Message{
@@ -302,7 +307,7 @@ var fileReasons = []Reason{
 		Kind:    OnDisk,
 		Code:    finding.CheckpointMalformed,
 		Title:   "the broker can't read a checkpoint of its log dir",
-		Why:     "It goes on without the file. It then recovers all segments, or serves records again that were deleted.",
+		Why:     "It continues without the file. It then recovers all segments, or serves deleted records again.",
 		general: true,
 		logged: texts(
 			"while reading recovery-point-offset-checkpoint file",

@@ -10,8 +10,8 @@ var indexReasons = []Reason{
 		Title: "an index has no room for another entry",
 		Why:   "No record is affected: an index is derived from its log.",
 		Possible: []Possibility{
-			{finding.TimeIndexPreallocated, "A kill or a crash left the index preallocated, and the broker takes it for full. Stop the broker, and rebuild the index."},
-			{Text: "segment.index.bytes is too small for the segment, or Kafka has a fault. The check finds nothing; raise it, and restart the broker."},
+			{finding.TimeIndexPreallocated, "A kill or a crash left the index preallocated, and the broker treats it as full. Stop the broker, and rebuild the index."},
+			{Text: "segment.index.bytes is too small for the segment, or Kafka has a bug. If the check of the files finds nothing, raise it, and restart the broker."},
 		},
 		logged: []finding.Message{
 			{Text: "Attempt to append to a full index"},
@@ -22,10 +22,10 @@ var indexReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.IndexPreallocated,
-		Title: "the broker calls an index corrupt",
+		Title: "the broker reports a corrupt index",
 		Why:   "No record is affected: an index is derived from its log.",
 		Possible: []Possibility{
-			{Text: "The broker was killed or crashed, and left the index preallocated with zeros. That is harmless: since 0.9 the start rebuilds it, which only takes time. Give the broker time to stop. Before 0.9, delete the index while the broker is stopped."},
+			{Text: "The broker was killed or crashed, and left the index preallocated with zeros. That is harmless: since 0.9 startup rebuilds it, which only takes time. Give the broker time to stop. Before 0.9, delete the index while the broker is stopped."},
 			{finding.IndexOffsetOutOfRange, "The index is damaged. Suspect the disk if the broker was stopped cleanly."},
 		},
 		logged: []finding.Message{
@@ -38,11 +38,11 @@ var indexReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.IndexOffsetMismatch,
-		Title: "the broker's log end is before records that it has",
+		Title: "the broker's log end offset is lower than the offsets in its log",
 		Why:   "So it tries to roll a segment that exists already, and refuses writes to the partition.",
 		Possible: []Possibility{
-			{finding.IndexOffsetMismatch, "The last entry of the newest .index is wrong. After a clean stop, the broker takes the log end from there."},
-			{Text: "Before 2.1.1, the index of an empty segment has no room for an entry (KAFKA-6388). The check finds nothing; restart the broker."},
+			{finding.IndexOffsetMismatch, "The last entry of the newest .index is wrong. After a clean shutdown, the broker takes the log end from there."},
+			{Text: "Before 2.1.1, the index of an empty segment has no room for an entry (KAFKA-6388). If the check of the files finds nothing, restart the broker."},
 		},
 		logged: texts("Trying to roll a new log segment for topic partition"),
 	},
@@ -51,8 +51,8 @@ var indexReasons = []Reason{
 		Title: "the broker used an index that it had closed",
 		Why:   "Kafka closes an index when it deletes or replaces the segment, or fails to resize the file.",
 		Possible: []Possibility{
-			{Text: "The start tried to recover a damaged segment, and failed at that, as it does on Windows. The check names the segment."},
-			{Text: "The segment was deleted during a read. The check finds nothing; restart the broker."},
+			{Text: "Startup tried to recover a damaged segment, and failed, as it does on Windows. The check of the files names the segment."},
+			{Text: "The segment was deleted during a read. If the check of the files finds nothing, restart the broker."},
 		},
 		logged: texts("Index.mmap()\" is null"),
 	},
@@ -60,7 +60,7 @@ var indexReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.IndexMissing,
 		Title: "a segment has no .index, and the broker rebuilds it",
-		Why:   "No record is affected, and the start only takes longer. If the broker fails, a later error says why.",
+		Why:   "No record is affected, and startup only takes longer. If the broker fails, a later error says why.",
 		Possible: []Possibility{
 			{Text: "The broker was killed before it had written the index. That is harmless."},
 			{finding.IndexMissing, "Somebody deleted the indexes, or a copy left them out."},
@@ -73,12 +73,12 @@ var indexReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.OffsetNotIncreasing,
-		Title: "an index refuses an entry that doesn't follow its last one",
-		Why:   "The broker met that while it appended, recovered or compacted. Don't delete the segment: its records may be intact.",
+		Title: "an index entry is out of order",
+		Why:   "This happened during an append, a log recovery or compaction. Don't delete the segment: its records may be intact.",
 		Possible: []Possibility{
 			{finding.OffsetNotIncreasing, "The log repeats offsets, after a crash, an unclean election or two brokers on one directory. Rebuilding the index doesn't help then."},
 			{finding.TimeIndexMismatch, "A crash or a full disk left an index with wrong or stale entries. Stop the broker, and rebuild it."},
-			{finding.OffsetOverflow, "In the cleaner or a .cleaned file, before 2.0: compaction has a fault, or joins offsets that are too far apart. Upgrade."},
+			{finding.OffsetOverflow, "In the cleaner or a .cleaned file, before 2.0: compaction has a bug, or joins offsets that are too far apart. Upgrade."},
 		},
 		logged: []finding.Message{
 			{Exception: "InvalidOffsetException", Text: "no larger than the last offset appended"},
@@ -89,7 +89,7 @@ var indexReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.FileOrphan,
 		Title: "an index has no log",
-		Why:   "The broker deletes the index, and goes on.",
+		Why:   "The broker deletes the index, and continues.",
 		Possible: []Possibility{
 			{Text: "The broker was killed while it deleted or compacted the segment. That is harmless."},
 			{finding.RecordsMissing, "A person or a job that cleans *.log deleted the segment, and this replica has lost its records."},
@@ -102,7 +102,7 @@ var indexReasons = []Reason{
 		Title: "an index ends with a negative offset",
 		Why:   "No record is affected, but the index may be wrong again after the broker has rebuilt it.",
 		Possible: []Possibility{
-			{finding.OffsetOverflow, "Before 2.0, compaction joined segments whose offsets are too far apart for an index. Upgrade: the start then splits the segment."},
+			{finding.OffsetOverflow, "Before 2.0, compaction joined segments whose offsets are too far apart for an index. Upgrade: startup then splits the segment."},
 			{finding.IndexOffsetOutOfRange, "The index is damaged. Rebuild it while the broker is stopped."},
 		},
 		logged: texts("has non-zero size but the last offset is - … index found … base offset"),

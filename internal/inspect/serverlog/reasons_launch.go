@@ -36,7 +36,7 @@ var launchReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the JVM doesn't fit the processor",
+		Title: "the JVM isn't compatible with the processor",
 		Why:   "Use an image for this processor with a current Java. In a container on an Apple M4, add -XX:UseSVE=0 to JAVA_TOOL_OPTIONS.",
 		logged: texts(
 			"SIGILL (",
@@ -54,7 +54,7 @@ var launchReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the port of JMX is taken",
+		Title: "the JMX port is already in use",
 		Why:   "If a tool of Kafka fails, it has inherited the broker's JMX_PORT or agent: unset JMX_PORT, KAFKA_JMX_OPTS and KAFKA_OPTS for it. If a broker fails, another process has the port: stop that, or choose another port.",
 		logged: texts(
 			"Port already in use",
@@ -95,11 +95,12 @@ var launchReasons = []Reason{
 	{
 		Kind:  Echo,
 		Title: "the broker is down or not ready",
-		Why:   "This text is its supervisor's. Give kafsck explain the broker's own log; in Kubernetes, that of kubectl logs --previous.",
+		Why: "This message comes from the broker's supervisor, such as systemd or Kubernetes. Give kafsck explain the broker's own log, " +
+			"for example from kubectl logs --previous.",
 		Possible: []Possibility{
-			{Text: "It fails, and its log says why."},
-			{Text: "It recovers its logs after an unclean stop, and a probe or a timeout kills it. Give it more time."},
-			{Text: "The exit code is 137, and the kernel killed it for its memory."},
+			{Text: "The broker fails, and its own log says why."},
+			{Text: "It is recovering its logs after an unclean shutdown, and a probe or a timeout kills it. Give it more time."},
+			{Text: "The exit code is 137, and the kernel killed it for using too much memory."},
 		},
 		fallback: true,
 		logged: texts(
@@ -118,13 +119,13 @@ var launchReasons = []Reason{
 	},
 	{
 		Kind:   Elsewhere,
-		Title:  "a tool of Kafka doesn't have that option",
+		Title:  "a Kafka tool doesn't have that option",
 		Why:    "Check its spelling, and that it has two dashes. --help lists the options of this release.",
 		logged: texts("is not a recognized option"),
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "a tool of Kafka has another option for the cluster's address",
+		Title: "this release of the Kafka tool uses a different option for the cluster's address",
 		Why:   "Current tools take --bootstrap-server, with a broker's address. Old ones take --zookeeper or --broker-list. --help lists the options of this release.",
 		logged: texts(
 			"zookeeper is not a recognized option",
@@ -155,7 +156,7 @@ var launchReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the logger can't write server.log",
-		Why:   "That is no log dir, and the broker goes on: if it fails, a later error says why. Set LOG_DIR to a directory that its user may write.",
+		Why:   "That file isn't in a log dir, and the broker continues: if it fails, a later error says why. Set LOG_DIR to a directory that its user may write.",
 		logged: texts(
 			"Unable to create file … log4j",
 			"Could not create directory … log4j",

@@ -11,7 +11,7 @@ var logReasons = []Reason{
 		Why:   "The message doesn't say how.",
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
-			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a fault."},
+			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},
 		},
 		general: true,
 		logged: []finding.Message{
@@ -32,7 +32,7 @@ var logReasons = []Reason{
 		Title: "a reader can't decode a batch",
 		Why:   "Read the partition with Kafka's console consumer too. If that works, the log is intact.",
 		Possible: []Possibility{
-			{Text: "The client is too old for the batch's format or codec, or is set to an old protocol version. The check finds nothing; upgrade the client."},
+			{Text: "The client is too old for the batch's format or codec, or is set to an old protocol version. If the check of the files finds nothing, upgrade the client."},
 			{finding.BatchCRCMismatch, "The batch is damaged on the leader."},
 		},
 		logged: texts(
@@ -52,7 +52,7 @@ var logReasons = []Reason{
 		Why:   "Read the partition with a current client too. If that works, the log is intact.",
 		Possible: []Possibility{
 			{finding.BatchDecompressFailed, "A producer compressed it wrongly, or it is damaged on the leader."},
-			{Text: "The reader's compression library has a fault. The check finds nothing; upgrade the client or the broker."},
+			{Text: "The reader's compression library has a bug. If the check of the files finds nothing, upgrade the client or the broker."},
 		},
 		logged: texts(
 			"Failed to decompress record stream",
@@ -76,7 +76,7 @@ var logReasons = []Reason{
 		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
 		Possible: []Possibility{
 			{finding.LogZeroTail, "The zeros are at the end: after a power loss, or in a preallocated log that is in use or whose broker was killed. A preallocated log isn't damaged; run Kafka's tools on a copy of it."},
-			{finding.LogZeroHole, "They are a hole in the middle, and intact records follow. A recovery would delete these."},
+			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
 		},
 		logged: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size 0 … smaller than minimum"},
@@ -91,7 +91,7 @@ var logReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.LogZeroTail,
-		Title: "the start truncated a log at a batch without a valid size",
+		Title: "startup truncated a log at a batch without a valid size",
 		Why:   "The broker wasn't stopped cleanly, so it recovers its logs. Let it finish. It also rebuilds the indexes that it calls corrupt, which is harmless.",
 		Possible: []Possibility{
 			{Text: "A kill, often for lack of memory, or a crash left zeros after the last batch. Cutting them off is harmless. Find out what killed the broker: dmesg, or kubectl describe pod."},
@@ -105,7 +105,7 @@ var logReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.LogTornTail,
-		Title: "the start truncated a log at an invalid batch",
+		Title: "startup truncated a log at an invalid batch",
 		Why:   "A recovery deletes everything from the first invalid batch on. A follower fetches it again.",
 		Possible: []Possibility{
 			{Text: "A crash interrupted the last write. That is harmless."},
@@ -125,7 +125,7 @@ var logReasons = []Reason{
 		Possible: []Possibility{
 			{finding.IndexPositionOutOfRange, "The index points past the end of the log, or into a batch."},
 			{finding.BatchBadSize, "The size of a batch is damaged, or a full disk interrupted its write."},
-			{Text: "A follower truncated the log during the read, or a network file system such as GlusterFS showed an old size. The check finds nothing."},
+			{Text: "A follower truncated the log during the read, or a network file system such as GlusterFS showed an old size. In that case, the check of the files finds nothing."},
 		},
 		general: true,
 		logged: []finding.Message{
@@ -152,9 +152,9 @@ var logReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the JVM ran out of memory while it read a batch",
-		Why:   "Kafka believes the sizes in a batch, and allocates that much.",
+		Why:   "Kafka trusts the sizes in a batch, and allocates that much memory.",
 		Possible: []Possibility{
-			{Text: "The heap is too small for the topic's batches. The check finds nothing; raise -Xmx in KAFKA_HEAP_OPTS."},
+			{Text: "The heap is too small for the topic's batches. If the check of the files finds nothing, raise -Xmx in KAFKA_HEAP_OPTS."},
 			{finding.RecordMalformed, "A record claims an absurd size."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 		},
@@ -168,10 +168,10 @@ var logReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "Kafka asks for segments in a range that ends before it begins",
-		Why:   "That is a fault of old releases; upgrade.",
+		Why:   "That is a bug in old releases; upgrade.",
 		Possible: []Possibility{
-			{Text: "At a start: a kill interrupted a compaction, and left a .swap file below the start of the log (KAFKA-7401)."},
-			{Text: "While it runs: the log was truncated meanwhile. The check finds nothing; restart the broker."},
+			{Text: "At startup: a kill interrupted a compaction, and left a .swap file below the start of the log (KAFKA-7401)."},
+			{Text: "While it runs: the log was truncated meanwhile. If the check of the files finds nothing, restart the broker."},
 		},
 		logged: texts("IllegalArgumentException: inconsistent range"),
 	},
@@ -179,7 +179,7 @@ var logReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.OffsetNotIncreasing,
 		Title: "the broker refuses to append offsets that don't increase",
-		Why:   "A follower stays out of sync until that is mended.",
+		Why:   "A follower stays out of sync until that is fixed.",
 		Possible: []Possibility{
 			{finding.OffsetNotIncreasing, "The leader's log repeats offsets, or one of them is damaged. Check the leader too."},
 			{finding.ReplicaDiverged, "This replica ends after the batch that the leader sent: the two differ since a crash or an unclean election."},

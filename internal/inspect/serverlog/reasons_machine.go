@@ -6,14 +6,14 @@ import "github.com/kafsck/kafsck/internal/finding"
 var machineReasons = []Reason{
 	{
 		Kind:   Elsewhere,
-		Title:  "the broker may not open more files",
+		Title:  "the broker has reached its limit of open files",
 		Why:    "Each segment and each connection needs a file descriptor. Raise ulimit -n or LimitNOFILE; /proc/PID/limits shows what the broker has. If the limit is high, lsof shows whether tiny segments or leaked connections use it up.",
 		logged: []finding.Message{{Exception: "IOException", Text: "Too many open files"}},
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the broker may not map more indexes",
-		Why:   "Each segment needs two memory maps. Raise vm.max_map_count. A JVM of 32 bits runs out of addresses long before that limit.",
+		Title: "the broker has reached its limit of memory maps",
+		Why:   "Each segment needs two memory maps. Raise vm.max_map_count. A 32-bit JVM runs out of addresses long before that limit.",
 		logged: []finding.Message{
 			{Exception: "OutOfMemoryError", Text: "Map failed"},
 			{Text: "IOException: Map failed"},
@@ -70,14 +70,16 @@ var machineReasons = []Reason{
 	},
 	{
 		Kind:   Elsewhere,
-		Title:  "the cleaner's buffer doesn't fit into the heap",
-		Why:    "The start allocates log.cleaner.dedupe.buffer.size, 128 MiB by default. Lower it, or raise -Xmx in KAFKA_HEAP_OPTS. Each cleaner thread must get less than 2 GiB of it.",
+		Title:  "the log cleaner's buffer doesn't fit into the heap",
+		Why:    "Startup allocates log.cleaner.dedupe.buffer.size, 128 MiB by default. Lower it, or raise -Xmx in KAFKA_HEAP_OPTS. Each cleaner thread must get less than 2 GiB of it.",
 		logged: texts("OutOfMemoryError … SkimpyOffsetMap"),
 	},
 	{
 		Kind:  Elsewhere,
 		Title: "the broker can't listen on its address",
-		Why:   "Another process has the port, often a broker that still runs. Or this machine doesn't have or can't resolve the address: put a public address into advertised.listeners, and not into listeners.",
+		Why: "Another process has the port, often a broker that is still running. " +
+			"Or this machine doesn't have or can't resolve the address: put a public address into advertised.listeners, " +
+			"and not into listeners.",
 		logged: []finding.Message{
 			{Exception: "BindException", Text: "Address already in use"},
 			{Exception: "BindException", Text: "Socket server failed to bind"},
@@ -142,8 +144,10 @@ var machineReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "Java or the libraries don't fit",
-		Why:   "Check the version of Java, that the class path has each library in one fitting version, and the classes that the configuration names. The libraries for snappy and zstd need a temporary directory in which programs may run.",
+		Title: "the Java version or a library is incompatible",
+		Why: "Check the version of Java, that the class path has each library in one compatible version, " +
+			"and the classes that the configuration names. The libraries for snappy and zstd need a temporary directory in " +
+			"which programs may run.",
 		logged: []finding.Message{
 			{Exception: "UnsupportedClassVersionError"},
 			{Exception: "UnsatisfiedLinkError"},

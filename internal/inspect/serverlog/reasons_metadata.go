@@ -24,9 +24,10 @@ var metadataReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.ReplicaDiverged,
 		Title: "a metadata record contradicts the records before it",
-		Why:   "The node replays the metadata log at every start, and fails at the same record.",
+		Why:   "The node replays the metadata log at every startup, and fails at the same record.",
 		Possible: []Possibility{
-			{finding.ReplicaDiverged, "This node's log begins with another history than the leader's: controllers were added to a static quorum, or formatted again, and founded a second one."},
+			{finding.ReplicaDiverged, "This node's log begins with a different history than the leader's: controllers were added to a static quorum, " +
+				"or formatted again, and formed a second quorum."},
 			{finding.MetadataReference, "Earlier records are missing or damaged, or a controller has a bug."},
 		},
 		general: true,
@@ -74,7 +75,7 @@ var metadataReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.MetadataReference,
 		Title: "the node can't replay a metadata record",
-		Why:   "It fails at the same record at every start.",
+		Why:   "It fails at the same record at every startup.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.MetadataReference, "Earlier records or the snapshot are missing or damaged, or a controller has a bug."},
@@ -95,7 +96,7 @@ var metadataReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the metadata log ends before its own snapshot",
-		Why:   "The log lost its end, as in a crash, or the node truncated committed records. Save the directory. If a majority of the other controllers runs, this node can fetch the log again.",
+		Why:   "The log lost its end, as in a crash, or the node truncated committed records. Save the directory. If a majority of the other controllers is running, this node can fetch the log again.",
 		next:  checkAllNodes,
 		logged: texts(
 			"Cannot increment the log start offset … __cluster_metadata",
@@ -110,7 +111,7 @@ var metadataReasons = []Reason{
 		Possible: []Possibility{
 			{Text: "A log dir is offline, or a partition can't be created or opened."},
 			{finding.TopicIDMismatch, "A directory has the id of an earlier topic of its name."},
-			{Text: "Kafka has a fault. The check finds nothing; restart the broker."},
+			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker."},
 		},
 		fallback: true,
 		logged: texts(
@@ -128,7 +129,8 @@ var metadataReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the node writes no snapshot of its metadata",
-		Why:   "It has this snapshot already, or an earlier fault has turned snapshots off. In that case the metadata log grows: explain the earlier error, and restart the node.",
+		Why: "It has this snapshot already, or an earlier fault has turned snapshots off. In that case the metadata log grows: " +
+			"give the earlier error to kafsck explain, and restart the node.",
 		logged: texts(
 			"Not generating … because it already exists",
 			"because snapshots are disabled",
@@ -143,7 +145,7 @@ var metadataReasons = []Reason{
 		Why:   "The node can't start. Don't delete __cluster_metadata-0 of the only controller, or of a majority: only it knows the topics.",
 		Possible: []Possibility{
 			{finding.KRaftCheckpointMalformed, "A power loss or a full disk damaged the newest snapshot."},
-			{finding.LogZeroTail, "It left zeros in a segment of the metadata log."},
+			{finding.LogZeroTail, "A power loss or a full disk left zeros in a segment of the metadata log."},
 		},
 		logged: texts(
 			"Record size … is less than the minimum … starting SharedServer",
@@ -154,7 +156,7 @@ var metadataReasons = []Reason{
 		Kind:    OnDisk,
 		Code:    finding.BatchCRCMismatch,
 		Title:   "the metadata log has a corrupt batch",
-		Why:     "Save __cluster_metadata-0. If a majority of the other controllers runs, this node can fetch the log again.",
+		Why:     "Save __cluster_metadata-0. If a majority of the other controllers is running, this node can fetch the log again.",
 		general: true,
 		next:    checkAllNodes,
 		logged: texts(

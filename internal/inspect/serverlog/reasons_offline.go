@@ -8,7 +8,7 @@ import (
 
 var failuresOfLogDir = []Possibility{
 	{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
-	{finding.OwnerMismatch, "The broker's user may not write a file, or has reached its limit of open files or memory maps."},
+	{finding.OwnerMismatch, "The broker's user isn't allowed to write a file, or has reached its limit of open files or memory maps."},
 	{finding.IOError, "The disk fails or is gone, or another program deletes files. Windows and its shares also refuse to rename an open file."},
 }
 
@@ -73,7 +73,7 @@ var offlineReasons = []Reason{
 		Possible: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 			{Text: syncsDirectory},
-			{finding.OwnerMismatch, "The broker's user may not write the log dir or open more files, or the directory or its disk is gone."},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to write the log dir or open more files, or the directory or its disk is gone."},
 		},
 		general: true,
 		logged: texts(
@@ -87,8 +87,8 @@ var offlineReasons = []Reason{
 	},
 	{
 		Kind:    OnDisk,
-		Title:   "the start can't load a log dir",
-		Why:     "The check names every file at which a start fails.",
+		Title:   "the broker can't load a log dir at startup",
+		Why:     "The check of the files names every file that makes startup fail.",
 		needs:   itsException,
 		general: true,
 		logged: texts(
@@ -101,7 +101,7 @@ var offlineReasons = []Reason{
 		Kind:     Echo,
 		Title:    "a log dir went offline",
 		about:    operationFailed,
-		Why:      "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the start.",
+		Why:      "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the beginning.",
 		Possible: failuresOfLogDir,
 		logged: []finding.Message{
 			{Exception: "KafkaStorageException"},
@@ -141,8 +141,8 @@ var offlineReasons = []Reason{
 	},
 	{
 		Kind:     OnDisk,
-		Title:    "the broker couldn't close its logs at a stop",
-		Why:      "It wrote no marker of a clean stop, so the next start recovers that log dir.",
+		Title:    "the broker couldn't close its logs during shutdown",
+		Why:      "It wrote no clean-shutdown marker, so the next startup recovers that log dir.",
 		needs:    itsException,
 		fallback: true,
 		logged:   texts("one of the threads during LogManager shutdown"),
@@ -153,7 +153,7 @@ var offlineReasons = []Reason{
 		Why:   "A client or a follower got this answer from the leader. The first exception in the leader's log says why.",
 		Possible: []Possibility{
 			{Text: "The leader's disk is full."},
-			{finding.IOError, "Its disk fails, or its user may not write a file."},
+			{finding.IOError, "Its disk fails, or its user isn't allowed to write a file."},
 			{Text: "It runs on Windows or a Windows share, and renamed a file that was open."},
 		},
 		next: checkLeader,
@@ -171,8 +171,8 @@ var offlineReasons = []Reason{
 		needs: itsException,
 		Possible: []Possibility{
 			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
-			{Text: "Another program, such as a cleaner of /tmp, has deleted the file."},
-			{finding.OwnerMismatch, "The broker's user may not write the directory, or the disk is full or read-only."},
+			{Text: "Another program, such as a job that cleans /tmp, has deleted the file."},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory, or the disk is full or read-only."},
 		},
 		general: true,
 		logged: texts(
@@ -221,7 +221,8 @@ func narrowFailure(r *Reason, e *entry) *Reason {
 	return nil
 }
 
-// narrowed is one answer in two ranks: a failed operation is an error itself, and its echo isn't.
+// narrowed has two variants of one reason: for the failed operation itself, and for later messages
+// that only result from it.
 type narrowed struct{ failure, echo Reason }
 
 func newNarrowed(r Reason) *narrowed {
@@ -243,11 +244,11 @@ var onWindows = newNarrowed(Reason{
 	needs: firstException,
 	Possible: []Possibility{
 		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. The records are intact. Run the broker on Linux, in WSL or in a container."},
-		{Text: "The disk is full, or the broker's user may not write it."},
+		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
 	},
 })
 
-const syncsDirectory = "It is Kafka 3.0.0 on Windows, and fails at every start: that release syncs directories, which Windows refuses. Upgrade."
+const syncsDirectory = "It is Kafka 3.0.0 on Windows, and fails at every startup: that release syncs directories, which Windows refuses. Upgrade."
 
 var checkpointOnWindows = Reason{
 	Kind:  OnDisk,
@@ -256,7 +257,7 @@ var checkpointOnWindows = Reason{
 	Possible: []Possibility{
 		{Text: syncsDirectory},
 		{Text: "A virus scanner or a second broker has the file open."},
-		{Text: "The disk is full, or the broker's user may not write it."},
+		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
 	},
 	general: true,
 }
@@ -265,7 +266,7 @@ var inTmp = newNarrowed(Reason{
 	Title: "a log dir in /tmp went offline",
 	needs: firstException,
 	Possible: []Possibility{
-		{Text: "A cleaner of /tmp, or the end of a test, deleted files while the broker ran. Keep log.dirs out of /tmp."},
+		{Text: "A job that cleans /tmp, or the end of a test, deleted files while the broker ran. Keep log.dirs out of /tmp."},
 		{Text: "The disk is full."},
 		{finding.OwnerMismatch, "The broker once ran as another user, who now owns the files."},
 	},

@@ -7,7 +7,7 @@ var raftReasons = []Reason{
 	{
 		Kind:   OnDisk,
 		Title:  "quorum-state is older than the metadata log",
-		Why:    "The file was lost or restored from a backup. The node takes the epoch from its log, and goes on.",
+		Why:    "The file was lost or restored from a backup. The node takes the epoch from its log, and continues.",
 		logged: texts("which is smaller than last written epoch"),
 	},
 	{
@@ -31,7 +31,7 @@ var raftReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the quorum's addresses or listeners don't fit",
+		Title: "the quorum's addresses or listeners don't match",
 		Why:   "Check controller.quorum.voters, controller.quorum.bootstrap.servers and controller.listener.names on all nodes.",
 		logged: texts(
 			"Unknown endpoint for",
@@ -81,13 +81,13 @@ var raftReasons = []Reason{
 	{
 		Kind:   Routine,
 		Title:  "a controller is slow",
-		Why:    "Kafka logs that as an error, and goes on. If it lasts, check the controller's processor, disk and garbage collection.",
+		Why:    "Kafka logs that as an error, and continues. If it persists, check the controller's processor, disk and garbage collection.",
 		logged: texts("Exceptionally slow controller event"),
 	},
 	{
 		Kind:  Routine,
-		Title: "the quorum changes its leader",
-		Why:   "That happens when a controller starts or stops. If it lasts, no majority of the controllers is running.",
+		Title: "the quorum is electing a new leader",
+		Why:   "That happens when a controller starts or stops. If it persists, no majority of the controllers is running.",
 		logged: texts(
 			"Append failed because the … is not the current leader",
 			"Append failed because the given epoch",
@@ -102,8 +102,8 @@ var raftReasons = []Reason{
 	},
 	{
 		Kind:    Elsewhere,
-		Title:   "a check of Kafka's own state failed",
-		Why:     "That is most often a fault of Kafka, and not of its files. Restart the node, and look for the message in Kafka's issues.",
+		Title:   "an internal consistency check of Kafka failed",
+		Why:     "That is most often a bug in Kafka, and not damage in its files. Restart the node, and look for the message in Kafka's issues.",
 		general: true,
 		logged: texts(
 			"Cannot transition to … state",
@@ -176,13 +176,13 @@ var raftReasons = []Reason{
 	},
 	{
 		Kind:  Echo,
-		Title: "the broker was stopped during its start",
+		Title: "the broker was stopped during startup",
 		Why:   "Something sent it a signal before it was up.",
 		Possible: []Possibility{
 			{Text: "A liveness probe or a timeout killed it while it recovered its logs. Give it more time, and raise num.recovery.threads.per.data.dir."},
 			{Text: "An earlier error ended it. Give kafsck explain the whole log."},
 		},
-		next:   onLogDirs("see how much the start must read", "recovery"),
+		next:   onLogDirs("see how much data startup must read", "recovery"),
 		logged: texts("Kafka server is still starting up, cannot shut down"),
 	},
 	{
@@ -191,7 +191,7 @@ var raftReasons = []Reason{
 		Why:   "No controller accepted it in time. The lines before this one, or the controllers' logs, say why.",
 		Possible: []Possibility{
 			{Text: "It doesn't reach them. Check controller.quorum.voters, the controller listener, DNS and TLS."},
-			{Text: "A majority of the controllers is down. Explain their logs."},
+			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{finding.ClusterIDMismatch, "The nodes were formatted with different cluster ids."},
 		},
 		next: checkAllNodes,
@@ -211,10 +211,10 @@ var raftReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the node knows no leader of the quorum",
-		Why:   "That is normal for some seconds after a start. If it lasts, there is one of these causes.",
+		Why:   "That is normal for some seconds after startup. If it persists, there is one of these causes.",
 		Possible: []Possibility{
 			{Text: "The controllers don't reach each other. Check controller.quorum.voters, their listeners, DNS and TLS."},
-			{Text: "A majority of the controllers is down. Explain their logs."},
+			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{Text: "A controller was formatted again, and has another cluster.id or directory.id."},
 		},
 		logged: texts(
@@ -230,7 +230,7 @@ var raftReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "the controller doesn't know this run of the broker",
+		Title: "the controller has no current registration for this broker",
 		Why:   "The broker was unregistered, another process has its node.id, or the controllers lost their metadata, as when a migration changes a node's role. Check the ids and the controllers, and then restart the broker.",
 		logged: []finding.Message{
 			{Text: "BROKER_ID_NOT_REGISTERED"},
@@ -268,7 +268,7 @@ var raftReasons = []Reason{
 	{
 		Kind:  Echo,
 		Title: "the node stopped while it had no quorum",
-		Why:   "That is harmless if the other controllers were stopped too. If the start failed, an earlier line says why: often the controllers can't be reached, or have another cluster id.",
+		Why:   "That is harmless if the other controllers were stopped too. If startup failed, an earlier line says why: often the controllers can't be reached, or have another cluster id.",
 		next:  checkAllNodes,
 		logged: texts(
 			"Graceful shutdown timed out",

@@ -7,8 +7,10 @@ var readerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a consumer's offset is outside of the log",
-		Why:   "Retention deleted records before the group read them, or the topic was made again or lost its end. Reset the group with kafka-consumer-groups.sh --reset-offsets, or set auto.offset.reset. Raise the retention if consumers lag that far.",
-		next:  onLogDirs("see which groups are out of range", "groups"),
+		Why: "Retention deleted records before the group read them, or the topic was recreated or truncated. " +
+			"Reset the group with kafka-consumer-groups.sh --reset-offsets, or set auto.offset.reset. " +
+			"Raise the retention if consumers lag that far.",
+		next: onLogDirs("see which groups are out of range", "groups"),
 		logged: []finding.Message{
 			{Exception: "OffsetOutOfRangeException"},
 			{Text: "INFO is out of range for partition"},
@@ -51,7 +53,7 @@ var readerReasons = []Reason{
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "The batch is corrupt on the leader."},
-			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. The check finds nothing."},
+			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. In that case, the check of the files finds nothing."},
 		},
 		general: true,
 		logged:  texts("Received exception when fetching the next record from"),
@@ -78,7 +80,7 @@ var readerReasons = []Reason{
 		Title: "a transaction holds back consumers",
 		Why:   "An open transaction has an offset commit of the group, or records of the partition.",
 		Possible: []Possibility{
-			{Text: "Its producer is still at work, or has just died. It ends within transaction.timeout.ms."},
+			{Text: "Its producer is still running, or has just died. It ends within transaction.timeout.ms."},
 			{Text: "It hangs: its marker was lost, or its coordinator has forgotten it. It stays open until you abort it."},
 		},
 		next: onLogDirs("see which transactions are open, and since when", "transactions"),
@@ -112,7 +114,7 @@ var readerReasons = []Reason{
 		Why:   "Read that offset with Kafka's console consumer too. Don't seek past it yet: another replica may have it intact.",
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "It fails at the same offset every time: the batch is damaged in the log of the leader. Check that broker."},
-			{Text: "It works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. The check finds nothing."},
+			{Text: "It works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. In that case, the check of the files finds nothing."},
 		},
 		logged: texts("is corrupt (stored crc … for partition … is invalid, cause"),
 	},
@@ -122,7 +124,7 @@ var readerReasons = []Reason{
 		Why:   "Without graylog2-committed-read-offset, it processes messages again.",
 		Possible: []Possibility{
 			{Text: "The disk is full."},
-			{finding.OwnerMismatch, "Graylog's user may not write the journal."},
+			{finding.OwnerMismatch, "Graylog's user isn't allowed to write the journal."},
 		},
 		general: true,
 		logged: texts(
@@ -137,7 +139,7 @@ var readerReasons = []Reason{
 		Why:   "The committed read offset must be between the log's start and its end.",
 		Possible: []Possibility{
 			{finding.JournalReadOffset, "It is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
-			{Text: "It is within the log. The journal is in order."},
+			{Text: "It is within the log. The journal is fine."},
 		},
 		logged: texts("Committed read offset:"),
 	},

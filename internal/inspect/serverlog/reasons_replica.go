@@ -8,8 +8,9 @@ var replicaReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.ReplicaDiverged,
 		Title: "this replica has records that its leader lacks",
-		Why:   "The leader lost records, or a replica that wasn't in sync was elected. This replica may be their last copy. Save it first: a start with unclean elections truncates it.",
-		next:  compareReplicas,
+		Why: "The leader lost records, or a replica that wasn't in sync was elected. This replica may be their last copy. " +
+			"Save it first: if unclean elections are enabled, the broker truncates it after startup.",
+		next: compareReplicas,
 		logged: texts(
 			"because log truncation is not allowed",
 			"to current leader's latest offset",
@@ -35,8 +36,8 @@ var replicaReasons = []Reason{
 	},
 	{
 		Kind:  Routine,
-		Title: "a follower is further behind than its leader keeps records",
-		Why:   "Retention deleted them meanwhile. The follower deletes its own log, and fetches from the leader's start.",
+		Title: "a follower lags so far that its leader no longer has the records that it needs",
+		Why:   "Retention deleted them meanwhile. The follower deletes its own log, and fetches from the leader's log start offset.",
 		logged: texts(
 			"Reset fetch offset for partition … leader's start offset",
 			"reset fetch offset for partition … leader's start offset",
@@ -105,8 +106,8 @@ var replicaReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "a partition has no replica that may lead",
-		Why:   "All in-sync replicas are down, or the broker came back with another id. Start the broker that was last in sync; if it fails, explain its log. An unclean election loses records, so try that last.",
+		Title: "a partition has no replica that can become the leader",
+		Why:   "All in-sync replicas are down, or the broker came back with another id. Start the broker that was last in sync; if it fails, run kafsck explain on its log. An unclean election loses records, so try that last.",
 		logged: []finding.Message{
 			{Exception: "NoReplicaOnlineException"},
 			{Text: "Failed to elect leader for partition"},
@@ -118,16 +119,16 @@ var replicaReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.TopicIDMismatch,
 		Title: "a follower and its leader have different ids for a topic",
-		Why:   "That is harmless for a moment while the topic is made or deleted.",
+		Why:   "That is harmless for a moment while the topic is created or deleted.",
 		Possible: []Possibility{
-			{finding.TopicIDMismatch, "If it lasts: the topic was made again, or a tool from before 2.8 changed its id in ZooKeeper, and partition.metadata has the old id."},
-			{Text: "One broker has stale metadata. The check finds nothing; restart that broker."},
+			{finding.TopicIDMismatch, "If it persists: the topic was recreated, or a tool from before 2.8 changed its id in ZooKeeper, and partition.metadata has the old id."},
+			{Text: "One broker has stale metadata. If the check of the files finds nothing, restart that broker."},
 		},
 		logged: texts("INCONSISTENT_TOPIC_ID … This error may be returned transiently"),
 	},
 	{
 		Kind:  OnDisk,
-		Title: "the broker lacks a partition that the cluster gives it",
+		Title: "the broker lacks a partition that is assigned to it",
 		Why:   "It creates the partition empty, and a follower then fetches the records.",
 		Possible: []Possibility{
 			{Text: "The partition was just added to the topic, or moved to this broker. That is harmless."},
@@ -138,7 +139,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a replica's high watermark went back",
-		Why:   "The broker only warns, and goes on.",
+		Why:   "The broker only warns, and continues.",
 		Possible: []Possibility{
 			{Text: "The leader changed or restarted, and knows an older high watermark for a moment. That is harmless."},
 			{finding.ReplicaDiverged, "The replica also truncated its log: the leader lacks committed records, after an unclean election or a lost disk."},
@@ -148,7 +149,7 @@ var replicaReasons = []Reason{
 	},
 	{
 		Kind:  Routine,
-		Title: "the broker ignores an order of the controller",
+		Title: "the broker ignores a request from the controller",
 		Why:   "It is older than what the broker knows, or names a leader that is down. That is common after a restart. If partitions stay without a leader, restart the controller.",
 		logged: texts(
 			"gnoring LeaderAndIsr request from",
@@ -160,7 +161,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a leader doesn't know a follower that fetches from it",
-		Why:   "That is harmless during a start or a reassignment. If it lasts, check that no broker has changed its id, and restart the leader.",
+		Why:   "That is harmless during startup or a reassignment. If it persists, check that no broker has changed its id, and restart the leader.",
 		logged: texts(
 			"failed to record follower",
 			"While recording the replica LEO",
@@ -170,7 +171,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:     Elsewhere,
 		Title:    "the broker can't tell the controller which log dir has a partition",
-		Why:      "It tries again. If that lasts, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
+		Why:      "It tries again. If that persists, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
 		fallback: true,
 		logged: texts(
 			"handleResponse: … assign",

@@ -7,7 +7,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "another node doesn't answer",
-		Why:   "It is down or overloaded, or its address is wrong: check advertised.listeners, DNS and security.protocol. If it is down, explain its log.",
+		Why:   "It is down or overloaded, or its address is wrong: check advertised.listeners, DNS and security.protocol. If it is down, run kafsck explain on its log.",
 		logged: []finding.Message{
 			{Text: "could not be established"},
 			{Exception: "ConnectException", Text: "Connection refused"},
@@ -64,7 +64,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a request went to the wrong node",
-		Why:   "Leaders move when brokers start and stop, and clients try again. If it lasts, a broker is down or the topic is gone.",
+		Why:   "Leaders move when brokers start and stop, and clients try again. If it persists, a broker is down or the topic is gone.",
 		logged: []finding.Message{
 			{Exception: "NotLeaderOrFollowerException"},
 			{Exception: "NotLeaderForPartitionException"},
@@ -93,7 +93,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "too few replicas are in sync",
-		Why:   "Other brokers are down or lag: explain their logs. Or min.insync.replicas is larger than the topic's replication factor.",
+		Why:   "Other brokers are down or lagging: run kafsck explain on their logs. Or min.insync.replicas is larger than the topic's replication factor.",
 		logged: []finding.Message{
 			{Exception: "NotEnoughReplicasException"},
 			{Text: "NOT_ENOUGH_REPLICAS"},
@@ -175,7 +175,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a partition or a log dir is new",
-		Why:   "The broker has no checkpoint or meta.properties for it yet, and writes one. That is normal at the first start. If it should have records, check that the right disk is mounted.",
+		Why:   "The broker has no checkpoint or meta.properties for it yet, and writes one. That is normal at the first startup. If it should have records, check that the right disk is mounted.",
 		logged: texts(
 			"No checkpointed highwatermark is found",
 			"Unable to read the broker epoch in",
@@ -196,7 +196,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the broker is slow to stop",
-		Why:   "If it is killed meanwhile, its next start must recover the logs. Give it more time to stop.",
+		Why:   "If it is killed meanwhile, its next startup must recover the logs. Give it more time to stop.",
 		logged: texts(
 			"Proceeding to do an unclean shutdown",
 			"Error during controlled shutdown",
@@ -225,10 +225,10 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a partition has no leader",
-		Why:   "That is normal for a moment after a topic is made. If it lasts, kafka-topics.sh --describe shows the replicas.",
+		Why:   "That is normal for a moment after a topic is created. If it persists, kafka-topics.sh --describe shows the replicas.",
 		Possible: []Possibility{
 			{Text: "The broker's advertised.listeners is wrong."},
-			{Text: "The brokers with the replicas are down, or their log dir is offline. Explain their logs."},
+			{Text: "The brokers with the replicas are down, or their log dir is offline. Run kafsck explain on their logs."},
 			{Text: "The broker came back with another id, because its log dir wasn't kept."},
 		},
 		logged: []finding.Message{

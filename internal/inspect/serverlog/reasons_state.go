@@ -8,7 +8,7 @@ var stateReasons = []Reason{
 		Kind:    OnDisk,
 		Code:    finding.SnapshotSize,
 		Title:   "a producer snapshot can't be loaded",
-		Why:     "A crash or a full disk left a .snapshot file empty or damaged. The broker deletes it and reads the log from an earlier one, which only takes time. If the start fails instead, as with Kafka 0.11.0.0, move the file away: no record is in it.",
+		Why:     "A crash or a full disk left a .snapshot file empty or damaged. The broker deletes it and reads the log from an earlier one, which only takes time. If startup fails instead, as with Kafka 0.11.0.0, move the file away: no record is in it.",
 		general: true,
 		logged: texts(
 			"Failed to load producer snapshot from",
@@ -18,9 +18,10 @@ var stateReasons = []Reason{
 	},
 	{
 		Kind:  OnDisk,
-		Title: "the producers' state doesn't fit the log",
-		Why:   "A producer snapshot or a marker disagrees with the batches in the log. If a start fails at that, move the partition's .snapshot files away: the broker rebuilds them. A follower can also fetch the partition again.",
-		next:  onLogDirs("hold the open transactions against the log", "transactions"),
+		Title: "the producers' state doesn't match the log",
+		Why: "A producer snapshot or a marker disagrees with the batches in the log. If startup fails because of that, " +
+			"move the partition's .snapshot files away: the broker rebuilds them. A follower can also fetch the partition again.",
+		next: onLogDirs("compare the open transactions with the log", "transactions"),
 		logged: texts(
 			"Attempted to complete transaction … which was not started",
 			"Producer state must be empty during log initialization",
@@ -44,7 +45,7 @@ var stateReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "leader epochs are out of order",
-		Why:   "The broker corrects its leader-epoch-checkpoint, and goes on.",
+		Why:   "The broker corrects its leader-epoch-checkpoint, and continues.",
 		Possible: []Possibility{
 			{Text: "A leader wrote nothing in its epoch, or the topic has an old message format. That is harmless."},
 			{finding.CheckpointEpochOrder, "The file is damaged, or belongs to an earlier topic of this name."},
@@ -63,7 +64,7 @@ var stateReasons = []Reason{
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic, so a record can't be decoded."},
-			{Text: "Kafka has a fault, or a newer release wrote the records. The check finds nothing; restart the broker, and then try a newer release."},
+			{Text: "Kafka has a bug, or a newer release wrote the records. If the check of the files finds nothing, restart the broker, and then try a newer release."},
 		},
 		general: true,
 		logged: texts(
@@ -96,13 +97,13 @@ var stateReasons = []Reason{
 	{
 		Kind:   Routine,
 		Title:  "a coordinator needs a larger buffer to load a batch",
-		Why:    "It takes one, and goes on. No setting must change.",
+		Why:    "It allocates one and continues. You don't need to change any setting.",
 		logged: texts("with buffer larger … than configured"),
 	},
 	{
 		Kind:  Elsewhere,
 		Title: "a coordinator has stale state of a partition",
-		Why:   "It led the partition before, and didn't unload it. That is a fault of Kafka, and the log is intact. Restart this broker.",
+		Why:   "It led the partition before, and didn't unload it. That is a bug in Kafka, and the log is intact. Restart this broker.",
 		logged: texts(
 			"Unexpected unload of active group",
 			"as part of loading metadata at epoch",
@@ -115,7 +116,7 @@ var stateReasons = []Reason{
 		Why:   "Groups of that partition can't join or commit. The rest of the line says why.",
 		Possible: []Possibility{
 			{Text: "RecordTooLargeException: the group's assignment exceeds max.message.bytes of __consumer_offsets. Raise it."},
-			{Text: "Too few replicas are in sync, or a log dir is offline. Explain the earlier errors."},
+			{Text: "Too few replicas are in sync, or a log dir is offline. Run kafsck explain on the earlier errors."},
 		},
 		fallback: true,
 		logged: texts(
@@ -125,7 +126,7 @@ var stateReasons = []Reason{
 	},
 	{
 		Kind:   Elsewhere,
-		Title:  "the transaction topic has another number of partitions than before",
+		Title:  "the transaction topic has a different number of partitions than before",
 		Why:    "Kafka finds a transaction's coordinator by that number. Restart all brokers, so that they agree about it.",
 		logged: texts("Transaction topic number of partitions has changed"),
 	},
@@ -135,7 +136,7 @@ var stateReasons = []Reason{
 		Title: "a record of a coordinator contradicts the records before it",
 		Why:   "The groups of that partition don't work while this broker leads it.",
 		Possible: []Possibility{
-			{finding.CoordinatorFails, "Compaction removed a record that a later one needs, or this replica missed tombstones. That is a fault of Kafka: upgrade, or let another replica lead."},
+			{finding.CoordinatorFails, "Compaction removed a record that a later one needs, or this replica missed tombstones. That is a bug in Kafka: upgrade, or let another replica lead."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
 		},
 		general: true,
@@ -145,9 +146,10 @@ var stateReasons = []Reason{
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "the producers' state doesn't fit into the heap",
-		Why:    "A client makes a new idempotent producer for each message, and the broker remembers them all. Raise -Xmx to start, correct the client, and lower producer.id.expiration.ms.",
+		Kind:  Elsewhere,
+		Title: "the producer state doesn't fit into the heap",
+		Why: "A client creates a new idempotent producer for each message, and the broker remembers them all. Raise -Xmx to start, " +
+			"correct the client, and lower producer.id.expiration.ms.",
 		logged: texts("OutOfMemoryError: Java heap space … ProducerStateManager"),
 	},
 }

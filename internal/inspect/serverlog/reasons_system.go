@@ -48,7 +48,7 @@ var systemReasons = []Reason{
 		Title: "the broker can't create a log dir",
 		Why:   "Check the path in log.dirs, and who owns its parent.",
 		Possible: []Possibility{
-			{finding.OwnerMismatch, "The broker's user may not write the parent, so create the log dir yourself. " + giveVolume},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to write the parent, so create the log dir yourself. " + giveVolume},
 			{finding.LogDirMissing, "The disk isn't mounted, or the path is wrong."},
 		},
 		next: showOwnerOfParent,
@@ -64,7 +64,7 @@ var systemReasons = []Reason{
 		Title: "the broker can't enter a log dir",
 		Why:   "Check the path in log.dirs, and who owns it.",
 		Possible: []Possibility{
-			{finding.OwnerMismatch, "The broker's user may not read it. " + giveVolume},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to read it. " + giveVolume},
 			{finding.LogDirMissing, "The path is wrong, and names a file."},
 		},
 		next:   showOwner,
@@ -87,7 +87,7 @@ var systemReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.OwnerMismatch,
-		Title: "the container's user may not write its volume",
+		Title: "the container's user isn't allowed to write its volume",
 		Why:   "A new volume or a directory of the host belongs to root. " + giveVolume,
 		next:  showOwner,
 		logged: texts(
@@ -107,7 +107,7 @@ var systemReasons = []Reason{
 		Why:   "It takes that log dir offline. The first error about the file says why.",
 		Possible: []Possibility{
 			{finding.MetaPropertiesMalformed, "The file is empty or malformed, often after a full disk."},
-			{finding.OwnerMismatch, "The broker's user may not read it."},
+			{finding.OwnerMismatch, "The broker's user isn't allowed to read it."},
 			{finding.IOError, "The disk fails, or isn't mounted."},
 		},
 		general: true,
@@ -121,8 +121,8 @@ var systemReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Code:  finding.FileName,
-		Title: "the log dir has a directory that is no partition",
-		Why:   "Kafka takes every directory in a log dir for a partition, and doesn't start.",
+		Title: "the log dir has a directory that is not a partition",
+		Why:   "Kafka treats every directory in a log dir as a partition, and doesn't start.",
 		Possible: []Possibility{
 			{finding.FileName, "It is lost+found, a backup or another program's directory. Move it out of the log dir. For a new volume, set log.dirs to a subdirectory."},
 			{finding.LogDirsWrong, "It holds the partitions: log.dirs names the parent of the real log dir. Correct log.dirs, and move nothing."},
@@ -136,7 +136,7 @@ var systemReasons = []Reason{
 		Why:   "KRaft needs the id from its partition.metadata, and doesn't start without it.",
 		Possible: []Possibility{
 			{finding.PartitionMetadataMalformed, "A crash or a full disk left the file empty or missing, or a copy left it out."},
-			{finding.ModeMismatch, "The partition is from a broker with ZooKeeper, and was never migrated or is of a deleted topic."},
+			{finding.ModeMismatch, "The partition is from a broker with ZooKeeper, and was never migrated or belongs to a deleted topic."},
 		},
 		logged: texts("does not have a topic ID, which is not allowed"),
 	},
@@ -146,8 +146,8 @@ var systemReasons = []Reason{
 		Title: "the broker doesn't find a meta.properties",
 		Why:   "With ZooKeeper, a new log dir has none, and the broker writes it. KRaft needs the file.",
 		Possible: []Possibility{
-			{finding.LogDirUnformatted, "The log dir is new, its disk isn't mounted, or a cleaner of /tmp deleted the file. Don't format a log dir that has partitions."},
-			{Text: "An embedded broker fails at its first start: kafka-clients has another version than the server's jar. Use the same for both."},
+			{finding.LogDirUnformatted, "The log dir is new, its disk isn't mounted, or a job that cleans /tmp deleted the file. Don't format a log dir that has partitions."},
+			{Text: "An embedded broker fails at its first startup: kafka-clients has another version than the server's jar. Use the same for both."},
 		},
 		logged: texts(
 			"NoSuchFileException … meta.properties",

@@ -9,7 +9,8 @@ var toolReasons = []Reason{
 		Title: "kafka-dump-log.sh finds a time index that differs from its log",
 		Why:   "The tool reads every slot of the file, also those that the broker has not used yet.",
 		Possible: []Possibility{
-			{Text: "The segment is active, or the broker was killed: the index is preallocated, and the tool takes its zeros for entries. That is harmless, and the index timestamp is then 0."},
+			{Text: "The segment is active, or the broker was killed: the index is preallocated, and the tool reads its zeros as entries. " +
+				"That is harmless, and the index timestamp is then 0."},
 			{finding.TimeIndexMismatch, "The time index is damaged."},
 		},
 		logged: texts(
@@ -49,7 +50,7 @@ var toolReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "kafka-dump-log.sh stops before the end of a log",
-		Why:   "The rest of the file is no whole batch.",
+		Why:   "The rest of the file is not a complete batch.",
 		Possible: []Possibility{
 			{Text: "The broker was writing, or --max-bytes ended the read. That is harmless."},
 			{finding.LogTornTail, "A crash or a full disk interrupted the last write."},
@@ -87,16 +88,18 @@ var toolReasons = []Reason{
 		logged: texts("NonWritableChannelException … SnapshotFileReader"),
 	},
 	{
-		Kind:        Elsewhere,
-		Title:       "kafka-storage.sh needs to know the quorum",
-		Why:         "For a new disk or a new controller of an existing cluster, add --no-initial-controllers. Use --standalone or --initial-controllers only to found a cluster.",
+		Kind:  Elsewhere,
+		Title: "kafka-storage.sh needs to know the quorum",
+		Why: "For a new disk or a new controller of an existing cluster, add --no-initial-controllers. " +
+			"Use --standalone or --initial-controllers only to create a new cluster.",
 		beforeStart: true,
 		logged:      texts("you must specify one of the following: --standalone"),
 	},
 	{
-		Kind:   Routine,
-		Title:  "kafka-storage.sh found a formatted log dir",
-		Why:    "Images format at every start and go on, so look for a later error. In your own script, add --ignore-formatted to format only the others. Don't delete meta.properties.",
+		Kind:  Routine,
+		Title: "kafka-storage.sh found a formatted log dir",
+		Why: "Container images try to format at every startup and then continue, so look for a later error. In your own script, " +
+			"add --ignore-formatted to format only the others. Don't delete meta.properties.",
 		logged: texts("is already formatted", "log directories are already formatted"),
 	},
 	{
@@ -135,7 +138,7 @@ var toolReasons = []Reason{
 		Why:   "Don't format a disk that had partitions.",
 		Possible: []Possibility{
 			{finding.LogDirUnformatted, "A log dir is new, or its disk isn't mounted."},
-			{finding.MetaPropertiesConflict, "The log dirs are of different nodes or clusters."},
+			{finding.MetaPropertiesConflict, "The log dirs belong to different nodes or clusters."},
 			{finding.ModeMismatch, "The configuration is for KRaft and the log dirs are for ZooKeeper, or the reverse."},
 		},
 		logged: texts(
@@ -177,7 +180,7 @@ var toolReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "kafka-dump-log.sh may not open a file",
+		Title: "kafka-dump-log.sh isn't allowed to open a file",
 		Why:   "It opens indexes, and in old releases logs, for writing. Run it as the broker's user or on a copy; don't change the owner of a log dir for it. kafsck dump only reads.",
 		logged: texts(
 			"(Permission denied) … Exception … DumpLogSegments",
@@ -197,9 +200,9 @@ var toolReasons = []Reason{
 var dumpFailed = Reason{
 	Kind:  OnDisk,
 	Title: "kafka-dump-log.sh can't decode a record",
-	Why:   "It stops at that record. kafsck dump chooses the decoder itself, and goes on after damage.",
+	Why:   "It stops at that record. kafsck dump chooses the decoder itself, and continues after damage.",
 	Possible: []Possibility{
-		{Text: "The decoder is that of another topic, or the tool is older than the broker that wrote the file. The check finds nothing."},
+		{Text: "The decoder is for another topic, or the tool is older than the broker that wrote the file. In that case, the check of the files finds nothing."},
 		{finding.BatchCRCMismatch, "The segment is damaged."},
 	},
 	fallback: true,

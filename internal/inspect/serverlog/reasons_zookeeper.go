@@ -7,7 +7,7 @@ var zooKeeperReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "the broker can't reach ZooKeeper",
-		Why:   "Check zookeeper.connect, that its names resolve, and that a majority of the ensemble runs. If ZooKeeper is down, read its log.",
+		Why:   "Check zookeeper.connect, that its names resolve, and that a majority of the ensemble is running. If ZooKeeper is down, read its log.",
 		logged: []finding.Message{
 			{Exception: "ZooKeeperClientTimeoutException", Text: "Timed out waiting for connection while in state"},
 			{Exception: "ZkTimeoutException", Text: "Unable to connect to zookeeper"},
@@ -36,7 +36,7 @@ var zooKeeperReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "ZooKeeper and the broker disagree about the login",
-		Why:   "Check the Client section of the JAAS file, zookeeper.set.acl, and the ACLs of the path. If ZooKeeper needs no login, the broker goes on; zookeeper.sasl.client=false silences it.",
+		Why:   "Check the Client section of the JAAS file, zookeeper.set.acl, and the ACLs of the path. If ZooKeeper needs no login, the broker continues; zookeeper.sasl.client=false silences it.",
 		logged: []finding.Message{
 			{Exception: "NoAuthException"},
 			{Text: "KeeperErrorCode = NoAuth"},
@@ -64,7 +64,7 @@ var zooKeeperReasons = []Reason{
 	},
 	{
 		Kind:  Elsewhere,
-		Title: "an answer of ZooKeeper is too large",
+		Title: "a response from ZooKeeper is too large",
 		Why:   "Raise jute.maxbuffer on the brokers and on ZooKeeper. If the length is absurd, the port isn't ZooKeeper's, or only one side speaks TLS.",
 		logged: texts(
 			"Packet len … is out of range",
@@ -80,13 +80,13 @@ var zooKeeperReasons = []Reason{
 	{
 		Kind:   Routine,
 		Title:  "the broker's login at ZooKeeper failed",
-		Why:    "It goes on without one. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
+		Why:    "It continues without one. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
 		logged: texts("] Auth failed"),
 	},
 	{
 		Kind:  Elsewhere,
 		Title: "ZooKeeper can't read a record of its own files",
-		Why:   "These are not Kafka's files. Copy dataDir before you change it. If a majority of the ensemble runs, this member can fetch their data again.",
+		Why:   "These are not Kafka's files. Copy dataDir before you change it. If a majority of the ensemble is running, this member can fetch their data again.",
 		Possible: []Possibility{
 			{Text: "A crash, a full disk or a network file system damaged the newest log or snapshot in version-2."},
 			{Text: "The length is a few million: a transaction exceeds jute.maxbuffer. Raise it."},

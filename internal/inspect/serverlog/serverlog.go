@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// Cause is a reason, where the newest run of the broker that has it first shows it.
+// Cause is an occurrence of a Reason in a log: the first one in the newest run of the broker that has it.
 type Cause struct {
 	*Reason
 	Place
-	// Why is that of the reason, fitted to what the entry has.
+	// Why is the reason's explanation, adapted to the exception in the entry.
 	Why     string
 	Source  string // the file that has the line; "" for a pasted message
 	Line    int64
@@ -30,7 +30,7 @@ type Cause struct {
 	last          time.Time // of its newest entry
 	fatal         bool      // it ended a running broker or a log dir
 	fixedByBroker bool      // the broker says that it repairs this itself
-	survived      bool      // the broker ran on, and something else ended it
+	survived      bool      // the broker kept running, and something else ended it
 }
 
 // Diagnosis is what a log says.
@@ -51,11 +51,11 @@ func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 // history holds one cause for each reason seen so far.
 type history struct {
 	causes  []*Cause
-	newest  *Cause // that of the last entry with a reason
+	newest  *Cause // the cause of the last entry that had a reason
 	run     int    // counts the starts
 	started int    // the newest run that came up
 	up      bool   // the current run is known to have come up
-	// pasted means that somebody asks about this very text, so a mere information counts too.
+	// pasted means that the user asks about exactly this text, so INFO messages count too.
 	pasted bool
 	paste  paste
 	source string // the file being read
@@ -118,7 +118,7 @@ func (h *history) count(reason *Reason, e *entry, shown []byte) {
 	if fatal {
 		h.markSurvivors(now)
 	}
-	// The last words of a failed start say less than its first error.
+	// The last message of a failed startup says less than its first error.
 	endsSomething := h.up || has(e.text, " in dir ")
 	ends := fatal && endsSomething
 	fatalThisTime := fatal && c.survived
@@ -135,7 +135,7 @@ func (h *history) count(reason *Reason, e *entry, shown []byte) {
 	c.last, c.fatal, c.survived = now, ends || stillFatal, false
 }
 
-// isAside reports whether an entry is a remark of a script or of the JVM, after which the start goes on.
+// isAside reports whether an entry is a remark of a script or of the JVM, after which startup continues.
 func (e *entry) isAside(reason *Reason) bool {
 	if e.level != levelNone || has(e.text, "Exception") {
 		return false
@@ -143,7 +143,8 @@ func (e *entry) isAside(reason *Reason) bool {
 	return reason.fallback || has(e.text, "VM warning:")
 }
 
-// causeFor returns the cause that a reason has in the current run. It replaces that of an earlier run.
+// causeFor returns the cause that a reason has in the current run. It replaces the cause from an
+// earlier run.
 func (h *history) causeFor(reason *Reason) *Cause {
 	i := slices.IndexFunc(h.causes, func(c *Cause) bool { return c.Reason == reason })
 	if i < 0 {
