@@ -89,6 +89,7 @@ func TestWhichClaimsAProblemSpeaksAgainst(t *testing.T) {
 	}{
 		"a damaged log":           {problemWith(finding.BatchCRCMismatch), claims{finding.NeedsCompleteLogs, finding.NeedsNoShortLeader}},
 		"one that doesn't load":   {problemWith(finding.BatchCRCMismatch, stops), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
+		"startup repairs it":      {problemWith(finding.LogTornTail, leftToStartup), nil},
 		"a missing directory":     {problemWith(finding.RecordsMissing, absent), claims{finding.NeedsAllPartitions, finding.NeedsNoShortLeader}},
 		"another node's log dir":  {problemWith(finding.NodeIDMismatch, ofLogDir, stops), claims{finding.NeedsOwnLogDir}},
 		"startup truncates a log": {problemWith(finding.OwnerMismatch, stops, func(p *repair.Remedy) { p.Cut = true }), claims{finding.NeedsLoadableFiles, finding.NeedsNoShortLeader}},
@@ -230,6 +231,33 @@ func TestWhichProblemMayExplainTheOthers(t *testing.T) {
 	} {
 		if got := explainsOthers(c.problem); got != c.want {
 			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestWhenARunningBrokerIsTheOnlyObjection(t *testing.T) {
+	stopped := []*facts.LogDir{{Says: new(evidence.Dir)}}
+	for name, c := range map[string]struct {
+		Report
+		want bool
+	}{
+		"it runs":                   {Report{Report: facts.Report{Live: true}}, true},
+		"it has damage too":         {Report{Report: facts.Report{Live: true}, State: Damaged}, false},
+		"another broker is stopped": {Report{Report: facts.Report{Live: true, Dirs: stopped}}, false},
+		"no log dir was read":       {Report{}, false},
+	} {
+		if c.onlyRunning() != c.want || c.runsOrMayStart() != c.want {
+			t.Errorf("%s: got %v and %v", name, c.onlyRunning(), c.runsOrMayStart())
+		}
+	}
+}
+
+func TestAnAssumptionIsNamedInTheEvidence(t *testing.T) {
+	for _, kind := range []facts.EndEvidence{facts.ByOperator, facts.ByOtherCopy} {
+		r := new(Report)
+		r.Compared = facts.Compared{Complete: true, Awaited: []facts.Awaited{{Evidence: kind}}}
+		if got := r.showNoShortLeader().text; strings.Contains(got, "--assume-complete") != (kind == facts.ByOperator) {
+			t.Error(got)
 		}
 	}
 }

@@ -291,30 +291,42 @@ func (v *rebuildView) summary() {
 	}
 }
 
+func (v *rebuildView) wholeRun() triage.RebuildRun {
+	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isWritable)
+	return triage.RebuildRun{
+		InPlace:    v.options.InPlace,
+		ToOutDir:   v.options.OutDir != "",
+		Needed:     v.needed > 0,
+		Written:    v.written > 0,
+		Refused:    v.refused > 0,
+		Failed:     v.Code() != ExitOK,
+		LogDamaged: v.damagedLog != "",
+		Sparse:     len(v.sparse) > 0,
+		ReadOnly:   v.readOnly,
+		Archived:   v.Packed || onlyInArchives,
+	}
+}
+
+// next fills in the paths and flags of the step that package triage has chosen.
 func (v *rebuildView) next(flags []advice.Word) advice.Step {
-	o := v.options
-	switch {
-	case v.damagedLog != "":
+	switch v.wholeRun().FollowUp() {
+	case triage.ExamineLog:
 		return advice.Do("find out how to repair the damaged log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
-	case v.readOnly && o.InPlace && v.refused > 0:
+	case triage.WriteFiles:
 		return v.again(flags)
-	case v.Code() != ExitOK:
-		return advice.Step{}
-	case o.InPlace && v.written > 0:
+	case triage.CheckAgain:
 		return advice.Do("check the result before you start the broker", v.checkAgain())
-	case v.needed == 0 && len(v.sparse) > 0 && !v.Packed && !v.readOnly:
+	case triage.WriteDenser:
 		step := advice.RebuildSparseIndex()
 		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
 		step.Why = "no index is damaged, but some are sparse"
 		return step
-	case v.needed == 0:
-		return advice.Step{}
-	case v.Packed, !slices.ContainsFunc(v.neededFiles, v.isWritable):
+	case triage.UseOriginals:
 		return advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
-	case v.readOnly && o.OutDir != "":
+	case triage.CopyBack:
 		return v.copyBack()
 	}
-	return v.again(flags)
+	return advice.Step{}
 }
 
 func (v *rebuildView) isWritable(path string) bool { return !v.fsys.Packed(path) }

@@ -1,0 +1,177 @@
+package status
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// newAdviser returns the adviser of an intact broker that may not start. The tests add problems and decisions.
+func newAdviser(t *testing.T, s *store.Store) adviser {
+	t.Helper()
+	plan, err := repair.Preview(t.Context(), s, repair.Options{}, facts.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return adviser{plan, &Report{Start: facts.Later, cause: leavesOpen(finding.NeedsCompleteLogs, "unknown")}, s}
+}
+
+// checkStep compares a step with a part of its reason or commands. "" stands for no step.
+func checkStep(t *testing.T, name string, step advice.Step, want string) {
+	t.Helper()
+	got := step.Reason + " | " + step.Line()
+	for _, more := range step.More {
+		got += " | " + more.Line()
+	}
+	if step.IsZero() != (want == "") || !strings.Contains(got, want) {
+		t.Errorf("%s: got %q, want %q", name, got, want)
+	}
+}
+
+func run(command string) advice.Step { return advice.Do("do this", advice.Run(command)) }
+
+func withStep(step advice.Step) func(*repair.Remedy) {
+	return func(p *repair.Remedy) { p.Step = step }
+}
+
+func planned(p *repair.Remedy)       { p.Planned = true }
+func leftToStartup(p *repair.Remedy) { p.Action = advice.ToStart }
+func rebuilt(p *repair.Remedy)       { p.Action = advice.ToRebuildIndex }
+
+func TestWhichProblemComesFirst(t *testing.T) {
+	type problems = []*repair.Remedy
+	c := drawn.New(t, "a")
+	a := newAdviser(t, c.Open())
+	index := problemWith(finding.IndexMissing, rebuilt, func(p *repair.Remedy) { p.Indexes = []string{c.Replica(0)} })
+	snapshot := problemWith(finding.SnapshotMissing, rebuilt)
+	damage := problemWith(finding.LogGarbage, planned)
+	decision := problemWith(finding.RecordsMissing, withStep(run("decide")))
+	noCommand := problemWith(finding.RecordsMissing, withStep(advice.Do("think")))
+	wrongDisk := problemWith(finding.NodeIDMismatch, ofLogDir, withStep(run("mount")))
+	for name, c := range map[string]struct {
+		problems problems
+		steps    int
+		want     string
+	}{
+		"a problem that may explain the others": {problems{wrongDisk, damage}, 1, "mount"},
+		"a repair comes before a decision":      {problems{decision, damage}, 1, "repair --apply"},
+		"the plan covers indexes too":           {problems{index, damage}, 2, "repair --apply"},
+		"a few indexes":                         {slices.Repeat(problems{index}, repair.MostNamed), 1, "--only-damaged"},
+		"too many to name":                      {slices.Repeat(problems{index}, repair.MostNamed+1), 1, "repair --apply"},
+		"too many, and no plan":                 {slices.Repeat(problems{index}, repair.MostNamed+1), 0, "--only-damaged"},
+		"a snapshot":                            {problems{snapshot}, 1, "--kinds snapshot"},
+		"a decision with a command":             {problems{noCommand, decision}, 0, "decide"},
+		"none has a command":                    {problems{noCommand}, 0, "think"},
+		"startup's own repair doesn't help":     {problems{problemWith(finding.LogTornTail, leftToStartup)}, 0, ""},
+	} {
+		a.report.Problems = c.problems
+		a.Steps = slices.Repeat([]*repair.Step{{}}, c.steps)
+		checkStep(t, name, a.next(), c.want)
+	}
+}
+
+func TestTheNextStepWithoutARepair(t *testing.T) {
+	s := drawn.New(t, "a").Open()
+	for name, c := range map[string]struct {
+		change func(adviser)
+		want   string
+	}{
+		"a healthy broker": {func(a adviser) { a.report.Start = facts.Yes }, ""},
+		"startup repairs the damage": {func(a adviser) {
+			a.report.Start = facts.Yes
+			a.report.Problems = append(a.report.Problems, problemWith(finding.LogTornTail, leftToStartup))
+		}, "start the broker"},
+		"a lost metadata log":      {func(a adviser) { a.Steps = []*repair.Step{{Kind: repair.RestoreMetadata}} }, "repair --apply"},
+		"the objection has a step": {func(a adviser) { a.report.cause.next = run("resolve") }, "resolve"},
+		"so has one about the leader": {func(a adviser) {
+			a.report.cause.Precondition = finding.NeedsNoShortLeader
+			a.report.cause.next = run("resolve")
+		}, "resolve"},
+		"other log dirs may be missing": {func(a adviser) { a.report.cause.Precondition = finding.NeedsAllPartitions }, "kafsck status"},
+	} {
+		a := newAdviser(t, s)
+		c.change(a)
+		checkStep(t, name, a.next(), c.want)
+	}
+}
+
+func TestWhichDecisionIsOfferedWithoutAProblem(t *testing.T) {
+	a := newAdviser(t, drawn.New(t, "a").Open())
+	unverified := new(finding.Finding)
+	for name, c := range map[string]struct {
+		decision repair.Decision
+		cause    *finding.Finding
+		want     bool
+	}{
+		"a decision about damage":         {repair.Decision{}, nil, true},
+		"a warning":                       {repair.Decision{Warning: true}, nil, false},
+		"a warning about another finding": {repair.Decision{Warning: true}, unverified, false},
+		"a warning about the objection":   {repair.Decision{Warning: true, Cause: unverified}, unverified, true},
+	} {
+		a.Decisions = []*repair.Decision{&c.decision}
+		a.report.cause.unverified = c.cause
+		if got := a.next().More != nil || a.ending(a.report.cause).More != nil; got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestTheNextStepOfRecovery(t *testing.T) {
+	forbid := func(next advice.Step) func(*Forecast) {
+		return func(f *Forecast) { f.Start, f.Next = facts.No, next }
+	}
+	with := func(changes ...func(*repair.Remedy)) func(*Forecast) {
+		return func(f *Forecast) {
+			f.Problems = append(f.Problems, problemWith(finding.LogGarbage, changes...))
+			f.Problems[0].Why = "it fetches"
+		}
+	}
+	const check = "kafsck sanity-check"
+	for name, c := range map[string]struct {
+		change func(*Forecast)
+		want   string
+	}{
+		"a repair comes first":                 {forbid(run("fix")), "| fix"},
+		"a repair of read-only files":          {forbid(advice.MakeWritable()), "read-only"},
+		"read-only files that need no repair":  {func(f *Forecast) { f.Next = advice.MakeWritable() }, check},
+		"a controller without a vote":          {func(f *Forecast) { f.NonVoters, f.Next = make([]facts.NonVoter, 1), run("join") }, "join"},
+		"one partition after a clean shutdown": {func(f *Forecast) { f.Dirs = []*facts.LogDir{{Clean: true}} }, "kafsck recovery"},
+		"one partition after a crash":          {func(f *Forecast) { f.Dirs = []*facts.LogDir{{}} }, check},
+		"a log dir after a clean shutdown":     {func(f *Forecast) { f.Dirs = []*facts.LogDir{{Clean: true, FullyChecked: true}} }, check},
+		"a follower fetches what it loses":     {with(leftToStartup), "it fetches"},
+		"harmless damage":                      {with(leftToStartup, func(p *repair.Remedy) { p.Harmless = true }), check},
+		"an incomplete batch is truncated":     {func(f *Forecast) { f.Lost.Bytes = 58 }, "no intact records"},
+	} {
+		f := &Forecast{&Report{Start: facts.Yes}, new(facts.Forecast)}
+		c.change(f)
+		checkStep(t, name, f.Advice([]string{"data"}), c.want)
+	}
+}
+
+func TestTheNextStepForHangingTransactions(t *testing.T) {
+	replica := &facts.Replica{Name: logdir.PartitionDir{Topic: "orders"}}
+	replica.Hanging = &facts.Hanging{Replica: replica}
+	for count, want := range []string{"", "transactions --topic orders", "transactions"} {
+		r := new(Report)
+		r.Dirs = []*facts.LogDir{{Replicas: slices.Repeat([]*facts.Replica{replica}, count)}}
+		checkStep(t, text.Count(count, "transaction"), r.NextStep(), want)
+	}
+}
+
+func TestOnlyAProblemOfTheLogDirComesBeforeAQuestion(t *testing.T) {
+	for problem, want := range map[*repair.Remedy]bool{problemWith(finding.NodeIDMismatch, ofLogDir): true, problemWith(finding.LogGarbage): false} {
+		a := adviser{report: &Report{Problems: []*repair.Remedy{problem}}}
+		if got := a.comesFirst(); got != want {
+			t.Errorf("%s: got %v", problem.Code, got)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package status_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/status"
+)
+
+// jsonOf returns the objects that each passes on, one to a line.
+func jsonOf(t *testing.T, each func(put func(any))) string {
+	var out strings.Builder
+	each(func(object any) {
+		if err := json.NewEncoder(&out).Encode(object); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return out.String()
+}
+
+// A bundle stores the screen without advice, because commands have the real paths.
+func TestAScreenHasAdviceOnlyOnRequest(t *testing.T) {
+	r := newScene(t).status(facts.Options{})
+	step := advice.Do("", advice.Run("private"))
+	r.Next = step
+	r.CatchUp = step
+	r.Preconditions[0].Next = step
+	r.Costs = []string{"private"}
+	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Finding: new(finding.Finding)}, Step: step}}
+	for commands, want := range map[bool]int{true: 5, false: 0} {
+		if got := jsonOf(t, r.Screen(status.Verbatim, commands).Each); strings.Count(got, "private") != want {
+			t.Errorf("with commands: %v: %s", commands, got)
+		}
+	}
+	r.Question = new(advice.Question)
+	if r.Screen(status.Verbatim, true).Command != nil {
+		t.Error("a question has placeholders, so a script must not get it as the command")
+	}
+}
+
+func TestAProblemObjectHasItsPartitionAndStake(t *testing.T) {
+	r := status.Unplanned(facts.Stored())
+	r.Problems = []*repair.Remedy{{Problem: facts.Problem{Partition: "orders-0", Finding: new(finding.Finding)}, AtStake: new(int64(7))}}
+	got := jsonOf(t, r.Screen(status.Verbatim, false).Each)
+	if !strings.Contains(got, `"partition":"orders-0"`) || !strings.Contains(got, `"atStake":7`) || strings.Contains(got, `"loose"`) {
+		t.Error(got)
+	}
+}
+
+func TestWhatAScreenSaysAboutTheLogDirs(t *testing.T) {
+	type marks struct{ isNew, withoutHistory, loose, searched bool }
+	newDisk := func(s *scene) { s.newDisk(); s.paths = []string{"new"} }
+	above := func(s *scene) { s.paths = []string{"."} }
+	for name, c := range map[string]struct {
+		change func(*scene)
+		want   marks
+	}{
+		"a used log dir":      {func(*scene) {}, marks{}},
+		"one without records": {func(s *scene) { s.remove("data/orders-0") }, marks{}},
+		"a new disk":          {newDisk, marks{isNew: true, withoutHistory: true}},
+		"a restored disk":     {func(s *scene) { newDisk(s); s.rename("data/orders-0", "new/orders-0") }, marks{withoutHistory: true}},
+		"a new controller":    {func(s *scene) { newDisk(s); s.config(staticController, "new") }, marks{isNew: true}},
+		"a copied partition":  {func(s *scene) { s.rename("data/orders-0", "orders-0"); s.paths = []string{"orders-0"} }, marks{loose: true}},
+		"the directory above": {func(s *scene) { above(s); s.editMeta("data", "node.id=1", "node.id=0") }, marks{searched: true}},
+		"with --config":       {func(s *scene) { above(s); s.config(combined, "data") }, marks{}},
+		"an unknown broker":   {func(s *scene) { above(s); s.remove("data/meta.properties") }, marks{}},
+	} {
+		s := newScene(t)
+		c.change(s)
+		screen := s.status(facts.Options{}).Screen(status.Verbatim, false)
+		if got := (marks{screen.LogDirs[0].New, screen.WithoutHistory, screen.Loose, screen.Searched}); got != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestOnlyAFinishedFullCheckIsHealthy(t *testing.T) {
+	s := newScene(t)
+	full := s.status(facts.Options{})
+	for name, c := range map[string]struct {
+		report *status.Report
+		state  status.State
+		exit   int
+	}{
+		"full":        {full, status.Healthy, 0},
+		"quick":       {s.status(facts.Options{Depth: facts.Quick}), status.Unchecked, 0},
+		"interrupted": {status.SoFar(&facts.InterruptedError{Report: &full.Report}), status.Unchecked, 130},
+	} {
+		screen := c.report.Screen(status.Verbatim, false)
+		promisesAll := strings.Contains(jsonOf(t, screen.Each), "every batch")
+		if screen.State != c.state || screen.Exit != c.exit || promisesAll != (c.state == status.Healthy) {
+			t.Errorf("%s: %+v", name, screen)
+		}
+	}
+}
+
+func TestTheObjectsOfAForecast(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*scene)
+		want   string
+		exit   int
+	}{
+		"an intact log":        {func(*scene) {}, `"logEndOffset":4`, 0},
+		"expired records":      {func(s *scene) { s.now = written.AddDate(1, 0, 0) }, `"expiring":4`, 0},
+		"a damaged checkpoint": {func(s *scene) { s.write("data/log-start-offset-checkpoint", "?") }, `"logStarts":"malformed"`, 3},
+	} {
+		s := newScene(t)
+		c.change(s)
+		f := s.status(facts.Options{Forecast: true}).Forecast(t.Context())
+		got := jsonOf(t, func(put func(any)) { f.Each(status.Verbatim, put) })
+		if !strings.Contains(got, c.want) || f.Exit() != c.exit {
+			t.Errorf("%s: exit %d: %s", name, f.Exit(), got)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package triage
+
+// RebuildRun is the outcome of rebuild-index, as far as it decides what the user should do next.
+type RebuildRun struct {
+	// InPlace and ToOutDir say where the run was to write. A dry run has neither.
+	InPlace, ToOutDir bool
+	// Needed, Written and Refused mean that some file had to be rebuilt, was written, or was refused.
+	Needed, Written, Refused bool
+	// Failed means that the exit code isn't 0.
+	Failed     bool
+	LogDamaged bool
+	// Sparse means that some index is intact, but has too few entries.
+	Sparse   bool
+	ReadOnly bool
+	// Archived means that the files to rebuild are in an archive.
+	Archived bool
+}
+
+// FollowUp is the kind of step that follows rebuild-index.
+type FollowUp uint8
+
+// The follow-ups.
+const (
+	NoFollowUp FollowUp = iota
+	ExamineLog          // an index can't be rebuilt from a damaged log
+	WriteFiles          // run again, with flags that let it write
+	CheckAgain
+	WriteDenser
+	UseOriginals // run it on the broker's own files
+	CopyBack     // copy the files from --out-dir into their partitions
+)
+
+// FollowUp chooses the next step.
+func (r RebuildRun) FollowUp() FollowUp {
+	writable := !r.Archived && !r.ReadOnly
+	switch {
+	case r.LogDamaged:
+		return ExamineLog
+	case r.ReadOnly && r.InPlace && r.Refused:
+		return WriteFiles
+	case r.Failed:
+		return NoFollowUp
+	case r.InPlace && r.Written:
+		return CheckAgain
+	case !r.Needed && r.Sparse && writable:
+		return WriteDenser
+	case !r.Needed:
+		return NoFollowUp
+	case r.Archived:
+		return UseOriginals
+	case r.ReadOnly && r.ToOutDir:
+		return CopyBack
+	}
+	return WriteFiles
+}

@@ -1,0 +1,29 @@
+package triage
+
+import "testing"
+
+func TestTheNextStepAfterARebuild(t *testing.T) {
+	for name, c := range map[string]struct {
+		run  RebuildRun
+		want FollowUp
+	}{
+		"nothing is damaged":              {RebuildRun{InPlace: true}, NoFollowUp},
+		"a dry run has found damage":      {RebuildRun{Needed: true, Sparse: true}, WriteFiles},
+		"the same on a read-only disk":    {RebuildRun{Needed: true, ReadOnly: true}, WriteFiles},
+		"the same in an archive":          {RebuildRun{Needed: true, Archived: true}, UseOriginals},
+		"the files were replaced":         {RebuildRun{Needed: true, InPlace: true, Written: true}, CheckAgain},
+		"they were written elsewhere":     {RebuildRun{Needed: true, ToOutDir: true, Written: true}, WriteFiles},
+		"the originals are read-only":     {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, CopyBack},
+		"a log is damaged":                {RebuildRun{Failed: true, LogDamaged: true}, ExamineLog},
+		"a read-only disk refuses them":   {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
+		"a refusal for another reason":    {RebuildRun{Failed: true, InPlace: true, Refused: true, Needed: true}, NoFollowUp},
+		"a refusal in --out-dir":          {RebuildRun{Failed: true, ToOutDir: true, Refused: true, ReadOnly: true}, NoFollowUp},
+		"sparse indexes":                  {RebuildRun{Sparse: true}, WriteDenser},
+		"sparse ones in an archive":       {RebuildRun{Sparse: true, Archived: true}, NoFollowUp},
+		"sparse ones on a read-only disk": {RebuildRun{Sparse: true, InPlace: true, ReadOnly: true}, NoFollowUp},
+	} {
+		if got := c.run.FollowUp(); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package triage
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/dev/drawn"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestTheNextStepAfterACheck(t *testing.T) {
+	c := drawn.New(t, "a|b")
+	loose := filepath.Join(t.TempDir(), "t-0")
+	c.Must(os.CopyFS(loose, os.DirFS(c.Replica(0))))
+	at := func(dir, suffix string, code finding.Code, severity finding.Severity) *finding.Finding {
+		f := finding.At(code, filepath.Join(dir, batchtest.FileName(0, suffix)))
+		f.Severity = severity
+		f.Position = 0
+		return &f
+	}
+	replica := c.Replica(0)
+	index := at(replica, ".index", finding.IndexNotIncreasing, finding.Error)
+	log := at(replica, ".log", finding.BatchCRCMismatch, finding.Error)
+	warning := at(replica, ".log", finding.LogTornTail, finding.Warning)
+	known := *log
+	known.Detail.Baseline = true
+	type findings = []*finding.Finding
+	for name, row := range map[string]struct {
+		findings findings
+		want     string // the beginning of the command
+	}{
+		"a note":                       {findings{at(replica, ".log", finding.OffsetGap, finding.Info)}, ""},
+		"damage that a baseline has":   {findings{&known}, ""},
+		"a sparse index":               {findings{at(replica, ".index", finding.IndexSparse, finding.Info)}, "kafsck rebuild-index --in-place"},
+		"a warning":                    {findings{warning}, "kafsck explain log-torn-tail"},
+		"a damaged index":              {findings{warning, index}, "kafsck rebuild-index --only-damaged"},
+		"a log comes before its index": {findings{index, log}, "kafsck repair"},
+		"a log outside of a log dir":   {findings{at(loose, ".log", finding.BatchCRCMismatch, finding.Error)}, "kafsck salvage"},
+		"an unreadable file":           {findings{at(replica, ".log", finding.IOError, finding.Error)}, "kafsck explain io-error"},
+		"a mistyped path":              {findings{at(replica, ".lgo", finding.IOError, finding.Error)}, ""},
+		"an empty directory":           {findings{new(finding.At(finding.DirEmpty, t.TempDir()))}, "df -h"},
+		"a snapshot would spoil the new .txnindex": {findings{
+			at(replica, ".txnindex", finding.TxnIndexMismatch, finding.Error), at(replica, ".snapshot", finding.SnapshotMismatch, finding.Warning),
+		}, "kafsck rebuild-index --kinds snapshot"},
+	} {
+		got := Next(c.Open(), row.findings).Line()
+		if !strings.HasPrefix(got, row.want) || (got == "") != (row.want == "") {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
