@@ -63,3 +63,24 @@ func TestAPreferredCopyReplacesMalformedRecords(t *testing.T) {
 	o.runs(choices[len(choices)-1], prefer2)
 	s.prefer(2).plans("write-log 0/t-0")
 }
+
+func TestSalvageGetsOnlyWhatExists(t *testing.T) {
+	s := zooKeeper(t, "a", "a").remove("1/t-0", "0/t-0/partition.metadata")
+	o := s.prefer(0).plan()
+	p, r := o.replica(0)
+	o.runs(p.salvage(r), "salvage")
+	mentions(t, p.refused(r, &refusal{kind: CheckFailed}).Advice, "--prefer", true)
+	equal(t, "other copies to prefer", len(p.preferable()), 0)
+}
+
+func TestACopyThatEndsInTheCompactedPartIsListedLast(t *testing.T) {
+	for best, pictures := range [][]string{{".12|", ".1|"}, {".1|", ".12|"}} {
+		p, _ := zooKeeper(t, pictures...).remove("*" + watermarks).plan().replica(0)
+		equal(t, "the first copy", p.preferable()[0].Node, int32(best))
+	}
+}
+
+func TestARemoteFormerLeaderIsNotExpectedToDropRecords(t *testing.T) {
+	p, r := afterLostElection(t).digest(1).acceptLoss().plan().replica(1)
+	equal(t, "it drops records", p.keepsGivenUp(r), false)
+}

@@ -53,3 +53,14 @@ func TestWhichCopyReplacesAnUnloadableOne(t *testing.T) {
 func TestADecisionComesBeforeAnUnloadableReplica(t *testing.T) {
 	zooKeeper(t, "ab|c").zero(0, 0).unloadable(0).plans(unseenReplica).objects()
 }
+
+func TestAnUnloadableReplicaIsFetchedFromBrokerZero(t *testing.T) {
+	const row = "Topic: t Partition: 0 Leader: 0 Replicas: 0,1 Isr: 0\n"
+	s := zooKeeper(t, "", "ab").only("1").unloadable(1)
+	s.leaders(row).plans("move-away 1/t-0", "refetch 1")
+	s.leaders(unclean + row).plans().fixesUnloadable("configs, " + askAgain)
+}
+
+func TestAnUnloadableReplicaThatGetsACopyIsNotMovedAway(t *testing.T) {
+	zooKeeper(t, ".1|2", ".1|2").unloadable(0).from("1").prefer(1).leaders(ledByOther).plans("write-log 0/t-0")
+}

@@ -57,3 +57,8 @@ func TestEachEmptyLogDirIsOneDecision(t *testing.T) {
 	s.write("0"+watermarks, "0\n2\nt 0 2\nt 1 2\n").writeMetadata().newDisk(1)
 	equal(t, "offsets", s.plans("empty-log-dir? 1").decision().Offsets, 4)
 }
+
+func TestTheISRIsShownIfSeveralBrokersAreGiven(t *testing.T) {
+	s := kraft(t, "ab", "ax", "", "ab").inSync(0, 1).remove("2/t-0").only("0", "1", "2")
+	s.plan().copiesAre("intact=true 0-1 isr=true", "intact=true 0-1 isr=true", "intact=false isr=false")
+}

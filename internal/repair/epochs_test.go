@@ -4,6 +4,10 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/replicas/inventory"
+	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
@@ -66,4 +70,58 @@ func TestContinuedHistory(t *testing.T) {
 	}.check(t, func(earlier e) string {
 		return string(statefile.AppendLeaderEpochs(nil, continued(leaderepoch.History{earlier}, later)))
 	})
+}
+
+// holding returns one copy with the offsets from first up to end, all in epoch 1.
+func holding(first, end int64) []*verdict.Copy {
+	run := inventory.Run{Span: offsets.Span{First: first, Last: end - 1}, Epoch: 1}
+	return []*verdict.Copy{{Limit: leaderepoch.NoLimit, Replica: &inventory.Replica{
+		Segments: []inventory.Segment{{Base: first, End: end, Runs: []inventory.Run{run}}},
+		Epochs:   leaderepoch.History{{Epoch: 1, StartOffset: first}},
+	}}}
+}
+
+func TestRemoteEpochsNeedACopyThatReachesTheLocalLog(t *testing.T) {
+	local := leaderepoch.History{{Epoch: 3, StartOffset: 10}}
+	equal(t, "the copy reaches it", withRemoteEpochs(local, 0, holding(0, 10))[0].Epoch, 1)
+	equal(t, "epoch 2 may be in between", withRemoteEpochs(local, 0, holding(0, 9))[0].Epoch, 3)
+	equal(t, "no local epoch", len(withRemoteEpochs(nil, 0, holding(0, 9))), 0)
+	equal(t, "the start is known", withRemoteEpochs(leaderepoch.History{{}}, 5, nil)[0].StartOffset, 0)
+}
+
+func TestTheFirstEpochCoversALostBeginning(t *testing.T) {
+	history := leaderepoch.History{{Epoch: 1, StartOffset: 10}}
+	early := offsets.Between(5, 10)
+	equal(t, "a lost beginning", coveringLoss(history, early, holding(10, 20))[0].StartOffset, 5)
+	equal(t, "a later loss", coveringLoss(history, offsets.Between(20, 22), holding(10, 20))[0].StartOffset, 10)
+	equal(t, "no loss", coveringLoss(history, nil, nil)[0].StartOffset, 10)
+	equal(t, "older records have no epochs", coveringLoss(history, early, holding(0, 5))[0].StartOffset, 10)
+	equal(t, "no record has an epoch", len(coveringLoss(nil, early, nil)), 0)
+}
+
+func TestALostLogKeepsItsCheckpointedEpoch(t *testing.T) {
+	zooKeeper(t, "/ab").remove("0/t-0/0*").acceptLoss().repair().leaves("0"+leaderEpochs, "0\n1\n1 0\n")
+}
+
+func TestKRaftAlwaysReadsFillers(t *testing.T) {
+	kraft(t, "ab").remove("0/t-0", "0"+logStarts).acceptLoss().repair().logs("._")
+}
+
+func TestDroppedRecordsTakeTheirEpochAlong(t *testing.T) {
+	zooKeeper(t, "abx", "ab/cd").catchUp().repair().leaves("0"+leaderEpochs, twoEpochs)
+}
+
+func TestAFilledFollowerKeepsTheEpochOfItsOwnTail(t *testing.T) {
+	kraft(t, "ab|x", "ab/cd").inSync(1).zero(0, 0).repair().logs("abx").leaves("0"+leaderEpochs, "0\n1\n0 0\n")
+}
+
+func TestOnlyFaultsOfTheEpochFileRebuildIt(t *testing.T) {
+	zooKeeper(t, "a").found(0, finding.RemoteUnreachable, "0"+leaderEpochs).plans("rebuild 0/t-0")
+	zooKeeper(t, "a").found(0, finding.RemoteUnreachable, "0/t-0").plan().rebuilds()
+	zooKeeper(t, "a").found(0, finding.OwnerMismatch, "0"+leaderEpochs).plan().rebuilds()
+}
+
+func TestAnIntactEpochFileStaysBesideARebuiltIndex(t *testing.T) {
+	s := zooKeeper(t, "a|b", "ab/c").badIndex(0, 0)
+	s.repair().leaves("0"+leaderEpochs, "0\n1\n0 0\n")
 }

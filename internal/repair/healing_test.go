@@ -135,5 +135,79 @@ func TestOnlyDamagedReplicasOfADeletedTopicAreMovedAway(t *testing.T) {
 	s := zooKeeper(t, "ab|c").withTopicU().leaders(output)
 	s.plans()
 	s.tear(segmentFile(0, 2, ".log")).plans()
+	s.badIndex(0, 2).plans()
 	s.zero(0, 0).plans("move-away 0/t-0").advises(advice.ToRepair, nobody, repairOne)
+}
+
+func TestATornTailDoesNotHideOverruledRecords(t *testing.T) {
+	zooKeeper(t, "ax", "ab").tear(segmentFile(0, 0, ".log")).prefer(1).plans("write-log 0/t-0")
+}
+
+func TestATornTailDoesNotHideDisputedRecords(t *testing.T) {
+	s := zooKeeper(t, "abcd", "ab").write("1"+leaderEpochs, twoEpochs).tear(segmentFile(0, 0, ".log"))
+	s.plans("conflict? 0/t-0")
+}
+
+func TestATornTailDoesNotHideGivenUpRecords(t *testing.T) {
+	afterLostElection(t).tear(segmentFile(1, 0, ".log")).acceptLoss().repair().logs("ab.._", "ab")
+}
+
+func TestAFollowerWithoutItsLastSegmentFetchesItAgain(t *testing.T) {
+	s := zooKeeper(t, "ab|cd").cleanShutdown(0).remove("0/t-0/*2.*").leaders(ledByOther)
+	s.plans("startup", "refetch 0")
+	s.write("0"+logStarts, entry(3)).plans("startup", "refetch 0")
+}
+
+func TestNobodyFetchesFromAHistoryThatIsInQuestion(t *testing.T) {
+	supplier := func(s *scene) int32 {
+		p, _ := s.inSync(0).plan().replica(0)
+		return p.supplier()
+	}
+	rows[*scene, int32]{
+		"intact batches differ":              {kraft(t, "ab", "ax"), nobody},
+		"the leader lacks committed records": {kraft(t, "ab", "abcd").write("0"+leaderEpochs, twoEpochs), nobody},
+	}.check(t, supplier)
+}
+
+func TestTheTargetOfAMoveIsNeverMovedAway(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).zero(1, 0).leaders(ledByOther)
+	s.write("1/meta.properties", s.content("0/meta.properties")).rename("1/t-0", "1/t-0"+uniqueID+"-future")
+	s.plans("move-away 0/t-0", "unseen-replica? 1/t-0"+uniqueID+"-future", "refetch 0")
+}
+
+func TestAnEligibleLeaderWithoutATraceLeavesTheELR(t *testing.T) {
+	s := kraft(t, "ab", "ab").only("0").cleanShutdown(0).remove("0/t-0", "0/*-checkpoint").leaders(eligible)
+	s.plans("leave-elr 0/.kafka_cleanshutdown", "startup", "refetch 0")
+}
+
+func TestAFollowerFetchesRemoteSegmentsItself(t *testing.T) {
+	zooKeeper(t, "abc", "abc").zero(0, 1).digest(1).leaders("Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2\n").plans("startup", "refetch 0")
+}
+
+func TestATruncatedFollowerIsFilledIfACopyIsAvailable(t *testing.T) {
+	zooKeeper(t, "abc", "abc").zero(0, 1).from("1").leaders(ledByOther).plans("write-log 0/t-0")
+}
+
+func TestAFollowerIsMovedAwayIfItsFillIsRefused(t *testing.T) {
+	zooKeeper(t, "abc|d", "xbc|d").zero(0, 1).from("1").leaders(ledByOther).plans("move-away 0/t-0", "refetch 0")
+}
+
+func TestAnIntactFollowerStaysWhileAnotherReplicaWaits(t *testing.T) {
+	kraft(t, "ab", "ab", "ab").inSync(0, 2).newDisk(2).plans("empty-log-dir? 2")
+}
+
+func TestATornTailIsNoReasonToCatchUp(t *testing.T) {
+	zooKeeper(t, "ab", "ab").tear(segmentFile(0, 0, ".log")).catchUp().plans("startup")
+}
+
+func TestOnlyTheRunningClusterBarsAReplicaIfTheMetadataMayChange(t *testing.T) {
+	s := zooKeeper(t, "a").leaders(ledByOther)
+	p, r := s.plan().replica(0)
+	p.plan.anyMayLead = true
+	equal(t, "it stays a follower", p.staysFollower(r), true)
+}
+
+func TestNoFollowerIsMovedAwayWhileAControllerIsRestored(t *testing.T) {
+	s := kraft(t, "ab", "ab", "ab").inSync(0).controllers(0, 1, 2).zeroMetadata(0).malformed(1)
+	s.plans(restoreMetadata0, "record-undecodable? 1/t-0")
 }

@@ -83,3 +83,35 @@ func TestKeysThatMayHaveBeenDeletedNeedADecision(t *testing.T) {
 	s := kraft(t, "1.3|4.6|7", "123|4.6|7").setting("cleanup.policy", "compact")
 	s.plans("compaction? 0/t-0").offers(prefer1, giveUp).recommends(prefer1)
 }
+
+func TestWhichCopyCanBeTakenAsItIs(t *testing.T) {
+	p, r := zooKeeper(t, "a").plan().replica(0)
+	equal(t, "an ordinary copy is outvoted", p.outvoted(r.Replica), false)
+	r.Refused = true
+	equal(t, "the check found that it lacks records", p.copyable(r.Replica), false)
+	r.KeepsDeleted = true
+	equal(t, "the check only found deleted keys", p.copyable(r.Replica), true)
+}
+
+func TestAJoinOnlyMentionsTheCoordinatorIfThatDecides(t *testing.T) {
+	s := zooKeeper(t, "a", "a")
+	says := func() string {
+		p, r := s.plan().replica(0)
+		return p.whyJoinOn(r.Replica) + "; " + p.joinText(r.Replica, r.Replica)
+	}
+	mentions(t, says(), "load", false)
+	s.unloadable(0)
+	mentions(t, says(), "coordinator loads", false)
+	mentions(t, says(), "doesn't load", false)
+}
+
+func TestAJoinIsRecommendedAlthoughALossRemains(t *testing.T) {
+	s := zooKeeper(t, ".123|4.56|78|9", ".123|4.56|78|9").zero(0, 2, 8).zero(1, 4, 8)
+	equal(t, "no recommendation", s.plans("compaction? 0/t-0").decision().Recommended().IsZero(), false)
+}
+
+func TestProvedDamageEndsTheQuestionAboutDeletedKeys(t *testing.T) {
+	s := kraft(t, "1.3|4.6|78|9", "123|4.6|78|9").setting("cleanup.policy", "compact")
+	s.badIndex(0, 6).plan().recommends(prefer1)
+	equal(t, "decisions", len(s.zero(0, 6).plan().Decisions), 0)
+}

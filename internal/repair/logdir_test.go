@@ -9,6 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/facts/survey"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -107,4 +108,54 @@ func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
 	mentions(t, both.Stake, "1 more", true)
 	s.running(1)
 	mentions(t, expiring().Stake, "more replica", false)
+}
+
+func TestWhichFaultsOfALogDirHaveNoStep(t *testing.T) {
+	o := kraft(t, "a").write("0/notes/todo", "").write("0/file", "").plan()
+	dir := o.report.Dirs[0]
+	hasStep := func(f finding.Finding) bool { return o.stepFor(dir, &f) != nil }
+	rows[finding.Finding, bool]{
+		"unreadable log starts":              {finding.At(finding.IOError, o.s.at("0"+logStarts)), false},
+		"an unreadable bootstrap.checkpoint": {finding.At(finding.IOError, o.s.at("0/bootstrap.checkpoint")), false},
+		"an unreadable directory":            {finding.At(finding.IOError, o.s.at("0/notes")), false},
+		"another file with metadata":         {finding.At(finding.KRaftCheckpointMalformed, o.s.at("0/file")), false},
+		"a partition with an odd name":       {finding.At(finding.FileName, o.s.at("0/t-0")), false},
+	}.check(t, hasStep)
+
+	bootstrap := finding.At(finding.KRaftCheckpointMalformed, o.s.at("0/bootstrap.checkpoint"))
+	dir.Says.Cluster.LastOffset = 0
+	equal(t, "the metadata log has a record", hasStep(bootstrap), true)
+	dir.Says.Cluster.LastOffset = -1
+	equal(t, "the metadata log is empty", hasStep(bootstrap), false)
+}
+
+func TestAChownHidesNoOtherProblemOfTheLogDir(t *testing.T) {
+	zooKeeper(t, "a").otherUser().free(0).plans("chown 0", "disk-full? 0").nextIs("repair")
+}
+
+func TestEachProblemOfALogDirHasItsOwnDecision(t *testing.T) {
+	o := zooKeeper(t, "a", "a").newDisk(0).free(0).plans("disk-full? 0", unknownDisk, "disk-full? 1")
+	for _, d := range o.Decisions {
+		equal(t, "found by its code", o.decisionAt(d.Path, d.Code), d)
+	}
+	equal(t, "the decision about room", o.roomDecision(o.s.Dirs[1]), o.Decisions[2])
+}
+
+func TestFillOnlyAnswersTheQuestionAboutItsOwnDisk(t *testing.T) {
+	s := zooKeeper(t, "a", "a").newDisk(0).newDisk(1)
+	s.write("1/meta.properties", s.content("0/meta.properties"))
+	s.fill(1).plans(unknownDisk)
+	s.only("1").free(0).plans("disk-full? 1")
+}
+
+func TestOwnersOnlyChangeIfTheMismatchIsCertain(t *testing.T) {
+	s := zooKeeper(t, "a")
+	mismatch := func(severity finding.Severity) *scene {
+		return s.assume(0, func(r *survey.Replica) {
+			r.Findings = append(r.Findings, newFinding(finding.OwnerMismatch, severity, r.Path))
+		})
+	}
+	mismatch(finding.Warning).plans("owner-mismatch? 0").offers("chown, chmod")
+	mismatch(finding.Error).plans("chown 0")
+	mismatch(finding.Warning).plans("chown 0")
 }

@@ -150,3 +150,40 @@ func TestADamagedEndHasAnUnknownLastOffset(t *testing.T) {
 	o := s.repair().logs("ab")
 	equal(t, "the loss", firstOf(t, o.Losses).Span, offsets.Span{First: 2, Last: -1})
 }
+
+func TestARewriteRemovesWhatMadeTheLoadFail(t *testing.T) {
+	zooKeeper(t, "ab|c", "ab|c").zero(0, 0).found(0, finding.LoadFails, segmentFile(0, 0, ".log")).plans("write-log 0/t-0")
+}
+
+func TestAPreferenceHidesNoOtherProblem(t *testing.T) {
+	s := zooKeeper(t, "ax", "ab").prefer(1).found(0, finding.LogTooLarge, segmentFile(0, 0, ".log"))
+	s.plans("write-log 0/t-0", "log-too-large? 0/t-0")
+}
+
+func TestAPreferenceAcceptsNoLoss(t *testing.T) {
+	zooKeeper(t, "ab|c").zero(0, 0).prefer(0).plans(unseenReplica)
+}
+
+func TestAnAcceptedLossEndsTheQuestionAboutASpare(t *testing.T) {
+	s := zooKeeper(t, "abc").rename("0/t-0", "0/t-0.bak").acceptLoss()
+	equal(t, "decisions", len(s.plan().Decisions), 0)
+}
+
+func TestAStepSaysWhenItCopiesAWholeLog(t *testing.T) {
+	says := func(s *scene) string { return firstOf(t, s.plan().Steps).Text }
+	mentions(t, says(zooKeeper(t, "ax", "ab").prefer(1)), "compacted", false)
+	mentions(t, says(zooKeeper(t, ".1|23|4", ".1|23|4").zero(0, 2)), "compacted", false)
+}
+
+func TestARefilledReplicaNeedsNoDecisionAboutALossThatWasAccepted(t *testing.T) {
+	s := kraft(t, "abc|d", "abc|d").zero(0, 1).remove("1/t-0")
+	s.only("0").acceptLoss().repair()
+	s.options = Options{}
+	s.only("0", "1").plans("write-log 1/t-0", "lose 1..1")
+}
+
+func TestWithoutFillersLostRecordsCannotBeGivenUp(t *testing.T) {
+	p, r := zooKeeper(t, "a").plan().replica(0)
+	p.epochs = nil
+	equal(t, "no recommendation", p.lostRecords(r, offsets.Between(1, 2)).Recommended().IsZero(), true)
+}

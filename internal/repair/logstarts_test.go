@@ -81,3 +81,19 @@ func TestMissingRecordsThatWereDeletedOnlyNeedTheLogStart(t *testing.T) {
 	s := kraft(t, "ab|cd|e", "ab|cd|e").remove("0/t-0/*2.*").write("1"+logStarts, entry(4))
 	s.repair().is("write-checkpoint 0/t-0").leaves("0"+logStarts, entry(4))
 }
+
+func TestALogStartAtTheFirstSegmentNeedsNoEntry(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").remove("*/t-0/*00.*").write("0"+leaderEpochs, "0\n1\n0 2\n")
+	s.write("1"+logStarts, entry(2)).write("0"+logStarts, "").cleanShutdown(0).plans()
+}
+
+func TestIgnoringALogStartHidesNoOtherProblem(t *testing.T) {
+	s := zooKeeper(t, "abc").write("0"+logStarts, entry(9)).malformed(0)
+	s.plans("log-start? 0/t-0", "record-undecodable? 0/t-0")
+	s.options.IgnoreLogStart = []string{"t-0"}
+	s.plans("write-checkpoint 0/t-0", "record-undecodable? 0/t-0")
+}
+
+func TestALaggingLogStartHidesNoOtherProblem(t *testing.T) {
+	zooKeeper(t, "abc", "abc").write("1"+logStarts, entry(2)).malformed(0).plans("record-undecodable? 0/t-0")
+}

@@ -45,3 +45,18 @@ func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	equal(t, "files", len(d.IgnoredLogs), 2)
 	mentions(t, d.Recommended().Reason, "1 more", true)
 }
+
+func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
+	p, r := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan().replica(0)
+	rows[offsets.Span, bool]{
+		"the end is lost":            {offsets.Span{First: 3, Last: -1}, true},
+		"one earlier offset is lost": {offsets.Span{First: 1, Last: 1}, false},
+	}.check(t, func(lost offsets.Span) bool { return p.inIgnoredLogs([]*replica{r}, offsets.Spans{lost}) != nil })
+}
+
+func TestAnEmptyLogDirSharesNoOtherDecision(t *testing.T) {
+	o := zooKeeper(t, "a").plan()
+	_, r := o.replica(0)
+	o.Decisions = []*Decision{{Kind: EmptyLogDir, Path: "other"}, {Kind: Manual, Path: r.Dir.Path}}
+	equal(t, "shared", slices.Contains(o.Decisions, o.emptyLogDir(r)), false)
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -111,4 +112,60 @@ func TestIndexesOutsideOfALogDirAreLeftToRebuildIndex(t *testing.T) {
 	lone(zooKeeper(t, "ab|c")).is()
 	lone(zooKeeper(t, "ab|c").badIndex(0, 0)).offers("rebuild-index --in-place").advises(advice.ToRebuildIndex, nobody, "rebuild-index --in-place")
 	lone(zooKeeper(t, "ab|c").badIndex(0, 0).zero(0, 0)).recommends("salvage")
+}
+
+func TestAMalformedCopyIsNotOfferedAsASource(t *testing.T) {
+	o := zooKeeper(t, "a", "a").malformed(0).malformed(1).plan()
+	for _, choice := range o.decision().Choices {
+		mentions(t, choice.Line(), "--prefer "+o.s.Replica(1), false)
+	}
+}
+
+func TestOnlyMalformedRecordsOfferAnotherCopy(t *testing.T) {
+	o := kraft(t, "a", "a").tiered().found(0, finding.LoadFails, "0/t-0").plan().recommends("salvage --from --heal --for")
+	for _, choice := range o.decision().Choices {
+		mentions(t, choice.Line(), "--prefer", false)
+	}
+}
+
+func TestATopicIDMismatchWithoutMetadataIsExplained(t *testing.T) {
+	zooKeeper(t, "a").found(0, finding.TopicIDMismatch, "0/t-0").plan().recommends("explain")
+}
+
+func TestTheMetadataLogOfARevertedMigrationIsIgnored(t *testing.T) {
+	kraft(t, "a").zeroMetadata(0).write("0/meta.properties", "version=0\nbroker.id=0\n").config("zookeeper.connect=a:1", "broker.id=0").plans()
+}
+
+func TestADuplicateIsOnlyComparedWithItsOwnPartition(t *testing.T) {
+	s := zooKeeper(t, "ab", "abc").withTopicU()
+	o := s.write("1/meta.properties", s.content("0/meta.properties")).plan()
+	mentions(t, o.decision().Recommended().Line(), s.Replica(0), true)
+}
+
+func TestOnlyACleanedLogIsTakenBack(t *testing.T) {
+	_, r := zooKeeper(t, "a").write(segmentFile(0, 0, ".index.swap"), "").plan().replica(0)
+	var d Decision
+	d.recommendWithoutSwaps(r)
+	equal(t, "choices", len(d.Choices), 0)
+}
+
+func TestLostMetadataMayBeOnAnUnseenController(t *testing.T) {
+	s := kraft(t, "a").controllers(0, 1, 2)
+	d := s.metadataOf(0, s.metadataRecords()[:2]...).plan().decision()
+	mentions(t, d.Recommended().Reason, "other controller", true)
+}
+
+func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
+	o := kraft(t, "a").newDisk(0).plan()
+	dir, meta := o.report.Dirs[0], o.s.at("0/meta.properties")
+	recommended := func(f *finding.Finding) string { return o.gist(o.manual(f, dir, f.File).Recommended()) }
+	rows[*finding.Finding, string]{
+		"a disk is known to be missing":                 {newFinding(finding.LogDirMissing, finding.Error, dir.Path), "explain"},
+		"the quorum doesn't know the directory id":      {newFinding(finding.QuorumMismatch, finding.Warning, meta), "metadata-quorum, status --quorum"},
+		"the quorum can't work without this node":       {newFinding(finding.QuorumMismatch, finding.Error, meta), "explain"},
+		"the configuration has other voters":            {newFinding(finding.QuorumMismatch, finding.Warning, "config"), "explain"},
+		"a node without partitions has no metadata log": {newFinding(finding.MetadataLogMissing, finding.Warning, dir.Path), ""},
+	}.check(t, recommended)
+	dir.Census = facts.ByLeaders
+	equal(t, "its partitions are known", recommended(newFinding(finding.LogDirMissing, finding.Warning, dir.Path)), "explain")
 }

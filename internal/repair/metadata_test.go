@@ -128,3 +128,66 @@ func TestAControllerIsNotRestoredFromACopyThatLacksAPartition(t *testing.T) {
 	equal(t, "in a log dir", s.plan().decision().Kind, Metadata)
 	equal(t, "in a digest", s.digest(2).plan().decision().Kind, Metadata)
 }
+
+func TestAnOnlyControllersTornTailIsCutUnlessItHidesAPartition(t *testing.T) {
+	s := kraft(t, "a").controllers(0).tear(metadataSegment(0))
+	s.plans(restoreMetadata0)
+	equal(t, "the decision", s.withTopicU().plan().decision().Kind, Metadata)
+}
+
+func TestAStrayDoesNotPreventARepairThatCutsNothing(t *testing.T) {
+	repairs := func(s *scene) bool { return firstOf(t, s.withTopicU().plan().Steps).Files != nil }
+	rows[*scene, bool]{
+		"only quorum-state is damaged": {kraft(t, "a", "a").controllers(0).write(quorumState0, garbage), true},
+		"the log is filled":            {kraft(t, "a", "a").controllers(0).zeroMetadata(0), true},
+		"the node isn't a controller":  {kraft(t, "a").tear(metadataSegment(0)), true},
+	}.check(t, repairs)
+}
+
+func TestAMetadataLogIsNotFilledFromAnotherHistory(t *testing.T) {
+	s := kraft(t, "a", "a")
+	other := s.metadataRecords()
+	other[0] = cluster.FeatureRecord("metadata.version", 13)
+	s.metadataOf(1, other...).zeroMetadata(0).plans("move-away 0" + metadataLog)
+}
+
+func TestMalformedMetadataRecordsAreFetchedAgain(t *testing.T) {
+	s := kraft(t, "a")
+	malformed := batchtest.NewBatch(4, 1000, batchtest.Record{Value: []byte{1, 2, 0, 99}}).WithEpoch(1)
+	s.write(metadataSegment(0), s.content(metadataSegment(0))+string(malformed.Encode())).plans("move-away 0" + metadataLog)
+}
+
+func TestAVoterWhoseDigestHasNoLogWasSeen(t *testing.T) {
+	kraft(t, "a", "a", "a").controllers(0, 1).remove("1" + metadataLog).digest(1).zeroMetadata(0).plans(restoreMetadata0)
+}
+
+func TestADamagedVoterDoesNotVouchForACopy(t *testing.T) {
+	s := kraft(t, "a", "a", "a", "a").controllers(0, 1).remove("0"+metadataLog, "1"+metadataLog).only("0", "1", "2")
+	s.plans(askMetadata0, "metadata? 1"+metadataLog)
+}
+
+func TestAControllerWaitsForARemoteCopyThatCanBeCompleted(t *testing.T) {
+	s := kraft(t, "a", "a").controllers(0).write("0"+metadataLog+"/"+batchtest.FileName(99, "-0000000001.checkpoint"), garbage)
+	equal(t, "the decision", s.zeroMetadata(1).digest(1).plan().decision().Kind, Elsewhere)
+}
+
+func TestNoCopyIsAwaitedThatStaysDamaged(t *testing.T) {
+	kraft(t, "a", "a").controllers(0).zeroMetadata(0, 1).digest(1).plans(askMetadata0)
+}
+
+func TestTheLastRoundWaitsForNoOtherRepair(t *testing.T) {
+	s := kraft(t, "a", "a").controllers(0).remove("0"+metadataLog).write("1"+metadataLog+"/partition.metadata", garbage)
+	s.options.lastRound = true
+	equal(t, "the decision", s.plan().decision().Kind, Metadata)
+}
+
+func TestAMetadataLogThatIsNoLinkMovesWithItsFiles(t *testing.T) {
+	o := oneOfThreeVoters(t).zeroMetadata(0).quorum().leaders(ledByOther).plan()
+	mentions(t, firstOf(t, o.Steps).Text, "link", false)
+}
+
+func TestAPartitionOfAnotherClusterDoesNotOutdateACopy(t *testing.T) {
+	s := kraft(t, "a", "a").controllers(0).remove("0"+metadataLog).copyDir("1/t-0", "other/u-0")
+	s.write("other/meta.properties", "version=0\nbroker.id=7\ncluster.id=other\n").only("0", "1", "other")
+	equal(t, "the step", firstOf(t, s.plan().Steps).Kind, RestoreMetadata)
+}

@@ -1,6 +1,8 @@
 package repair
 
-import "github.com/kafsck/kafsck/internal/finding"
+import (
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 // This file has the rules for a damaged copy of the metadata log. They read no file.
 
@@ -105,4 +107,22 @@ func outlastsRepair(code finding.Code, logIsRewritten bool) bool {
 		return true // its checksum is right, so the batch is copied as it is
 	}
 	return !logIsRewritten
+}
+
+// metadataOutcome is what the plan does to one node's copy of the metadata log.
+type metadataOutcome struct {
+	mayVote bool
+	// fromMajority means that the node fetches the log from controllers that are running.
+	fromMajority           bool
+	replaced, gainsRecords bool
+	// waitsFor is the decision that the metadata log waits for, or nil.
+	waitsFor *Decision
+}
+
+// mayChangeISR reports whether the controllers may start with other records than kafsck has read.
+// Nothing then proves that a replica can't be elected.
+func (m metadataOutcome) mayChangeISR() bool {
+	awaitsFetch := m.waitsFor != nil && m.waitsFor.Kind == Fetch
+	getsOtherRecords := m.replaced || m.gainsRecords || awaitsFetch
+	return m.mayVote && getsOtherRecords && !m.fromMajority
 }

@@ -81,3 +81,16 @@ func TestOutlastsRepair(t *testing.T) {
 		}
 	}
 }
+
+func TestWhenARepairMayChangeTheISR(t *testing.T) {
+	type m = metadataOutcome
+	rows[m, bool]{
+		"a controller's log is replaced":     {m{mayVote: true, replaced: true}, true},
+		"a controller's log is filled":       {m{mayVote: true, gainsRecords: true}, true},
+		"its new log has yet to be fetched":  {m{mayVote: true, waitsFor: &Decision{Kind: Fetch}}, true},
+		"it stays as it is for now":          {m{mayVote: true, waitsFor: &Decision{Kind: Metadata}}, false},
+		"only its quorum-state changes":      {m{mayVote: true}, false},
+		"a broker's log is replaced":         {m{replaced: true}, false},
+		"the running majority keeps its log": {m{mayVote: true, replaced: true, fromMajority: true}, false},
+	}.check(t, m.mayChangeISR)
+}

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -60,4 +61,22 @@ func TestAControllerWithANewDirectoryIDIsAddedAgain(t *testing.T) {
 	for _, word := range []string{"remove-controller", "add-controller", s.at("config")} {
 		mentions(t, rejoin, word, true)
 	}
+}
+
+func TestANewNodeWithRecordsIsABroker(t *testing.T) {
+	s := kraft(t, "a").remove("0/*-checkpoint", "0"+metadataLog).quorum()
+	o := s.plan()
+	equal(t, "may be only a controller", o.mayBeOnlyController(o.report.Dirs[0]), false)
+	mentions(t, o.besideLeaders(o.report.Dirs[0])[0].Reason, "never run", false)
+}
+
+func TestANewNodeThatIsNoVoterIsABroker(t *testing.T) {
+	s := kraft(t, "a").newDisk(0).quorum()
+	s.write("0/meta.properties", strings.Replace(s.content("0/meta.properties"), "node.id=0", "node.id=7", 1))
+	s.plans(unknownDisk).asks("topics, status --leaders")
+}
+
+func TestAConfigurationIsNotAskedForTwice(t *testing.T) {
+	o := zooKeeper(t, "a").config("zookeeper.connect=a:1").plan()
+	o.runs(o.statusWithConfig("give it"), byHand)
 }

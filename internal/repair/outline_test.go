@@ -110,7 +110,7 @@ func (o outline) decision() *Decision {
 	return firstOf(o.s.T, o.Decisions)
 }
 
-func firstOf[T any](t testing.TB, all []T) T {
+func firstOf[T any](t *testing.T, all []T) T {
 	t.Helper()
 	if len(all) == 0 {
 		t.Fatalf("the %T is empty", all)
@@ -214,3 +214,9 @@ const (
 	prefer1    = "repair --prefer 1/t-0"
 	prefer2    = "repair --prefer 2/t-0"
 )
+
+// replica returns the plan for a broker's t-0.
+func (o outline) replica(node int32) (*partition, *replica) {
+	p := o.partitions[len(o.partitions)-1]
+	return p, p.on(node)
+}

@@ -83,3 +83,7 @@ func TestLargeLogsAreNotReadTwice(t *testing.T) {
 	equal(t, "only the log dir", narrowing(zooKeeper(t, "a").write("0/notes/todo", ""), large), "--quick")
 	equal(t, "the metadata log", narrowing(kraft(t, "a").zeroMetadata(0), large), "")
 }
+
+func TestAQuickRepairSkipsAnIndexThatStartupRebuilds(t *testing.T) {
+	zooKeeper(t, "ab|c").badIndex(0, 2).readsInFull(false)
+}

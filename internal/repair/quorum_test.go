@@ -80,3 +80,17 @@ func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {
 		equal(t, "flags without a pipe", o.Reading.Line(), flags.Line())
 	}
 }
+
+func TestWhatComesBeforeAnUnconfirmedQuestion(t *testing.T) {
+	rows[*scene, bool]{
+		"a decision about damage":                   {zooKeeper(t, "ab|c").zero(0, 0), true},
+		"startup truncates, and the broker fetches": {zooKeeper(t, "ab").zero(0, 0).leaders(ledByOther), false},
+		"a step for a harmless problem":             {zooKeeper(t, "ab|c", "ab|cd").badIndex(0, 2).write("1"+watermarks, entry(3)).catchUp(), false},
+	}.check(t, func(s *scene) bool { return s.plan().hasOtherWork() })
+}
+
+func TestLeadersAreAskedForAgainIfAPartitionNeedsThem(t *testing.T) {
+	o := oneOfThreeVoters(t).leaders(ledByOther).plan()
+	ask, _ := o.quorumCommands(o.report.Dirs[0], true)
+	o.runs(ask, "topics, metadata-quorum")
+}

@@ -1,6 +1,8 @@
 package repair
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -64,4 +66,35 @@ func TestAPartitionOnADiskOfItsOwn(t *testing.T) {
 	s := zooKeeper(t, "ab|c").link("0/t-0").disk("0/t-0", logdir.Space{}).leaders(ledByOther)
 	s.plans("disk-full? 0/t-0").offers(makeRoom)
 	s.zero(0, 0).plans("move-away 0/t-0", "refetch 0/t-0")
+}
+
+func TestAsFewReplicasAsPossibleAreMovedForRoom(t *testing.T) {
+	sizes := map[string]int64{"small": 1, "large": roomToMake}
+	equal(t, "one is enough", fmt.Sprint(largestToMove([]string{"small", "large"}, sizes)), "[large]")
+	equal(t, "many small ones", len(largestToMove(slices.Repeat([]string{"small"}, MostNamed+1), sizes)), MostNamed)
+}
+
+func TestWhichStepsNeedRoom(t *testing.T) {
+	o := zooKeeper(t, "a").free(0).plan()
+	dir, path := o.report.Dirs[0], o.s.Replica(0)
+	type room struct{ fits, relieved bool }
+	move := &Step{Kind: MoveAway, Path: path}
+	rows[[]*Step, room]{
+		"a directory moves away":     {[]*Step{move}, room{true, true}},
+		"only one of its files does": {[]*Step{{Kind: MoveAway, Path: path, Files: []string{"x"}}}, room{}},
+		"a checkpoint is written":    {[]*Step{{Kind: WriteCheckpoint, Path: path}}, room{}},
+		"more is written than moved": {[]*Step{move, {Kind: WriteLog, Path: path, Bytes: 1 << 30}}, room{}},
+	}.check(t, func(steps []*Step) room {
+		o.Steps = steps
+		disk := o.measure(dir, dir.Path)
+		return room{disk.fits, disk.relieved}
+	})
+}
+
+func TestAnEmptyLogDirHasNothingToMove(t *testing.T) {
+	zooKeeper(t, "a", "a").newDisk(0).makesRoomBy("")
+}
+
+func TestNothingFitsOnAFullDisk(t *testing.T) {
+	equal(t, "fit", (&Refetch{Bytes: 1}).Fit(), DoesNotFit)
 }

@@ -3,10 +3,12 @@ package repair
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -143,4 +145,29 @@ func TestWhichFileFixesAFinding(t *testing.T) {
 	r.rewrites = false
 	r.Findings = append(r.Findings, new(finding.At(finding.TxnIndexEntryMissing, batchtest.FileName(0, ".txnindex"))))
 	equal(t, "a snapshot that a .txnindex is made from", fix(oldSnapshot), snapshot)
+}
+
+func TestWhichFilesCanBeDerivedBesideDamage(t *testing.T) {
+	p, r := zooKeeper(t, "ab|cd|e").zero(0, 2).plan().replica(0)
+	canDerive := func(name string) bool { return r.canDerive(logdir.ParseName(name), p.harmOf(r)) }
+	txnIndex := batchtest.FileName(0, ".txnindex")
+	rows[string, bool]{
+		"a .txnindex just before the loss": {txnIndex, true},
+		"a snapshot":                       {batchtest.FileName(4, ".snapshot"), false},
+		"an index without a log":           {batchtest.FileName(9, ".index"), false},
+	}.check(t, canDerive)
+	p, r = zooKeeper(t, "ab|cd|e").tear(segmentFile(0, 2, ".log")).plan().replica(0)
+	equal(t, "no offset is lost", canDerive(txnIndex), true)
+}
+
+func TestAnIndexThatProvesALossStays(t *testing.T) {
+	s := zooKeeper(t, strings.Repeat("a", 24)).cleanShutdown(0)
+	log := segmentFile(0, 0, ".log")
+	s.write(log, s.content(log)[:len(s.content(log))/2]).plans(unseenReplica)
+}
+
+func TestATransactionIndexWithoutAbortsIsRemoved(t *testing.T) {
+	s, file := zooKeeper(t, "A+|c"), segmentFile(0, 0, ".txnindex")
+	s.write(file, garbage).repair()
+	equal(t, "the file exists", s.exists(file), false)
 }

@@ -92,3 +92,13 @@ func TestRecordsThatAnotherCopyHasAreNotCountedAsLost(t *testing.T) {
 	i := slices.IndexFunc(remedies, func(r *Remedy) bool { return r.Code == finding.RecordsMissing })
 	equal(t, "records", remedies[i].Records, 1)
 }
+
+func TestFetchingByHandWarnsOfUncleanElections(t *testing.T) {
+	p, _ := kraft(t, "a").setting("unclean.leader.election.enable", "true").plan().replica(0)
+	mentions(t, p.ifBarred(), "turned off", true)
+}
+
+func TestTheCopyComesFromTheLeader(t *testing.T) {
+	s := zooKeeper(t, "ab|c").zero(0, 0).leaders(unclean + "Topic: t Partition: 0 Leader: 2 Replicas: 0,1,2 Isr: 2\n")
+	mentions(t, s.plan().decision().Choices[0].Line(), "BROKER2:", true)
+}

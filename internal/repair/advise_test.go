@@ -1,0 +1,102 @@
+package repair
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// adviceFor returns the action for broker 0's t-0, if this is its worst problem.
+func (o outline) adviceFor(code finding.Code) advice.Action {
+	p, r := o.replica(0)
+	remedy := NoRemedy(&facts.Problem{Code: code, Finding: new(finding.At(code, r.Path))})
+	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, r)
+	return remedy.Action
+}
+
+func TestAnIndexIsRepairedWhileTheLogWaitsForADecision(t *testing.T) {
+	o := zooKeeper(t, "ab|cd|e").badIndex(0, 0).zero(0, 2).plan()
+	rows[finding.Code, advice.Action]{
+		"the index":  {finding.IndexOffsetMismatch, advice.ToRepair},
+		"a snapshot": {finding.SnapshotMissing, advice.ToRepair},
+		"the log":    {finding.BatchCRCMismatch, advice.ToRestore},
+		"lag":        {finding.ReplicaBehind, advice.ToRestore},
+	}.check(t, o.adviceFor)
+}
+
+func TestAnIndexOfADamagedSegmentWaitsForTheDecision(t *testing.T) {
+	o := zooKeeper(t, "ab|c").badIndex(0, 0).zero(0, 0).plan()
+	equal(t, "the action", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRestore)
+}
+
+func TestFetchingDoesNotFixAnOlderIndex(t *testing.T) {
+	o := zooKeeper(t, "ab|cd").badIndex(0, 0).zero(0, 2).leaders(ledByOther).plan()
+	equal(t, "the log", o.adviceFor(finding.BatchCRCMismatch), advice.ToStart)
+	equal(t, "the index", o.adviceFor(finding.IndexOffsetMismatch), advice.ToRebuildIndex)
+}
+
+func TestEveryProblemOfARunningBrokerWaits(t *testing.T) {
+	o := zooKeeper(t, "ab|c").zero(0, 0).running(0).plan()
+	p := o.partitions[0]
+	remedy := NoRemedy(&facts.Problem{Code: finding.OwnerMismatch})
+	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, p.inDirs[0])
+	equal(t, "the decision", remedy.WaitsFor, o.decision())
+	o.runs(o.CatchUp(), "").objects()
+}
+
+func TestAnEligibleLeaderThatIsMovedAwayIsRestored(t *testing.T) {
+	s := kraft(t, "ab|c", "ab|c").only("0").cleanShutdown(0).zero(0, 0).leaders(eligible)
+	s.plan().advises(advice.ToRestore, 1, repairOne)
+}
+
+func TestTheHolderIsTheRunningLeaderAndNotAnyReplicaInSync(t *testing.T) {
+	s := zooKeeper(t, "", "ab|c").zero(1, 0).only("1").leaders("Topic: t Partition: 0 Leader: 0 Replicas: 2,0,1 Isr: 2,0\n")
+	s.plan().advises(advice.ToRestore, 0, repairOne)
+}
+
+func TestAChosenPartitionIsNotChosenTwice(t *testing.T) {
+	s := zooKeeper(t, "ab|c", "ab|c").zero(0, 0).from("1")
+	s.opening.Filter.Topic = "t"
+	s.plan().advises(advice.ToRestore, nobody, "repair").objects()
+}
+
+func TestRecordsThatBrokerZeroHasDoNotPreventStartup(t *testing.T) {
+	zooKeeper(t, "ab", "ab").remove("1/t-0").plan().advises(advice.ToRestore, 0, repairOne).objects()
+}
+
+func TestAnAcceptedLossIsNoObjection(t *testing.T) {
+	zooKeeper(t, "ab").remove("0/t-0").acceptLoss().plan().objects()
+}
+
+func TestRecordsAfterALostBeginningAreStillRestoredFirst(t *testing.T) {
+	zooKeeper(t, "ab|c", "ab|c").remove("0/t-0").zero(1, 0).from("1").acceptLoss().plan().objects(finding.NeedsCompleteLogs)
+}
+
+func TestNoFetchIsAdvisedForAReadOnlyLogDir(t *testing.T) {
+	zooKeeper(t, "ab|c", "ab|c").zero(0, 0).digest(1).readOnly("0").plan().advises(advice.ToRestore, 1, "make writable")
+}
+
+func TestARemedyWithoutADecisionAsksNoController(t *testing.T) {
+	o := zooKeeper(t, "ab|c").badIndex(0, 0).plan()
+	equal(t, "asks", o.remedy().WaitsFor.AsksQuorum(), false)
+}
+
+func TestTheFirstStepAppliesThePlanAfterItsQuestion(t *testing.T) {
+	rows[First, bool]{
+		"a repair":                      {First{Next: advice.Repair(nil)}, true},
+		"a question, and then a repair": {First{Question: &advice.Question{Then: advice.Repair(nil)}}, true},
+		"only a question":               {First{Question: new(advice.Question)}, false},
+	}.check(t, First.Applies)
+	zooKeeper(t, "a").plan().heeds(advice.Step{}, "")
+}
+
+func TestManyLaggingPartitionsCatchUpByAPattern(t *testing.T) {
+	o := zooKeeper(t, "ab", "a").plan()
+	o.partitions = slices.Repeat(o.partitions, mostCaughtUp)
+	mentions(t, o.CatchUp().Line(), "*", false)
+	o.partitions = append(o.partitions, o.partitions[0])
+	mentions(t, o.CatchUp().Line(), "*", true)
+}
