@@ -2,12 +2,10 @@ package repair
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/facts"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file has the advice for a crashed broker that offline partitions wait for; see facts.Awaited.
@@ -29,8 +27,8 @@ func (plan *Plan) askAboutAwaited() {
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
 		Stake:   facts.AwaitedText(open) + ". If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too",
 		Choices: plan.evidenceChoices(open),
-		Advice:  "compare it with another replica before you start it",
-		brief:   "compare it with another replica",
+		Advice:  "compare it with the other replicas before you start it",
+		brief:   "compare it with the other replicas",
 	})
 }
 
@@ -50,12 +48,13 @@ func (plan *Plan) AskForEvidence() advice.Step {
 // evidenceChoices returns the ways to show that the replicas are complete. A few partitions are best
 // copied, because the other broker can then go on running.
 func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
-	sources := evidenceSources(open)
-	byDigest := plan.compareByDigest(slices.Sorted(maps.Keys(sources)))
+	sources := wantedReplicas{}
 	var assume advice.Command
 	for _, a := range open {
+		sources.add(a.Partition, a.Others...)
 		assume = assume.Flag("--assume-complete", a.Partition)
 	}
+	byDigest := plan.compareByDigest(sources.nodes())
 	choices := []advice.Step{plan.compareByCopy(sources), byDigest.Because("or " + byDigest.Reason)}
 	if len(open) > MostNamed {
 		choices = []advice.Step{byDigest}
@@ -65,34 +64,13 @@ func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
 	return append(choices, plan.Status(assume...).Because(risk))
 }
 
-// evidenceSources chooses few brokers that together have another replica of each partition, and
-// returns the partitions to take from each.
-func evidenceSources(open []facts.Awaited) map[int32][]string {
-	sources := make(map[int32][]string)
-	for _, a := range open {
-		isChosen := func(node int32) bool { return sources[node] != nil }
-		node := a.Others[max(0, slices.IndexFunc(a.Others, isChosen))]
-		sources[node] = append(sources[node], a.Partition)
-	}
-	return sources
-}
-
-func hostOf(node int32) string { return "BROKER" + text.Int(node) }
-
-func (plan *Plan) compareByCopy(sources map[int32][]string) advice.Step {
-	scp := advice.Run("scp", "-rp")
-	for _, node := range slices.Sorted(maps.Keys(sources)) {
-		for _, partition := range sources[node] {
-			scp = scp.With(advice.Remote(hostOf(node), "LOGDIR/"+partition))
-		}
-	}
-	const reason = "copy another replica here, and compare them. BROKERn is the host of broker n, which can keep running, and LOGDIR is its log dir"
+func (plan *Plan) compareByCopy(sources wantedReplicas) advice.Step {
 	compare := plan.Status(advice.Literal("--from"), advice.Placeholder("FETCHED"))
-	return advice.Do(reason, advice.Run("mkdir", "-p", "FETCHED"), scp.Args("FETCHED")).Then(compare)
+	return sources.copyStep("compare the copies").Then(compare)
 }
 
 func (plan *Plan) compareByDigest(nodes []int32) advice.Step {
-	step := advice.Do("compare it with the digest of another broker. BROKERn is the host of broker n, which must be stopped while its digest is made")
+	step := advice.Do("compare it with a digest of each broker that has another replica. BROKERn is the host of broker n, which must be stopped while its digest is made")
 	status := plan.Status().Commands[0]
 	for _, node := range nodes {
 		file := fmt.Sprintf("broker%d.kfd", node)

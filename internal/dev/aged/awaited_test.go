@@ -23,9 +23,9 @@ func (a alone) copyOfBroker2() string {
 	return fetched
 }
 
-func (a alone) digestOfBroker2() string {
-	digest := filepath.Join(a.TempDir(), "broker2.kfd")
-	a.run(append([]string{"scrub", "--digest", digest}, a.Dirs(2)...)...)
+func (a alone) digestOf(node int32) string {
+	digest := filepath.Join(a.TempDir(), "broker.kfd")
+	a.run(append([]string{"scrub", "--digest", digest}, a.Dirs(node)...)...)
 	return digest
 }
 
@@ -57,7 +57,7 @@ func TestACrashedBrokerThatAPartitionWaitsForNeedsEvidence(t *testing.T) {
 			}
 			for _, args := range [][]string{
 				lastCommand(status.Command, "FETCHED", a.copyOfBroker2()),
-				lastCommand(status.MoreSteps[0].Command, "broker2.kfd", a.digestOfBroker2()),
+				lastCommand(status.MoreSteps[0].Command, "broker2.kfd", a.digestOf(2), "broker3.kfd", a.digestOf(3)),
 				lastCommand(status.MoreSteps[1].Command),
 			} {
 				if after := a.run(args...).of("status")[0]; after.Start != "yes" {
