@@ -13,6 +13,7 @@ var meanings = []Explained{
 	{Name: "ZOOKEEPER-CONNECT", Means: "the broker's zookeeper.connect"},
 	{Name: "BACKUP", Means: "a directory with copies of the partition directories"},
 	{Name: "FETCHED", Means: "a new directory for the copies"},
+	{Name: "SAVED", Means: "a new directory for the unused replicas, outside of every log dir"},
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},
 	{Name: "FILE", Means: "a new file"},
 	{Name: "LOGDIR", Means: "that broker's log dirs"},

@@ -1,0 +1,87 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// This file has the last resort for a partition whose repaired log fails the check. The check
+// refuses a log that another copy contradicts, so the operator keeps one replica, moves the others
+// out of the log dirs, and repairs the partition from that replica alone. The check still runs, and
+// no file is deleted.
+
+// offerToKeepOne adds that choice to a decision, if there is another copy to leave out.
+func (p *partition) offerToKeepOne(d *Decision) {
+	// A running leader or the quorum decides which copy counts.
+	decidedByCluster := p.RunningLeader >= 0 || p.Name.IsMetadata()
+	kept := p.replicaToKeep()
+	if decidedByCluster || kept == nil || p.plan.unwritable {
+		return
+	}
+	others := p.where(func(r *replica) bool { return r != kept && len(r.Segments) > 0 })
+	if others == nil {
+		return
+	}
+	var elsewhere offsets.Spans
+	moved := slices.Clone(p.Spares)
+	for _, r := range others {
+		elsewhere = elsewhere.Plus(r.Held())
+		if r.Dir != nil && !slices.Contains(moved, r.Path) {
+			moved = append(moved, r.Path)
+		}
+	}
+	reason := "as a last resort, keep only the copy of " + kept.Title() + ", and rebuild the other replicas from it"
+	if lost := elsewhere.Minus(kept.Known()); lost != nil {
+		reason += fmt.Sprintf(". This gives up %s, which only other copies have", lost)
+	}
+	if p.Compacted() {
+		reason += ". Keys may lose their latest values, and deleted keys may come back"
+	}
+	d.Choices = append(d.Choices, advice.Change(reason, moveApart(moved)...).Then(p.repairFromOnly(kept)))
+}
+
+// replicaToKeep returns the local replica that the operator prefers, or else the one that covers the
+// most offsets of the partition's history. It returns nil if no replica can be kept.
+func (p *partition) replicaToKeep() *replica {
+	// Pending .swap files would block the next repair too.
+	unfit := func(r *replica) bool { return r.Held() == nil || len(r.Listing.Swapped()) > 0 }
+	candidates := slices.DeleteFunc(p.local(), unfit)
+	if len(candidates) == 0 {
+		return nil
+	}
+	for _, r := range candidates {
+		if r.Replica == p.Prefer {
+			return r
+		}
+	}
+	covered := func(r *replica) int64 { return r.Known().Count() }
+	return slices.MaxFunc(candidates, func(a, b *replica) int { return cmp.Compare(covered(a), covered(b)) })
+}
+
+// moveApart returns the commands that move directories of the same name into SAVED.
+func moveApart(dirs []string) []advice.Command {
+	if len(dirs) == 0 {
+		return nil
+	}
+	mkdir := advice.Run("mkdir").With(advice.Placeholder("SAVED"))
+	var moves []advice.Command
+	for i, dir := range dirs {
+		to := fmt.Sprintf("SAVED/copy%d", i+1)
+		mkdir = mkdir.Args(to)
+		moves = append(moves, advice.Run("mv").Paths(dir).Args(to))
+	}
+	return slices.Insert(moves, 0, mkdir)
+}
+
+// repairFromOnly returns the repair that sees no backup and no digest. It is limited to this
+// partition, because the other partitions may need them.
+func (p *partition) repairFromOnly(kept *replica) advice.Step {
+	plan := p.plan
+	only := advice.Run().Flag("--partition", p.Name.String())
+	flags := slices.Concat(advice.Command(plan.store.SettingFlags()), only, plan.options.Reading, p.acceptFlags(), preferFlags(kept.Replica))
+	return advice.Repair(plan.stoppedLogDirs(), flags...)
+}

@@ -1,0 +1,60 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/advice"
+)
+
+const (
+	keep0 = "repair --partition --accept-loss --prefer 0/t-0"
+	keep1 = "repair --partition --accept-loss --prefer 1/t-0"
+)
+
+// lastResortIs checks the choice that t-0 would get if the check refused its repair.
+func (s *scene) lastResortIs(want string) advice.Step {
+	s.Helper()
+	o := s.plan()
+	var d Decision
+	o.partitions[len(o.partitions)-1].offerToKeepOne(&d)
+	var choice advice.Step
+	if len(d.Choices) > 0 {
+		choice = d.Choices[0]
+	}
+	o.runs(choice, want)
+	return choice
+}
+
+func TestTheLastResortKeepsTheMostRecordsAndNamesTheLoss(t *testing.T) {
+	s := kraft(t, "abc|de", "abc|de").zero(0, 0, 1).zero(1, 3)
+	mentions(t, s.lastResortIs("mkdir, mv, "+keep1).Reason, "offset 3,", true)
+	s.remove("0/t-0").prefer(1).acceptLoss().repair().logs("abc_e", "abc_e")
+}
+
+func TestTheLastResortKeepsThePreferredReplica(t *testing.T) {
+	kraft(t, "abc|d", "abc|d").zero(0, 1).prefer(0).lastResortIs("mkdir, mv, " + keep0)
+}
+
+func TestTheLastResortIgnoresTheTailOfAFormerLeader(t *testing.T) {
+	zooKeeper(t, "abxyz", "ab/c").lastResortIs("mkdir, mv, " + keep1)
+}
+
+func TestTheLastResortLeavesABackupWhereItIs(t *testing.T) {
+	s := zooKeeper(t, "ab", "abc").from("1")
+	s.options.Deciding = advice.Run("--from", "1")
+	s.lastResortIs(keep0)
+}
+
+func TestTheLastResortNeedsAnotherCopy(t *testing.T) {
+	kraft(t, "ab", "ab").remove("1/t-0").lastResortIs("")
+}
+
+func TestTheLastResortNeverOverrulesARunningLeader(t *testing.T) {
+	zooKeeper(t, "ab", "ab").from("1").leaders(ledByOther).lastResortIs("")
+}
+
+func TestTheLastResortDropsAReplicaWithPendingSwaps(t *testing.T) {
+	s := kraft(t, "ab|cd|e", "ab|cd|e").zero(0, 2).zero(1, 0, 1)
+	s.rename(segmentFile(0, 0, ".log"), segmentFile(0, 0, ".log.swap"))
+	s.plans("check-failed? 0/t-0").offers("salvage --from --heal --for", "mkdir, mv, "+keep1).recommends("")
+}
