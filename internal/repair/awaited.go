@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// This file has the advice for a crashed broker that offline partitions wait for; see facts.Awaited.
+// This file has the advice for replicas that must be compared with others before startup; see facts.Awaited.
 
 // askAboutAwaited adds one decision for the replicas without evidence. It leaves out those that
 // a step writes, or that wait for another decision.
@@ -23,9 +23,13 @@ func (plan *Plan) askAboutAwaited() {
 	if len(open) == 0 {
 		return
 	}
+	consequence := "If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too"
+	if open[0].Gap != nil {
+		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
+	}
 	plan.Decisions = append(plan.Decisions, &Decision{
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
-		Stake:   facts.AwaitedText(open) + ". If it has lost records, for example in a restore from a snapshot, the other replicas will delete them too",
+		Stake:   facts.AwaitedText(open) + ". " + consequence,
 		Choices: plan.evidenceChoices(open),
 		Advice:  "compare it with the other replicas before you start it",
 		brief:   "compare it with the other replicas",
