@@ -13,10 +13,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// judge reports what is wrong with the existing indexes, like the check of the
-// partition, and marks the damaged ones. It skips those that are the same as
-// the new ones.
-func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
+// checkOld checks the existing indexes of a segment as sanity-check does, and marks the damaged
+// ones in the plan. It skips an index that is identical to the rebuilt one.
+func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 	offsets := segment.Index
 	sparse := false
 	for i := range plan.Files {
@@ -41,7 +40,7 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		}
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
 		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() {
-			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; a new one doesn't bring those records back")
+			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
 		}
 	}
 	for i := range plan.Files {
@@ -51,12 +50,12 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		case x.Identical:
 		case x.Before == nil && x.Kind == indexfile.Txn && x.Bytes > 0:
 			// A recovery also lists transactions whose records the cleaner has removed.
-			if err := run.judgeInPartition(plan, x); err != nil {
+			if err := run.checkInPartition(plan, x); err != nil {
 				return err
 			}
 		case x.Before == nil && x.Kind == indexfile.Time && run.stillOpen(plan):
 			// A broker makes this index only at the segment's second append.
-			if err := run.judgeInPartition(plan, x); err != nil {
+			if err := run.checkInPartition(plan, x); err != nil {
 				return err
 			}
 		case x.Before == nil:
@@ -64,10 +63,10 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 		case plan.Fault(x) != nil:
 			x.Damaged = true
 		case x.Kind == indexfile.Txn:
-			if err := run.judgeInPartition(plan, x); err != nil {
+			if err := run.checkInPartition(plan, x); err != nil {
 				return err
 			}
-		case run.partition.Next(plan.BaseOffset) < 0: // a start sets the active indexes to that size
+		case run.partition.Next(plan.BaseOffset) < 0: // at startup, a broker resizes the active indexes to MaxIndexSize
 			used := int64(x.Before.Entries * x.Kind.EntrySize())
 			if run.store.Start(run.partition).Clean { // zeros count as entries then
 				used = x.Before.Bytes
@@ -78,13 +77,15 @@ func (run *partitionRun) judge(plan *Plan, segment logdir.Segment) error {
 	return nil
 }
 
-// stillOpen reports whether a segment is the newest of a log dir that no clean stop has closed.
+// stillOpen reports whether a segment is the active one in a log dir that was not shut down
+// cleanly.
 func (run *partitionRun) stillOpen(plan *Plan) bool {
 	return run.partition.LogDir() != nil && run.partition.LeftOpen(plan.BaseOffset)
 }
 
-// judgeInPartition judges a file by the check of the whole partition.
-func (run *partitionRun) judgeInPartition(plan *Plan, x *Index) error {
+// checkInPartition marks a file as damaged if a check of the whole partition finds a fault in it.
+// Some faults, such as a missing aborted transaction, can't be seen in one segment alone.
+func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 	if run.faults == nil {
 		faults := map[string][]finding.Finding{}
 		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
@@ -104,9 +105,9 @@ func (run *partitionRun) judgeInPartition(plan *Plan, x *Index) error {
 	return nil
 }
 
-// spare withdraws the refusal of a segment of which Options.OnlyDamaged would
-// have replaced nothing.
-func (run *partitionRun) spare(plan *Plan, s *scan) {
+// withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged
+// would not have replaced any of its indexes anyway.
+func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
 	lacks := s.segment.Index == nil || s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
 	if !run.o.OnlyDamaged || !refused || len(plan.Findings) > 0 || lacks {

@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// excuse marks an early end of a log that is no damage: a running broker is
-// writing there, or a crash has left a tail that the next start cuts off.
-func (run *partitionRun) excuse(s *scan, d *Damage) {
+// markExpectedEnd recognizes the two cases in which a log may end early without being damaged: a
+// running broker is writing there, or a crash has left an incomplete tail that startup truncates.
+func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 	crashed := run.o.OnlyDamaged && run.partition.LeftOpen(s.segment.BaseOffset)
 	if !run.live && !crashed {
 		return
@@ -29,9 +29,9 @@ func (run *partitionRun) excuse(s *scan, d *Damage) {
 	}
 }
 
-// goesOn handles a log that changed while it was read. In a dry run with a
-// running broker it adds a note to the plan. Otherwise the change is an error.
-func (run *partitionRun) goesOn(plan *Plan, changed error) error {
+// noteChange handles a log that changed while it was read. That is normal in a dry run with a
+// running broker, and only adds a note to the plan. Otherwise the change is an error.
+func (run *partitionRun) noteChange(plan *Plan, changed error) error {
 	if changed == nil || !run.live {
 		return changed
 	}

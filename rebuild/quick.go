@@ -5,13 +5,14 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// screen returns the segments whose indexes look wrong, and notes the others as passed.
+// screen is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
+// adds the others to run.passed, so that their logs are never read.
 func (run *partitionRun) screen(segments []logdir.Segment) []logdir.Segment {
 	suspects := sanity.Suspects(run.ctx, run.store, run.partition, segments)
 	rest := suspects
 	for _, s := range segments {
 		if len(rest) > 0 && rest[0].BaseOffset == s.BaseOffset {
-			run.partition.FS().Expect(2 * s.Log.Stored) // to build the new indexes, and to judge the old
+			run.partition.FS().Expect(2 * s.Log.Stored) // to build the new indexes, and to check the old ones
 			rest = rest[1:]
 		} else {
 			run.passed = append(run.passed, s)
@@ -29,8 +30,8 @@ func (run *partitionRun) passOver(base int64) {
 	}
 }
 
-// check checks the indexes that a segment has here against its log. Wrong ones would make
-// CheckSegment read the log twice.
+// check compares the indexes of a segment with its log. If they already look wrong, it uses
+// CheckSuspect, because CheckSegment would then read the log twice.
 func (run *partitionRun) check(segment *logdir.Segment) (*sanity.Indexes, error) {
 	if run.o.quick() || sanity.Suspects(run.ctx, run.store, run.partition, []logdir.Segment{*segment}) != nil {
 		return sanity.CheckSuspect(run.ctx, run.store, run.partition, segment)

@@ -45,8 +45,9 @@ func (run *partitionRun) whySettingsMayBeMissing() string {
 	return ""
 }
 
-// suggest looks for a better interval, once an index has other entries than a
-// guessed one gives.
+// suggest handles an old .index that differs from the rebuilt one, which may mean that the broker
+// used another index.interval.bytes. Once per partition, it derives the interval from the intact
+// indexes.
 func (run *partitionRun) suggest(plan *Plan) {
 	differs := func(x Index) bool {
 		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset

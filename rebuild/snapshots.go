@@ -55,10 +55,10 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 			return err
 		}
 		if run.o.OnlyDamaged && !x.Identical {
-			if err := run.judgeInPartition(w.plan, x); err != nil {
+			if err := run.checkInPartition(w.plan, x); err != nil {
 				return err
 			}
-			// A start reads only the newest one.
+			// At startup, a broker reads only the newest snapshot.
 			x.Damaged = x.Damaged || x.Before == nil && x.Entries > 0 && i == len(start.Snapshots)-1
 		}
 		if err := run.place(w, x); err != nil {
@@ -67,7 +67,7 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 		run.forget(x)
 	}
 	if !run.o.writes() {
-		return run.goesOn(w.plan, w.source.unchanged())
+		return run.noteChange(w.plan, w.source.unchanged())
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (r rooted) check(path string, sources []string, needs int64, own func(name 
 		for up := "."; ; up += "/.." {
 			is, err := entryAt(dir, up)
 			if err != nil {
-				return refuse(path, "the directories around it can't be checked: %v", err)
+				return refuse(path, "its parent directories can't be checked: %v", err)
 			}
 			if len(around) > 0 && same(is, around[len(around)-1]) {
 				break // the root directory
@@ -102,7 +102,7 @@ func apart(around []entry, path, source string) error {
 		return err
 	}
 	if device, err := entryOf(real); err == nil && onDisk(around[0], device) {
-		return refuse(path, "is on the disk %s: writing there would destroy what can still be found on it; take another disk", source)
+		return refuse(path, "is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
 	}
 	what := "is inside the source %s"
 	if info, err := os.Stat(real); err == nil && !info.IsDir() {
@@ -119,8 +119,9 @@ func apart(around []entry, path, source string) error {
 	return nil
 }
 
-// outside refuses the directories of a broker: a directory without a partition's
-// name keeps it from starting.
+// outside refuses path if the directory up, relative to dir, is a log directory or a partition. A
+// broker doesn't start if its log directory contains a directory that isn't named like a
+// partition.
 func outside(dir *os.File, path, up string, own func(name string) bool) error {
 	for _, kind := range logdir.Kinds() {
 		inPartition := kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata

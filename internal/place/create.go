@@ -26,10 +26,10 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 	return f, nil
 }
 
-// createDir creates a directory below a log directory or a partition. No system creates
-// one without a name. But a broker, which fails on a directory that it can't write,
-// ignores those inside a partition: it begins there as temp, and moves when it has its
-// access.
+// createDir creates a directory below a log directory or a partition. A broker fails on a
+// directory that it can't write, and no system can create one without a name. But a broker ignores
+// directories inside a partition, so the new one is created there as temp, and moved once it has
+// its access.
 func (r rooted) createDir(name, temp string, access Access) error {
 	const forAll = 0o755 // it is empty, and a broker must be able to delete it
 	born := name

@@ -60,7 +60,8 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 // Close releases all locks.
 func (e *Editor) Close() error { return errors.Join(e.own.Close(), e.releaseMade()) }
 
-// LockRest takes the locks for whose files there was no room so far.
+// LockRest locks the log directories that still have no .lock, for example because the disk was
+// full.
 func (e *Editor) LockRest() (err error) {
 	for logDir, locks := range e.made {
 		if locks == nil && err == nil {
@@ -73,7 +74,7 @@ func (e *Editor) LockRest() (err error) {
 // MadeLock reports whether the .lock of a log directory is the editor's own file.
 func (e *Editor) MadeLock(logDir string) bool { return e.made[logDir] != nil }
 
-// Unlock removes such a file, until LockRest.
+// Unlock releases and removes a .lock that the editor created. LockRest creates it again.
 func (e *Editor) Unlock(logDir string) error {
 	locks := e.made[logDir]
 	e.made[logDir] = nil

@@ -135,7 +135,7 @@ func (f *File) keepOld() error {
 	case err != nil:
 		return err
 	case !d.fs.SameFile(now, f.old) || now.Size() != f.old.Size() || !now.ModTime().Equal(f.old.ModTime()):
-		return errors.New("it changed meanwhile")
+		return errors.New("it was changed while kafsck wrote the new file")
 	case !f.keep:
 		return nil
 	}
@@ -174,7 +174,7 @@ const maxCopied = math.MaxInt32
 func (f *File) copyOld() error {
 	size := f.old.Size()
 	if size > maxCopied {
-		return fmt.Errorf("it has %d bytes, at most %d are copied", size, maxCopied)
+		return fmt.Errorf("the file system has no hard links, and the file is too large to copy (%d bytes, the limit is %d)", size, maxCopied)
 	}
 	old, err := f.in.fs.Open(f.name)
 	if err != nil {

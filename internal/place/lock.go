@@ -57,8 +57,8 @@ func within(path string, do func(rooted) error) error {
 	return errors.Join(do(rooted{root}), root.Close())
 }
 
-// holdLock takes the lock of a log directory. A clean stop removes .lock, so it
-// creates the file if it must. The result is nil if there is still no file.
+// holdLock takes the lock of a log directory. A clean shutdown removes .lock, so holdLock creates
+// the file if it is missing. The result is nil if the file can't be created.
 func (r rooted) holdLock() (*brokerlock.Lock, error) {
 	lockFiles.Lock()
 	defer lockFiles.Unlock()

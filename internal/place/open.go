@@ -110,7 +110,8 @@ func newDir(path string, root rooted, o Options) (_ *Dir, err error) {
 	return d, nil
 }
 
-// accept returns an error if the directory contains anything that o doesn't allow.
+// accept returns an error unless the directory is empty, or holds only files of a run that is
+// resumed.
 func (d *Dir) accept() error {
 	names, err := d.fs.Names()
 	if err != nil {
@@ -122,7 +123,7 @@ func (d *Dir) accept() error {
 		case !d.own(finished(name)):
 			return refuse(d.path, "is not empty: it holds %q", name)
 		case !d.resumed:
-			return refuse(d.path, "is not empty: it holds %q of an earlier run; continue it with --resume, or name a new directory", name)
+			return refuse(d.path, "is not empty: it holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
 		}
 	}
 	return nil
@@ -179,7 +180,7 @@ func (d *Dir) removeFolder(name string) error {
 	}
 	for _, inner := range names {
 		if info, err := folder.Lstat(inner); err != nil || !info.Mode().IsRegular() {
-			return errors.Join(err, fmt.Errorf("%s in it is no file", inner))
+			return errors.Join(err, fmt.Errorf("it contains %s, which is not a regular file", inner))
 		}
 	}
 	for _, inner := range names {
@@ -230,7 +231,7 @@ func (d *Dir) Drop(name string) error {
 	case d.own(name) && info.IsDir():
 		return d.removeFolder(name)
 	case !d.own(name) || !info.Mode().IsRegular():
-		return refuse(d.Path(name), "is no file of kafsck")
+		return refuse(d.Path(name), "was not written by kafsck")
 	}
 	return d.fs.Remove(name)
 }

@@ -83,7 +83,7 @@ func (d *Dir) keepOut() error {
 func (s *Set) Replace(name string) (*File, error) {
 	own := s.dir.fs
 	if !s.dir.own(name) {
-		return nil, refuse(s.Path(name), "is no file of that kind")
+		return nil, refuse(s.Path(name), "is not a kind of file that this command replaces")
 	}
 	old, err := own.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -103,7 +103,7 @@ func (s *Set) Replace(name string) (*File, error) {
 		return nil, err
 	}
 	if !old.Mode().IsRegular() {
-		return nil, refuse(s.Path(name), "is no plain file")
+		return nil, refuse(s.Path(name), "is not a regular file")
 	}
 	return s.createLike(&File{in: s.folders[0], name: name, old: old, keep: true}, name, old)
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// OnNewDisk returns the directory for results that the user means by path. If that is
-// the root of a new file system, with nothing but lost+found, it is name below it.
+// OnNewDisk returns the directory in which to write results. That is path itself, unless path is
+// the root of a new file system, which contains only lost+found. Then it is the subdirectory name.
 func OnNewDisk(path, name string) string {
 	entries, _ := os.ReadDir(path) // Open reports the error
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == name })

@@ -70,7 +70,7 @@ func (s *Set) Create(name string) (*File, error) {
 	return s.create(&File{in: s.folders[i], name: base}, s.access)
 }
 
-// Add is Create for a file whose whole content is at hand. It returns the closed file.
+// Add creates a file, copies the content into it, and closes it.
 func (s *Set) Add(name string, content io.Reader) (*File, error) {
 	f, err := s.Create(name)
 	if err != nil {
@@ -157,10 +157,9 @@ const (
 	// syncedFiles and syncedBytes limit what is written before it is synced.
 	syncedFiles = 400
 	syncedBytes = 32 << 20
-	// manyFiles is from how many files on the disk is first asked to write all that
-	// the file system has: that takes one commit of its journal, not one for each
-	// file. It also writes what other programs wrote in the last half minute. The
-	// kernel writes anything older by itself.
+	// With at least manyFiles files, the whole file system is flushed before each file is synced. That
+	// takes one commit of its journal, instead of one for each file. It also writes what other
+	// programs wrote in the last half minute; the kernel has already written anything older.
 	manyFiles = 32
 )
 

@@ -1,5 +1,5 @@
-// Package index answers the index command: the entries of index files with the
-// verdict of the log on each, and the indexes that other settings would give.
+// Package index implements the index command. It lists the entries of index files, checks each
+// against the log, and simulates the indexes that other settings would give.
 package index
 
 import (
@@ -49,8 +49,9 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 	}
 }
 
-// Drawn returns the segment that the page of a target shows, and among how many it was chosen:
-// that of a file, or else the largest. Segments with one of the faults come first.
+// Drawn chooses the segment that --html shows, and returns how many there were to choose from. For
+// a file, that is its own segment. For a partition, it is the largest segment that has one of the
+// faults, or the largest of all if none has.
 func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment logdir.Segment, of int, err error) {
 	var segments []logdir.Segment
 	switch {
@@ -96,11 +97,11 @@ type Files struct {
 	Index   *indexfile.OffsetReader              // nil if there is none
 }
 
-// WithFiles calls use with the log and the .index of a segment. If only the index can't
-// be opened, use gets none, and that is the error.
+// WithFiles calls use with the log and the .index of a segment. If the index can't be opened, it
+// calls use without an index, and then returns the error.
 func WithFiles(s logdir.Segment, use func(*Files) error) error {
 	if !s.Log.File.HasOffset {
-		return fmt.Errorf("%s: a page needs a .log named by its base offset", s.Log.Path)
+		return fmt.Errorf("%s: --html needs a .log named by its base offset", s.Log.Path)
 	}
 	log, size, err := s.Log.Open()
 	if err != nil {

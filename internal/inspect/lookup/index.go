@@ -48,7 +48,7 @@ func (l *lookup) offsets() *offsetIndex {
 	if x.openFile(l) {
 		x.r = indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
-			x.excludeStale(l, l.leads)
+			x.excludeStale(l, l.offsetFits)
 		}
 	}
 	return x
@@ -66,7 +66,7 @@ func (l *lookup) times() *timeIndex {
 	if x.openFile(l) {
 		x.r = indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
 		if x.count(l, &x.r.Reader) {
-			x.excludeStale(l, l.holds)
+			x.excludeStale(l, l.timeFits)
 		}
 	}
 	return x
@@ -106,7 +106,7 @@ func (l *lookup) missing(kind indexfile.Kind) {
 		return // the cleaner renames its files one by one
 	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
-	f.Message = fmt.Sprintf("no %s beside it: the log is scanned", kind.Suffix())
+	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
 	l.report(f)
 }
 
@@ -117,7 +117,7 @@ func (x *index[E]) unreadable(l *lookup, err error) {
 		code = sizeCodes[x.kind]
 	}
 	f := finding.At(code, x.file.Path)
-	f.Message = err.Error() + ": the log is scanned"
+	f.Message = err.Error() + "; kafsck scans the log instead"
 	l.report(f)
 }
 
@@ -129,7 +129,7 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 	if x.reader.Remainder() != 0 {
 		f := finding.At(sizeCodes[x.kind], x.file.Path)
 		f.Position, f.EndPosition = x.size-int64(x.reader.Remainder()), x.size
-		f.Message = fmt.Sprintf("%d bytes are no whole number of entries of %d bytes", x.size, x.kind.EntrySize())
+		f.Message = fmt.Sprintf("the file has %d bytes, which is not a multiple of the entry size (%d bytes)", x.size, x.kind.EntrySize())
 		l.report(f)
 	}
 	if x.entries > 0 {
@@ -166,7 +166,7 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 		return
 	}
 	var count indexcheck.Count
-	switch checked := l.judgement(); {
+	switch checked := l.checkedIndexes(); {
 	case checked != nil && x.kind == indexfile.Offset && checked.Offsets != nil:
 		count = checked.Offsets.Count()
 	case checked != nil && x.kind == indexfile.Time && checked.Times != nil:
@@ -210,7 +210,7 @@ func (x *index[E]) search(l *lookup, target int64, none E, find func(target int6
 		t.Read = append(t.Read, Read[E]{int(slot), e})
 	}
 	if !x.rises(t.Read) {
-		l.blame()
+		l.reportIndexFaults()
 	}
 	return t
 }
@@ -246,19 +246,19 @@ func (l *lookup) start(s *Search[indexfile.OffsetEntry], target int64) int64 {
 	if !s.Used() {
 		return 0
 	}
-	if s.Entry.Offset <= target && l.leads(s.Entry) {
+	if s.Entry.Offset <= target && l.offsetFits(s.Entry) {
 		return int64(s.Entry.Position)
 	}
 	s.State = IndexLies
-	l.blame()
+	l.reportIndexFaults()
 	return 0
 }
 
-// leads reports whether an entry of the .index fits the log, so that a lookup can start at it.
-func (l *lookup) leads(e indexfile.OffsetEntry) bool { return l.probe().OffsetFits(e) }
+// offsetFits reports whether an entry of the .index fits the log, so that a lookup can start at it.
+func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool { return l.probe().OffsetFits(e) }
 
-// holds reports whether an entry of the .timeindex fits the log.
-func (l *lookup) holds(e indexfile.TimeEntry) bool {
+// timeFits reports whether an entry of the .timeindex fits the log.
+func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
 	s := l.searchOffset(e.Offset)
 	from := l.start(&s, e.Offset)
 	return l.probe().TimeFits(e, from)

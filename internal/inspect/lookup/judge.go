@@ -5,27 +5,27 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// blame reports what is wrong with the indexes of the open segment. The lookup
-// itself only notices that an entry is wrong.
-func (l *lookup) blame() {
-	if x := l.judgement(); x != nil {
+// reportIndexFaults reports what is wrong with the indexes of the open segment. The lookup itself
+// only notices that an entry is wrong, so the findings come from the check that sanity-check uses.
+func (l *lookup) reportIndexFaults() {
+	if x := l.checkedIndexes(); x != nil {
 		for _, f := range append(x.Faults(), x.Damage...) {
 			l.report(f)
 		}
 	}
 }
 
-// judgement checks the indexes of the open segment, once. It returns nil if they
+// checkedIndexes checks the indexes of the open segment, once. It returns nil if they
 // are not used, or the run has ended.
-func (l *lookup) judgement() *sanity.Indexes {
+func (l *lookup) checkedIndexes() *sanity.Indexes {
 	f := l.open
-	if f.judged == nil && !l.options.NoIndex {
-		f.judged = l.judge()
+	if f.checked == nil && !l.options.NoIndex {
+		f.checked = l.checkIndexes()
 	}
-	return f.judged
+	return f.checked
 }
 
-func (l *lookup) judge() *sanity.Indexes {
+func (l *lookup) checkIndexes() *sanity.Indexes {
 	segment := l.open.segment.Only(logdir.KindOffsetIndex)
 	if l.result.Target.ByTime {
 		segment.TimeIndex = l.open.segment.TimeIndex

@@ -56,7 +56,7 @@ func (l *lookup) inLog(err error) error {
 	case err == nil || l.ctx.Err() != nil || l.open == nil:
 		return err
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("%s: it became shorter while it was read: look up again: %w", l.open.segment.Log.Path, err)
+		return fmt.Errorf("%s: the log became shorter while it was read, so repeat the lookup: %w", l.open.segment.Log.Path, err)
 	}
 	return fmt.Errorf("%s: %w", l.open.segment.Log.Path, err)
 }
@@ -80,8 +80,8 @@ func (l *lookup) run() error {
 	return l.byOffset()
 }
 
-// report adds a finding, unless the same damage was reported before. Beyond
-// finding.MostOfCode of a kind, the last one counts the others.
+// report adds a finding, unless the same damage was reported before. Once a file has
+// finding.MostOfCode findings with one code, further ones are merged into the last.
 func (l *lookup) report(f finding.Finding) {
 	all, kind := l.result.Findings, fault{f.Code, f.File}
 	known := l.reported[kind]
@@ -127,7 +127,7 @@ type segmentFiles struct {
 	files   []*logdir.File // all that are open
 	index   *offsetIndex
 	times   *timeIndex
-	judged  *sanity.Indexes // nil until they are checked
+	checked *sanity.Indexes // nil until they are checked
 }
 
 // use opens the log of a segment. Indexes are opened when they are needed.

@@ -33,9 +33,10 @@ type Partition struct {
 	store   *store.Store
 }
 
-// At looks up a target in a partition directory, or in one .log. Beside a running
-// broker it looks again if something is wrong. The partition is the one for which the
-// result is valid; it is nil if there is nothing to search.
+// At looks up a target in a partition directory, or in one .log. If a broker is running and the
+// lookup finds a problem, At tries again, because the files may have changed meanwhile. The
+// partition that it returns is the state that the result describes, or nil if there is nothing to
+// search.
 func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o Options) (p *Partition, r *Result, err error) {
 	listing := in.Partition
 	switch {
@@ -102,7 +103,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		p.Segments = slices.DeleteFunc(slices.Clone(p.listing.Segments), func(s logdir.Segment) bool { return s.Log == nil })
 	}
 	if len(p.Segments) == 0 {
-		return nil, errors.Join(p.Unread, fmt.Errorf("%s: no .log in it", v.Path))
+		return nil, errors.Join(p.Unread, fmt.Errorf("%s: contains no .log file", v.Path))
 	}
 	p.LogStart = p.Segments[0].BaseOffset
 	if start, _ := v.Checkpointed(logdir.KindLogStarts); start > p.LogStart {

@@ -38,8 +38,8 @@ type Result struct {
 	// Lost means that the answer skips records that are proven to be lost. Findings has them.
 	Lost bool
 
-	// Missed is the first record that is late enough although a broker doesn't find it,
-	// if Why is NoTimeInside; else nil.
+	// Missed is set only if Why is NoTimeInside. It is the first record at or after the target time,
+	// which a broker doesn't find because it searches only one segment.
 	Missed *Missed
 
 	// LogEnd is the offset after the last batch, if it was needed for Why; else −1.
@@ -51,8 +51,8 @@ type Result struct {
 	// Tiered is where a tiered partition begins, if the lookup ended at or before its
 	// first local record; else nil.
 	Tiered *store.Bounds
-	// Truthful is the verdict of Options.Verify on the indexes that were used; nil
-	// without that option or without an index.
+	// Truthful reports whether Options.Verify found that the indexes match the log. It is nil without
+	// that option, or if no index was used.
 	Truthful *bool
 	// Verified names the indexes that Truthful is about.
 	Verified []string

@@ -58,7 +58,7 @@ func TestLogShrinks(t *testing.T) {
 						p.wrapLogs(func(r io.ReaderAt) io.ReaderAt { return shrinking{r, end, after, &reads} })
 						r, err := p.Lookup(t.Context(), target, o)
 						if err != nil {
-							if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.Contains(err.Error(), ".log: it became shorter") {
+							if !errors.Is(err, io.ErrUnexpectedEOF) || !strings.Contains(err.Error(), ".log: the log became shorter") {
 								t.Errorf("cut at %d after %d reads, %+v %+v: %v", end, after, target, o, err)
 							}
 							told++

@@ -15,7 +15,7 @@ func (l *lookup) byTime() error {
 		if err != nil {
 			return err
 		}
-		// For the largest timestamp, a broker doesn't go by the times of files.
+		// When it looks for the largest timestamp, a broker ignores the modification times of files.
 		counts := c.Source != FromModTime || l.result.Target.Special != MaxTimestamp
 		c.Chosen = counts && c.Timestamp >= target
 		l.result.Considered = append(l.result.Considered, c)
@@ -84,8 +84,8 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 		switch {
 		case err != nil:
 			x.unreadable(l, err)
-		case !l.holds(e):
-			l.blame()
+		case !l.timeFits(e):
+			l.reportIndexFaults()
 		default:
 			c.Timestamp, c.Source, indexed = e.Timestamp, FromTimeIndex, true
 			if e.Timestamp >= target {
@@ -104,7 +104,7 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 	listing := l.partition.listing
 	closed := listing.Next(s.BaseOffset) >= 0 || listing.Closed()
 	if indexed && closed && c.Timestamp >= target {
-		l.blame() // a broker goes by the last entry of a closed segment, and skips it
+		l.reportIndexFaults() // a broker goes by the last entry of a closed segment, and skips it
 	}
 	if c.Timestamp >= 0 && l.times().state == IndexMissing {
 		l.missing(indexfile.Time)
@@ -128,7 +128,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	w.StartPosition = l.start(&w.Offset, w.FromOffset)
 	needsProof := search.Used() && search.Entry.Offset >= l.lowestOffset()
 	if needsProof && !l.probe().TimeFits(search.Entry, w.StartPosition) {
-		l.blame()
+		l.reportIndexFaults()
 		search.State = IndexLies
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
 	}

@@ -7,17 +7,17 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// verify checks the indexes of the segments searched and repeats the lookup without
-// them. If the results differ, that of the scan counts.
+// verify checks the indexes of the segments that were searched, and repeats the lookup without
+// indexes. If the two results differ, it keeps the second.
 func (l *lookup) verify() error {
-	truthful, judged := true, false
+	truthful, checked := true, false
 	for i := range l.result.Walks {
 		if _, err := l.use(l.result.Walks[i].Segment); err != nil {
 			return err
 		}
-		l.blame()
-		x := l.judgement()
-		judged = judged || x != nil && (x.Offsets != nil || x.Times != nil)
+		l.reportIndexFaults()
+		x := l.checkedIndexes()
+		checked = checked || x != nil && (x.Offsets != nil || x.Times != nil)
 		l.noteVerified(x)
 	}
 	for i := range l.result.Findings {
@@ -40,13 +40,13 @@ func (l *lookup) verify() error {
 			f.Code = finding.TimeIndexMismatch
 		}
 		f.Message = fmt.Sprintf("with the index the lookup lands %s, without it %s", with.where(), without.where())
-		f.Broker = "a broker answers wrongly"
+		f.Broker = "a broker uses the index, and so returns the wrong result"
 		l.report(f)
 		l.result.Found, l.result.Why = without, plain.result.Why
 		l.result.Missed = plain.result.Missed
 		l.result.LogEnd, l.result.LargestTimestamp = plain.result.LogEnd, plain.result.LargestTimestamp
 	}
-	if judged || !truthful {
+	if checked || !truthful {
 		l.result.Truthful = &truthful
 	}
 	return nil
