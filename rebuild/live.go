@@ -46,7 +46,7 @@ func (run *partitionRun) noteChange(plan *Plan, changed error) error {
 // gone distinguishes a file that the broker removed from one that is missing.
 func (run *partitionRun) gone(err error) error {
 	missing, ok := errors.AsType[*fs.PathError](err)
-	if !ok || !run.live || !errors.Is(err, fs.ErrNotExist) {
+	if !ok || !run.live {
 		return err
 	}
 	return run.partition.FS().Listed(missing.Path, err)

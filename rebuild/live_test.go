@@ -5,6 +5,7 @@ package rebuild_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -80,4 +82,47 @@ type reading struct {
 func (r reading) ReadAt(p []byte, position int64) (int, error) {
 	r.do()
 	return r.ReaderAt.ReadAt(p, position)
+}
+
+func TestRunningBrokerExplainsOnlyTheEndOfTheActiveLog(t *testing.T) {
+	b := draw(t, "..", "......", "..")
+	b.crash()
+	locktest.Hold(t, b.root)
+	b.breakChecksum(0)
+	b.remove("*.index")
+	b.write(b.file(1, ".log"), logWithOffsets(2, 3, 4, 5, 6, 7, 8, 9)) // as if merged with the next segment
+	b.appendTo(b.file(2, ".log"), make([]byte, 100))
+	plans := b.plans(rebuild.Options{OnlyDamaged: true})
+	if !errors.Is(plans[0].Err, rebuild.ErrDamaged) {
+		t.Errorf("a wrong checksum in a closed segment: %v", plans[0].Err)
+	}
+	if merged := plans[1]; merged.OffsetFault != nil || len(merged.Notes) > 0 {
+		t.Errorf("a segment that the cleaner has replaced: %+v", merged)
+	}
+	if damage := plans[2].Damage; damage == nil || !damage.InUse || damage.Tail {
+		t.Errorf("preallocated zeros: %+v", damage)
+	}
+}
+
+func TestNoteAboutAGrowingLogCountsOnlyIndexedBytes(t *testing.T) {
+	b := draw(t, "..")
+	b.crash()
+	locktest.Hold(t, b.root)
+	grow := func() { b.appendTo(b.file(0, ".log"), make([]byte, 100)) }
+	grow()
+	notes := notesOf(b.mustRebuild(rebuild.Options{Reading: storetest.AtFirstRead(grow)}))
+	if want := fmt.Sprintf(" %d bytes", b.partition.Segments[0].Layout.Size); len(notes) != 1 || !strings.Contains(notes[0], want) {
+		t.Errorf("got %q, want%s", notes, want)
+	}
+}
+
+// The batch has a valid checksum, but no broker runs that could have written it meanwhile.
+func TestCrashDoesNotExplainAnOffsetOutOfOrder(t *testing.T) {
+	b := draw(t, "...")
+	b.crash()
+	b.remove("*.index")
+	b.appendTo(b.file(0, ".log"), logWithOffsets(1))
+	if err := b.plans(rebuild.Options{OnlyDamaged: true})[0].Err; !errors.Is(err, rebuild.ErrDamaged) {
+		t.Error(err)
+	}
 }

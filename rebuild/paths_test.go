@@ -13,22 +13,28 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// broker is a log dir with the partitions t-0 and t-1, which have three segments each.
+// broker is a log dir whose first partition is t-0.
 type broker struct {
 	*testing.T
 	root      string
 	partition *batchtest.Partition // t-0
 }
 
+// newBroker writes the partitions t-0 and t-1, which have three segments each.
 func newBroker(t *testing.T, clean bool) broker {
 	profile := batchtest.Plain()
 	profile.Batches, profile.BaseOffset = 60, 0
-	dir := batchtest.LogDir{NodeID: 1, ClusterID: "cluster", DirectoryID: [16]byte{9, 9}, Clean: clean}
+	var partitions []*batchtest.Partition
 	for number := range 2 {
 		p := batchtest.GeneratePartition(uint64(number), profile, 3)
 		p.Topic, p.Number, p.IndexInterval = "t", number, 1
-		dir.Partitions = append(dir.Partitions, p)
+		partitions = append(partitions, p)
 	}
+	return brokerWith(t, clean, partitions...)
+}
+
+func brokerWith(t *testing.T, clean bool, partitions ...*batchtest.Partition) broker {
+	dir := batchtest.LogDir{NodeID: 1, ClusterID: "cluster", DirectoryID: [16]byte{9, 9}, Clean: clean, Partitions: partitions}
 	b := broker{t, t.TempDir(), dir.Partitions[0]}
 	b.must(dir.Write(b.root))
 	return b
@@ -48,12 +54,12 @@ func (b broker) file(segment int, suffix string) string {
 
 func (b broker) spoil(path string) { b.must(os.WriteFile(path, bytes.Repeat([]byte{0xff}, 24), 0o600)) }
 
-// rebuild runs Paths with the interval of the broker. Without paths it takes t-0.
+// rebuild runs Paths, by default with the interval of the broker. Without paths it takes t-0.
 func (b broker) rebuild(o rebuild.Options, paths ...string) (plans []*rebuild.Plan, failed error) {
 	if len(paths) == 0 {
 		paths = []string{filepath.Join(b.root, "t-0")}
 	}
-	o.Interval = 1
+	o.Interval = max(o.Interval, 1)
 	for plan, err := range rebuild.Paths(b.Context(), paths, o) {
 		failed = errors.Join(failed, err)
 		if plan != nil {

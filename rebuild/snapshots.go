@@ -59,7 +59,10 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 				return err
 			}
 			// At startup, a broker reads only the newest snapshot.
-			x.Damaged = x.Damaged || x.Before == nil && x.Entries > 0 && i == len(start.Snapshots)-1
+			isNeeded := x.Entries > 0 && i == len(start.Snapshots)-1
+			if isNeeded && x.Before == nil {
+				x.Damaged = true
+			}
 		}
 		if err := run.place(w, x); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package rebuild_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/rebuild"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -92,6 +94,78 @@ func TestNoSnapshotsOfDamagedLogs(t *testing.T) {
 	o.Snapshots, o.InPlace = true, true
 	plans, err := run(t, dir, o)
 	if err := errorsOf(plans, err); err == nil || !strings.Contains(err.Error(), rebuild.ErrDamaged.Error()) {
+		t.Error(err)
+	}
+}
+
+func TestWhichSnapshotsAreDamaged(t *testing.T) {
+	removeAll := func(b broker) { b.remove("*.snapshot") }
+	for _, c := range []struct {
+		name, segment string
+		change        func(broker)
+		want          string
+	}{
+		{"valid snapshots", "ii", func(broker) {}, ""},
+		{"a corrupt one", "ii", func(b broker) { b.spoil(b.file(1, ".snapshot")) }, "2.snapshot"},
+		{"all are missing, but a broker reads only the newest", "ii", removeAll, "4.snapshot"},
+		{"all are missing, and there is no producer", "..", removeAll, ""},
+		{"the producer has expired", "ii", func(b broker) { b.write(b.newestSnapshot(), batchtest.Snapshot()) }, ""},
+	} {
+		b := draw(t, c.segment, "..")
+		c.change(b)
+		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true, OnlyDamaged: true}), areDamaged); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true}), areDamaged); got != "" {
+			t.Errorf("%s: %q was checked without OnlyDamaged", c.name, got)
+		}
+	}
+}
+
+func (b broker) newestSnapshot() string {
+	return filepath.Join(b.root, "t-0", batchtest.FileName(b.partition.NextOffset(), ".snapshot"))
+}
+
+func TestSnapshotIsIdenticalWithTheSameProducersInAnyOrder(t *testing.T) {
+	b := draw(t, "ti")
+	var producers batchtest.Producers
+	for batch := range b.partition.Segments[0].Layout.All() {
+		producers.Append(batch)
+	}
+	first, second := producers.Entries()[0], producers.Entries()[1]
+	changed := second
+	changed.LastSequence++
+	for _, c := range []struct {
+		name     string
+		snapshot []byte
+		want     bool
+	}{
+		{"another order", batchtest.Snapshot(second, first), true},
+		{"another sequence number", batchtest.Snapshot(first, changed), false},
+		{"one producer twice", batchtest.Snapshot(first, first), false},
+		{"one entry more", batchtest.Snapshot(first, second, changed), false},
+		{"an entry of zeros", batchtest.Snapshot(first, batchtest.ProducerEntry{}), false},
+	} {
+		b.write(b.newestSnapshot(), c.snapshot)
+		if got := filesThat(b.mustRebuild(rebuild.Options{Snapshots: true}), differ) == ""; got != c.want {
+			t.Errorf("%s: got %t", c.name, got)
+		}
+	}
+}
+
+func TestFitAllowsSnapshotsOfOversizedSegments(t *testing.T) {
+	b := draw(t, "iiiiiiii")
+	for _, fit := range []bool{false, true} {
+		if err := b.plans(rebuild.Options{Snapshots: true, MaxIndexSize: 36, Fit: fit})[0].Err; (err == nil) != fit {
+			t.Errorf("Fit %t: %v", fit, err)
+		}
+	}
+}
+
+func TestDryRunOfSnapshotsNoticesAChangedLog(t *testing.T) {
+	b := draw(t, "ii")
+	grow := func() { b.appendTo(b.file(0, ".log"), logWithOffsets(2)) }
+	if err := b.plans(rebuild.Options{Snapshots: true, Reading: storetest.AtFirstRead(grow)})[0].Err; !errors.Is(err, rebuild.ErrChanged) {
 		t.Error(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/rebuild"
@@ -83,4 +84,111 @@ func TestTransactionsBeforeTheSegment(t *testing.T) {
 			t.Errorf("%v %+v", err, plans[1])
 		}
 	})
+}
+
+// The transaction begins in a segment that isn't named, so the state after the first named
+// segment must not be used for the last one.
+func TestTransactionsOfSkippedSegmentsAreIndexed(t *testing.T) {
+	for _, removed := range [][]string{{"*.txnindex"}, {"*.snapshot"}, {"*.txnindex", "*.snapshot"}} {
+		for _, named := range [][]int{{0, 3}, {0, 2, 3}, {1, 2, 3}} {
+			b := draw(t, "ii", "tt", "..", "ta")
+			want := read(t, b.file(3, ".txnindex"))
+			b.remove(removed...)
+			var logs []string
+			for _, segment := range named {
+				logs = append(logs, b.file(segment, ".log"))
+			}
+			b.mustRebuild(rebuild.Options{InPlace: true}, logs...)
+			if got := read(t, b.file(3, ".txnindex")); !bytes.Equal(got, want) {
+				t.Errorf("segments %v without %q:\ngot  %x\nwant %x", named, removed, got, want)
+			}
+		}
+	}
+}
+
+func TestTransactionsAfterADamagedSegment(t *testing.T) {
+	removeSnapshots := func(b broker) { b.remove("*.snapshot") }
+	spoilSnapshot := func(b broker) { b.spoil(b.file(1, ".snapshot")) }
+	for _, c := range []struct {
+		name, last string
+		change     func(broker)
+		want       error
+	}{
+		{"a snapshot before the segment", "ta", func(broker) {}, nil},
+		{"a snapshot, and no abort", "tc", func(broker) {}, nil},
+		{"no snapshot", "ta", removeSnapshots, rebuild.ErrUnknownTransactions},
+		{"no snapshot, and no transaction", "ii", removeSnapshots, nil},
+		{"a corrupt snapshot", "ta", spoilSnapshot, rebuild.ErrUnknownTransactions},
+		{"a corrupt snapshot, and no transaction", "ii", spoilSnapshot, nil},
+	} {
+		b := draw(t, "..", c.last)
+		b.breakChecksum(0)
+		c.change(b)
+		want := "2.index 2.timeindex"
+		if c.want == nil && c.last == "ta" {
+			want += " 2.txnindex"
+		}
+		plans := b.plans(rebuild.Options{OutDir: t.TempDir()})
+		if got := filesThat(plans, areWritten); got != want || !errors.Is(plans[1].Err, c.want) {
+			t.Errorf("%s: wrote %q: %v", c.name, got, plans[1].Err)
+		}
+		if err := b.plans(rebuild.Options{Kinds: []indexfile.Kind{indexfile.Offset}})[1].Err; err != nil {
+			t.Errorf("%s: the offset index alone: %v", c.name, err)
+		}
+	}
+}
+
+// The snapshot before the last segment is corrupt, so a note shows whether it was read.
+func TestOnlyDamagedPrefersTheSnapshotToEarlierSegments(t *testing.T) {
+	for _, segments := range [][]string{{"tt", "..", "ta"}, {"ii", "..", "tc"}} {
+		b := draw(t, segments...)
+		b.spoil(b.file(2, ".snapshot"))
+		for _, onlyDamaged := range []bool{false, true} {
+			plans := b.mustRebuild(rebuild.Options{OnlyDamaged: onlyDamaged})
+			if wasRead := len(notesOf(plans)) > 0; wasRead != onlyDamaged || filesThat(plans, differ) != "" {
+				t.Errorf("%q, OnlyDamaged %t: %q differ, notes: %q", segments, onlyDamaged, filesThat(plans, differ), notesOf(plans))
+			}
+		}
+	}
+}
+
+func TestSegmentsWithoutProducersNeedNoSnapshot(t *testing.T) {
+	b := draw(t, "..", "..", "..")
+	b.spoil(b.file(1, ".snapshot"))
+	b.remove("*04.snapshot")
+	if notes := notesOf(b.mustRebuild(rebuild.Options{}, b.file(2, ".log"))); len(notes) > 0 {
+		t.Errorf("got %q", notes)
+	}
+}
+
+func TestUnknownTransactionsAtTheLogStartAreNotedOnce(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		onlyDamaged bool
+		removed     []string
+		want        int
+	}{
+		{"all indexes are rebuilt", false, nil, 1},
+		{"no index is replaced", true, nil, 0},
+		{"only an offset index is replaced", true, []string{"*.index"}, 0},
+		{"transaction indexes are replaced", true, []string{"*.txnindex"}, 1},
+	} {
+		b := draw(t, "..", "ta", "ta")
+		b.remove("*00.*", "*.snapshot")
+		b.remove(c.removed...)
+		if notes := notesOf(b.mustRebuild(rebuild.Options{OnlyDamaged: c.onlyDamaged})); len(notes) != c.want {
+			t.Errorf("%s: got %q", c.name, notes)
+		}
+	}
+}
+
+// The transaction is open at the start of a segment that has no transactional batch itself.
+func TestTransactionStaysOpenAcrossOtherProducers(t *testing.T) {
+	b := draw(t, "tt", "ii", "a")
+	want := read(t, b.file(2, ".txnindex"))
+	b.remove("*.txnindex", "*.snapshot")
+	b.mustRebuild(rebuild.Options{InPlace: true}, b.file(1, ".log"), b.file(2, ".log"))
+	if got := read(t, b.file(2, ".txnindex")); !bytes.Equal(got, want) {
+		t.Errorf("got %x\nwant %x", got, want)
+	}
 }

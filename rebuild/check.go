@@ -48,7 +48,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
 		switch {
 		case x.Identical:
-		case x.Before == nil && x.Kind == indexfile.Txn && x.Bytes > 0:
+		case x.Before == nil && x.Kind == indexfile.Txn:
 			// A recovery also lists transactions whose records the cleaner has removed.
 			if err := run.checkInPartition(plan, x); err != nil {
 				return err
@@ -66,7 +66,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 			if err := run.checkInPartition(plan, x); err != nil {
 				return err
 			}
-		case run.partition.Next(plan.BaseOffset) < 0: // at startup, a broker resizes the active indexes to MaxIndexSize
+		case run.isActive(plan.BaseOffset): // at startup, a broker resizes the active indexes to MaxIndexSize
 			used := int64(x.Before.Entries * x.Kind.EntrySize())
 			if run.store.Start(run.partition).Clean { // zeros count as entries then
 				used = x.Before.Bytes
@@ -76,6 +76,9 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 	}
 	return nil
 }
+
+// isActive reports whether a segment is the newest of its partition.
+func (run *partitionRun) isActive(base int64) bool { return run.partition.Next(base) < 0 }
 
 // stillOpen reports whether a segment is the active one in a log dir that was not shut down
 // cleanly.
@@ -109,8 +112,9 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 // would not have replaced any of its indexes anyway.
 func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
-	lacks := s.segment.Index == nil || s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
-	if !run.o.OnlyDamaged || !refused || len(plan.Findings) > 0 || lacks {
+	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
+	needsNewIndex := s.segment.Index == nil || lacksTxnIndex || len(plan.Findings) > 0
+	if !run.o.OnlyDamaged || !refused || needsNewIndex {
 		return
 	}
 	if plan.Damage != nil {

@@ -1,0 +1,228 @@
+package rebuild_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestWhichMissingIndexesAreDamaged(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		segments []string
+		crashed  bool
+		removed  string
+		want     string
+	}{
+		{"indexes with entries", []string{"..", ".."}, false, "*00.*index", "0.index 0.timeindex"},
+		{"a log that is too short for an entry", []string{".", ".."}, false, "*00.index", "0.index"},
+		{"an empty log", []string{"..", ""}, false, "*02.*index", ""},
+		{"aborted transactions", []string{"ta", "."}, false, "*.txnindex", "0.txnindex"},
+		{"aborted transactions after a crash", []string{"ta"}, true, "*.txnindex", "0.txnindex"},
+		{"no offset index after a crash", []string{"."}, true, "*.index", "0.index"},
+		{"one append and a clean shutdown", []string{"."}, false, "*.timeindex", "0.timeindex"},
+		{"one append in a closed segment", []string{".", "."}, true, "*00.timeindex", "0.timeindex"},
+	} {
+		b := draw(t, c.segments...)
+		b.remove(c.removed)
+		if c.crashed {
+			b.crash()
+		}
+		if got := filesThat(b.mustRebuild(rebuild.Options{}), areDamaged); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// A broker creates the time index only at the second append.
+func TestNewSegmentNeedsNoTimeIndexAfterACrash(t *testing.T) {
+	b := draw(t, ".")
+	b.crash()
+	b.remove("*.timeindex")
+	b.write(b.file(0, ".index"), make([]byte, 800))
+	if got := filesThat(b.mustRebuild(rebuild.Options{}), areDamaged); got != "" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A copy of a log has no broker whose history could explain a missing index.
+func TestLogThatWasCopiedAloneNeedsBothIndexes(t *testing.T) {
+	b := draw(t, "..")
+	log := filepath.Join(t.TempDir(), batchtest.FileName(0, ".log"))
+	b.write(log, read(t, b.file(0, ".log")))
+	if got := filesThat(b.mustRebuild(rebuild.Options{}, log), areDamaged); got != "0.index 0.timeindex" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestLogWithoutTimestampsNeedsNoTimeIndex(t *testing.T) {
+	old := batchtest.NewSegment(0, batchtest.V0(0, nil, []byte("v")))
+	b := brokerWith(t, true, &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{old}})
+	b.remove("*.timeindex")
+	plans := b.mustRebuild(rebuild.Options{Kinds: []indexfile.Kind{indexfile.Time}})
+	if filesThat(plans, arePlanned) != "0.timeindex" || filesThat(plans, areDamaged) != "" {
+		t.Errorf("got %+v", plans[0].Files)
+	}
+}
+
+func TestEachWrongIndexIsFoundOnce(t *testing.T) {
+	for _, suffix := range []string{".index", ".timeindex", ".txnindex"} {
+		b := draw(t, "ta.")
+		b.crash()
+		b.write(b.file(0, suffix), read(t, b.file(0, suffix))[:5])
+		plans := b.mustRebuild(rebuild.Options{})
+		if got := filesThat(plans, areDamaged); got != "0"+suffix || len(plans[0].Findings) == 0 {
+			t.Errorf("%s: %q is damaged: %v", suffix, got, plans[0].Findings)
+		}
+		seen := map[string]bool{}
+		for _, f := range plans[0].Findings {
+			if seen[f.Message] {
+				t.Errorf("%s: reported twice: %s", suffix, f.Message)
+			}
+			seen[f.Message] = true
+		}
+	}
+}
+
+func TestTimeIndexIsCheckedWithoutAnOffsetIndex(t *testing.T) {
+	b := draw(t, "...")
+	b.remove("*.index")
+	b.spoil(b.file(0, ".timeindex"))
+	if got := filesThat(b.mustRebuild(rebuild.Options{}), areDamaged); got != "0.index 0.timeindex" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// An entry for a committed transaction hides its records from read_committed consumers.
+func TestTransactionIndexWithoutAnAbortIsEmptied(t *testing.T) {
+	b := draw(t, "tc")
+	entry := batchtest.AbortedTxn{ProducerID: transactionalProducer, LastOffset: 1, LastStableOffset: 2}
+	b.write(b.file(0, ".txnindex"), batchtest.AppendTxnIndex(nil, entry))
+	b.mustRebuild(rebuild.Options{OnlyDamaged: true, InPlace: true})
+	if got := read(t, b.file(0, ".txnindex")); len(got) > 0 {
+		t.Errorf("got %x", got)
+	}
+}
+
+func TestSparseIndexIsMarkedIfTheNewOneHasMoreEntries(t *testing.T) {
+	for _, c := range []struct {
+		name, segment string
+		want          string
+	}{
+		{"100 kB without an entry", "LLLLLLLLLL", "0.index"},
+		{"a few bytes without an entry", "..........", ""},
+	} {
+		b := draw(t, c.segment)
+		times := read(t, b.file(0, ".timeindex"))
+		b.write(b.file(0, ".timeindex"), times[len(times)-indexfile.TimeEntrySize:])
+		b.write(b.file(0, ".index"), nil)
+		isSparse := func(x rebuild.Index) bool { return x.Sparse }
+		plans := b.mustRebuild(rebuild.Options{})
+		if got := filesThat(plans, isSparse); got != c.want || filesThat(plans, areDamaged) != "" {
+			t.Errorf("%s: got %+v", c.name, plans[0].Files)
+		}
+
+		o := defaults()
+		o.Interval = 1 << 20
+		b.write(b.file(0, ".timeindex"), times)
+		if got := filesThat(mustRun(t, b.root+"/t-0", o), isSparse); got != "" {
+			t.Errorf("%s: %s is marked, although the new index is empty too", c.name, got)
+		}
+	}
+}
+
+// A broker doesn't start if the active index is larger than segment.index.bytes.
+func TestActiveIndexMustFitTheMaximumSize(t *testing.T) {
+	const size = 9 * indexfile.OffsetEntrySize
+	for _, c := range []struct {
+		name         string
+		maxIndexSize int
+		want         string
+	}{
+		{"exactly the maximum", size, ""},
+		{"one byte more", size - 1, "0.index"},
+	} {
+		o := rebuild.Options{Interval: 4096, MaxIndexSize: c.maxIndexSize, Kinds: []indexfile.Kind{indexfile.Offset}}
+		if got := filesThat(draw(t, "..........").mustRebuild(o), areDamaged); got != c.want {
+			t.Errorf("%s: got %q", c.name, got)
+		}
+	}
+}
+
+func TestOldIndexThatShowsLostRecordsIsNoted(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		damaged   bool
+		wantNotes int
+	}{
+		{"the log ends between two batches", false, 1},
+		{"the log also has damage, which has its own report", true, 0},
+	} {
+		b := draw(t, "......")
+		b.must(os.Truncate(b.file(0, ".log"), b.partition.Segments[0].Layout.Batches[3].Position))
+		if c.damaged {
+			b.breakChecksum(0)
+		}
+		if notes := notesOf(b.mustRebuild(rebuild.Options{Prefix: true})); len(notes) != c.wantNotes {
+			t.Errorf("%s: got %q", c.name, notes)
+		}
+	}
+}
+
+func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
+	for _, c := range []struct {
+		name, segment string
+		change        func(broker)
+		want          error
+	}{
+		{"valid indexes", "...", func(broker) {}, nil},
+		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
+		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
+		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
+		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
+	} {
+		b := draw(t, c.segment)
+		b.breakChecksum(0)
+		c.change(b)
+		plan := b.plans(rebuild.Options{OnlyDamaged: true})[0]
+		if !errors.Is(plan.Err, c.want) || plan.Spared != (c.want == nil) {
+			t.Errorf("%s: spared: %t, error: %v", c.name, plan.Spared, plan.Err)
+		}
+	}
+}
+
+func TestOnlyDamagedAcceptsValidIndexesThatCannotBeRebuilt(t *testing.T) {
+	afterDamage := draw(t, "t.", "tc", "")
+	afterDamage.breakChecksum(0)
+	afterDamage.remove("*.snapshot")
+	for _, c := range []struct {
+		broker  broker
+		options rebuild.Options
+		refusal error
+	}{
+		{draw(t, ".", ".......", ""), rebuild.Options{MaxIndexSize: 36}, rebuild.ErrFull},
+		{afterDamage, rebuild.Options{}, rebuild.ErrUnknownTransactions},
+	} {
+		if err := c.broker.plans(c.options)[1].Err; !errors.Is(err, c.refusal) {
+			t.Errorf("got %v, want %v", err, c.refusal)
+		}
+		c.options.OnlyDamaged = true
+		if plan := c.broker.plans(c.options)[1]; plan.Err != nil || plan.Spared {
+			t.Errorf("%v: with OnlyDamaged, got %+v", c.refusal, plan)
+		}
+	}
+}
+
+func TestTailOfACrashStaysInThePlan(t *testing.T) {
+	b := draw(t, "...")
+	b.crash()
+	b.appendTo(b.file(0, ".log"), make([]byte, 100))
+	if plan := b.mustRebuild(rebuild.Options{OnlyDamaged: true})[0]; plan.Damage == nil || !plan.Damage.Tail {
+		t.Errorf("got %+v", plan)
+	}
+}

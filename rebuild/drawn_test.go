@@ -1,0 +1,145 @@
+package rebuild_test
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/kafsck/kafsck/rebuild"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// The producers of a drawn partition.
+const (
+	transactionalProducer = 1
+	idempotentProducer    = 2
+)
+
+// draw writes a log dir with the partition t-0, after a clean shutdown. Each string is a
+// segment, and each character is a batch with one offset:
+//
+//	.  a record without a producer    t  a record of a transaction
+//	L  the same with 10 kB            a  the marker that aborts the transaction
+//	i  an idempotent record           c  the marker that commits it
+func draw(t *testing.T, segments ...string) broker {
+	p := &batchtest.Partition{Topic: "t", IndexInterval: 1}
+	sequences := map[rune]int32{}
+	var offset int64
+	for _, drawing := range segments {
+		s := batchtest.NewSegment(offset)
+		for _, kind := range drawing {
+			s.Add(drawnBatch(kind, offset, sequences[kind]))
+			sequences[kind]++
+			offset++
+		}
+		p.Segments = append(p.Segments, s)
+	}
+	return brokerWith(t, true, p)
+}
+
+func drawnBatch(kind rune, offset int64, sequence int32) batchtest.Batch {
+	timestamp := 1_700_000_000_000 + offset
+	batch := batchtest.NewBatch(offset, timestamp, batchtest.KV("k", "v"))
+	switch kind {
+	case 'L':
+		return batchtest.NewBatch(offset, timestamp, batchtest.KV("k", strings.Repeat("v", 10_000)))
+	case 'i':
+		return batch.WithProducer(idempotentProducer, 0, sequence)
+	case 't':
+		return batch.WithProducer(transactionalProducer, 0, sequence).WithAttributes(batchtest.AttrTransactional)
+	case 'a', 'c':
+		return batchtest.Marker(offset, timestamp, transactionalProducer, 0, kind == 'c', 0)
+	}
+	return batch
+}
+
+func (b broker) write(path string, content []byte) { b.must(os.WriteFile(path, content, 0o600)) }
+
+// remove removes the files of t-0 that match the patterns.
+func (b broker) remove(patterns ...string) {
+	for _, pattern := range patterns {
+		paths, err := filepath.Glob(filepath.Join(b.root, "t-0", pattern))
+		if len(paths) == 0 {
+			b.Fatalf("no file matches %s: %v", pattern, err)
+		}
+		for _, path := range paths {
+			b.must(os.Remove(path))
+		}
+	}
+}
+
+// crash makes the log dir look as it does after the broker was killed.
+func (b broker) crash() {
+	b.remove("../.kafka_cleanshutdown")
+	b.write(filepath.Join(b.root, "recovery-point-offset-checkpoint"), batchtest.OffsetCheckpoint())
+}
+
+// breakChecksum damages the last batch of a segment.
+func (b broker) breakChecksum(segment int) {
+	log := read(b, b.file(segment, ".log"))
+	log[len(log)-2] ^= 1
+	b.write(b.file(segment, ".log"), log)
+}
+
+func (b broker) appendTo(path string, more []byte) { b.write(path, append(read(b, path), more...)) }
+
+// plans is rebuild for tests in which single segments may be refused.
+func (b broker) plans(o rebuild.Options, paths ...string) []*rebuild.Plan {
+	b.Helper()
+	plans, err := b.rebuild(o, paths...)
+	b.must(err)
+	return plans
+}
+
+// bytesRead returns how many bytes of logs a run reads to build and verify the new indexes.
+func (b broker) bytesRead(o rebuild.Options, paths ...string) int64 {
+	var total atomic.Int64
+	o.Reading = func(r io.ReaderAt) io.ReaderAt {
+		return readerFunc(func(p []byte, position int64) (int, error) {
+			n, err := r.ReadAt(p, position)
+			total.Add(int64(n))
+			return n, err
+		})
+	}
+	b.mustRebuild(o, paths...)
+	return total.Load()
+}
+
+type readerFunc func(p []byte, position int64) (int, error)
+
+func (f readerFunc) ReadAt(p []byte, position int64) (int, error) { return f(p, position) }
+
+// filesThat lists the matching files of the plans, with names shortened like "3.index".
+func filesThat(plans []*rebuild.Plan, match func(rebuild.Index) bool) string {
+	var names []string
+	for _, plan := range plans {
+		for _, x := range plan.Files {
+			if match(x) {
+				name := filepath.Base(x.File)
+				names = append(names, strings.TrimLeft(name[:19], "0")+name[19:])
+			}
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+func arePlanned(rebuild.Index) bool   { return true }
+func areDamaged(x rebuild.Index) bool { return x.Damaged }
+func areWritten(x rebuild.Index) bool { return x.Written != "" }
+func differ(x rebuild.Index) bool     { return !x.Identical }
+
+func notesOf(plans []*rebuild.Plan) (notes []string) {
+	for _, plan := range plans {
+		notes = slices.Concat(notes, plan.Notes)
+	}
+	return notes
+}
+
+func (b broker) startLogAt(offset int64) {
+	entry := batchtest.TopicPartitionOffset{Topic: "t", Offset: offset}
+	b.write(filepath.Join(b.root, "log-start-offset-checkpoint"), batchtest.OffsetCheckpoint(entry))
+}
