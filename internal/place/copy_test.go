@@ -236,3 +236,14 @@ func TestSameOwnerAndMode(t *testing.T) {
 		}
 	}
 }
+
+func TestAttributesAreNotReadThroughLinks(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Symlink(".", filepath.Join(dir, "link")))
+	tree, err := place.Scan(dir)
+	must(t, err)
+	must(t, tree.ReadAttributes(dir))
+	if link := tree[1]; link.Attributes != nil {
+		t.Errorf("got %+v", link)
+	}
+}

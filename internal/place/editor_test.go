@@ -223,3 +223,14 @@ func TestSetAccessChangesOwners(t *testing.T) {
 		}
 	}
 }
+
+// The files that a repair keeps are hard links to those that it removes.
+func TestRemovalKeepsTheModeOfALinkedFile(t *testing.T) {
+	e := newEdited(t)
+	kept := filepath.Join(e.keep, "0.log")
+	must(t, errors.Join(os.Link(e.in("t-0/0.log"), kept), os.Chmod(kept, 0o444)))
+	must(t, e.RemoveAll(e.in("t-0")))
+	if mode := nodeAt(t, kept).Mode; mode != 0o444 {
+		t.Errorf("got %v", mode)
+	}
+}

@@ -70,3 +70,34 @@ func TestLockLeavesOtherFiles(t *testing.T) {
 		t.Error("the lock is still held:", err)
 	}
 }
+
+func TestLockIsCreatedOnlyInALogDir(t *testing.T) {
+	for entry, want := range map[string]bool{
+		"meta.properties":         true,
+		"meta.properties/":        false,
+		"leader-epoch-checkpoint": false,
+		"bootstrap.checkpoint":    false,
+	} {
+		dir := t.TempDir()
+		lay(t, dir, entry)
+		locks, err := place.LockLogDirs(dir)
+		must(t, err)
+		if got := exists(filepath.Join(dir, ".lock")); got != want {
+			t.Errorf("beside %s: got %t", entry, got)
+		}
+		must(t, locks.Release())
+	}
+}
+
+func TestReleaseKeepsALockFileThatReplacedItsOwn(t *testing.T) {
+	dir := newLogDir(t)
+	path := filepath.Join(dir, ".lock")
+	locks, err := place.LockLogDirs(dir)
+	must(t, err)
+	must(t, os.Remove(path))
+	write(t, path, "")
+	must(t, locks.Release())
+	if !exists(path) {
+		t.Error("the other file was removed")
+	}
+}

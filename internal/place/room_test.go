@@ -150,3 +150,21 @@ func TestRoomThatARemovalFrees(t *testing.T) {
 		t.Errorf("a file with a second name frees %+v", got)
 	}
 }
+
+func require(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestScratchChecksTheFreeSpaceOnlyEvery64MiB(t *testing.T) {
+	s, err := NewScratch()
+	require(t, err)
+	require(t, s.Close()) // from here on, each check fails
+	require(t, s.room(64<<20-1))
+	if s.room(1) == nil {
+		t.Error("the free space wasn't checked")
+	}
+	require(t, s.room(1))
+}

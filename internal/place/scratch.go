@@ -119,10 +119,10 @@ func (f *ScratchFile) Append(p []byte) (stored int64, err error) {
 	return stored, f.s.room(stored)
 }
 
-// Close closes the file and sets its modification time to that of the original.
+// Close closes the file and sets its modification time, unless written is the zero time.
 func (f *ScratchFile) Close(written time.Time) error {
 	err := errors.Join(f.f.Truncate(f.size), f.f.Close())
-	if err == nil && !written.IsZero() {
+	if err == nil {
 		err = f.s.root.Chtimes(filepath.FromSlash(f.name), written, written)
 	}
 	return err

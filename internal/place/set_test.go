@@ -1,0 +1,113 @@
+package place
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"testing"
+)
+
+// countingFile drops what is written to it, and records the calls.
+type countingFile struct {
+	Handle
+	writes  int
+	flushed [][2]int64
+	synced  bool
+}
+
+func (f *countingFile) Write(p []byte) (int, error) {
+	f.writes++
+	return len(p), nil
+}
+
+func (f *countingFile) Sync() error {
+	f.synced = true
+	return nil
+}
+
+func (f *countingFile) Flush(from, size int64) { f.flushed = append(f.flushed, [2]int64{from, size}) }
+func (f *countingFile) Close() error           { return nil }
+
+// countingDir is an empty directory that creates countingFiles.
+type countingDir struct {
+	System
+	last    *countingFile
+	flushed bool
+}
+
+func (d *countingDir) Create(string, Access) (Handle, error) {
+	d.last = new(countingFile)
+	return d.last, nil
+}
+
+func (d *countingDir) Lstat(string) (fs.FileInfo, error) { return nil, fs.ErrNotExist }
+func (d *countingDir) Flush()                            { d.flushed = true }
+
+// filledSet returns a set with closed files of one size, after their background syncs.
+func filledSet(t *testing.T, files, size int) (*Set, *countingDir) {
+	dir := new(countingDir)
+	s := (&Dir{fs: dir}).begin(Access{})
+	for i := range files {
+		if err := s.WriteFile(strconv.Itoa(i), make([]byte, size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.syncing.Wait()
+	return s, dir
+}
+
+// A file stays open until it is synced, so the limit keeps a run within the usual 1024 descriptors.
+func TestManyFilesAreSyncedBeforeTheCommit(t *testing.T) {
+	for files, want := range map[int]bool{syncedFiles - 1: false, syncedFiles: true} {
+		if _, dir := filledSet(t, files, 0); dir.last.synced != want {
+			t.Errorf("%d files: synced: %t", files, dir.last.synced)
+		}
+	}
+}
+
+func TestLargeFileIsSyncedBeforeTheCommit(t *testing.T) {
+	if _, dir := filledSet(t, 1, syncedBytes); !dir.last.synced {
+		t.Error("it wasn't synced")
+	}
+}
+
+func TestFileSystemIsFlushedOnlyForManyFiles(t *testing.T) {
+	for files, want := range map[int]bool{manyFiles - 1: false, manyFiles: true} {
+		s, dir := filledSet(t, files, 0)
+		if err := s.sync(); err != nil || dir.flushed != want {
+			t.Errorf("%d files: flushed: %t, error: %v", files, dir.flushed, err)
+		}
+	}
+}
+
+func TestLargeFileIsWrittenInChunksAndFlushedOnTheWay(t *testing.T) {
+	const size = flushBytes + chunkBytes
+	_, dir := filledSet(t, 1, size)
+	if f := dir.last; f.writes != size/chunkBytes || !slices.Equal(f.flushed, [][2]int64{{0, flushBytes}}) {
+		t.Errorf("%d writes, and these ranges were flushed: %v", f.writes, f.flushed)
+	}
+}
+
+func TestNamesOfDirectoriesAreNotFileNames(t *testing.T) {
+	s, _ := filledSet(t, 0, 0)
+	for _, name := range []string{"", ".", ".."} {
+		if _, err := s.Create(name); err == nil {
+			t.Errorf("created %q", name)
+		}
+	}
+}
+
+func TestSingleFileClosesItsDirectory(t *testing.T) {
+	s, _, err := NewFile(filepath.Join(t.TempDir(), "page.html"), FileOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Commit(nil); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.dir.Has("page.html"); !errors.Is(err, fs.ErrClosed) {
+		t.Errorf("the directory is still open: %v", err)
+	}
+}
