@@ -148,3 +148,11 @@ func TestOtherSegmentsMayChangeTheAnswerOfANamedOne(t *testing.T) {
 		}
 	}
 }
+
+func TestSpecialTimestampsHaveKafkasNamesAndNumbers(t *testing.T) {
+	for name, want := range map[string]Special{"latest": -1, "earliest": -2, "max-timestamp": -3, "earliest-local": -4, "oldest": NotSpecial} {
+		if got := SpecialByName(name); got != want {
+			t.Errorf("%s: got %d", name, got)
+		}
+	}
+}
