@@ -52,3 +52,14 @@ func FuzzInflateFixed(f *testing.F) {
 	f.Add([]byte("\x4b\x4c\x4a\x4e\x44\x45\x00trailer."))
 	f.Fuzz(func(t *testing.T, src []byte) { sameAsFlate(t, make([]byte, 2000), src) })
 }
+
+func TestFixedBlockNeedsExactlyItsRoom(t *testing.T) {
+	for block, size := range map[string]int{"4b4c4a0600": 3, "4b040200": 4} { // abc, and aaaa with a match
+		src := append(unhex(t, block), "trailer."...)
+		for room := range size + 2 {
+			if sameAsFlate(t, make([]byte, room), src) != (room >= size) {
+				t.Errorf("%s into %d bytes", block, room)
+			}
+		}
+	}
+}

@@ -36,6 +36,7 @@ func TestMalformedRecords(t *testing.T) {
 		{"too many records", 1, null + null + null, 1, ErrCount},
 		{"records in an empty batch", 0, null, 0, ErrTrailingBytes},
 		{"a malformed extra record", 1, null + "02 00", 1, ErrTrailingBytes},
+		{"an incomplete extra record", 1, null + "0c 00", 1, ErrTrailingBytes},
 		{"an incomplete length", 1, "80", 0, errShortRecord},
 		{"an endless length", 1, "8080808080 00", 0, errLongVarint},
 		{"a negative length", 1, "01", 0, ErrRecord},
@@ -172,5 +173,78 @@ func TestErrorsSayWhere(t *testing.T) {
 				t.Errorf("%q: %v", file, err)
 			}
 		}
+	}
+}
+
+// Numbers of one or two bytes take a faster path than longer ones.
+func TestRecordsSurviveARoundTrip(t *testing.T) {
+	records := []Record{{}, {HasKey: true}, {HasValue: true}}
+	for _, n := range []int{63, 64, 8191, 8192} {
+		records = append(records, Record{Offset: int64(n)}, Record{Timestamp: int64(n)}, Record{HasKey: true, Key: junk(n)}, Record{HasValue: true, Value: junk(n)})
+	}
+	header := Batch{Count: int32(len(records))}
+	var encoded []byte
+	for _, r := range records {
+		encoded = AppendRecord(encoded, &header, &r)
+	}
+	var d Decoder
+	d.Reset(loadedBatch(AppendBatch(nil, &header, encoded)))
+	for i, want := range records {
+		if !d.Next() {
+			t.Fatal(d.Err())
+		}
+		r := d.Record()
+		sameNumbers := r.Offset == want.Offset && r.Timestamp == want.Timestamp && int64(r.Sequence) == want.Offset
+		sameKey := bytes.Equal(r.Key, want.Key) && (r.KeySize() >= 0) == want.HasKey
+		sameValue := bytes.Equal(r.Value, want.Value) && (r.ValueSize() >= 0) == want.HasValue
+		if !sameNumbers || !sameKey || !sameValue {
+			t.Errorf("record %d: %+v", i, r)
+		}
+	}
+}
+
+func TestSkimStopsAtWhatNextMustSee(t *testing.T) {
+	record := func(delta int32) []byte { return batchtest.Record{OffsetDelta: delta, Value: junk(5)}.Append(nil) }
+	for name, c := range map[string]struct {
+		records []byte
+		want    int64
+	}{
+		"the end of the count":    {joined(record(0), record(1), record(2)), 1},
+		"a repeated offset":       {joined(record(0), record(0)), 0},
+		"below the base offset":   {joined(record(-2), record(-1)), 0},
+		"back at the base offset": {joined(record(-1), record(0)), 1},
+		"an incomplete record":    {joined(record(-1), record(1)[:11]), 0},
+		"a header count":          {joined(record(0), patched(record(1), 11, 2)), 0},
+	} {
+		b := rawBatch(2, c.records).WithAttributes(batchtest.AttrLogAppendTime)
+		b.MaxTimestamp = 7
+		var d Decoder
+		d.Reset(loadedBatch(b.Encode()))
+		d.Next()
+		if count, _, newest := d.Skim(); count != c.want || (newest == 7) != (count > 0) || d.Record().Timestamp != 7 {
+			t.Errorf("%s: %d records up to time %d", name, count, newest)
+		}
+	}
+}
+
+func TestOneDecoderReadsAllFormats(t *testing.T) {
+	var d Decoder
+	for _, c := range []struct {
+		data    []byte
+		records int
+	}{
+		{batchtest.EmptyBatch(0, 0, 0).Encode(), 0},
+		{batchtest.NewWrapper(1, batchtest.Lz4, batchtest.Compression{Stored: true}, batchtest.V1(0, 0, nil, nil)).Append(nil), 1},
+		{batchtest.V0(0, []byte{}, nil).Append(nil), 1},
+	} {
+		if in, err := d.Inspect(loadedBatch(c.data)); in.Count != c.records || err != nil {
+			t.Errorf("%x: %+v, %v", c.data, in, err)
+		}
+	}
+	if !d.Record().HasKey {
+		t.Error("an empty key is null")
+	}
+	if r := d.Single(loadedBatch(withValue("value"))); r != nil && r.Legacy {
+		t.Error("a v2 record has the fields of the previous message")
 	}
 }

@@ -29,7 +29,7 @@ func TestMalformedMessages(t *testing.T) {
 		"an incomplete inner message":   {wrapperOf(0, 0, v0[:25]), ErrTrailingBytes},
 		"an inner size that is too low": {wrapperOf(0, 0, patched(v0, 11, 13)[:12]), ErrRecord},
 		"nested wrappers":               {wrapperOf(1, 0, wrapperOf(1, 0, v1)), ErrRecord},
-		"a key that is too long":        {patched(v0, 18, 0, 0, 0, 5), ErrRecord},
+		"a key that is too long":        {patched(v0, 18, 0, 0, 1, 0), ErrRecord},
 		"no room for the value":         {patched(v0, 18, 0, 0, 0, 1), ErrRecord},
 		"a byte after the value":        {append(slices.Clone(v0), 0), ErrRecord},
 	} {

@@ -111,3 +111,75 @@ func TestRecordsLeadOnlyThroughAnUncompressedBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestSeriesEnd(t *testing.T) {
+	intact := joined(batch100(1), messageV0(2), batchOfSize(3, 150), batch100(4))
+	for name, rest := range map[string][]byte{"a small batch": flipped(5), "a large one": patched(batchOfSize(5, 5000), 99, 0), "garbage": junk(99)} {
+		if got, err := scannerOf(joined(intact, rest), Options{}).inspector.seriesEnd(0); got != int64(len(intact)) || err != nil {
+			t.Errorf("before %s: %d, %v", name, got, err)
+		}
+	}
+}
+
+func TestEnclosingRecord(t *testing.T) {
+	record := batchtest.Record{Value: joined(junk(5), batchtest.Record{Value: junk(5)}.Append(nil), junk(5))}.Append(nil)
+	j := scannerOf(joined(junk(10), record, junk(10)), Options{}).inspector
+	end := int64(10 + len(record))
+	for _, c := range []struct {
+		name                 string
+		from, position, want int64
+	}{
+		{"the damage begins after its start", 11, 20, -1},
+		{"inside it, and inside a nested record", 0, 28, end},
+		{"at its start", 0, 10, -1},
+		{"at its end", 0, end, -1},
+	} {
+		if got, err := j.enclosing(c.from, c.position); got != c.want || err != nil {
+			t.Errorf("%s: %d, %v; want %d", c.name, got, err, c.want)
+		}
+	}
+}
+
+func TestLengthsOfARecordAddUp(t *testing.T) {
+	for record, want := range map[string]bool{"0c 00 00 00 01 01 00": true, "0c 00 00 00 01 01": true, "0c 00 00 00 01 03 00": false, "0c 00 00 00 01 02 00": false} {
+		head, _ := parseRecordHead(unhex(t, record))
+		if got, err := scannerOf(unhex(t, record), Options{}).inspector.addsUp(0, &head); got != want || err != nil {
+			t.Errorf("%s: %v, %v", record, got, err)
+		}
+	}
+}
+
+func TestWhatMayFollowARecord(t *testing.T) {
+	message := batchtest.V0(1, junk(60), nil).Append(nil)
+	const position = pageSize - 20 // a header there is in two pages
+	for name, c := range map[string]struct {
+		data []byte
+		want bool
+	}{
+		"a batch":                   {batch100(1), true},
+		"an incomplete batch":       {batch100(1)[:99], false},
+		"an impossible header":      {batch100(-1), false},
+		"a message with a long key": {message, true},
+		"a wrong length after it":   {patched(message, 82, 0, 0, 0, 1), false},
+		"an impossible record":      {unhex(t, "0c 00 00 02 03 01 00"), false},
+	} {
+		if got, err := scannerOf(joined(junk(position), c.data), Options{}).inspector.continues(position, true); got != c.want || err != nil {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
+	}
+}
+
+func TestDamagedBatchesAroundOthers(t *testing.T) {
+	hidden := patched(batchOfSize(1, 200), 80, batch100(77)...) // nothing shows a record around it
+	outer := batchtest.NewBatch(1, 0, batchtest.Record{Value: batch100(77)}).Encode()
+	endsAtInner := withLength(patched(outer, 30, 9), 57)
+	runScanRows(t, Options{}, []scanRow{
+		{"the next offset follows", joined(hidden, batch100(2)), "[crc:200] 2"},
+		{"the file ends", hidden, "[crc:200]"},
+		{"a wrong length leads to the inner batch", joined(endsAtInner, batch100(2)), "crc:170 2"},
+		{"and nothing follows", endsAtInner, "garbage:170"},
+	})
+	runScanRows(t, Options{Base: 1}, []scanRow{
+		{"no header follows", joined(hidden, junk(70)), "size:80 77 garbage:90"},
+	})
+}

@@ -125,3 +125,21 @@ func TestFirstTimestamp(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlainBatchHasNoSequenceOrHorizon(t *testing.T) {
+	b := Batch{Magic: 2, BaseSequence: -1, LastOffsetDelta: 3}
+	if _, hasHorizon := b.DeleteHorizonMs(); hasHorizon || b.LastSequence() != -1 {
+		t.Errorf("a delete horizon: %v; last sequence %d", hasHorizon, b.LastSequence())
+	}
+}
+
+func TestHeaderOfADamagedBatch(t *testing.T) {
+	if b := headOf(batch100(1)[:30]); b.PartitionLeaderEpoch != 0 {
+		t.Errorf("incomplete: %+v", b)
+	}
+	for b := range scannerOf(patched(batch100(1), MagicPosition, 0), Options{}).Batches() {
+		if b.Count != 1 || b.MaxTimestamp != 1000 {
+			t.Errorf("with magic 0: %+v", b)
+		}
+	}
+}

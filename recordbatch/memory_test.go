@@ -1,0 +1,81 @@
+package recordbatch
+
+import (
+	"errors"
+	"io"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/stream/budget"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func decoderWithMemory(t *testing.T, bytes int64) *Decoder {
+	limits := budget.Default
+	limits.Unit = bytes
+	d := new(Decoder)
+	d.Within(budget.With(t.Context(), limits))
+	return d
+}
+
+// requireMemory checks that a batch can be decoded with enough memory, and that
+// the decoder neither keeps that memory nor exceeds a smaller budget.
+func requireMemory(t *testing.T, b *Batch, enough int64) {
+	t.Helper()
+	d := decoderWithMemory(t, enough)
+	if _, err := d.Inspect(b); err != nil {
+		t.Fatal(err)
+	}
+	if err := d.share.Hold(enough); err != nil {
+		t.Fatalf("the memory was not returned: %v", err)
+	}
+	if _, err := d.Inspect(b); !errors.Is(err, ErrDecompressLimit) {
+		t.Errorf("without free memory: %v", err)
+	}
+}
+
+func TestALargeRecordNeedsItsSize(t *testing.T) {
+	const size = budget.Small + 100
+	requireMemory(t, batchInFile(withValue(string(make([]byte, size)))), size+100)
+}
+
+func TestALargeWrapperIsLoadedOnce(t *testing.T) {
+	stored := batchtest.Compression{Stored: true, Tail: make([]byte, budget.Small)}
+	b := batchInFile(batchtest.NewWrapper(1, batchtest.Lz4, stored, batchtest.V1(0, 0, nil, nil)).Append(nil))
+	requireMemory(t, b, b.Size)
+}
+
+func TestALargeSnappyBlockNeedsItsSize(t *testing.T) {
+	records := make([]batchtest.Record, 130)
+	value := make([]byte, 32<<10)
+	for i := range records {
+		records[i].Value = value
+	}
+	data := batchtest.NewBatch(0, 0, records...).WithCodec(batchtest.Snappy, batchtest.Compression{SnappyRaw: true}).Encode()
+	requireMemory(t, loadedBatch(data), 5<<20)
+}
+
+func TestSmallBatchesNeedNoBudget(t *testing.T) {
+	data := batchtest.V0(0, nil, make([]byte, budget.Small-26)).Append(nil)
+	if _, err := decoderWithMemory(t, 0).Inspect(batchInFile(data)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestALargeZstdWindowNeedsBudget(t *testing.T) {
+	const window4MiB, window5MiB = 0x60, 0x62
+	large := zstdRLE(window5MiB, 40)
+	d := &decoderWithMemory(t, 5<<20).decompressor
+	_ = d.Reset(CodecZstd, 2, joined(large, large))
+	if _, err := io.Copy(io.Discard, d); err != nil {
+		t.Errorf("two frames share the window: %v", err)
+	}
+	_ = d.Reset(CodecZstd, 2, large)
+	_ = d.share.Hold(5 << 20)
+	if _, err := d.Read(make([]byte, 1)); !errors.Is(err, ErrDecompressLimit) {
+		t.Errorf("without free memory: %v", err)
+	}
+	_ = d.Reset(CodecZstd, 2, zstdRLE(window4MiB, 32))
+	if _, err := d.Read(make([]byte, 1)); err != nil {
+		t.Errorf("a usual window: %v", err)
+	}
+}
