@@ -182,3 +182,29 @@ func TestScreenLooksForMissingAborts(t *testing.T) {
 		}
 	}
 }
+
+// The page keeps the order, and its steps are usual. Only the .timeindex shows that it is foreign.
+func TestScreenFindsAPageWithOtherOffsets(t *testing.T) {
+	const perPage = pageSize / indexfile.OffsetEntrySize
+	var log []byte
+	var intact, foreign, times pairs
+	for n := range int64((fewPages+1)*perPage + 1) {
+		offset, position := 10*n+n%3, int64(len(log))
+		log = append(log, timedBatch(offset, n, 0)...)
+		if n == 0 {
+			continue
+		}
+		intact = append(intact, [2]int64{offset, position})
+		times = append(times, [2]int64{n, offset})
+		if (n-1)/perPage == 4 {
+			offset++
+		}
+		foreign = append(foreign, [2]int64{offset, position})
+	}
+	if !(screenFiles{log: log, offsets: intact.offsets(), times: times.times()}).pass(closedScreen) {
+		t.Error("the intact index fails")
+	}
+	if (screenFiles{log: log, offsets: foreign.offsets(), times: times.times()}).pass(closedScreen) {
+		t.Error("the foreign page passes")
+	}
+}

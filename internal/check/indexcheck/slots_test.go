@@ -1,9 +1,12 @@
 package indexcheck
 
 import (
+	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
@@ -29,4 +32,27 @@ func TestFindingsOfOneCodeAreLimited(t *testing.T) {
 func TestIncompleteLastEntry(t *testing.T) {
 	requireText(t, offsetsOf(t, []byte{1}).End(&End{}), "error index-size", "!read_committed")
 	requireText(t, txnsOf(t, 0, []byte{1}).End(&End{}), "txnindex-size", "read_committed")
+}
+
+// failsLater is a file whose reads fail after some have worked.
+type failsLater struct {
+	data []byte
+	left int
+}
+
+func (f *failsLater) ReadAt(p []byte, position int64) (int, error) {
+	if f.left--; f.left < 0 {
+		return 0, errors.New("input/output error")
+	}
+	return bytes.NewReader(f.data).ReadAt(p, position)
+}
+
+func TestAnUnreadableIndexNeverPasses(t *testing.T) {
+	for reads := range 4 {
+		file := &failsLater{aborts{{1, 0, 1, 2}}.encode(), reads}
+		x, err := NewTxns("0.txnindex", indexfile.NewTxnReader(file, int64(len(file.data)), 0))
+		if err == nil && file.left < 0 {
+			requireText(t, x.End(&End{Damaged: true}), "io-error")
+		}
+	}
 }

@@ -1,0 +1,101 @@
+package sanity
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func movedTo(offset, wrong int64) step {
+	return altered(offset, func(b *batchtest.Batch) { b.BaseOffset = wrong })
+}
+
+func lastOffsetDelta(offset int64, delta int32) step {
+	return altered(offset, func(b *batchtest.Batch) { b.LastOffsetDelta = delta })
+}
+
+func gzipWrapper(magic int8, messages ...batchtest.Message) batchtest.Wrapper {
+	return batchtest.NewWrapper(magic, batchtest.Gzip, batchtest.Compression{Stored: true}, messages...)
+}
+
+var onlyTheLog = naming("0.log")
+
+func TestGaps(t *testing.T) {
+	expect(t, "one offset", "p.pp", "info offset-gap 0.log [1-1]", onlyTheLog)
+	expect(t, "two gaps", "p.p.pp", "offset-gap 0.log [1-3] ×2", onlyTheLog)
+	expect(t, "at the start of a segment", "pp|.pp", "offset-gap 2.log [2-2]", naming("2.log"))
+	expect(t, "in each of two segments", "p.p|p.pp", "offset-gap 0.log [1-1]|offset-gap 3.log [4-4]", stray)
+	expect(t, "the topic isn't compacted", "p.pp", "warning offset-gap", onlyTheLog, plainTopic)
+	expect(t, "the topic is compacted", "p.pp", "!gap", onlyTheLog, compactedTopic)
+	expect(t, "the broker compacts all topics", "p.pp", "!gap", onlyTheLog, withConfig("log.cleanup.policy=compact"))
+	expect(t, "a batch was compacted", "p..pp", "!gap", onlyTheLog, lastOffsetDelta(0, 1))
+	expect(t, "old formats may hide compaction", "vp.pp", "!gap", onlyTheLog)
+	expect(t, "damage explains it", "pppp", "!gap", onlyTheLog, corrupted(1))
+	expect(t, "the offset comes later", "ppppp", "offset-not-increasing|!gap", onlyTheLog, movedTo(1, 2), movedTo(2, 3), movedTo(3, 1))
+	expect(t, "a lower offset comes later", "p.ppp", "offset-gap", onlyTheLog, movedTo(4, 0))
+	expect(t, "a higher offset comes twice", "p.ppp", "offset-gap", onlyTheLog, movedTo(4, 2))
+}
+
+func TestFillerIsAGap(t *testing.T) {
+	filler := func(offset int64) step {
+		return exchanged(offset, batchtest.Raw(evidence.Filler("small-0", offset, 0)))
+	}
+	expect(t, "one lost offset", "ppp", "offset-gap 0.log [1-1]", onlyTheLog, filler(1))
+	expect(t, "at the end", "p.p", "offset-gap 0.log [1-2]|"+noAlarm, onlyTheLog, filler(2), lacking("index", "snapshot"))
+}
+
+func TestWrongOffsetsBlameOneBatch(t *testing.T) {
+	keepIndexes := func(change step) step {
+		return func(s *scene) {
+			before := s.build()
+			change(s)
+			for _, name := range []string{"0.index", "0.timeindex"} {
+				withFile(name, before[fullName(name)])(s)
+			}
+		}
+	}
+	expect(t, "too high", "pppp", "offset-not-increasing 0.log [9-9] ×1|!index-|!gap", keepIndexes(movedTo(1, 9)))
+	expect(t, "the last batch", "ppp", "belongs at offset 2|!index-", keepIndexes(movedTo(2, 66)))
+	expect(t, "the header ends too late", "pppp", "batch-last-offset-mismatch|!not-increasing|!index-", keepIndexes(lastOffsetDelta(1, 1)))
+	expect(t, "the header ends too early", "pppp", "batch-last-offset-mismatch 0.log [1-1] ×1|!index-", keepIndexes(lastOffsetDelta(1, -1)))
+	expect(t, "two separate faults", "pppppp", "[0-0] ×1|[1-1] ×1", onlyTheLog, movedTo(2, 0), movedTo(4, 1))
+	expect(t, "a repeated batch", "ppp", "is there twice", onlyTheLog, exchanged(1, kv(0)))
+}
+
+func TestLastBatchAfterAGap(t *testing.T) {
+	const code = "offset-not-increasing"
+	alone := lacking("index", "snapshot")
+	expect(t, "its sequence has no gap", "ii", code, movedTo(1, 65), alone, plainTopic)
+	expect(t, "it may be compacted", "pp", "!"+code, movedTo(1, 65), alone)
+	expect(t, "there are other gaps", "p.pp", "!"+code, movedTo(3, 67), alone, plainTopic)
+	expect(t, "another batch was compacted", "p.pp", "!"+code, lastOffsetDelta(0, 1), movedTo(3, 67), alone, plainTopic)
+	expect(t, "damage precedes it", "pppp", "!"+code, corrupted(2), alone, plainTopic)
+}
+
+func TestOffsetsOfWrappers(t *testing.T) {
+	wrapper := exchanged(2, gzipWrapper(1, batchtest.V1(0, at+2, nil, nil), batchtest.V1(2, at+2, nil, nil)))
+	firstIndexed := withFile("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: 2, Position: 34}))
+	expect(t, "it overlaps the previous message", "v.v", "offset-not-increasing", wrapper)
+	expect(t, "it isn't decoded", "v..v", noAlarm, atDepth(Checksums),
+		exchanged(3, gzipWrapper(1, batchtest.V1(2, at+2, nil, nil), batchtest.V1(3, at+3, nil, nil))), firstIndexed)
+}
+
+func TestConsequencesOfDamage(t *testing.T) {
+	zeros, junk := make([]byte, 70), bytes.Repeat([]byte{0xee}, 70)
+	magic := func(m int8) step { return altered(1, func(b *batchtest.Batch) { b.Magic = &m }) }
+	expect(t, "two places", "ppppp", "deletes 2 intact batches|already truncates", corrupted(1), corrupted(3))
+	expect(t, "at the end", "pp", "no intact batch follows; until then", corrupted(1))
+	expect(t, "magic 1", "ppp", "truncates the log here", magic(1))
+	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|deletes 1 intact batch", magic(3), corrupted(3))
+	expect(t, "zeros end inside a batch", "pppp", "rest of a batch|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
+	expect(t, "garbage after a hole", "ppppp", "log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(3, batchtest.Raw(junk)))
+	expect(t, "garbage after a wrong checksum", "ppp", "log-garbage", corrupted(1), exchanged(2, batchtest.Raw(junk)))
+}
+
+func TestDamageBesideARunningBroker(t *testing.T) {
+	expect(t, "in the log dir", "ppp", "error batch-crc-mismatch", running, corrupted(1))
+	expect(t, "in a quick check", "ppp", "error batch-crc-mismatch", running, corrupted(1), quickly)
+	expect(t, "a torn end in a quick check", "pp", noAlarm, running, extended("0.log", kv(2).Encode()[:65]), quickly)
+}

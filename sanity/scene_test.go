@@ -1,0 +1,294 @@
+package sanity
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/store/storetest"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// scene is a log dir with one small partition, and the way in which it is checked. Unless a step
+// says otherwise, the broker has crashed and there are no checkpoints.
+type scene struct {
+	t       *testing.T
+	batches map[int64]batchtest.Entry // by their offset in the drawing
+	bases   []int64                   // of the segments
+	dir     string                    // name of the partition
+	files   tree                      // by path, relative to the partition
+	targets []string                  // likewise
+	config  string                    // the content of server.properties
+	options Options
+	survey  *Survey
+	live    bool
+}
+
+// step changes a scene before it is written.
+type step func(*scene)
+
+// expect checks the log in a drawing, which has a letter for each offset:
+//
+//	p    plain data            a b  data in a transaction of producer 1 or 2
+//	i    data of producer 1    A B  their abort markers
+//	v    a v1 message          +    the commit marker of producer 1
+//	.    a gap                 |    a new segment begins (no offset)
+//
+// want has parts that are separated by "|". The findings, as describe prints them, must contain
+// each part, and lack each one that begins with "!".
+func expect(t *testing.T, name, drawing, want string, steps ...step) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		t.Helper()
+		requireParts(t, newScene(t, drawing, steps...).check(), want)
+	})
+}
+
+const noAlarm = "!error |!warning "
+
+func requireParts(t *testing.T, got, want string) {
+	t.Helper()
+	for part := range strings.SplitSeq(want, "|") {
+		if fragment, absent := strings.CutPrefix(part, "!"); strings.Contains(got, fragment) == absent {
+			t.Errorf("want %q in\n%s", part, got)
+		}
+	}
+}
+
+func describe(f *finding.Finding) string {
+	name := filepath.Base(f.File)
+	if len(name) > 20 && name[0] == '0' {
+		name = name[19:]
+	}
+	return fmt.Sprintf("%s %s %s [%d-%d] ×%d: %s → %s\n", f.Severity, f.Code, name, f.Offset, f.LastOffset, f.Count(), f.Message, f.Broker)
+}
+
+func newScene(t *testing.T, drawing string, steps ...step) *scene {
+	s := &scene{t: t, batches: map[int64]batchtest.Entry{}, bases: []int64{0}, dir: "small-0", targets: []string{".."}}
+	sequences := map[int64]int32{}
+	offset := int64(0)
+	data := func(producer int64) batchtest.Batch {
+		sequences[producer]++
+		return kv(offset).WithProducer(producer, 0, sequences[producer]-1)
+	}
+	for _, letter := range drawing {
+		switch letter {
+		case '|':
+			s.bases = append(s.bases, offset)
+			continue
+		case 'p':
+			s.batches[offset] = kv(offset)
+		case 'v':
+			s.batches[offset] = batchtest.V1(offset, at+offset, nil, nil)
+		case 'i':
+			s.batches[offset] = data(1)
+		case 'a', 'b':
+			s.batches[offset] = data(int64(letter - 'a' + 1)).WithAttributes(batchtest.AttrTransactional)
+		case 'A', 'B':
+			s.batches[offset] = batchtest.Marker(offset, at+offset, int64(letter-'A'+1), 0, false, 0)
+		case '+':
+			s.batches[offset] = batchtest.Marker(offset, at+offset, 1, 0, true, 0)
+		}
+		offset++
+	}
+	s.rebuild()
+	for _, change := range steps {
+		change(s)
+	}
+	return s
+}
+
+func (s *scene) build() tree {
+	p := batchtest.Partition{Topic: "small", TopicID: [16]byte{1, 2, 3}, IndexInterval: -1}
+	for _, base := range s.bases {
+		p.Segments = append(p.Segments, batchtest.NewSegment(base))
+	}
+	for _, offset := range slices.Sorted(maps.Keys(s.batches)) {
+		later, _ := slices.BinarySearch(s.bases, offset+1)
+		p.Segments[later-1].Add(s.batches[offset])
+	}
+	return p.Build()
+}
+
+func (s *scene) rebuild() {
+	s.files = s.build()
+	s.files["../meta.properties"] = batchtest.MetaProperties(1, "cluster", [16]byte{9})
+}
+
+// fullName expands a name such as 3.log to 20 digits.
+func fullName(name string) string {
+	if len(name) > 2 && name[0] != '.' && name[1] == '.' {
+		return strings.Repeat("0", 19) + name
+	}
+	return name
+}
+
+// open writes the scene.
+func (s *scene) open() *store.Store {
+	x := exhibit{tree: tree{}}
+	for name, data := range s.files {
+		x.tree[path.Join("data", s.dir, name)] = data
+	}
+	for _, name := range s.targets {
+		x.targets = append(x.targets, path.Join("data", s.dir, fullName(name)))
+	}
+	root := x.write(s.t)
+	if s.live {
+		locktest.Hold(s.t, filepath.Join(root, "data"))
+	}
+	if s.config != "" {
+		s.options.Config = filepath.Join(root, "server.properties")
+		config := strings.ReplaceAll(s.config, "LOGDIR", filepath.ToSlash(root)+"/data")
+		if err := os.WriteFile(s.options.Config, []byte(config), 0o644); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	return storetest.With(s.t, s.options.forStore(), x.paths(root)...)
+}
+
+// check returns a line for each finding, and one for each unit.
+func (s *scene) check() string {
+	var out strings.Builder
+	var err error
+	if s.survey != nil {
+		_, err = s.survey.Run(s.t.Context(), s.open(), func(u *Surveyed) error {
+			for _, f := range u.Findings {
+				out.WriteString(describe(f))
+			}
+			fmt.Fprintf(&out, "unit %s: plan=%v mayNotLoad=%v", filepath.Base(u.Path), u.Plan != nil, u.MayNotLoad)
+			if u.Plan != nil {
+				fmt.Fprintf(&out, " clean=%v recoveryPoint=%d", u.Plan.Options.Clean, u.Plan.Options.RecoveryPoint)
+			}
+			out.WriteByte('\n')
+			return nil
+		})
+	} else {
+		s.options.Done = func(u Unit) error {
+			fmt.Fprintf(&out, "unit %s [%d-%d]: %d files, %d records, healthy=%v\n",
+				filepath.Base(u.Path), u.FirstOffset, u.LastOffset, u.Summary.Files, u.Summary.Records, u.Summary.Healthy())
+			return nil
+		}
+		opened := s.open()
+		_, err = CheckStore(s.t.Context(), opened, s.options, func(f *finding.Finding) error {
+			out.WriteString(describe(f))
+			return nil
+		})
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return out.String()
+}
+
+// written makes the broker write another batch, so that all files agree with it. It must precede
+// the other steps.
+func written(offset int64, change func(*batchtest.Batch)) step {
+	return func(s *scene) {
+		altered(offset, change)(s)
+		s.rebuild()
+	}
+}
+
+// altered changes a batch later: only the .index and the .timeindex agree with it.
+func altered(offset int64, change func(*batchtest.Batch)) step {
+	return func(s *scene) {
+		b := s.batches[offset].(batchtest.Batch)
+		change(&b)
+		exchanged(offset, b)(s)
+	}
+}
+
+func exchanged(offset int64, e batchtest.Entry) step {
+	return func(s *scene) {
+		s.batches[offset] = e
+		for name, data := range s.build() {
+			if slices.Contains([]string{".log", ".index", ".timeindex"}, path.Ext(name)) {
+				s.files[name] = data
+			}
+		}
+	}
+}
+
+func dropped(offset int64) step { return exchanged(offset, batchtest.Raw{}) }
+
+func corrupted(offset int64) step {
+	return altered(offset, func(b *batchtest.Batch) { b.CRC = new(uint32(1)) })
+}
+
+func withFile(name string, data []byte) step {
+	return func(s *scene) { s.files[fullName(name)] = data }
+}
+
+func extended(name string, data []byte) step {
+	return func(s *scene) { s.files[fullName(name)] = slices.Concat(s.files[fullName(name)], data) }
+}
+
+// lacking removes the files whose names contain one of the parts.
+func lacking(parts ...string) step {
+	return func(s *scene) {
+		for _, part := range parts {
+			maps.DeleteFunc(s.files, func(name string, _ []byte) bool { return strings.Contains(name, part) })
+		}
+	}
+}
+
+func renamed(from, to string) step {
+	return func(s *scene) {
+		s.files[fullName(to)] = s.files[fullName(from)]
+		delete(s.files, fullName(from))
+	}
+}
+
+// unopenable makes one file fail with an error when it is opened.
+func unopenable(name string, cause error) step {
+	return func(s *scene) {
+		s.options.Open = func(file string) (File, int64, error) {
+			if filepath.Base(file) == fullName(name) {
+				return nil, 0, &fs.PathError{Op: "open", Path: file, Err: cause}
+			}
+			data, err := os.ReadFile(file)
+			return memoryFile{bytes.NewReader(data)}, int64(len(data)), err
+		}
+	}
+}
+
+func checkpointed(kind string, offset int64) step {
+	return func(s *scene) {
+		topic, _, _ := strings.Cut(s.dir, "-")
+		s.files["../"+kind+"-offset-checkpoint"] = batchtest.OffsetCheckpoint(batchtest.TopicPartitionOffset{Topic: topic, Offset: offset})
+	}
+}
+
+func withConfig(settings string) step { return func(s *scene) { s.config = settings } }
+func recoveryPoint(offset int64) step { return checkpointed("recovery-point", offset) }
+func logStartAt(offset int64) step    { return checkpointed("log-start", offset) }
+func inDir(name string) step          { return func(s *scene) { s.dir = name } }
+func naming(names ...string) step     { return func(s *scene) { s.targets = names } }
+func atDepth(d Depth) step            { return func(s *scene) { s.options.Depth = d } }
+func surveyed(o Survey) step          { return func(s *scene) { s.survey = &o } }
+func readBy(release string) step {
+	return func(s *scene) { s.options.KafkaVersion = mustParse(s.t, release) }
+}
+func running(s *scene)        { s.live = true }
+func compactedTopic(s *scene) { s.options.CleanupPolicy = PolicyCompact }
+func plainTopic(s *scene)     { s.options.CleanupPolicy = PolicyDelete }
+
+const strayEnding = ".0123456789abcdef0123456789abcdef-stray"
+
+var (
+	cleanShutdown = withFile("../.kafka_cleanshutdown", nil)
+	expiredHead   = lacking("0.")
+	stray         = inDir("small-0" + strayEnding)
+	quickly       = surveyed(Survey{Quick: true})
+	fully         = surveyed(Survey{})
+)

@@ -1,0 +1,114 @@
+package sanity
+
+import (
+	"io/fs"
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// snapshotWith changes the first producer in the snapshot at an offset.
+func snapshotWith(offset int64, change func(*batchtest.ProducerEntry)) step {
+	return func(s *scene) {
+		var state batchtest.Producers
+		for o := range offset {
+			if e := s.batches[o]; e != nil {
+				content, _ := e.Content()
+				state.Append(&content)
+			}
+		}
+		entries := state.Entries()
+		change(&entries[0])
+		s.files[batchtest.FileName(offset, ".snapshot")] = batchtest.Snapshot(entries...)
+	}
+}
+
+func openSince(first int64) func(*batchtest.ProducerEntry) {
+	return func(e *batchtest.ProducerEntry) { e.CurrentTxnFirstOffset = first }
+}
+
+func wrongSequence(e *batchtest.ProducerEntry) { e.LastSequence++ }
+
+func TestSnapshotAgainstTheLog(t *testing.T) {
+	noBatch := func(e *batchtest.ProducerEntry) { e.LastOffset, e.LastSequence = -1, -1 }
+	noMarker := func(e *batchtest.ProducerEntry) { e.CoordinatorEpoch = -1 }
+	expect(t, "a wrong sequence", "i|i", "snapshot-mismatch 1.snapshot|last sequence", snapshotWith(1, wrongSequence))
+	expect(t, "a wrong delta", "i", "offset delta", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.OffsetDelta++ }))
+	expect(t, "another producer", "a", "×2: producer 9 isn't in the log", snapshotWith(1, func(e *batchtest.ProducerEntry) { e.ProducerID = 9 }))
+	expect(t, "a closed transaction", "a", "no open transaction in the snapshot, but a transaction open since offset 0", snapshotWith(1, openSince(-1)))
+	expect(t, "expired before its marker", "a+", noAlarm, snapshotWith(2, noBatch))
+	expect(t, "expired after its marker", "a+i", noAlarm, snapshotWith(3, noMarker))
+	expect(t, "the last batch is missing", "a+i", "last offset", snapshotWith(3, noBatch))
+	expect(t, "the last marker is missing", "a+", "coordinator epoch", snapshotWith(2, noMarker))
+	expect(t, "an earlier marker is known", "a+i", noAlarm)
+}
+
+func TestSnapshotOfAnIncompleteLog(t *testing.T) {
+	const code = "snapshot-mismatch"
+	empty := withFile("2.snapshot", batchtest.Snapshot())
+	expect(t, "damage", "iip", "!"+code, corrupted(1))
+	expect(t, "a gap that may be compaction", "ii|p", "!"+code, dropped(1))
+	expect(t, "a gap that can't be", "iipp", code, dropped(1), plainTopic, stray)
+	expect(t, "no gap", "i|p", code, snapshotWith(1, wrongSequence))
+	expect(t, "inside a batch", "i", "!"+code, altered(0, func(b *batchtest.Batch) { *b = gBatch(0, 2, at) }))
+	expect(t, "an expired head", "i|pp", "!"+code, expiredHead)
+	expect(t, "an open transaction after an expired head", "p|a", "!"+code, expiredHead)
+	expect(t, "a closed one", "p|a", "snapshot has none", expiredHead, snapshotWith(2, openSince(-1)))
+	expect(t, "compaction may have removed the marker", "p|a", "!"+code, compactedTopic, snapshotWith(2, openSince(-1)))
+	expect(t, "a missing producer", "pa", "doesn't have it", empty, atDepth(Checksums))
+	expect(t, "a missing producer with compaction", "pa", "!"+code, empty, compactedTopic)
+	expect(t, "an unreadable snapshot", "pa", "snapshot-size|!"+code, withFile("2.snapshot", nil))
+	expect(t, "after the end", "", code, empty, stray)
+	expect(t, "after a damaged end", "pp", "!"+code, corrupted(1), stray)
+}
+
+func TestSnapshotThatStartupTrusts(t *testing.T) {
+	forgets := snapshotWith(2, openSince(-1))
+	ghost := snapshotWith(2, openSince(0))
+	expect(t, "forgets a transaction", "ap", "error snapshot-mismatch", forgets, cleanShutdown)
+	expect(t, "one below the log start", "ap", "warning snapshot-mismatch", forgets, cleanShutdown, logStartAt(1))
+	expect(t, "an older snapshot forgets it", "ap|p", "warning snapshot-mismatch", forgets, cleanShutdown)
+	expect(t, "has another fault", "ap", "warning snapshot-mismatch", snapshotWith(2, wrongSequence), cleanShutdown)
+	expect(t, "has a ghost", "a+", "transaction-ghost", ghost, cleanShutdown)
+	expect(t, "in a stray", "a+", "!transaction-ghost", ghost, cleanShutdown, stray, fully)
+	expect(t, "in a damaged log", "a+|pp", "!transaction-ghost", corrupted(2), ghost, recoveryPoint(2))
+	expect(t, "beside a wrong index", "a+|p", "transaction-ghost", ghost, recoveryPoint(2), extended("0.index", []byte{1}))
+	expect(t, "beside a torn end", "a+", "transaction-ghost", ghost, cleanShutdown, extended("0.log", []byte{1}))
+	crash := surveyed(Survey{CrashAlone: true})
+	expect(t, "a forecast still uses the marker", "a+", "transaction-ghost", ghost, cleanShutdown, naming("."), crash)
+	expect(t, "and the recovery point", "a+|p", "transaction-ghost", ghost, recoveryPoint(2), naming("."), crash)
+	expect(t, "unless told not to", "a+|p", "!transaction-ghost", ghost, recoveryPoint(2), naming("."), surveyed(Survey{CrashAlone: true, NoRecoveryPoint: true}))
+	expect(t, "an assumed crash loads none", "a+", "!transaction-ghost", ghost, cleanShutdown, surveyed(Survey{Unclean: true}))
+}
+
+// The snapshot after a gap shows whether a transaction's marker was in the gap.
+func TestTransactionBeforeAGap(t *testing.T) {
+	const open = "transaction-open 0.log [0-0]"
+	expect(t, "ended", "a+|p", "!"+open, dropped(1), compactedTopic)
+	expect(t, "another one began", "a+a|p", "!"+open, dropped(1), dropped(2), compactedTopic)
+	expect(t, "still open", "ap|p", open, dropped(1), compactedTopic)
+	expect(t, "without a gap", "ap|p", open, snapshotWith(2, openSince(-1)), compactedTopic)
+	expect(t, "without compaction", "a+|p", open, dropped(1), plainTopic, stray)
+	expect(t, "it had ended before", "a+p|p", noAlarm, dropped(2), compactedTopic)
+	expect(t, "its producer is gone", "pi|p", noAlarm, dropped(1), compactedTopic)
+	expect(t, "it was emptied", "a+|p", noAlarm+"|!"+open, emptied(0), dropped(1), compactedTopic)
+	expect(t, "it is below the log start", "a+|p", noAlarm, dropped(1), compactedTopic, logStartAt(1))
+}
+
+func TestEmptySnapshot(t *testing.T) {
+	empty := withFile("1.snapshot", nil)
+	expect(t, "not flushed before a crash", "p|p", "info snapshot-size", empty, recoveryPoint(1))
+	expect(t, "flushed", "p|p", "error snapshot-size", empty, recoveryPoint(2))
+	expect(t, "after a clean shutdown", "p|p", "error snapshot-size", empty, recoveryPoint(1), cleanShutdown)
+	expect(t, "no recovery points", "p|p", "error snapshot-size|!line 0", empty)
+	expect(t, "not empty", "p|p", "error snapshot-size", withFile("1.snapshot", []byte{0}), recoveryPoint(1))
+}
+
+func TestFilesThatCannotBeOpened(t *testing.T) {
+	expect(t, "gone", "p", "io-error 1.snapshot", unopenable("1.snapshot", fs.ErrNotExist))
+	expect(t, "deleted by a running broker", "p", noAlarm, unopenable("1.snapshot", fs.ErrNotExist), running)
+	expect(t, "no permission", "p", "io-error 1.snapshot|: open: permission", unopenable("1.snapshot", fs.ErrPermission), running)
+	expect(t, "a text file", "p", "io-error leader-epoch", unopenable("leader-epoch-checkpoint", fs.ErrPermission))
+	expect(t, "a .txnindex", "aA", "io-error|!entry-missing", unopenable("0.txnindex", fs.ErrPermission))
+	expect(t, "a log in a quick check", "p", "!index-", unopenable("0.log", fs.ErrPermission), quickly)
+}

@@ -1,0 +1,83 @@
+package sanity
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// The model of a broker reads the logs again, so it is skipped if the check shows that recovery
+// changes nothing.
+func TestWhenStartupIsPredicted(t *testing.T) {
+	const predicted, skipped = "-0: plan=true", "-0: plan=false"
+	unknownMarker := batchtest.ControlBatch(0, at, batchtest.ControlRecord(77, make([]byte, 6))).WithProducer(9, 0, -1)
+	expect(t, "an ordinary log", "iaa+a|aA", skipped, fully, logStartAt(7))
+	expect(t, "an emptied plain batch", "ii", skipped, fully, emptied(0))
+	expect(t, "on request", "p", predicted, surveyed(Survey{Plans: true}))
+	expect(t, "a clean shutdown", "p", predicted, fully, cleanShutdown)
+	expect(t, "a quick check", "p", predicted, quickly)
+	expect(t, "a warning", "p", predicted, fully, lacking("0.index"))
+	expect(t, "a leftover", "p", predicted, fully, withFile("0.log.deleted", nil))
+	expect(t, "an old format", "v", predicted, fully)
+	expect(t, "an old release", "p", predicted, fully, readBy("3.7"))
+	expect(t, "an emptied transaction", "a+i", predicted, fully, emptied(0))
+	expect(t, "an unknown marker", "pi", predicted, fully, exchanged(0, unknownMarker))
+	expect(t, "a snapshot with another transaction", "a+", predicted, fully, compactedTopic, snapshotWith(2, openSince(0)))
+	expect(t, "unread segments", "p|p", predicted, fully, func(s *scene) { s.options.Filter.Newest = 1 })
+	expect(t, "the metadata log", "", skipped, fully, metadataLog)
+	expect(t, "with a wrong topic id", "", predicted, fully, inDir("__cluster_metadata-0"))
+}
+
+func TestAssumptionsOfAPrediction(t *testing.T) {
+	flushed := recoveryPoint(1)
+	expect(t, "none", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, fully, naming("."))
+	expect(t, "unclean", "p", "clean=false recoveryPoint=1", cleanShutdown, flushed, surveyed(Survey{Plans: true, Unclean: true}))
+	expect(t, "no recovery point", "p", "clean=true recoveryPoint=0", cleanShutdown, flushed, surveyed(Survey{NoRecoveryPoint: true}))
+	expect(t, "a named partition", "p", "clean=false recoveryPoint=0", cleanShutdown, flushed, surveyed(Survey{Plans: true, CrashAlone: true}), naming("."))
+	expect(t, "its log dir", "p", "clean=true recoveryPoint=1", cleanShutdown, flushed, surveyed(Survey{CrashAlone: true}))
+}
+
+func TestFailedLoad(t *testing.T) {
+	const fails = "error load-fails"
+	expect(t, "a plain batch in a transaction", "ai", fails+"|does not start")
+	expect(t, "in a quick check", "ai", fails, quickly)
+	expect(t, "in a stray", "ai", "!"+fails+"|plan=true", stray, fully)
+	expect(t, "beside a running broker", "ai", "!"+fails, running)
+	expect(t, "a warning elsewhere stays one", "ai", fails+"|warning epoch-unknown", leaderEpochs(5))
+	expect(t, "a warning at that batch becomes the error", "ai", "error sequence-gap|!"+fails, sequence(1, 5), plainTopic)
+	expect(t, "a note at that batch stays one", "ai", "info sequence-gap|"+fails, sequence(1, 5))
+	expect(t, "zeros after a clean shutdown", "p", "error log-zero-tail|CorruptRecordException", cleanShutdown, extended("0.log", make([]byte, 70)))
+	expect(t, "the index points into a batch", "pp", "position 15 → the partition does not load", cleanShutdown, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 15}))
+}
+
+func TestQuickCheckReportsWhatRecoveryDeletes(t *testing.T) {
+	expect(t, "damage", "pppp", "batch-crc-mismatch|truncates the log here", quickly, corrupted(0))
+	expect(t, "damage at the end of a rolled segment", "pp|p", "batch-crc-mismatch", quickly, corrupted(1), cleanShutdown)
+}
+
+func TestCoordinatorLoad(t *testing.T) {
+	offsets := inDir("__consumer_offsets-0")
+	record := func(offset int64, key string, value []byte) step {
+		return exchanged(offset, batchtest.NewBatch(offset, at+offset, batchtest.Record{Key: []byte(key), Value: value}))
+	}
+	const undecodable, fails = "record-undecodable", "coordinator-fails"
+	incomplete := record(0, "\x00\x01\x00\x09g", nil)
+	expect(t, "an incomplete key", "p", undecodable+"|!record-malformed", offsets, incomplete, quickly)
+	expect(t, "sanity-check doesn't decode keys", "p", "!"+undecodable, offsets, incomplete)
+	expect(t, "below the log start", "p", "!"+undecodable, offsets, incomplete, fully, logStartAt(1))
+	expect(t, "in a stray", "p", "!"+undecodable, inDir("__consumer_offsets-0"+strayEnding), incomplete, fully)
+	expect(t, "a running broker", "p", "!"+undecodable, offsets, incomplete, fully, running)
+	expect(t, "a quick check reads all checksums", "pppp|p", "batch-crc-mismatch", offsets, corrupted(1), quickly, cleanShutdown)
+
+	// A group is deleted before its target assignment.
+	early := func(s *scene) {
+		epoch := []byte{0, 0, 0, 0, 0, 1, 0}
+		record(0, "\x00\x03\x00\x01g", epoch)(s)
+		record(1, "\x00\x06\x00\x01g", epoch)(s)
+		record(2, "\x00\x03\x00\x01g", nil)(s)
+	}
+	expect(t, "an early tombstone", "ppp", fails+"|!"+undecodable, offsets, early, fully, extended("0.index", []byte{1}), extended("0.log", []byte{1}))
+	expect(t, "Kafka 3.9 accepts it", "ppp", "!"+fails, offsets, early, fully, readBy("3.9"))
+	expect(t, "it is below the log start", "ppp", "!"+fails, offsets, early, fully, logStartAt(3))
+	expect(t, "damage may explain it", "pppp", "mayNotLoad=true|!"+fails, offsets, early, corrupted(3), fully)
+}

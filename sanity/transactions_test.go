@@ -1,0 +1,82 @@
+package sanity
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func emptied(offset int64) step { return altered(offset, func(b *batchtest.Batch) { b.Records = nil }) }
+
+func producerEpoch(offset int64, epoch int16) step {
+	return written(offset, func(b *batchtest.Batch) { b.ProducerEpoch = epoch })
+}
+
+func sequence(offset int64, first int32) step {
+	return written(offset, func(b *batchtest.Batch) { b.BaseSequence = first })
+}
+
+// abortEntry writes a .txnindex with one entry of producer 1.
+func abortEntry(name string, first, last, stable int64) step {
+	return withFile(name, batchtest.AppendTxnIndex(nil, aborted(1, first, last, stable)))
+}
+
+func TestSequences(t *testing.T) {
+	expect(t, "a gap", "ii", "sequence-gap", sequence(1, 5))
+	expect(t, "repeated", "ii", "sequence-repeated", sequence(1, 0))
+	expect(t, "both", "iii", "sequence-gap|sequence-repeated", sequence(1, 5))
+	expect(t, "a new epoch", "ii", "!sequence-", sequence(1, 0), producerEpoch(1, 1))
+	expect(t, "a batch without a sequence", "iii", "!sequence-", sequence(1, -1))
+	expect(t, "damage explains the gap", "iii", "!sequence-", corrupted(1))
+	expect(t, "producer 0", "a", "transaction-open", written(0, func(b *batchtest.Batch) { b.ProducerID = 0 }))
+}
+
+func TestAbortNeedsAnEntry(t *testing.T) {
+	const missing = "txnindex-entry-missing"
+	noIndex := lacking(".txnindex")
+	expect(t, "missing", "aaA", "error "+missing+" 0.txnindex [0-2]", noIndex)
+	expect(t, "emptied", "aA", "!"+missing, emptied(0), noIndex)
+	expect(t, "partly emptied", "aaA", missing, emptied(1), noIndex)
+	expect(t, "below the log start", "aA", "!"+missing, noIndex, logStartAt(1))
+	expect(t, "partly below the log start", "aaaA", missing+" 0.txnindex [1-3]", noIndex, logStartAt(1))
+	expect(t, "the marker bumps the epoch", "aA", missing, producerEpoch(1, 1), noIndex, compactedTopic)
+	expect(t, "a much later epoch, without a gap", "aA", missing, producerEpoch(1, 2), noIndex)
+	expect(t, "a much later epoch, with compaction", "aA", "!"+missing, producerEpoch(1, 2), noIndex, compactedTopic)
+	expect(t, "a much later epoch, after a gap", "a.pA", "!"+missing, producerEpoch(3, 2), noIndex)
+	expect(t, "recovery rebuilds the index", "aA|p", "info "+missing, noIndex, recoveryPoint(1))
+	expect(t, "also in the newest segment", "aA", "info "+missing, noIndex, recoveryPoint(2))
+	expect(t, "the segment was flushed", "aA|p", "error "+missing, noIndex, recoveryPoint(2))
+	expect(t, "a clean shutdown", "aA", "error "+missing, noIndex, recoveryPoint(0), cleanShutdown)
+}
+
+func TestAbortThatBeganInAnUnreadSegment(t *testing.T) {
+	const missing = "txnindex-entry-missing"
+	only := func(s *scene) {
+		withFile("1.txnindex", nil)(s)
+		naming("1.txnindex")(s)
+	}
+	other := func(change func(*batchtest.Batch)) step { return altered(0, change) }
+	expect(t, "its record is there", "a|A", missing, only)
+	expect(t, "removed", "a|A", "!"+missing, dropped(0), only)
+	expect(t, "removed without compaction", "a|A", missing, dropped(0), only, plainTopic)
+	expect(t, "emptied", "a|A", "!"+missing, emptied(0), only)
+	expect(t, "below the log start", "a|A", "!"+missing, only, logStartAt(1))
+	expect(t, "another producer's record", "a|A", "!"+missing, other(func(b *batchtest.Batch) { b.ProducerID = 2 }), only)
+	expect(t, "a plain record", "a|A", "!"+missing, other(func(b *batchtest.Batch) { b.Attributes = 0 }), only)
+	expect(t, "a marker", "a|A", "!"+missing, exchanged(0, batchtest.Marker(0, at, 1, 0, true, 0)), only)
+	expect(t, "a much later epoch", "a|A", "!"+missing, producerEpoch(1, 2), only)
+}
+
+func TestStableOffsetOfAnAbort(t *testing.T) {
+	const wrong = "txnindex-mismatch"
+	expect(t, "held back by another producer", "baA", noAlarm)
+	expect(t, "it ignores that producer", "baA", wrong, abortEntry("0.txnindex", 1, 2, 3))
+	expect(t, "that producer is below the log start", "baA", "!"+wrong, abortEntry("0.txnindex", 1, 2, 3), logStartAt(1))
+	expect(t, "too low", "aA", wrong, abortEntry("0.txnindex", 0, 1, 0))
+	expect(t, "a snapshot shows the expired head", "p|aA", wrong, expiredHead, abortEntry("1.txnindex", 1, 2, 0))
+	expect(t, "nothing shows it", "b|aA", "!"+wrong, expiredHead, lacking("1.snapshot"))
+	expect(t, "the snapshot has a finished producer", "i|bB", noAlarm+"|!transaction-open", expiredHead, logStartAt(1))
+	expect(t, "damage after the snapshot", "p|baA", "!"+wrong, corrupted(1), expiredHead)
+	expect(t, "a gap hides that producer", "pbaA", "!"+wrong, dropped(1))
+	expect(t, "the marker ended a compacted segment", "aA|p", "!"+wrong, dropped(1), withConfig("log.cleanup.policy=compact"), naming("0.txnindex"))
+}
