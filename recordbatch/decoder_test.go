@@ -248,3 +248,39 @@ func TestOneDecoderReadsAllFormats(t *testing.T) {
 		t.Error("a v2 record has the fields of the previous message")
 	}
 }
+
+// The fast path takes numbers of up to two bytes, and leaves longer ones to parseRecord.
+func TestShortRecordsHaveOnlyShortNumbers(t *testing.T) {
+	for record, size := range map[string]int{
+		"12 00 00 00 01 06 eeeeee 00": 10,
+		"12 00 00 00 01 8400 eeee 00": 10,
+		"0c 00 00 00 01 808000 0000":  0,
+	} {
+		if got := measureShortRecord(unhex(t, record)).size; got != size {
+			t.Errorf("%s: %d, want %d", record, got, size)
+		}
+	}
+}
+
+func TestAppendValuesChecksTheOffsets(t *testing.T) {
+	if got, ok := loadedBatch(withValue("value")).AppendValues(nil, "\n"); !ok || string(got) != "value\n" {
+		t.Errorf("one record: %q, %v", got, ok)
+	}
+	for name, b := range map[string]batchtest.Batch{
+		"the last offset overflows": batchtest.NewBatch(1<<63-1, 0, batchtest.KV("k", "value"), batchtest.KV("k", "value")),
+		"a malformed first record":  rawBatch(1, junk(20)),
+	} {
+		if _, ok := loadedBatch(b.Encode()).AppendValues(nil, "\n"); ok {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}
+
+func TestRecordsBeforeAWrongTrailerAreDecoded(t *testing.T) {
+	b := batchtest.NewBatch(0, 0, batchtest.KV("k", "v")).WithCodec(batchtest.Gzip, batchtest.Compression{})
+	plain := b.Records[0].Append(nil)
+	b.Payload = joined(unhex(t, "1f8b08000000000000ff 01 0900 f6ff"), plain, make([]byte, 8))
+	if in, err := new(Decoder).Inspect(loadedBatch(b.Encode())); in.Count != 1 || !errors.Is(err, ErrDecompress) {
+		t.Errorf("%+v, %v", in, err)
+	}
+}

@@ -183,3 +183,35 @@ func TestDamagedBatchesAroundOthers(t *testing.T) {
 		{"no header follows", joined(hidden, junk(70)), "size:80 77 garbage:90"},
 	})
 }
+
+func TestLengthBeforeAValue(t *testing.T) {
+	inner := batch100(77)
+	for name, c := range map[string]struct {
+		before, after []byte
+		isValue       bool
+	}{
+		"nothing but a length":           {[]byte{0xc8, 1}, []byte{0}, true},
+		"a length that begins with 0x80": {[]byte{0x80, 2}, append(junk(28), 0), true},
+		"nothing but a message's length": {[]byte{0, 0, 0, 100}, nil, true},
+		"an incomplete length":           {[]byte{0xc8, 0x81}, []byte{0}, false},
+	} {
+		j := scannerOf(joined(c.before, inner, c.after), Options{}).inspector
+		found := int64(len(c.before))
+		if end, err := j.measured(0, found, found+100); (end >= 0) != c.isValue || err != nil {
+			t.Errorf("%s: %d, %v", name, end, err)
+		}
+	}
+}
+
+func TestTornBatchesAroundOthers(t *testing.T) {
+	outer := batchtest.NewBatch(1, 0, batchtest.Record{}, batchtest.Record{Value: joined(junk(10), batch100(77))}).Encode()
+	torn := patched(outer, HeaderSize+7+6, 1)[:len(outer)-1]
+	inHeader := batchtest.Record{Headers: []batchtest.Header{{Value: joined(junk(10), batch100(77))}}}.Append(nil)
+	runScanRows(t, Options{}, []scanRow{
+		{"the file ends with the inner batch", torn, "torn:186"},
+		{"after other damage", joined(junk(30), batch100(0), torn), "garbage:30 0 torn:186"},
+		{"the inner batch ends a record's header", joined(junk(30), inHeader), "garbage:151"},
+	})
+	second := batchtest.NewBatch(1, 0, batchtest.Record{}, batchtest.Record{Value: batch100(77)}).Encode()
+	runScanRows(t, Options{Image: true}, []scanRow{{"in the second record", second[:len(second)-1], "torn:176"}})
+}

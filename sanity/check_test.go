@@ -92,3 +92,18 @@ func TestSwapFiles(t *testing.T) {
 	expect(t, "intact", "ppp", "!"+prefix+"|!orphan", swap)
 	expect(t, "another file is damaged", "ppp", "!"+prefix, corrupted(1))
 }
+
+func TestConflictsBetweenLogDirs(t *testing.T) {
+	const code = "meta-properties-conflict"
+	sameID := func(s *scene) {
+		s.files["../../more/meta.properties"] = s.files["../meta.properties"]
+		s.targets = []string{"..", "../../more"}
+	}
+	apart := func(s *scene) { s.options.Apart = true }
+	expect(t, "one directory id twice", "p", code, sameID)
+	expect(t, "they may be copies", "p", "!"+code, sameID, apart)
+	expect(t, "a survey is about one broker", "p", code, sameID, fully)
+	expect(t, "other faults remain", "p", "node-id-mismatch", apart, withConfig("process.roles=broker\nnode.id=2\nlog.dirs=LOGDIR"))
+	expect(t, "copies without a topic in their names", "p", "!topic-id", inDir("copy"), lacking("meta.properties"), naming(".", "../other"),
+		withFile("../other/partition.metadata", batchtest.PartitionMetadata([16]byte{7})), withFile("../other/"+logFile, nil))
+}

@@ -39,6 +39,7 @@ func TestEpochsAgainstTheCheckpoint(t *testing.T) {
 	expect(t, "the checkpoint confirms the high one", "ppp", "epoch-unknown 0.log [2-2]|!decreased", leaderEpochs(0, 1, 0), epochsFrom(0, 1))
 	expect(t, "the newest epoch after a higher one", "pp", "epoch-decreased", leaderEpochs(5, 0), epochsFrom(1))
 	expect(t, "the newest epoch begins too early", "ppp", "epoch-unknown 0.log [1-1]", leaderEpochs(1, 1, 1), epochsFrom(1, 2))
+	expect(t, "the checkpoint is out of order", "pp", "checkpoint-epoch-order|!epoch-unknown", epochsFrom(1, 0))
 	expect(t, "a new epoch", "pp", "warning epoch-unknown", leaderEpochs(0, 1))
 	expect(t, "a misplaced batch", "ppp", "!epoch-", leaderEpochs(0, 0, 1), epochsFrom(0, 2), movedTo(1, 9))
 }

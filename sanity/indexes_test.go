@@ -85,6 +85,9 @@ func TestQuickCheckOfIndexes(t *testing.T) {
 	expect(t, "a timestamp only in the first batch", "pp", "timeindex-missing", quickly,
 		exchanged(0, batchtest.NewBatch(0, 0, batchtest.Record{})), exchanged(1, batchtest.NewBatch(1, -1, batchtest.Record{})), lacking("0.timeindex"))
 	expect(t, "v1 after v0", "vv|v", "timeindex-missing", quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
+	expect(t, "v1 before time indexes", "vv", "!timeindex-missing", quickly, exchanged(0, batchtest.V0(0, nil, nil)), lacking("0.timeindex"))
+	expect(t, "a wrong .timeindex after a clean shutdown", "pp", "timeindex-size", quickly, cleanShutdown, extended("0.timeindex", []byte{1}))
+	expect(t, "a .txnindex without transactions", "pp", "txnindex-mismatch", quickly, abortEntry("0.txnindex", 0, 1, 2))
 	expect(t, "no log", "aA|aA|p", "0.", quickly, lacking("0.log"))
 	for _, kind := range []string{"index", "timeindex", "txnindex"} {
 		expect(t, "a wrong "+kind, "aA|p", " "+kind+"-size", quickly, extended("0."+kind, []byte{1}))
@@ -94,4 +97,32 @@ func TestQuickCheckOfIndexes(t *testing.T) {
 	expect(t, "one neighbour has many", "pp|paA|"+strings.Repeat("aA", 16), "entry-missing", quickly, large, lacking("2.txnindex"))
 	expect(t, "no neighbour", "aA", noAlarm, quickly)
 	expect(t, "a segment that passes isn't read", "pppp|p", noAlarm, quickly, corrupted(1), cleanShutdown)
+}
+
+func TestIndexesOfAnIncompleteLog(t *testing.T) {
+	untimed := exchanged(0, batchtest.NewBatch(0, -1, batchtest.Record{}))
+	entry := func(offset, position int64) step {
+		return withFile("0.index", batchtest.AppendIndex(nil, 0, batchtest.IndexEntry{Offset: offset, Position: position}))
+	}
+	expect(t, "the cleaner indexes any offset", "pp..p", noAlarm, lastOffsetDelta(1, 2), entry(2, 70))
+	expect(t, "no timestamps need no .timeindex", "p|p", noAlarm, untimed, lacking("0.timeindex"))
+	expect(t, "an entry in the damage", "ppp", "!index-", corrupted(1), entry(1, 75))
+	expect(t, "the lost end explains the time entries", "ppp", "index-beyond-log|!timeindex-offset", withFile("0.log", kv(0).Encode()), stray)
+}
+
+func TestDamageCountsTheEntriesThatItShifts(t *testing.T) {
+	inserted := func(s *scene) {
+		log := s.files[fullName("2.log")]
+		withFile("2.log", append(bytes.Repeat([]byte{0xee}, 30), log...))(s)
+	}
+	s, p := openPartition(t, "pp|ppp", corrupted(0), inserted)
+	findings, err := TapLogs(t.Context(), s, p, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range findings {
+		if (f.Detail.IndexEntriesOff == 2) != (f.Code == LogGarbage) {
+			t.Errorf("%d entries: %s", f.Detail.IndexEntriesOff, describe(f))
+		}
+	}
 }

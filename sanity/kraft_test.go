@@ -39,6 +39,7 @@ func TestStructureOfAKRaftSnapshot(t *testing.T) {
 	}
 	hole := batchtest.Raw(make([]byte, 70))
 	expect(t, "intact", "", noAlarm, snapshot(header, kv(1), footer(2)))
+	expect(t, "bootstrap.checkpoint has no epoch", "", noAlarm, withFile("../bootstrap.checkpoint", footer(1).Append(header.Encode())))
 	expect(t, "a gap", "", "should be 1", snapshot(header, footer(2)))
 	expect(t, "another epoch", "", "the epoch is 1", snapshot(header, footer(1).WithEpoch(1)))
 	expect(t, "data comes first", "", "SNAPSHOT_HEADER", snapshot(kv(0), footer(1)))
@@ -83,6 +84,8 @@ func TestFilesOfANewerKafka(t *testing.T) {
 	newer := withMetadata(999, cluster.UUID{1, 2, 3})
 	magic3 := altered(1, func(b *batchtest.Batch) { b.Magic = new(int8(3)) })
 	expect(t, "an unknown magic", "pppp", "unsupported 0.log|batch-crc-mismatch|!epoch-|small-0: plan=false", newer, magic3, corrupted(3), leaderEpochs(5), fully)
+	expect(t, "the files of a log dir are independent", "p", "unsupported|kraft-checkpoint-malformed", newer,
+		withFile("../expected/x", nil), withFile("../bootstrap.checkpoint", nil))
 	expect(t, "known formats", "pp", "epoch-unknown", newer, leaderEpochs(5))
 }
 
@@ -100,6 +103,7 @@ func TestTieredPartition(t *testing.T) {
 	expect(t, "the log start may be outdated", "pp|p", "!"+code, expiredHead, tiered, epochsFrom(1), logStartAt(0))
 	expect(t, "the log start is unknown", "pp|p", "!"+code, expiredHead, tiered, epochsFrom(1), cleanShutdown)
 	expect(t, "a running broker", "pp|p", "!"+code, expiredHead, tiered, noEpochs, running)
+	expect(t, "a future replica", "pp|p", "!"+code, expiredHead, tiered, noEpochs, inDir("small-0.0123456789abcdef0123456789abcdef-future"))
 	expect(t, "tiering is disabled", "p", code, tiered, disabled)
 	expect(t, "only the files show tiering", "pp|p", code, expiredHead, disabled, logStartAt(0), withFile("../remote-log-index-cache/x", nil))
 	expect(t, "tiering is enabled", "p", "!"+code, tiered, withConfig("process.roles=broker\nremote.log.storage.system.enable=true"))

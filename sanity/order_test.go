@@ -99,3 +99,25 @@ func TestDamageBesideARunningBroker(t *testing.T) {
 	expect(t, "in a quick check", "ppp", "error batch-crc-mismatch", running, corrupted(1), quickly)
 	expect(t, "a torn end in a quick check", "pp", noAlarm, running, extended("0.log", kv(2).Encode()[:65]), quickly)
 }
+
+func TestGapsBesideOtherFaults(t *testing.T) {
+	const far = 1 << 32
+	expect(t, "before an overflow", "pp", "offset-overflow|offset-gap", onlyTheLog, movedTo(1, far))
+	expect(t, "one of two gaps is filled later", "p.p.pp", "offset-gap", onlyTheLog, exchanged(5, gBatch(1, 3, at)))
+	expect(t, "the gap is in an earlier segment", "p.p|pp", "offset-gap 0.log", stray, movedTo(4, 1))
+	expect(t, "a sequence gap isn't filled", "iip", "sequence-gap", sequence(1, 5), movedTo(2, 1))
+	expect(t, "a sequence gap is no gap in the metadata", "ii", "!metadata-gap", sequence(1, 5), metadataLog, onlyTheLog)
+	expect(t, "after wrong content", "p.pp", "!offset-gap", onlyTheLog, altered(0, func(b *batchtest.Batch) { b.Count = new(int32(2)) }))
+	expect(t, "after a mere warning", "p.pp", "offset-gap", onlyTheLog, altered(0, func(b *batchtest.Batch) { b.MaxTimestamp++ }))
+	expect(t, "without compaction, it may be a loss", "p|.pp", "warning offset-gap", plainTopic)
+	expect(t, "with an unknown policy, it is a note", "p|.pp", noAlarm)
+}
+
+func TestFaultsAreCombined(t *testing.T) {
+	zeros, junk := batchtest.Raw(make([]byte, 70)), batchtest.Raw(bytes.Repeat([]byte{0xee}, 70))
+	expect(t, "adjacent batches", "pppp", "batch-crc-mismatch 0.log [1-2] ×2", corrupted(1), corrupted(2))
+	expect(t, "records of one batch", "p", "record-offset-not-increasing 0.log [0-0] ×2", altered(0, func(b *batchtest.Batch) { b.Records = make([]batchtest.Record, 3) }))
+	expect(t, "gaps of two kinds", "i.ip", "offset-gap|sequence-gap", sequence(2, 5), onlyTheLog)
+	expect(t, "garbage alone", "pp", "log-garbage", exchanged(0, junk))
+	expect(t, "a hole in another segment", "pp|ppp", "log-garbage", exchanged(0, zeros), exchanged(3, junk))
+}

@@ -41,6 +41,7 @@ func TestContentOfAWrapper(t *testing.T) {
 		w.Timestamp = at + 9
 		return exchanged(0, w)
 	}
+	expect(t, "intact", "v", noAlarm, exchanged(0, gzipWrapper(1, batchtest.V1(0, at, nil, nil))))
 	expect(t, "two faults", "v", "batch-crc-mismatch|batch-max-timestamp-mismatch", late(broken))
 	expect(t, "a v0 message has no timestamp", "v", "!timestamp-mismatch", late(batchtest.V0(0, nil, nil), batchtest.V1(1, at, nil, nil)))
 }

@@ -1,10 +1,13 @@
 package sanity
 
 import (
+	"context"
+	"io/fs"
 	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
 
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -52,5 +55,42 @@ func TestManyRepeatedBatchesAreTold(t *testing.T) {
 	}
 	if folded != batches {
 		t.Errorf("%d of %d repeated batches", folded, batches)
+	}
+}
+
+func TestWhatCountsAsUnreadable(t *testing.T) {
+	for err, want := range map[error]int{context.Canceled: 0, context.DeadlineExceeded: 0, new(logdir.GoneError): 0, fs.ErrPermission: 1} {
+		if got := len(unlisted("small-0", err).report.findings); got != want {
+			t.Errorf("%T: %d findings, want %d", err, got, want)
+		}
+	}
+	for _, live := range []bool{false, true} {
+		var r report
+		if r.issue(logdir.Issue{Kind: logdir.Vanished, Err: fs.ErrNotExist}, live); r.alarms() == live {
+			t.Errorf("a file vanished, and running is %v: %d findings", live, len(r.findings))
+		}
+	}
+}
+
+func TestTwoReadersReportDamageOnce(t *testing.T) {
+	for want, s := range map[string]*scene{
+		"batch-crc-mismatch": newScene(t, "pp", corrupted(1), extended("0.index", []byte{1}), quickly),
+		"io-error":           newScene(t, "pp", unopenable("0.log", fs.ErrPermission), naming("0.log", "0.index")),
+	} {
+		if got := s.check(); strings.Count(got, want) != 1 {
+			t.Errorf("want one %s in\n%s", want, got)
+		}
+	}
+}
+
+func TestAMalformedTextFileNamesItsLine(t *testing.T) {
+	for _, c := range []struct {
+		file string
+		line int
+	}{{"leader-epoch-checkpoint", 1}, {"1.snapshot", 0}} {
+		_, p := openPartition(t, "p", withFile(c.file, []byte("x\n")))
+		if r := check(t, Options{}, p.Path); r.loud()[0].Detail.Line != c.line {
+			t.Error(r)
+		}
 	}
 }

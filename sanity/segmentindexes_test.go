@@ -114,3 +114,25 @@ func TestInterruptedSurveyMarksThePartition(t *testing.T) {
 	}
 	requireParts(t, describe(got.Findings[0]), "batch-crc-mismatch|didn't read the rest")
 }
+
+func TestLostRecordsAfterASegment(t *testing.T) {
+	truncated := withFile("0.log", kv(0).Encode())
+	for _, c := range []struct {
+		name, drawing string
+		steps         []step
+		lost          bool
+	}{
+		{"the next segment shows it", "pp|p", []step{dropped(1), plainTopic}, true},
+		{"only the index shows it", "pp", []step{truncated, lacking("snapshot")}, true},
+		{"damage explains it", "ppp|p", []step{corrupted(1), dropped(2), plainTopic}, false},
+		{"there is no log", "pp|p", []step{lacking("0.log"), extended("0.index", []byte{1})}, false},
+	} {
+		s, p := openPartition(t, c.drawing, c.steps...)
+		if x, err := CheckWholeSegment(t.Context(), s, p, &p.Segments[0], 1); err != nil || (len(x.Lost) > 0) != c.lost {
+			t.Errorf("%s: %+v, %v", c.name, x.Lost, err)
+		}
+		if x, err := CheckSegment(t.Context(), s, p, &p.Segments[0], 1); err != nil || len(x.Lost) > 0 {
+			t.Errorf("%s, for some of its files: %+v, %v", c.name, x.Lost, err)
+		}
+	}
+}

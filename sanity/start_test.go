@@ -3,6 +3,7 @@ package sanity
 import (
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -63,6 +64,7 @@ func TestCoordinatorLoad(t *testing.T) {
 	const undecodable, fails = "record-undecodable", "coordinator-fails"
 	incomplete := record(0, "\x00\x01\x00\x09g", nil)
 	expect(t, "an incomplete key", "p", undecodable+"|!record-malformed", offsets, incomplete, quickly)
+	expect(t, "two of them", "pp", undecodable+" 0.log [0-1] ×2", offsets, incomplete, record(1, "\x00\x01\x00\x09h", nil), fully)
 	expect(t, "sanity-check doesn't decode keys", "p", "!"+undecodable, offsets, incomplete)
 	expect(t, "below the log start", "p", "!"+undecodable, offsets, incomplete, fully, logStartAt(1))
 	expect(t, "in a stray", "p", "!"+undecodable, inDir("__consumer_offsets-0"+strayEnding), incomplete, fully)
@@ -80,4 +82,20 @@ func TestCoordinatorLoad(t *testing.T) {
 	expect(t, "Kafka 3.9 accepts it", "ppp", "!"+fails, offsets, early, fully, readBy("3.9"))
 	expect(t, "it is below the log start", "ppp", "!"+fails, offsets, early, fully, logStartAt(3))
 	expect(t, "damage may explain it", "pppp", "mayNotLoad=true|!"+fails, offsets, early, corrupted(3), fully)
+}
+
+// Beside a running broker, a prediction with an alarm must be confirmed by a second look.
+func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
+	for name, change := range map[string]func(*startup.Prediction){
+		"a failed load": func(p *startup.Prediction) { p.Loads = false },
+		"lost records":  func(p *startup.Prediction) { p.Lost.Records = 1 },
+	} {
+		p := partitionCheck{plan: &startup.Prediction{Loads: true}}
+		if p.planAlarms() {
+			t.Fatal("an intact log raises an alarm")
+		}
+		if change(p.plan); !p.planAlarms() {
+			t.Errorf("%s raises none", name)
+		}
+	}
 }

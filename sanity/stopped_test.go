@@ -67,7 +67,7 @@ func TestInterruptedUnitsCount(t *testing.T) {
 			if summary.Batches < 100 || summary.Records < summary.Batches {
 				t.Errorf("%s: %+v", path, summary)
 			}
-			if len(findings) != 1 || findings[0].Code != finding.BatchCRCMismatch || !strings.Contains(findings[0].Broker, "didn't read everything") || summary.Errors != 1 {
+			if len(findings) != 1 || findings[0].Code != finding.BatchCRCMismatch || !strings.Contains(findings[0].Broker, "didn't read the rest") || summary.Errors != 1 {
 				t.Errorf("%s: %v, %+v", path, findings, summary)
 			}
 		}

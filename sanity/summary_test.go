@@ -69,3 +69,16 @@ func TestACheckThatEndsEarlyIsNotHealthy(t *testing.T) {
 		t.Errorf("%+v, %v", summary, err)
 	}
 }
+
+func TestOnePartMakesASumUnhealthy(t *testing.T) {
+	var unchecked Summary
+	unchecked.Count(&Finding{Code: Unsupported, Severity: Warning})
+	for name, part := range map[string]Summary{"an error": {Errors: 1}, "unchecked": unchecked, "unfinished": {unfinished: true}} {
+		var sum Summary
+		sum.Add(part)
+		sum.Add(Summary{Files: 1})
+		if sum.Healthy() {
+			t.Error(name)
+		}
+	}
+}

@@ -80,3 +80,12 @@ func TestStableOffsetOfAnAbort(t *testing.T) {
 	expect(t, "a gap hides that producer", "pbaA", "!"+wrong, dropped(1))
 	expect(t, "the marker ended a compacted segment", "aA|p", "!"+wrong, dropped(1), withConfig("log.cleanup.policy=compact"), naming("0.txnindex"))
 }
+
+func TestProducersAreKeptApart(t *testing.T) {
+	expect(t, "ids that share a cache slot", "iip", "!sequence-", written(2, func(b *batchtest.Batch) { *b = b.WithProducer(65, 0, 7) }))
+	expect(t, "consecutive sequences", "iii", "!sequence-")
+	expect(t, "a falling epoch", "ii", "producer-epoch-decreased", producerEpoch(0, 1))
+	expect(t, "known only from a marker", "+i", "producer-epoch-decreased", producerEpoch(0, 1))
+	expect(t, "an abort without records", "a+A", noAlarm, compactedTopic, logStartAt(1))
+	expect(t, "in a compacted log with all its segments", "a+A", noAlarm, compactedTopic)
+}
