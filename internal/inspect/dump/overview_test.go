@@ -146,3 +146,28 @@ func TestTotalCountsEachSegmentOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestTotalKeepsTheCaveatsOfEachSegment(t *testing.T) {
+	first := Summary{File: "0.log", Partition: "t-0", Read: true, Figures: Figures{Records: 3, FirstOffset: 5, Estimated: true, MoreProducers: true}}
+	empty := Summary{File: "8.log", Partition: "t-0", Read: true, Figures: noFigures()}
+	total := Groups([]Summary{first, first, empty})[0].Total
+	if total.Records != 3 || total.FirstOffset != 5 || !total.Estimated || !total.MoreProducers {
+		t.Errorf("got %+v", total)
+	}
+}
+
+func TestOverviewLeavesOutMarkersAndSnapshots(t *testing.T) {
+	dir := sample(t, changes{"8-0000000001.checkpoint": logOf(batchAt(0))})
+	total := Groups(dumpIn(t, dir, "4.log 0.log 8-0000000001.checkpoint", "table").rows)[0].Total
+	if total.Records != 7 || total.ControlBatches != 1 || total.FirstOffset != 0 || total.CompressionRatio() != 1 {
+		t.Errorf("got %+v", total)
+	}
+}
+
+func TestBatchThatDoesNotDecompressCountsWithItsStoredSize(t *testing.T) {
+	b := batchAt(0).WithCodec(batchtest.Gzip, batchtest.Compression{})
+	b.Payload = []byte("not gzip")
+	if got := dumpLog(t, logOf(b), "table").rows[0]; got.CompressionRatio() != 1 || !got.Estimated {
+		t.Errorf("got %+v", got)
+	}
+}

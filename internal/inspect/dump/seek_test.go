@@ -85,3 +85,26 @@ func TestWhatADumpReads(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchByTimeStartsAtTheLastEntryThatTheLogConfirms(t *testing.T) {
+	message := batchtest.V1(5, 50, nil, make([]byte, batchBytes-34)) // as large as a batch
+	for _, c := range []struct {
+		name      string
+		changed   changes
+		wantBatch int64
+	}{
+		{"valid indexes", nil, 2},
+		{"a wrong timestamp", changes{"4.timeindex": timeEntry(55, 2)}, 0},
+		{"a repeated timestamp", changes{"4.timeindex": append(timeEntry(50, 1), timeEntry(50, 2)...)}, 1},
+		{"a falling offset", changes{"4.timeindex": append(timeEntry(50, 1), timeEntry(60, 0)...)}, 1},
+		{"an old message on the way", changes{"4.log": logOf(batchAt(4), message, batchAt(6), batchAt(7)), "4.index": offsetEntries(1, 1)}, 0},
+	} {
+		segment := storetest.Open(t, sample(t, c.changed)).Targets()[0].Partition.Segments[1]
+		log, size, err := segment.Log.Open()
+		must(t, err)
+		if got := seekTime(&segment, log, size, 70); got != c.wantBatch*batchBytes {
+			t.Errorf("%s: position %d", c.name, got)
+		}
+		must(t, log.Close())
+	}
+}

@@ -166,3 +166,12 @@ func TestOnlyValuesEqualsTheGeneralCase(t *testing.T) {
 		}
 	}
 }
+
+func TestFormatStringThatEndsInAPartitionOrAnEscape(t *testing.T) {
+	dir := sample(t, nil)
+	for format, want := range map[string]string{"%o%p": "40", `%o\97`: "4a", `%o\-`: "4-"} {
+		if got := dumpIn(t, dir, "4.log", format+" limit=1").String(); got != want {
+			t.Errorf("%s: got %q, want %q", format, got, want)
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package dump
+
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+// threeRecords has the offsets 1 to 3, the values a, b and c, and the timestamps 20, 10 and 30.
+func threeRecords() batchtest.Batch {
+	return batchtest.NewBatch(1, 20,
+		batchtest.Record{Value: []byte("a")},
+		batchtest.Record{Value: []byte("b"), TimestampDelta: -10},
+		batchtest.Record{Value: []byte("c"), TimestampDelta: 10})
+}
+
+// expectOutputs compares the whole output of a log for each of several settings.
+func expectOutputs(t *testing.T, log []byte, outputs map[string]string) {
+	t.Helper()
+	for settings, want := range outputs {
+		if got := dumpLog(t, log, settings).String(); got != want {
+			t.Errorf("%s: got %q, want %q", settings, got, want)
+		}
+	}
+}
+
+func TestRangesOfRecordsIncludeBothEnds(t *testing.T) {
+	expectOutputs(t, logOf(threeRecords()), map[string]string{
+		"%s":                   "abc",
+		"%s,%o":                "a,1b,2c,3",
+		"%o":                   "123",
+		"%s from=2":            "bc",
+		"%s to=1":              "a",
+		"%s since=30":          "c",
+		"%s until=10":          "b",
+		"%s limit=2":           "ab",
+		"%s limit=0":           "",
+		"%s tail=2":            "bc",
+		"%s tail=1 to=2":       "b",
+		"%s value=[ac] from=2": "c",
+	})
+}
+
+func TestRangesOfBatches(t *testing.T) {
+	log := logOf(threeRecords())
+	shown, hidden := counts{"baseOffset": 1}, counts{"baseOffset": 0}
+	logCases{
+		{"after its last offset", log, "from=4", hidden},
+		{"after its largest timestamp", log, "since=31", hidden},
+		{"until its first timestamp", log, "until=20", shown},
+		{"before its first timestamp", log, "until=19", hidden},
+		{"before its only record", logOf(batchAt(1)), "deep until=9", hidden},
+		{"before its delete horizon", logOf(batchAt(1).WithDeleteHorizon(99)), "until=10", shown},
+		{"a limit", logOf(batchAt(0), batchAt(1)), "limit=1", shown},
+	}.run(t)
+}
+
+// The header of a wrapper has only the offset and the timestamp of its last message.
+func TestRangesThatEndInsideAWrapper(t *testing.T) {
+	expectOutputs(t, logOf(wrapperOf(messageAt(1), messageAt(2))), map[string]string{"%o to=1": "1", "%o until=10": "1"})
+}
+
+// With LogAppendTime, the broker sets only the largest timestamp. The base timestamp stays as
+// the producer set it, and may be later.
+func TestTimeRangeIgnoresTheProducersClockWithLogAppendTime(t *testing.T) {
+	stamped := batchtest.NewBatch(0, 99, batchtest.KV("k", "v")).WithAttributes(batchtest.AttrLogAppendTime)
+	stamped.MaxTimestamp = 50
+	expectOutputs(t, logOf(stamped), map[string]string{"%T until=50": "50", "%T until=49": ""})
+}
+
+func TestDamageInsideABatchIsReportedOnce(t *testing.T) {
+	undecodable := batchAt(0)
+	undecodable.RawRecords = []byte("not a record")
+	repeated := threeRecords()
+	repeated.LastOffsetDelta = 0
+	for i := range repeated.Records {
+		repeated.Records[i].OffsetDelta = 1
+	}
+	message := messageAt(0)
+	message.CRC = new(uint32(1))
+	once := counts{`"type":"finding"`: 1, `"type":"batch"`: 1}
+	logCases{
+		{"records that don't decode", logOf(undecodable, batchAt(1)), "json deep only-damaged", once},
+		{"the same if records aren't read", logOf(undecodable), "json only-damaged", counts{`"type"`: 0}},
+		{"the same with a wrong checksum", logOf(withWrongChecksum(undecodable)), "json deep", once},
+		{"repeated offsets", logOf(repeated), "json deep", once},
+		{"the checksum of a message", logOf(message), "json deep", once},
+		{"the same inside a wrapper", logOf(wrapperOf(message, messageAt(1))), "json deep", once},
+		{"a control record without a key", logOf(batchtest.ControlBatch(0, 0, batchtest.Record{})), "json deep", once},
+	}.run(t)
+}
+
+func TestMaxBytesCutsTheLogWithoutAFinding(t *testing.T) {
+	log := logOf(batchAt(0), batchAt(1))
+	logCases{
+		{"no bytes", log, "json max-bytes=0", counts{`"type"`: 0}},
+		{"inside the second batch", log, "json max-bytes=100", counts{`"type"`: 1}},
+		{"damage before the cut", logOf(withWrongChecksum(batchAt(0)), batchAt(1), batchAt(2)), "json max-bytes=150", counts{`"type":"finding"`: 1}},
+	}.run(t)
+}
+
+func TestLastRecordsOfADamagedLog(t *testing.T) {
+	expectOutputs(t, logOf(batchAt(0), batchAt(1), make(batchtest.Raw, 100), batchAt(2)), map[string]string{"%o tail=2": "12"})
+}
+
+func TestRangesInALogOfSeveralChunks(t *testing.T) {
+	var entries []batchtest.Entry
+	for offset := range int64(8) {
+		entries = append(entries, batchtest.NewBatch(offset, 0, batchtest.Record{Value: make([]byte, 300<<10)}))
+	}
+	expectOutputs(t, logOf(entries...), map[string]string{"%o": "01234567", "%o to=7": "01234567", "%o limit=3": "012"})
+}
