@@ -32,7 +32,10 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 }
 
 // startUnlisted is the advice for a broker that the output of the cluster doesn't mention.
-var startUnlisted = advice.Do("no partition is assigned to this broker. If you saved the complete output of kafka-topics.sh for this cluster, it is safe to start it")
+var startUnlisted = advice.Step{
+	Why:    "no partition is assigned to this broker",
+	Reason: "if you saved the complete output of kafka-topics.sh for this cluster, start the broker",
+}
 
 // askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
@@ -122,9 +125,9 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 		return plan.newControllerQuestion()
 	}
 	return &advice.Question{
-		Ask:       advice.Do("find out who leads", plan.describeCommand()),
-		Then:      plan.statusWithLeaders().Because("see whether a partition waits for this broker"),
-		If:        "it replaces a disk, and other brokers run",
+		Ask:       advice.Do("list the partition leaders", plan.describeCommand()),
+		Then:      plan.statusWithLeaders().Because("check whether any partition depends on this broker's lost data"),
+		If:        "this disk replaces another one and other brokers are running",
 		Otherwise: plan.besideLeaders(plan.Decisions[i].newDisk),
 	}
 }

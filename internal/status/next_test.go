@@ -28,7 +28,7 @@ func newAdviser(t *testing.T, s *store.Store) adviser {
 // checkStep compares a step with a part of its reason or commands. "" stands for no step.
 func checkStep(t *testing.T, name string, step advice.Step, want string) {
 	t.Helper()
-	got := step.Reason + " | " + step.Line()
+	got := step.Why + " | " + step.Reason + " | " + step.Line()
 	for _, more := range step.More {
 		got += " | " + more.Line()
 	}
@@ -141,6 +141,7 @@ func TestTheNextStepOfRecovery(t *testing.T) {
 		want   string
 	}{
 		"a repair comes first":                 {forbid(run("fix")), "| fix"},
+		"nothing to suggest":                   {forbid(advice.Step{}), "check again"},
 		"a repair of read-only files":          {forbid(advice.MakeWritable()), "read-only"},
 		"read-only files that need no repair":  {func(f *Forecast) { f.Next = advice.MakeWritable() }, check},
 		"a controller without a vote":          {func(f *Forecast) { f.NonVoters, f.Next = make([]facts.NonVoter, 1), run("join") }, "join"},

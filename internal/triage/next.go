@@ -45,7 +45,7 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error:
 	case d != nil && !d.Meta().Absent(), d.IsGraylogJournal():
-		return advice.Do("before a broker starts, see the plan that repairs it", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
+		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
 	case p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog:
 		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("save the intact records before a broker starts")
 	}

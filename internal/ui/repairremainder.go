@@ -13,7 +13,7 @@ func (p *Printer) repairRemainder(plan *repair.Plan) {
 	if plan.Refetches == nil {
 		return
 	}
-	p.Line("\n%s: these partitions have one replica fewer until the broker has fetched them again", p.paint(yellow, "after startup"))
+	p.heading(yellow, "after startup", "these partitions have one replica fewer until the broker has fetched them again")
 	for _, f := range plan.Refetches {
 		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
 	}

@@ -99,7 +99,7 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 		return "the topic keeps everything", configure("set a retention once the broker is running", "retention.ms=MILLISECONDS")
 	case RetentionUnknown:
 		return "its retention is unknown, or depends on a remote store",
-			advice.Do("look up the retention on the running broker", tools.ShowSettings(u.name.Topic))
+			advice.Do("first look up the retention on the running broker", tools.ShowSettings(u.name.Topic))
 	case Stray:
 		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).Because("move it to another disk")
 	case FutureCopy:
