@@ -1,6 +1,7 @@
 package finding
 
-// Class says what kind of harm a code is, and so what removes it. Every row names one.
+// Class groups the finding codes by their kind of damage, which determines how a repair fixes them.
+// Every code's Explanation has a class.
 type Class uint8
 
 // The classes.
@@ -12,26 +13,27 @@ const (
 	Misplaced            // the offsets of a batch don't fit its place
 	Lagging              // the log is intact, but another one goes further
 	BadContent           // the checksum is right, so only the operator can prefer another copy
-	BadMetadataLog       // about what only the metadata log has
+	BadMetadataLog       // a fault that only the metadata log can have
 	Derived              // the file can be made from the log again
 	BadCheckpoint        // the checkpoint is written again, or moved away
 	BadTopicID           // partition.metadata is written
-	Foreign              // the file or directory leaves the log dir
+	Foreign              // the file or directory is moved out of the log dir
 	BadOwner             // the files are given to the broker's user
 	ByHand               // the explanation lists what the operator can do
 )
 
-// Class returns the class in the row of the code.
+// Class returns the class of the code.
 func (c Code) Class() Class { return c.row().class }
 
-// HarmsLog reports whether a log lacks batches, or has bytes that are none.
+// HarmsLog reports whether the class means that batches of a log are missing, damaged or misplaced.
 func (c Class) HarmsLog() bool { return c == BrokenBytes || c == LacksBatches || c == Misplaced }
 
 // NeedsBatches reports whether the remedy is to take batches from the other copies.
 func (c Class) NeedsBatches() bool { return c.HarmsLog() || c == Lagging }
 
-// effect says whether a broker starts on a log dir whose own files have a finding. Every row
-// names one. What happens to a partition is up to the model of the start.
+// effect says whether a finding in a log dir's own files prevents the broker from starting. Every
+// code's Explanation has one. For files in a partition, package startup predicts the effect
+// instead.
 type effect uint8
 
 const (
@@ -40,6 +42,6 @@ const (
 	brokerStops
 )
 
-// StopsInLogDir reports whether the code stops the start if it is found in a log dir itself,
-// outside the partitions. The only batches there are those of bootstrap.checkpoint.
+// StopsInLogDir reports whether the code prevents broker startup if it is found in a log dir
+// itself, outside the partitions. The only batches there are those of bootstrap.checkpoint.
 func (c Code) StopsInLogDir() bool { return c.row().inLogDir == brokerStops }

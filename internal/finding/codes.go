@@ -19,8 +19,8 @@ var entries = func() map[Code]*Explanation {
 	return m
 }()
 
-// row returns the row of the code. An unknown code, as in the bundle of a later kafsck, has no
-// class and no effect, but it still speaks against a start.
+// row returns the explanation of the code. An unknown code, for example from a newer kafsck's
+// bundle, has no class and no effect, but still counts as a reason not to start the broker.
 func (c Code) row() *Explanation {
 	if e, known := entries[c]; known {
 		return e

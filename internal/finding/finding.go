@@ -19,7 +19,7 @@ const MostOfCode = 64
 type Finding struct {
 	Code        Code
 	Severity    Severity
-	File        string // as reached from the argument
+	File        string // begins with the PATH that the user gave
 	Position    int64  // first affected byte
 	EndPosition int64  // after the last affected byte
 	Offset      int64  // first affected offset
@@ -59,7 +59,8 @@ type Detail struct {
 	ProducerID         *int64 `json:"producerId,omitempty"`
 	Record             *int   `json:"record,omitempty"` // within its batch, from 0
 	Topic              string `json:"topic,omitempty"`
-	// WrongSnapshot means that the snapshot with a ghost never fitted the log.
+	// WrongSnapshot is for a transaction-ghost. It means that the producer snapshot never matched
+	// the log, rather than having become outdated.
 	WrongSnapshot bool `json:"-"`
 }
 
@@ -70,7 +71,7 @@ func (f *Finding) Records() int64 {
 	if f.Offset >= 0 {
 		records = max(1, f.LastOffset-f.Offset+1)
 	}
-	if f.Code == BatchCRCMismatch { // its last offset is a claim of damaged bytes
+	if f.Code == BatchCRCMismatch { // its last offset comes from damaged bytes, so it is unreliable
 		records = min(records, max(1, f.EndPosition-f.Position))
 	}
 	if f.Detail.LostRecords != nil {
@@ -86,7 +87,7 @@ func (d *Detail) IsZero() bool { return reflect.ValueOf(d).Elem().IsZero() }
 type Claim struct {
 	File       string `json:"file"`
 	Says       string `json:"says"`
-	LastOffset int64  `json:"lastOffset"` // it existed, by what the file says
+	LastOffset int64  `json:"lastOffset"` // the highest offset that existed according to the file
 }
 
 // At returns a finding with code and file set. Its severity is the code's own;

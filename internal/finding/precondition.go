@@ -5,7 +5,7 @@ type Precondition string
 
 // The preconditions.
 const (
-	NeedsLoadableFiles Precondition = "loads"           // the broker loads these files, and has the room
+	NeedsLoadableFiles Precondition = "loads"           // the broker can load these files, and has enough space
 	NeedsOwnLogDir     Precondition = "own-log-dir"     // this is the broker's log dir, at the right level
 	NeedsAllPartitions Precondition = "all-partitions"  // every partition that belongs here is here
 	NeedsCompleteLogs  Precondition = "whole-logs"      // each log has its beginning, its middle and its end

@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// Partition returns the listing of the directory that contains the file. For files that
-// were named one by one, it is made once.
+// Partition returns the listing of the directory that contains the file. If the user named several
+// files of one directory, they share the listing.
 func (e *Entry) Partition() *Partition {
 	in, dir := e.in.or(), filepath.Dir(e.Path)
 	list := func() *Partition {
-		p, _ := in.fs.Partition(dir) // the file is read without its neighbours then
+		p, _ := in.fs.Partition(dir) // if that fails, the file is read without its neighbours
 		p.followLink()
 		return p
 	}
@@ -28,8 +28,8 @@ func (e *Entry) Partition() *Partition {
 	return in.fs.around.get(dir, list)
 }
 
-// LogDir returns the log directory that contains the partition. It is nil if the
-// partition is alone: no broker has left anything beside it.
+// LogDir returns the log directory that contains the partition. It is nil if the parent directory
+// has none of a broker's own files, as with a copied partition.
 func (p *Partition) LogDir() *Dir {
 	in := p.in.or()
 	if in.logDir != nil || in.fs.isMount(p.Path) {
@@ -61,8 +61,8 @@ func (p *Partition) followLink() {
 	}
 }
 
-// dirAbove returns the directory that contains path. All its spellings give the same Dir:
-// two would pass for two disks with one id.
+// dirAbove returns the directory that contains path. All paths to it give the same Dir, because two
+// Dirs would look like two disks with the same directory id.
 func (fsys *FS) dirAbove(path string) *Dir {
 	dir := Parent(path)
 	if fsys == nil {
@@ -76,8 +76,8 @@ func (fsys *FS) dirAbove(path string) *Dir {
 	})
 }
 
-// Dir lists any directory as a log directory, once. If that fails, Unread says why, and
-// the listing has what can be reached by name.
+// Dir lists any directory as a log directory, and caches the result. If listing fails, Dir.Unread
+// returns the error, and the result has the files that can still be opened by name.
 func (fsys *FS) Dir(path string) *Dir {
 	return fsys.oneDir(path, func() *Dir {
 		l, err := fsys.readDir(path)
@@ -123,8 +123,8 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 	return s
 }
 
-// Segment returns the files of the segment of a file that was named. One that waits for its
-// deletion, or is from remote storage, has the files that are named like it.
+// Segment returns the files of the segment to which a file that the user named belongs. A .deleted
+// file, or a file from remote storage, is grouped with the files that have the same kind of name.
 func (e *Entry) Segment() Segment { return e.Partition().SegmentOfNamed(e) }
 
 // SegmentOfNamed is Entry.Segment within a listing.
@@ -168,7 +168,7 @@ func (s Segment) Only(kind Kind) Segment {
 	return one
 }
 
-// In returns the segment with entries that are read as those of the partition are.
+// In returns a copy of the segment whose files are opened through p, and so through any view of p.
 func (s Segment) In(p *Partition) Segment {
 	for _, slot := range []**Entry{&s.Log, &s.Index, &s.TimeIndex, &s.TxnIndex, &s.Snapshot} {
 		if *slot != nil {

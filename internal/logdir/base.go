@@ -7,22 +7,23 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// mostWitnesses is how many entries of each index are asked for the base offset.
+// mostWitnesses is how many entries of each index are used to infer the base offset.
 const mostWitnesses = 16
 
-// inferBase returns the base offset of a segment whose names have none. Usually that is first,
-// the offset of its first batch. After a compaction it is lower, and only the indexes show it:
-// if the entry with the relative offset 30 leads to a batch that ends at 480, the base is 450.
+// inferBase returns the base offset of a renamed segment whose file names don't show it. Usually
+// that is first, the offset of its first batch. After a compaction it is lower, and only the
+// indexes show it: if the entry with the relative offset 30 leads to a batch that ends at 480, the
+// base is 450.
 //
-// A lower base counts if all entries of the .index agree on it, and the indexes together give
-// it more votes than first.
+// A lower base is used if all entries of the .index agree on it, and the indexes together give it
+// more votes than first.
 func inferBase(first int64, s *Segment) int64 {
 	if first == 0 {
 		return first
 	}
 	log, size, err := s.Log.Open()
 	if err != nil {
-		return first // the error comes again when the log is read
+		return first // the error is reported when the log is read
 	}
 	defer log.Close()
 	byPosition := basesByPosition(log, size, s.Index)

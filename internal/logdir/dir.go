@@ -31,7 +31,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 		l, err = l.fs.readDir(r.Path)
 	}
 	if err == nil && len(l.dirs) > 0 && kindOfDir(r.Path, &l) == dirIsLogDir {
-		l, err = listing{fs: l.fs}, fmt.Errorf("%s: is a log directory inside of another one: give it by itself", r.Path)
+		l, err = listing{fs: l.fs}, fmt.Errorf("%s: is a log directory inside of another one; check it in a separate run", r.Path)
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.in.logDir = r.Link, r.logDir
@@ -75,7 +75,7 @@ type Dir struct {
 	Issues []Issue
 
 	in       *folder
-	ofBroker bool // something in it is only found in log directories
+	ofBroker bool // it has a file that only brokers write
 }
 
 func newDir(path string, l listing) *Dir {

@@ -21,7 +21,7 @@ func (d *Dir) Volumes() []Volume {
 	for _, ref := range d.Partitions {
 		space, err := d.FS().Space(ref.Path)
 		if err != nil {
-			space = own // its check reports that
+			space = own // the check of that partition reports the error
 		}
 		i := slices.IndexFunc(volumes, func(v Volume) bool { return v.ID == space.ID })
 		if i < 0 {

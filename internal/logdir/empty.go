@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// ErrEmpty means that a directory has nothing to read. Such an error is ErrNotKafka too.
+// ErrEmpty means that a directory has nothing to read. Such an error also matches ErrNotKafka.
 var ErrEmpty = errors.New("is empty")
 
 const lostAndFound = "lost+found"
@@ -17,8 +17,8 @@ type emptyError struct{ message string }
 func (e *emptyError) Error() string   { return e.message }
 func (e *emptyError) Unwrap() []error { return []error{ErrEmpty, ErrNotKafka} }
 
-// asEmpty returns an error if the directory has at most what a new file system and a failed
-// start leave: lost+found and .lock.
+// asEmpty returns an error if the directory has at most what a new file system and a failed startup
+// leave: lost+found and .lock.
 func (l *listing) asEmpty(path string) error {
 	hasFiles := slices.ContainsFunc(l.files, func(e Entry) bool { return e.File.Kind != KindLock })
 	hasDirs := slices.ContainsFunc(l.dirs, func(e Entry) bool { return e.Name != lostAndFound })
@@ -31,7 +31,7 @@ func (l *listing) asEmpty(path string) error {
 	}
 	why := causes
 	if found, err := l.fs.readDir(l.dirs[0].Path); err == nil && !found.isEmpty() {
-		why = "a file system check has put files there, which kafsck salvage --carve searches"
+		why = "a file system check has put files there, which you can search with kafsck salvage --carve"
 	}
 	return &emptyError{fmt.Sprintf("%s: %v but for %s: %s", path, ErrEmpty, lostAndFound, why)}
 }

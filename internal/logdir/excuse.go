@@ -10,10 +10,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// MidWrite explains an incomplete end by a running broker.
+// MidWrite is the explanation for an incomplete end of a file that a running broker is using.
 const MidWrite = "a broker is running: it may be writing to the end of the file, or has preallocated it"
 
-// watcher lowers findings about logs to info if a running broker explains them.
+// watcher lowers findings about logs to the severity info if the apparent damage is only a running
+// broker's unfinished write. If in doubt, it rereads the log for up to a second.
 type watcher struct {
 	fs       *FS
 	free     string // a partition directory without a running broker
@@ -31,8 +32,9 @@ func (p *Partition) Excuse(f *finding.Finding) bool {
 	return f.Severity == finding.Info
 }
 
-// Await reports whether is returns true, now or soon: a running broker writes its files
-// one after the other. All waits for one listing take about a second together.
+// Await polls the condition is while a broker is running, and reports whether it became true. This
+// is needed because a broker writes related files one after the other. All calls for one listing
+// wait about a second in total.
 func (p *Partition) Await(ctx context.Context, is func() bool) bool {
 	in := p.in.or()
 	in.watch.Lock()
@@ -78,7 +80,7 @@ func (w *watcher) passed(f *finding.Finding) bool {
 		return false
 	}
 	f.Severity = finding.Info
-	f.Broker = "a broker holds the log directory, and was writing here, or has truncated or removed the log since: it is intact now"
+	f.Broker = "a running broker was writing here, or has since truncated or removed the log; it is intact now"
 	return true
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// FirstBase returns the base offset of the first log after a start, 0 if there is none.
+// FirstBase returns the base offset of the first log after startup, or 0 if there is none.
 func (p *Partition) FirstBase() (first int64) {
 	for i, log := range append(p.Logs(), p.Swapped()...) {
 		if i == 0 || log.File.BaseOffset < first {

@@ -55,8 +55,9 @@ func (f *Filter) listsPartitions() bool { return len(f.Partitions)+len(f.Partiti
 
 func nameOf(dir PartitionDir) string { return fmt.Sprintf("%s-%d", dir.Topic, dir.Partition) }
 
-// ReadTopicsAsPartitions takes orders-3 among the topics for partition 3 of orders, if refs
-// have that partition and no topic orders-3. It returns those names.
+// ReadTopicsAsPartitions interprets a topic pattern such as orders-3 as partition 3 of orders, if
+// refs has that partition and no topic named orders-3. It returns the patterns that it
+// reinterprets.
 func (f *Filter) ReadTopicsAsPartitions(refs []PartitionRef) []string {
 	f.notTopics = nil
 	for _, name := range typed.Split(f.Topic) {

@@ -67,7 +67,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 	})
 }
 
-// readWithParent reports whether reading the directory around path covers it.
+// readWithParent reports whether reading the parent directory also reads path.
 func (fsys *FS) readWithParent(path string) bool {
 	if fsys.isMount(path) || fsys.Foreign(path) {
 		return false
@@ -84,8 +84,8 @@ func (fsys *FS) kindOf(path string) dirKind {
 	return kindOfDir(path, &l)
 }
 
-// Foreign reports whether path is a directory with Kafka's files under a name that no
-// partition has. It is not read with the directory around it.
+// Foreign reports whether path is a directory with Kafka's files under a name that no partition
+// has. It is not read as part of its parent directory.
 func (fsys *FS) Foreign(path string) bool {
 	if _, named := ParsePartitionDir(filepath.Base(realPath(fsys.Actual(path)))); named {
 		return false
@@ -105,10 +105,9 @@ type search struct {
 	read  int
 }
 
-// in searches a directory at some depth below the root. A directory that only looks
-// like a log directory because of its partitions may also contain other log
-// directories. So may one with segments, which may be loose copies: below that, only log
-// directories are found.
+// in searches a directory at some depth below the root. It also descends into a directory that only
+// has partitions or segments, because these may be loose copies next to real log directories. Below
+// a directory with segments, it only looks for log directories.
 func (s *search) in(path string, l *listing, depth int, linked, belowSegments bool) {
 	kind := kindOfDir(path, l)
 	switch {

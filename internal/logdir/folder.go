@@ -32,7 +32,8 @@ type folder struct {
 
 func newFolder(fsys *FS) *folder { return &folder{fs: fsys, watcher: watcher{fs: fsys}} }
 
-// or returns the folder, or a new one on the plain disk for a value that was made by hand.
+// or returns f. If f is nil, because its owner didn't come from a listing, it returns a new folder
+// that reads directly from the disk.
 func (f *folder) or() *folder {
 	if f == nil {
 		return newFolder(nil)
@@ -61,8 +62,8 @@ func (f *folder) open(path string) (*File, int64, error) {
 	return file, size, err
 }
 
-// enter returns the view that is open on the folder. If there is none, that is v from
-// now on; with a nil v the result is nil then. Each view returned needs a leave.
+// enter returns the folder's current view, and adds a user to it. If there is no view, v becomes
+// the current one, unless it is nil. Call leave for each non-nil result.
 func (f *folder) enter(v *View) *View {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()

@@ -18,7 +18,7 @@ func (e *Entry) formerLog() (base int64, ok bool) {
 	switch {
 	case e.File.RemoteID != "":
 		return 0, false
-	case e.File.Kind == KindLog && e.File.HasOffset: // 450.log, beside the log that a start has created
+	case e.File.Kind == KindLog && e.File.HasOffset: // 450.log, next to an empty log that the broker has created
 		return e.File.BaseOffset, true
 	case e.kindByExtension() == KindLog:
 		return e.offsetInName()

@@ -139,7 +139,7 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 	}
 	entry.Size, entry.ModTime, entry.Access = info.Size(), info.ModTime(), accessOf(info)
 	if l.fs.Packed(entry.Path) {
-		entry.Access = Access{} // that of the unpacked copy says nothing
+		entry.Access = Access{} // the owner of the unpacked copy is meaningless
 	}
 	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)
 	entry.Sparse = entry.Stored < entry.Size

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// memo makes the value for a path once, also if several goroutines ask.
+// memo caches one value per path, and computes it only once even if several goroutines ask for it.
 type memo[T any] struct {
 	used   atomic.Bool
 	mutex  sync.Mutex

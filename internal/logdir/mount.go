@@ -8,9 +8,10 @@ import (
 	"slices"
 )
 
-// mounts are the unpacked files of a run. Each memo is keyed by a path that the user sees.
+// mounts maps archives and compressed files to the temporary copies into which they were unpacked.
+// Each map is keyed by the path that the user sees.
 type mounts struct {
-	actual memo[string] // where the system has the content
+	actual memo[string] // the real path of the content
 	// compressed leads from a path such as zstd.log to the mounted zstd.log.gz.
 	compressed memo[string]
 	// replacements lead from a compressed file to the path that listings show in its place.
@@ -18,8 +19,8 @@ type mounts struct {
 	replacing    memo[bool] // has the values of replacements
 }
 
-// Mount shows the file or directory at actual under another path, such as that of
-// the archive from which it was unpacked.
+// Mount shows the file or directory at actual under another path, such as the path of the archive
+// from which it was unpacked.
 func (fsys *FS) Mount(path, actual string) {
 	path = filepath.Clean(path)
 	fsys.mounts.actual.get(path, func() string { return actual })
@@ -39,8 +40,8 @@ func unpackedPath(compressed, actual string) string {
 	return filepath.Join(filepath.Dir(compressed), filepath.Base(actual))
 }
 
-// Actual returns where the system has the file at path. It is for system calls, never
-// for output.
+// Actual returns the real path of a file, which differs from path if it was unpacked. It is for
+// system calls, never for output.
 func (fsys *FS) Actual(path string) string {
 	if fsys == nil || !fsys.mounts.actual.used.Load() {
 		return path
@@ -57,8 +58,8 @@ func (fsys *FS) Actual(path string) string {
 // Packed reports whether path is an archive or in one: no command can change it.
 func (fsys *FS) Packed(path string) bool { return fsys.Actual(path) != path }
 
-// isMount reports whether path is an archive itself. What lies beside an archive has
-// nothing to do with its content.
+// isMount reports whether path is an archive itself. The files next to an archive are unrelated to
+// its content.
 func (fsys *FS) isMount(path string) bool {
 	if !fsys.Packed(path) {
 		return false

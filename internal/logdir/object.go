@@ -6,32 +6,32 @@ import (
 	"strings"
 )
 
-// TransformedError means that a plugin for tiered storage has changed a log on its way
-// to the bucket, that it has another program's format, or that only a pointer to it is there.
-// Such a file is not damaged, and must not be scanned as if it were.
+// TransformedError means that a file isn't in Kafka's format for a known reason: a tiered storage
+// plugin has compressed or encrypted it, another program wrote it, or it is a Git LFS pointer. Such
+// a file must not be reported as damaged.
 type TransformedError string
 
 func (e TransformedError) Error() string { return string(e) }
 
 const (
 	errCompressed TransformedError = "compressed with zstd, like an object of tiered storage: unpack it first with zstd -dc"
-	errEncrypted  TransformedError = "an object of tiered storage that is encrypted, says its .rsm-manifest: kafsck can't read it"
+	errEncrypted  TransformedError = "an encrypted object of tiered storage, according to its .rsm-manifest: kafsck can't read it"
 	errLFSPointer TransformedError = "a pointer of Git LFS, not the file itself: fetch that with git lfs pull"
 )
 
-// isLFSPointer reports whether a file is what a clone has without Git LFS. A pointer has three
-// lines, with a hash of 64 digits, and less than 1024 bytes.
+// isLFSPointer reports whether a file is the placeholder that git checks out if Git LFS isn't
+// installed. A pointer has three lines, with a hash of 64 digits, and less than 1024 bytes.
 func isLFSPointer(f io.ReaderAt, size int64) bool {
 	const firstWords = "version https://git-lfs.github.com/spec/"
 	if size < 100 || size >= 1024 {
 		return false
 	}
 	var head [len(firstWords)]byte
-	_, _ = f.ReadAt(head[:], 0) // an error comes again when the file is read
+	_, _ = f.ReadAt(head[:], 0) // an error is reported when the file is read
 	return string(head[:]) == firstWords
 }
 
-// transformed returns an error if the file at path is such an object.
+// transformed returns a TransformedError if one applies to the file at path.
 func (fsys *FS) transformed(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
@@ -43,7 +43,7 @@ func (fsys *FS) transformed(path string, f io.ReaderAt, size int64) error {
 	}
 	name := ParseName(baseName(actual))
 	var head [redpandaHeaderSize]byte
-	_, _ = f.ReadAt(head[:], 0) // an error comes again when the log is read
+	_, _ = f.ReadAt(head[:], 0) // an error is reported when the log is read
 	switch {
 	case redpandaName.MatchString(baseName(actual)), isRedpandaHeader(&head):
 		return errRedpanda

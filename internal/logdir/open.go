@@ -20,8 +20,8 @@ type Target struct {
 	Partition *Partition
 	Dir       *Dir
 
-	// Stray means that the user didn't name it, and that it is below a path without being
-	// a part of the log directories and partitions there.
+	// Stray means that kafsck found the target below a PATH, outside of any log directory's or
+	// partition's regular files. This is unrelated to Kafka's -stray directories.
 	Stray bool
 }
 
@@ -117,11 +117,11 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if l.aboveRedpanda(redpandaDepth) {
 		return nil, fmt.Errorf("%s: %w: it %w", path, ErrNotKafka, errRedpanda)
 	}
-	return nil, fmt.Errorf("%s: %w: neither segments, nor a meta.properties, nor partition directories (TOPIC-PARTITION) with Kafka's files are in it", path, ErrNotKafka)
+	return nil, fmt.Errorf("%s: %w: it has no segments, no meta.properties, and no partition directories (TOPIC-PARTITION) with Kafka's files", path, ErrNotKafka)
 }
 
-// OpenLog is Open for a file whose content has shown that it is a log. Open itself only believes
-// that of a name such as seg.bin if the first batch is intact.
+// OpenLog is Open for a file whose content has shown that it is a log. Open itself only treats a
+// file such as seg.bin as a log if its first batch is intact.
 func (fsys *FS) OpenLog(path string) (*Target, error) {
 	t, err := fsys.Open(path)
 	if err == nil && t.File != nil && t.File.File.Kind == KindUnknown {
@@ -199,10 +199,10 @@ func kindOfDir(path string, l *listing) dirKind {
 // count, since other programs write one too.
 func ofLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind != KindLock }
 
-// IsLogDirFile reports whether a name is that of such a file.
+// IsLogDirFile reports whether a file with this name exists only in log directories.
 func IsLogDirFile(name string) bool { return ofLogDir(Entry{File: ParseName(name)}) }
 
-// namesLogDirFile reports whether the name of such a file is in use, even if it can't be read.
+// namesLogDirFile reports whether IsLogDirFile is true for any entry, even an unreadable one.
 func (l *listing) namesLogDirFile() bool {
 	hidden := func(i Issue) bool { return i.hidesFile() && IsLogDirFile(baseName(i.Path)) }
 	return slices.ContainsFunc(l.files, ofLogDir) || slices.ContainsFunc(l.dirs, ofLogDir) || slices.ContainsFunc(l.issues, hidden)

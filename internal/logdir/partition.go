@@ -246,8 +246,8 @@ func (p *Partition) Next(base int64) int64 {
 	return -1
 }
 
-// Cleaned reports whether the log cleaner has worked on the partition: its checkpoint says
-// so, or it has left files.
+// Cleaned reports whether the log cleaner has compacted the partition: its checkpoint says so, or
+// it has left files.
 func (p *Partition) Cleaned() bool {
 	_, listed := p.Checkpointed(KindCleanerOffsets)
 	return listed || slices.ContainsFunc(p.Leftovers, func(e Entry) bool { return e.File.Suffix == Swap || e.File.Suffix == Cleaned })

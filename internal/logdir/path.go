@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// realPath returns the one spelling of a path, "" if it doesn't exist.
+// realPath returns the absolute path with all symbolic links resolved, or "" if it doesn't exist.
 func realPath(path string) string {
 	if !filepath.IsAbs(path) {
 		dir, err := os.Getwd()
 		if err != nil {
 			return ""
 		}
-		path = dir + string(filepath.Separator) + path // Join would take ".." back over a link
+		path = dir + string(filepath.Separator) + path // Join would resolve "LINK/.." wrongly
 	}
 	path, _ = filepath.EvalSymlinks(path)
 	return path
 }
 
-// identity is the same for all paths that lead to a file or directory, also over a bind
-// mount. It is "" if there is none.
+// identity returns a string that is the same for all paths that lead to a file or directory, even
+// through a bind mount. It is "" if there is none.
 func (fsys *FS) identity(path string) string {
 	at := realPath(fsys.Actual(path))
 	if fsys == nil {
@@ -37,8 +37,8 @@ func (fsys *FS) identity(path string) string {
 	})
 }
 
-// Joinable returns a path to which names can be joined. Joining drops "LINK/..", which
-// for the system leads elsewhere.
+// Joinable returns a form of path that is safe for filepath.Join. Join removes "LINK/..", although
+// the system resolves that to the parent of the link's target.
 func Joinable(path string) string {
 	if strings.Contains(path, "..") && !Same(path, filepath.Clean(path)) {
 		if resolved, err := filepath.EvalSymlinks(path); err == nil {

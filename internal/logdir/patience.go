@@ -5,10 +5,9 @@ import (
 	"time"
 )
 
-// patience limits how long data is read again that a running broker may be
-// changing. It allows one second in total, so that permanent damage costs that wait
-// only once, but a minimum number of attempts even if each takes longer. The zero
-// value is ready to use; it is for one goroutine.
+// patience limits the time spent rereading data that a running broker may be changing. It allows
+// one second in total, so that permanent damage only causes that delay once, and a minimum number
+// of attempts even if they take longer. The zero value is ready to use, by one goroutine at a time.
 type patience struct{ spent time.Duration }
 
 const (

@@ -14,7 +14,7 @@ const errRedpanda TransformedError = "has Redpanda's format, not Kafka's: kafsck
 // redpandaName matches BASEOFFSET-TERM-v1.log.
 var redpandaName = regexp.MustCompile(`^\d+-\d+-v\d+\.log$`)
 
-// redpandaHeaderSize is that of a batch in a segment of version 1.
+// redpandaHeaderSize is the size of a batch header in a segment of version 1.
 const redpandaHeaderSize = 61
 
 // isRedpandaHeader reports whether a header begins with the CRC-32C of its other fields,

@@ -16,10 +16,10 @@ var (
 	extensionInName = regexp.MustCompile(`(?i)(\.(?:log|index|timeindex|txnindex|snapshot))(?:[^a-z]|$)`)
 )
 
-// recognise finds out what a file is that the user named, if a browser or a person has
-// renamed it. Its neighbours are only the files that were renamed in the same way: others
-// in a folder of downloads may be of any partition. Listings never do this, since a
-// broker goes by the names.
+// recognise determines the kind and base offset of a file that the user named, if a browser or a
+// person has renamed it. It only groups the file with files that were renamed in the same way,
+// because other files in a download folder may belong to any partition. Directory listings never do
+// this, since a broker identifies files by their names.
 func (e *Entry) recognise() {
 	needsNoOffset := e.File.Kind != KindUnknown && !e.File.Kind.Numbered()
 	if e.File.HasOffset || needsNoOffset {
@@ -138,7 +138,7 @@ const HeadOfLog = 4 << 20
 func (e *Entry) FirstOffset() (int64, bool) {
 	f, size, err := e.Open()
 	if err != nil {
-		return 0, false // the error comes again when the file is read
+		return 0, false // the error is reported when the file is read
 	}
 	defer f.Close()
 	first, position := FirstBatch(io.NewSectionReader(f, 0, min(size, HeadOfLog)))

@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// OpenSnapshot is Open for a producer snapshot. A broker writes it in place
-// (ProducerStateManager.writeSnapshot). While one is running, the result is a copy in
-// memory, which is made again for a while until it is valid.
+// OpenSnapshot is Open for a producer snapshot. A broker writes snapshots in place
+// (ProducerStateManager.writeSnapshot), so one may be half written. If a broker is running, the
+// result is therefore a copy in memory, which is retaken for up to a second until it is valid.
 func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err error) {
 	f, size, err = e.Open()
 	if err != nil || size > statefile.MostPictured || !e.Partition().Running() {

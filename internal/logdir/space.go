@@ -5,12 +5,12 @@ import (
 	"io/fs"
 )
 
-// Space is the room on a file system.
+// Space is the size and the free space of a file system.
 type Space struct {
 	// Size and Free are in bytes. Free is what any user may write, and Reserved what root
 	// may write beyond that.
 	Size, Free, Reserved int64
-	// Block is the least that a file with content takes.
+	// Block is the smallest amount of space that a non-empty file takes.
 	Block int64
 	// Inodes is 0 if the file system has no fixed number of them.
 	Inodes, FreeInodes int64
@@ -31,7 +31,7 @@ func (fsys *FS) ReadOnly(path string) bool {
 	return space.ReadOnly || protected
 }
 
-// Space returns the room on the file system that holds path. An archive has none.
+// Space measures the file system that holds path. It fails for a path in an archive.
 func (fsys *FS) Space(path string) (Space, error) {
 	space, err := Space{}, errors.ErrUnsupported
 	switch {

@@ -35,8 +35,8 @@ func (p Parsed[T]) Unread() error {
 	return p.Err
 }
 
-// Parse reads a listed file with a reader of package statefile; nil is an absent file.
-// Files that Entry has a method for are read there, once.
+// Parse reads a listed file with a reader of package statefile; nil is an absent file. Prefer the
+// methods of Entry where they exist, because they cache the result.
 func Parse[T any](e *Entry, read func(io.ReaderAt, int64) (T, error)) Parsed[T] {
 	if e == nil {
 		return Parsed[T]{Err: fs.ErrNotExist}
@@ -94,8 +94,8 @@ func (e *Entry) Quorum() Parsed[statefile.QuorumState] {
 	return parseOnce(&e.in.or().quorum, e, statefile.ReadQuorumState)
 }
 
-// parseListed reads a file of a listing. One that could not even be listed, or is no regular
-// file, is among the issues, and must not pass for an absent one.
+// parseListed reads a file of a listing. One that could not even be listed, or is no regular file,
+// is among the issues, and must not be mistaken for an absent one.
 func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) Parsed[T]) Parsed[T] {
 	if e != nil {
 		return read(e)
@@ -145,11 +145,11 @@ func (d *Dir) inPlaceOf(kind Kind) *Entry {
 // Clean reports whether there is a clean-shutdown marker. A nil Dir has none.
 func (d *Dir) Clean() bool { return d != nil && d.CleanShutdown != nil }
 
-// Closed reports whether a clean stop has closed the partition's files, and the next start
+// Closed reports whether a clean shutdown has closed the partition's files, and the next startup
 // trusts that. A broker neither closes nor reads a log that waits for its deletion.
 func (p *Partition) Closed() bool { return p.LogDir().Clean() && p.Dir.Marker != Delete }
 
-// LeftOpen reports whether the segment with a base offset is the newest, and no clean stop has
+// LeftOpen reports whether the segment with a base offset is the newest, and no clean shutdown has
 // closed it. It may then end with a torn batch, or with preallocated zeros.
 func (p *Partition) LeftOpen(base int64) bool { return !p.Closed() && p.Next(base) < 0 }
 
@@ -191,8 +191,9 @@ func (p *Partition) Quorum() Parsed[statefile.QuorumState] {
 	return parseListed(p.QuorumState, KindQuorumState, p.Issues, (*Entry).Quorum)
 }
 
-// Unhosted reports whether the broker loads the partition, but doesn't host it. Every five seconds,
-// and at a clean stop, it writes a high watermark for each one that it does.
+// Unhosted reports whether the broker has the partition's directory, but wasn't serving as its
+// replica. A broker checkpoints a high watermark for each replica that it hosts, every five seconds
+// and at a clean shutdown.
 func (p *Partition) Unhosted() bool {
 	_, hosted := p.Checkpointed(KindHighWatermarks)
 	watermarks := p.LogDir().Checkpoint(KindHighWatermarks)

@@ -7,9 +7,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// completeSwaps returns the .swap files that the broker's next start puts in place, by
-// offset. Those of an unfinished cleaning have a .cleaned file of the same or a lower
-// offset (LogLoader.removeTempFilesAndCollectSwapFiles).
+// completeSwaps returns the .swap files that the broker's next startup puts in place, by offset.
+// Those of an unfinished cleaning have a .cleaned file of the same or a lower offset
+// (LogLoader.removeTempFilesAndCollectSwapFiles).
 func (p *Partition) completeSwaps() []Entry {
 	var swaps []Entry
 	unfinished := int64(math.MaxInt64)
@@ -27,14 +27,14 @@ func (p *Partition) completeSwaps() []Entry {
 	return swaps
 }
 
-// Swapped returns the logs that replace others at the broker's next start, by offset.
+// Swapped returns the logs that replace others at the broker's next startup, by offset.
 func (p *Partition) Swapped() []Entry {
 	return slices.DeleteFunc(p.completeSwaps(), func(e Entry) bool { return e.File.Kind != KindLog })
 }
 
-// AfterSwaps returns the partition as the broker's next start leaves it (LogLoader.load):
-// complete .swap files are in its segments, and the segments and snapshots that they
-// cover are not. Leftovers stay as they were listed.
+// AfterSwaps returns the partition as the broker's next startup will leave it (LogLoader.load):
+// complete .swap files are in its segments, and the segments and snapshots that they cover are not.
+// Leftovers stay as they were listed.
 func (p *Partition) AfterSwaps() *Partition {
 	swaps := p.completeSwaps()
 	if len(swaps) == 0 {
@@ -59,8 +59,8 @@ func (p *Partition) AfterSwaps() *Partition {
 	return &after
 }
 
-// endOffset returns the offset after the last intact batch of a log. Its errors come
-// again when it is read.
+// endOffset returns the offset after the last intact batch of a log. It ignores errors, which are
+// reported when the log is read.
 func endOffset(log *Entry) (end int64) {
 	f, size, err := log.Open()
 	if err != nil {

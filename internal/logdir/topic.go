@@ -107,13 +107,13 @@ func CheckTopic(topic string) error {
 	case topic == "":
 		return fmt.Errorf("the topic name is empty")
 	case topic == "." || topic == "..":
-		return fmt.Errorf("%q is no topic name", topic)
+		return fmt.Errorf("%q is not a valid topic name", topic)
 	case len(topic) > most:
 		return fmt.Errorf("the topic name has %d characters, at most %d are allowed", len(topic), most)
 	}
 	for i := range len(topic) {
 		if c := topic[i]; !isAlphanumeric(c) && c != '.' && c != '_' && c != '-' {
-			return fmt.Errorf("the topic name %q has other characters than ASCII letters, digits, '.', '_' and '-'", topic)
+			return fmt.Errorf("the topic name %q has characters other than ASCII letters, digits, '.', '_' and '-'", topic)
 		}
 	}
 	return nil

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// View is a partition at one moment. Each of its files is opened once. A running broker
-// creates, renames and deletes files one by one meanwhile; those of a view stay.
+// View is a consistent view of a partition at one moment. It opens each file once and keeps it
+// open, so that it isn't affected when a running broker creates, renames or deletes files.
 type View struct {
 	*Partition
 	// Live means that a broker was running when the view began.
@@ -19,27 +19,27 @@ type View struct {
 
 	ctx     context.Context
 	loaded  func() *Partition
-	doubted atomic.Bool
+	changed atomic.Bool
 }
 
-// ErrChanged is what a reader of a view returns if a running broker may have caused its
-// result. A reader that has already printed or written must not return it.
+// ErrChanged asks Partition.View to retry. A callback returns it if a running broker's changes may
+// have caused its result, but not if it has already printed or written something.
 var ErrChanged = errors.New("the partition changed while it was read")
 
-// View calls read with a view of the partition, and returns its error. Beside a running
-// broker, the partition is listed anew, and read is called again for about a second
-// while it returns ErrChanged. Then its last result counts, and View returns nil. The
-// error is a GoneError if the broker has deleted the partition.
+// View calls read with a view of the partition, and returns its error. If a broker is running, the
+// partition is listed again, and read is called again for about a second while it returns
+// ErrChanged. Then its last result counts, and View returns nil. The error is a GoneError if the
+// broker has deleted the partition.
 //
-// A view within a view is the same view, so that several readers see the same moment.
-// Only the outermost reader is called again: see Again.
+// Nested calls get the same view, so that several readers see the same moment. Only the outermost
+// reader is called again: see Again.
 func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
 	in := p.in.or()
 	switch outer := in.enter(nil); {
 	case outer != nil:
 		defer in.leave()
 		if err = read(outer); errors.Is(err, ErrChanged) {
-			outer.doubted.Store(true)
+			outer.changed.Store(true)
 		}
 	case !p.Running():
 		defer in.leave()
@@ -89,8 +89,9 @@ func (p *Partition) hold(ctx context.Context) (v *View, err error) {
 	return v, err
 }
 
-// openAll returns false if a file is gone. Other errors come again when a file is read.
-// The newest log is the last: then no other file speaks of batches that it lacks.
+// openAll opens the files of the view, and returns false if one has disappeared. Other errors are
+// reported when a file is read. The newest log is opened last, so that no other file refers to
+// batches that were appended afterwards.
 func (v *View) openAll() bool {
 	logs := v.Partition.Logs()
 	older := max(0, len(logs)-1)
@@ -121,7 +122,7 @@ func (v *View) Size(e *Entry) int64 {
 
 // Again returns ErrChanged if a reader within the view has returned it, and else nil.
 func (v *View) Again() error {
-	if v.doubted.Load() {
+	if v.changed.Load() {
 		return ErrChanged
 	}
 	return nil
@@ -130,10 +131,9 @@ func (v *View) Again() error {
 // listPause gives the changes that a broker has begun the time to finish.
 const listPause = 50 * time.Millisecond
 
-// Confirm is for a reader that has found a fault. It returns ErrChanged if the segments
-// of a running broker are others by now. The broker changes files one by one
-// (LogSegment.open, changeFileSuffixes, LocalLog.replaceSegments), so a view may have
-// caught it halfway.
+// Confirm is for a reader that has found a fault. It returns ErrChanged if a running broker has
+// changed the segments since the view began. The broker changes files one by one (LogSegment.open,
+// changeFileSuffixes, LocalLog.replaceSegments), so a view may have caught it halfway.
 func (v *View) Confirm() error {
 	if !v.Live {
 		return nil

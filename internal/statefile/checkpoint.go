@@ -162,7 +162,7 @@ func ReadLeaderEpochs(r io.ReaderAt, size int64) (LeaderEpochs, error) {
 }
 
 // ErrNegativeEpoch means that a number in a leader-epoch-checkpoint is below 0.
-var ErrNegativeEpoch = errors.New("neither an epoch nor a start offset is below 0")
+var ErrNegativeEpoch = errors.New("epochs and start offsets must not be negative")
 
 // negative returns the fault of the first entry with a number below 0. A broker
 // checks this only after it has read all entries (LeaderEpochFileCache.assign).
@@ -232,7 +232,7 @@ func checkpointHead(lines []line, note func(*Error)) (promised int64, entries []
 	}
 	version, err := strconv.ParseInt(lines[0].text, 10, 32)
 	if err != nil {
-		note(malformedLine(lines[0], fmt.Errorf("version %s is no number", quoted(lines[0].text))))
+		note(malformedLine(lines[0], fmt.Errorf("version %s is not a number", quoted(lines[0].text))))
 		return 0, nil, false
 	}
 	if version != checkpointVersion {
@@ -250,7 +250,7 @@ func checkpointHead(lines []line, note func(*Error)) (promised int64, entries []
 	promised, err = strconv.ParseInt(l.text, 10, 32)
 	switch {
 	case err != nil:
-		note(malformedLine(l, fmt.Errorf("number of entries %s is no number", quoted(l.text))))
+		note(malformedLine(l, fmt.Errorf("number of entries %s is not a number", quoted(l.text))))
 	case promised < 0:
 		note(&Error{
 			Line: l.number, Position: l.position, Kind: ErrMalformed,
@@ -276,13 +276,12 @@ func wrongCount(promised int64, found int, end int64) *Error {
 	}
 }
 
-// badNumber returns the fault for a token of an entry that should be a number.
-// Unlike a wrong number of tokens, this is no IOException in a broker: no handler
-// during the start catches the exception.
+// badNumber returns the fault for a token of an entry that should be a number. Unlike a wrong
+// number of tokens, this isn't an IOException in a broker, so nothing catches it during startup.
 func badNumber(l line, text, what string) *Error {
 	return &Error{
 		Line: l.number, Position: l.position, Kind: ErrMalformed,
-		Cause:  fmt.Errorf("%s %s is no number", what, quoted(text)),
+		Cause:  fmt.Errorf("%s %s is not a number", what, quoted(text)),
 		broker: numberFormat(text),
 	}
 }

@@ -17,14 +17,14 @@ type CleanShutdown struct {
 	BrokerEpoch *int64 `json:"brokerEpoch"`
 }
 
-// ReadCleanShutdown reads a .kafka_cleanshutdown file (CleanShutdownFileHandler).
-// It is empty, or since 3.7
+// ReadCleanShutdown reads a .kafka_cleanshutdown file (CleanShutdownFileHandler). It is empty, or
+// since 3.7
 //
 //	{"version":0,"brokerEpoch":14}
 //
-// Only the presence of the file matters: a broker that can't read it still assumes
-// a clean stop, only without the epoch. It deletes the file before it loads the
-// logs. So no fault makes a broker fail.
+// Only the presence of the file matters: a broker that can't read it still assumes a clean
+// shutdown, only without the epoch. It deletes the file before it loads the logs. So no fault makes
+// a broker fail.
 func ReadCleanShutdown(r io.ReaderAt, size int64) (CleanShutdown, error) {
 	var c CleanShutdown
 	data, err := readText(r, size)
@@ -70,7 +70,7 @@ func looseInteger(raw json.RawMessage) (*int64, error) {
 	}
 	f, err := strconv.ParseFloat(string(raw), 64)
 	if err != nil || f >= 1<<63 || f < -(1<<63) {
-		return nil, errors.New("no integer of 64 bits: " + quoted(text))
+		return nil, errors.New("not a 64-bit integer: " + quoted(text))
 	}
 	v := int64(f)
 	return &v, nil

@@ -108,7 +108,7 @@ func TestSnapshotDamage(t *testing.T) {
 		entries int
 		want    string
 	}{
-		{"overwritten without truncating", stale, ErrSnapshotCRC, 1, "92 extra bytes after the last entry (right without them)"},
+		{"overwritten without truncating", stale, ErrSnapshotCRC, 1, "92 extra bytes after the last entry (the checksum matches without them)"},
 		{"garbage behind", append(append([]byte{0, 1, 9, 9, 9, 9}, one[6:]...), "xyz"...), ErrSnapshotCRC, 1, "3 extra bytes after the last entry"},
 		{"largest count", append([]byte{0, 1, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff}, one[10:]...), ErrSnapshotSize, 1, "the header counts 2147483647 entries, but the 46 bytes after it hold 1"},
 		{"negative count", append([]byte{0, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff}, one[10:]...), ErrSnapshotSize, 0, "the header counts -1 entries"},

@@ -109,7 +109,7 @@ func (b *metaBuilder) build(m *MetaProperties) {
 		v, err := strconv.ParseInt(p.Value, 10, 32)
 		switch {
 		case err != nil:
-			b.fault(p, ErrMalformed, fmt.Errorf("version %s is no number", quoted(p.Value)), "Invalid meta.properties version string '"+p.Value+"'")
+			b.fault(p, ErrMalformed, fmt.Errorf("version %s is not a number", quoted(p.Value)), "Invalid meta.properties version string '"+p.Value+"'")
 		case v < 0 || v > 1:
 			b.fault(p, ErrVersion, fmt.Errorf("%d, not 0 or 1", v), fmt.Sprintf("Unknown meta.properties version number %d", v))
 		}
@@ -150,7 +150,7 @@ func (b *metaBuilder) number(key string, required bool) *int32 {
 	}
 	v, err := strconv.ParseInt(p.Value, 10, 32)
 	if err != nil {
-		b.fault(p, ErrMalformed, fmt.Errorf("%s %s is no number", key, quoted(p.Value)), "Unable to read "+key+" as a base-10 number.")
+		b.fault(p, ErrMalformed, fmt.Errorf("%s %s is not a number", key, quoted(p.Value)), "Unable to read "+key+" as a base-10 number.")
 		return nil
 	}
 	id := int32(v)

@@ -50,7 +50,7 @@ func (m *PartitionMetadata) parse(lines []line, end int64) *Error {
 	}
 	version, err := strconv.ParseInt(value, 10, 32)
 	if err != nil {
-		return malformedMetadata(lines[0], fmt.Errorf("version %s is no number", quoted(value)))
+		return malformedMetadata(lines[0], fmt.Errorf("version %s is not a number", quoted(value)))
 	}
 	if version < 0 {
 		return &Error{

@@ -135,7 +135,7 @@ func (q *QuorumState) fieldsV0(o quorumObject) *Error {
 		if string(raw) == "null" {
 			class = "NullPointerException"
 		}
-		return quorumFault(ErrMalformed, errors.New("currentVoters is no list"), class, "")
+		return quorumFault(ErrMalformed, errors.New("currentVoters is not a list"), class, "")
 	}
 	q.CurrentVoters = make([]Voter, 0, len(voters))
 	for _, raw := range voters {
@@ -173,7 +173,7 @@ func (o quorumObject) text(name string) (string, *Error) {
 	}
 	s, err := jsonString(raw)
 	if err != nil {
-		return "", quorumFault(ErrMalformed, fmt.Errorf("%s is no string: %s", name, quoted(string(raw))), "RuntimeException", "")
+		return "", quorumFault(ErrMalformed, fmt.Errorf("%s is not a string: %s", name, quoted(string(raw))), "RuntimeException", "")
 	}
 	return s, nil
 }
@@ -204,7 +204,7 @@ func quorumVersion(raw json.RawMessage) int16 {
 }
 
 func badQuorumNumber(name string, raw json.RawMessage) *Error {
-	return quorumFault(ErrMalformed, fmt.Errorf("%s is no integer: %s", name, quoted(string(raw))), "NumberFormatException", "")
+	return quorumFault(ErrMalformed, fmt.Errorf("%s is not an integer: %s", name, quoted(string(raw))), "NumberFormatException", "")
 }
 
 func quorumFault(kind, cause error, class, message string) *Error {

@@ -88,7 +88,7 @@ func checkUTF8(data []byte) *Error {
 	}
 	return &Error{
 		Line: number, Position: int64(position), Kind: ErrMalformed,
-		Cause:  fmt.Errorf("byte 0x%02x is no UTF-8", data[position]),
+		Cause:  fmt.Errorf("byte 0x%02x is not valid UTF-8", data[position]),
 		broker: thrown("MalformedInputException", ""),
 	}
 }

@@ -117,7 +117,7 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 	if id := s.first("node.id", "broker.id"); id != "" && !Provided(id) && err == nil {
 		n, wrong := strconv.ParseInt(id, 10, 32)
 		if s.NodeID = int32(n); wrong != nil {
-			s.NodeID, err = -1, &Error{Line: max(lines["node.id"], lines["broker.id"]), Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is no number", quoted(id))}
+			s.NodeID, err = -1, &Error{Line: max(lines["node.id"], lines["broker.id"]), Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
 		}
 	}
 	return s, err

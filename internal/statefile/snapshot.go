@@ -172,7 +172,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	if info.TrailingBytes > 0 {
 		cause = fmt.Errorf("%w, %d extra bytes after the last entry", cause, info.TrailingBytes)
 		if info.StaleTail = info.StoredCRC == crcOfEntries; info.StaleTail {
-			cause = fmt.Errorf("%w (right without them)", cause)
+			cause = fmt.Errorf("%w (the checksum matches without them)", cause)
 		}
 	}
 	return info, snapshotFault(2, ErrSnapshotCRC, cause,

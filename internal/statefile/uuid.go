@@ -39,11 +39,11 @@ func ParseUUID(s string) (UUID, error) {
 	for i := range len(text) {
 		// Go's decoder skips line ends, Java's does not.
 		if text[i] == '\n' || text[i] == '\r' {
-			return id, fmt.Errorf("id %s is no URL-safe Base64", quoted(s))
+			return id, fmt.Errorf("id %s is not URL-safe Base64", quoted(s))
 		}
 	}
 	if _, err := base64.RawURLEncoding.Decode(id[:], []byte(text)); err != nil {
-		return UUID{}, fmt.Errorf("id %s is no URL-safe Base64", quoted(s))
+		return UUID{}, fmt.Errorf("id %s is not URL-safe Base64", quoted(s))
 	}
 	return id, nil
 }

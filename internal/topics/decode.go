@@ -41,9 +41,8 @@ type Error struct {
 func (e *Error) Error() string { return e.Part + ": " + e.Cause.Error() }
 func (e *Error) Unwrap() error { return e.Cause }
 
-// UnknownTypeError means that a record has a type newer than the tables, or one
-// that never existed. It is no damage, but only the bytes of the record can be
-// shown.
+// UnknownTypeError means that a record has a type newer than the tables, or one that never existed.
+// That isn't damage, but only the bytes of the record can be shown.
 type UnknownTypeError struct{ TypeID int16 }
 
 func (e *UnknownTypeError) Error() string {

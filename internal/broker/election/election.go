@@ -1,7 +1,9 @@
-// Package election says who may lead a partition. It doesn't forecast who will: every replica may
-// lead, unless there is proof that it can't before it has caught up.
+// Package election decides which replicas Kafka could elect as the leader of a partition. It
+// doesn't predict which one will be elected. Every replica may lead, unless there is proof that it
+// can't before it has caught up.
 //
-// The tests hold each rule against Kafka's own controller, in every state and every future.
+// The tests compare each rule with Kafka's own controller, for every state and every sequence of
+// later events.
 package election
 
 import "slices"
@@ -9,8 +11,8 @@ import "slices"
 // NoLeader is the leader of an offline partition.
 const NoLeader int32 = -1
 
-// State is a partition as the controller has it. To prove anything about a broker, it must be
-// newer than that broker's stop. A nil State is unknown, and proves nothing.
+// State is a partition as the controller has it. To prove anything about a broker, it must be newer
+// than that broker's shutdown. A nil State is unknown, and proves nothing.
 type State struct {
 	Leader        int32
 	Replicas, ISR []int32
@@ -25,12 +27,12 @@ type State struct {
 	Unclean bool
 }
 
-// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch
-// means that its .kafka_cleanshutdown has its last broker epoch. Without that it registers as
-// after a crash, and the controller takes it out of the ELR.
+// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch means
+// that its .kafka_cleanshutdown has its last broker epoch. Without that it registers as after a
+// crash, and the controller takes it out of the ELR.
 //
 // Pass true unless the controller has fenced the broker, as it does within seconds. Until then it
-// may elect the dead broker, which makes that the last known leader.
+// may elect the dead broker, which then becomes the last known leader.
 func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
 	switch {
 	case s == nil, s.Unclean:
@@ -53,19 +55,20 @@ func (s *State) mayBeInELR(broker int32) bool {
 	return !enoughInSync && !s.hasNoELR()
 }
 
-// hasNoELR reports whether the state shows that the controller keeps no ELR. Only such a one leaves
-// the last member in the ISR of an offline partition.
+// hasNoELR reports whether the state shows that the controller keeps no ELR. Only such a controller
+// leaves the last member in the ISR of an offline partition.
 func (s *State) hasNoELR() bool { return s.Leader == NoLeader && len(s.ISR) > 0 }
 
-// Needs reports whether the partition may suffer if a stopped broker registers as after a crash.
-// It might then wait for another broker, or elect one that has fewer records.
+// Needs reports whether the partition needs a stopped broker to stay in the ELR. If the broker
+// registered as after a crash, the partition might wait for another broker, or elect one that has
+// fewer records.
 func (s *State) Needs(broker int32) bool {
 	switch {
 	case s == nil:
 		return true
 	case len(s.Replicas) == 1, s.hasNoELR():
 		return false
-	case slices.Contains(s.ISR, broker): // its stop would make it eligible
+	case slices.Contains(s.ISR, broker): // its shutdown would put it into the ELR
 		return true
 	case !s.mayBeInELR(broker):
 		return false
@@ -102,8 +105,8 @@ func (s *State) Eligible() []int32 {
 	return eligible
 }
 
-// LastInSync returns the ISR. With KIP-966 the last replica leaves that when it stops; the result
-// is then Eligible.
+// LastInSync returns the ISR. With KIP-966 the last replica leaves the ISR when it stops, and the
+// result is then Eligible.
 func (s *State) LastInSync() []int32 {
 	if len(s.ISR) > 0 {
 		return s.ISR

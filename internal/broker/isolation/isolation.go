@@ -10,7 +10,8 @@ import (
 // Outcomes tracks how the transactions of a log ended. Add the intact batches in
 // order, then ask about any of them, from any goroutine. The zero value is ready.
 type Outcomes struct {
-	// Snapshot is the newest one of the log, if there is any. Set it before the first batch.
+	// Snapshot is the log's newest producer snapshot, if there is any. Set it before the first
+	// batch.
 	Snapshot Snapshot
 
 	next    int64            // the offset after the last batch
@@ -77,8 +78,8 @@ func (o *Outcomes) reach(offset int64) {
 	o.next = max(o.next, offset)
 }
 
-// believeSnapshot makes those transactions the open ones that the snapshot has. The
-// markers of the others are gone, so their outcomes are unknown.
+// believeSnapshot replaces the open transactions by those in the producer snapshot, as a broker
+// does. The markers of the others are gone, so their outcomes are unknown.
 func (o *Outcomes) believeSnapshot() {
 	s := o.Snapshot
 	o.Lose(s.offset, func(t Open) bool {

@@ -7,8 +7,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Snapshot is what a broker believes about the transactions before an offset. The zero
-// value knows nothing.
+// Snapshot has the transactions that a producer snapshot lists as open at its offset. The zero
+// value means that there is no snapshot.
 type Snapshot struct {
 	offset   int64
 	earliest int64           // of the open transactions

@@ -8,12 +8,12 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// NoLimit is the limit of a log that never leaves the history.
+// NoLimit is the limit of a log that doesn't diverge from the partition's history.
 const NoLimit = math.MaxInt64
 
-// Log is what one replica shows of the leaders of its partition.
+// Log is what one replica's files show about the leader epochs of its partition.
 type Log struct {
-	// Epochs come from its leader-epoch-checkpoint. If there are none, those of Runs count.
+	// Epochs come from its leader-epoch-checkpoint. If there are none, the epochs of Runs are used.
 	Epochs History
 	// Inferred means that Epochs come from the batches, so damage may hide an epoch.
 	Inferred bool
@@ -36,23 +36,22 @@ type Lineage struct {
 	Authority int
 	// Epochs are those of the authority, completed by the logs that share them.
 	Epochs History
-	// Limits has, for each log, the offset from which its batches belong to another
-	// history, or NoLimit.
+	// Limits has, for each log, the offset at which it diverges from the authority, or NoLimit.
 	Limits []int64
 }
 
-// Choose finds the history that counts: that of the log with the latest epoch in which a
-// record was written. Below, a digit is a record of that epoch, and a dot is an offset that
-// compaction has removed:
+// Choose decides which replica's leader epochs are authoritative. It is the log with the latest
+// epoch in which a record was written. Below, a digit is a record of that epoch, and a dot is an
+// offset that compaction has removed:
 //
 //	a  0001122      the authority
 //	b  000..22      follows it, although its checkpoint lacks epoch 1
 //	c  00011        only lags
-//	d  00000        leaves it at offset 3: its leader was deposed
+//	d  00000        diverges at offset 3: it is a former leader
 //	e  000          has led epoch 3 without a record; that decides nothing
 //
-// The order of the logs only matters among those with the same epochs and the same end.
-// There must be at least one log.
+// The order of the logs only matters among those with the same epochs and the same end. There must
+// be at least one log.
 func Choose(logs []Log) Lineage {
 	written := make([]Log, len(logs))
 	authority := 0
@@ -126,7 +125,7 @@ func (l Log) withoutEmptyEpochs() Log {
 	return l
 }
 
-// compareAuthority is positive if a has the better claim to be the authority.
+// compareAuthority is positive if a is more authoritative than b.
 func compareAuthority(a, b Log) int {
 	return cmp.Or(
 		cmp.Compare(a.Epochs.Latest(), b.Epochs.Latest()),
@@ -168,16 +167,15 @@ func (h History) completedBy(other History) History {
 	return all
 }
 
-// limit returns the offset from which l has batches of another history than the leader's. It
-// works backwards: two logs with the same epoch at one offset agree on all offsets before it
-// (KIP-101).
+// limit returns the offset at which l diverges from leader. It works backwards: two logs with the
+// same epoch at one offset agree on all offsets before it (KIP-101).
 func (l Log) limit(leader Log) int64 {
 	limit := int64(NoLimit)
 	for _, run := range slices.Backward(l.Runs) {
 		if right, known := leader.Epochs.At(run.Last); !known || run.Epoch < 0 || run.Epoch == right {
 			return limit
 		}
-		// The batch's epoch may be damaged, so the log's own history has the last word.
+		// The batch's epoch may be damaged, so the log's own history takes precedence.
 		if own, known := l.Epochs.At(run.Last); known {
 			run.Epoch = own
 		}

@@ -7,7 +7,7 @@ import "github.com/kafsck/kafsck/internal/statefile"
 type table struct {
 	slots   map[int64]int32 // by producer id
 	entries []*statefile.ProducerEntry
-	own     []bool  // nobody else has the entry
+	own     []bool  // whether the entry is private, and so may be changed
 	changed []int32 // the slots of those entries
 	// recent saves most lookups in slots.
 	recent [16]int32

@@ -1,5 +1,5 @@
-// Package retention models a broker's retention pass: which segments of a log it
-// deletes (UnifiedLog.deleteOldSegments). The first pass is 30 seconds after a start.
+// Package retention models a broker's retention pass: which segments of a log it deletes
+// (UnifiedLog.deleteOldSegments). The first pass is 30 seconds after startup.
 package retention
 
 import (
@@ -52,9 +52,9 @@ func Due(segments []Segment, l Limits, now time.Time) int {
 	return n
 }
 
-// Largest returns the time by which retention judges a segment, in epoch milliseconds
-// (LogSegment.largestTimestamp): that of the last entry of its time index, else the
-// largest one of its batches, else that of the file.
+// Largest returns the timestamp from which retention computes a segment's age, in epoch
+// milliseconds (LogSegment.largestTimestamp). It uses the last entry of the time index, or else the
+// largest batch timestamp, or else the file's modification time.
 func Largest(s *logdir.Segment) (int64, error) {
 	last, err := lastIndexed(s.TimeIndex)
 	if last.Timestamp >= 0 || err != nil {
@@ -80,8 +80,8 @@ func LastSlot(index *logdir.Entry) (int64, error) {
 	return entry.Timestamp, err
 }
 
-// Newest is Largest with a complete time index, as after a recovery. It also reads the
-// batches from the last entry on, which the index lacks after a crash or a cut.
+// Newest is Largest with a complete time index, as after a recovery. It also reads the batches from
+// the last entry on, which the index lacks after a crash or if it was truncated.
 func Newest(s *logdir.Segment) (int64, error) {
 	last, err := lastIndexed(s.TimeIndex)
 	if err != nil {
@@ -93,8 +93,8 @@ func Newest(s *logdir.Segment) (int64, error) {
 	return largestFrom(s, last)
 }
 
-// largestFrom returns the largest time of an entry and of the batches from it on, else that
-// of the file.
+// largestFrom returns the largest timestamp of an index entry and the batches after it, or the
+// file's modification time if there is none.
 func largestFrom(s *logdir.Segment, last indexfile.TimeEntry) (int64, error) {
 	_, largest, err := walk(s, last.Offset)
 	if largest = max(largest, last.Timestamp); largest < 0 && err == nil {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// The methods in this file record what the simulated broker does with each file. They change only
+// l.dir, the model of the partition directory, and never the disk. A file's origin is its name
+// before startup, and l.logs has the decision for each .log by that name.
+
 // decide records what happens to a file that isn't a log.
 func (l *load) decide(d Decision) {
 	if d.Lost == (Loss{}) {
@@ -18,7 +22,7 @@ func (l *load) decide(d Decision) {
 	if d.Position == 0 {
 		d.Position = -1
 	}
-	l.plan.Decisions = append(l.plan.Decisions, d)
+	l.prediction.Decisions = append(l.prediction.Decisions, d)
 }
 
 // removeFile deletes a file.

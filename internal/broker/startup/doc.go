@@ -1,46 +1,43 @@
-// Package startup models the start of a broker: what it does with the files of
-// a log directory before it serves requests, and which data is lost. It changes
-// nothing on disk: it copies the names and sizes of a partition's files, and
-// applies the steps of the loader to that copy. It reads the same contents as a
-// broker.
+// Package startup models broker startup: what a broker does with the files of a log directory
+// before it serves requests, and which data is lost. It changes nothing on disk: it copies the
+// names and sizes of a partition's files, and applies the steps of the loader to that copy. It
+// reads the same contents as a broker.
 //
 //	plan, err := startup.Partition(ctx, partition, options)
 //	plan.Loads, plan.Failure, plan.LogEnd, plan.Decisions, plan.Lost …
 //
-// With Options.Brief a plan only describes whether and how the log loads, and
-// reads only what the broker reads. After a clean stop that is little. A caller
-// that reads all batches anyway can use package producerstate to find what
-// would fail after an unclean stop: State.Append returns the same exceptions.
+// With Options.Brief a prediction only describes whether and how the log loads, and reads only what
+// the broker reads. After a clean shutdown, that is very little. A caller that reads all batches
+// anyway can use package producerstate to find what would fail after an unclean shutdown:
+// State.Append returns the same exceptions.
 //
-// The model follows LogManager.loadLogs, UnifiedLog.create, LogLoader.load,
-// LogSegment, ProducerStateManager and LocalLog.splitOverflowedSegment:
+// The model follows LogManager.loadLogs, UnifiedLog.create, LogLoader.load, LogSegment,
+// ProducerStateManager and LocalLog.splitOverflowedSegment:
 //
 //  1. leader-epoch-checkpoint is read, and snapshots are listed by name
-//  2. *.deleted and *.cleaned go, and *.swap at or above the lowest *.cleaned
+//  2. *.deleted and *.cleaned are deleted, and so is *.swap at or above the lowest *.cleaned
 //  3. what a .log.swap covers is deleted, and .swap files are renamed
 //  4. segments are opened in the order of their names: indexes without a log
-//     go, a segment without .index or with a bad .txnindex is recovered
-//  5. after an unclean stop, segments from the recovery point on are recovered
-//     until one is cut; later ones go
-//  6. a log that ends below its start offset goes as a whole
-//  7. leader epochs outside of the log go, snapshots without a segment too, and
+//     are deleted, a segment without .index or with a bad .txnindex is recovered
+//  5. after an unclean shutdown, segments from the recovery point on are recovered
+//     until one is truncated; later ones are deleted
+//  6. a log that ends below its start offset is deleted completely
+//  7. leader epochs outside of the log are dropped, snapshots without a segment too, and
 //     the state of the producers is replayed up to the end
 //  8. the first unstable offset is looked up, and partition.metadata is read
 //
-// The model includes Kafka's quirks. If step 4 truncates a segment, later ones
-// are kept, so a hole remains. A decreasing offset is noticed only where an
-// index entry is due. Each recovery of a segment deletes the snapshots above
-// it. At a clean start, the last index entry decides where the log ends.
+// The model includes Kafka's quirks. If step 4 truncates a segment, later ones are kept, so a hole
+// remains. A decreasing offset is noticed only where an index entry is due. Each recovery of a
+// segment deletes the snapshots above it. After a clean shutdown, the last index entry decides
+// where the log ends.
 //
-// An exception that a broker does not catch is part of the plan. A file that
-// this program can't read is an error.
+// An exception that a broker does not catch is part of the prediction. A file that this program
+// can't read is an error.
 //
-// The model follows the differences between releases: before 3.0 .swap files
-// had another meaning, up to 2.2 indexes were checked when a segment was
-// loaded, and before 2.0 offsets that don't fit were handled differently.
-// TestEarlierKafkaLoads compares it with the real releases from 0.8.1 to 3.9.
-// The model does not include the expiry of producers (it has no effect on the
-// result since 2.3), and releases before 0.10.2 whose heap is too small for a
-// length in a damaged batch. What depends on the cluster's metadata is in
-// package evidence.
+// The model follows the differences between releases: before 3.0 .swap files had another meaning,
+// up to 2.2 indexes were checked when a segment was loaded, and before 2.0 offsets that don't fit
+// were handled differently. TestEarlierKafkaLoads compares it with the real releases from 0.8.1 to
+// 3.9. The model does not include the expiry of producers (it has no effect on the result since
+// 2.3), and releases before 0.10.2 whose heap is too small for a length in a damaged batch. What
+// depends on the cluster's metadata is in package evidence.
 package startup

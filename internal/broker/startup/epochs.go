@@ -32,7 +32,7 @@ func (l *load) readEpochs() error {
 		return l.at(err, f.name, -1)
 	}
 	l.epochs = leaderepoch.NewCache(read.Value.Entries)
-	l.plan.EpochsBefore = len(read.Value.Entries)
+	l.prediction.EpochsBefore = len(read.Value.Entries)
 	return nil
 }
 

@@ -12,15 +12,15 @@ import (
 // Failure is an exception that a broker does not catch, and its cause.
 type Failure struct {
 	*indexfile.KafkaError
-	// File is the path as reached from the argument: of a file, or of the
-	// directory if no single file is the cause.
+	// File is the path of the file that causes the exception, or of the directory if no single file
+	// does.
 	File string
 	// Position is the position of the cause in a log; −1 in other files.
 	Position int64
 	// Reason is the code of the matching finding, or "load-fails".
 	Reason string
 
-	origin string // the name of File before the start, if it is a file
+	origin string // the name of File before startup, if it is a file
 }
 
 func (f *Failure) Unwrap() error { return f.KafkaError }
@@ -28,8 +28,9 @@ func (f *Failure) Unwrap() error { return f.KafkaError }
 // SimpleClass returns the class of the exception without its package.
 func (f *Failure) SimpleClass() string { return f.Class[strings.LastIndexByte(f.Class, '.')+1:] }
 
-// FailsAt reports whether a finding is about the file at which the load fails. A wrong
-// entry of an .index counts for its log: a clean start reads from there.
+// FailsAt reports whether a finding is about the file at which the load fails. A wrong .index entry
+// can cause a failure in its .log, because after a clean shutdown the broker starts reading at that
+// entry.
 func (p *Prediction) FailsAt(f *finding.Finding) bool {
 	if p.Loads {
 		return false
@@ -38,9 +39,9 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 	return f.File == p.Failure.File || misleads && f.File == logdir.SiblingPath(p.Failure.File, logdir.KindOffsetIndex)
 }
 
-// at adds the file and position to an exception. The file may have been renamed
-// since the start began. If the exception already has a file, or is nil or
-// another error, it is returned unchanged.
+// at adds the file and position to an exception. The file may have been renamed earlier in the
+// simulated startup. If the exception already has a file, or is nil or another error, it is
+// returned unchanged.
 func (l *load) at(err error, name string, position int64) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
 	if _, noted := errors.AsType[*Failure](err); noted || !isThrown {

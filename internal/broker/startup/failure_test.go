@@ -41,7 +41,7 @@ func TestFailureNamesItsCause(t *testing.T) {
 		position int64 // −1: none; −2: of the second batch
 		reason   string
 		class    string
-		clean    bool // fails after a clean stop too
+		clean    bool // fails after a clean shutdown too
 	}{
 		{name: "swap without offset", change: put("notes.swap", ""), file: "notes.swap", position: -1, reason: "file-name", class: "NumberFormatException", clean: true},
 		{name: "cleaned without offset", change: put("x.cleaned", ""), file: "x.cleaned", position: -1, reason: "file-name", class: "NumberFormatException", clean: true},
@@ -95,7 +95,7 @@ func TestFailureNamesItsCause(t *testing.T) {
 	}
 }
 
-// After a clean stop a brief plan reads only the end of the newest segment,
+// After a clean shutdown a brief plan reads only the end of the newest segment,
 // however long the log is.
 func TestBriefPlanReadsLittle(t *testing.T) {
 	var entries []batchtest.Entry

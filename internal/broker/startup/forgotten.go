@@ -8,12 +8,12 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// Forgotten describes the producers that are in the log but unknown to the
-// broker. If a broker finds no producer snapshot after a clean stop, it starts
-// without any producers: it doesn't replay the log.
+// Forgotten describes the producers that are in the log but unknown to the broker. If a broker
+// finds no producer snapshot after a clean shutdown, it starts without any producers, because it
+// doesn't replay the log.
 type Forgotten struct {
-	// NotReplayed reports that this happened. The other fields are empty in a
-	// brief plan, and if the log has no producers.
+	// NotReplayed reports that this happened. The other fields are empty with Options.Brief, and if
+	// the log has no producers.
 	NotReplayed bool
 	// Producers is how many are forgotten. If they send records again, these
 	// are appended twice.
@@ -26,16 +26,15 @@ type Forgotten struct {
 // Any reports whether any producer is forgotten.
 func (f *Forgotten) Any() bool { return f.Producers > 0 }
 
-// findForgotten replays the log, as the broker would have after an unclean
-// stop.
+// findForgotten replays the log, as the broker would have after an unclean shutdown.
 func (l *load) findForgotten() error {
-	f := &l.plan.Forgotten
-	if !f.NotReplayed || !l.plan.Loads {
+	f := &l.prediction.Forgotten
+	if !f.NotReplayed || !l.prediction.Loads {
 		return nil
 	}
-	p := &producers{l: l, state: producerstate.New(l.options.Version, l.plan.LogStart)}
+	p := &producers{l: l, state: producerstate.New(l.options.Version, l.prediction.LogStart)}
 	for _, s := range l.segments {
-		err := p.replay(s, max(s.base, l.plan.LogStart), s.log.size, l.plan.LogEnd)
+		err := p.replay(s, max(s.base, l.prediction.LogStart), s.log.size, l.prediction.LogEnd)
 		if err != nil && !errors.As(err, new(*indexfile.KafkaError)) {
 			return err
 		}

@@ -17,7 +17,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// load is the running load of one partition (LogLoader, UnifiedLog.create).
+// load simulates a broker loading one partition (LogLoader, UnifiedLog.create). It applies the
+// broker's steps to dir, an in-memory model of the directory, and records the outcome in the
+// Prediction.
 type load struct {
 	ctx       context.Context
 	options   Options
@@ -35,8 +37,8 @@ type load struct {
 	splits        int
 	decompressor  recordbatch.Decompressor
 
-	plan *Prediction
-	logs map[string]*logPlan // what happens to each .log, by its original name
+	prediction *Prediction
+	logs       map[string]*logDecision // what happens to each .log, by its original name
 }
 
 // errEndless: the model can't predict the outcome for this directory.
@@ -136,17 +138,17 @@ func (l *load) finish(end, recoveryPoint int64) error {
 // done performs the remaining steps of UnifiedLog: the first unstable offset,
 // the topic id.
 func (l *load) done(start, end, recoveryPoint int64) error {
-	l.plan.LogStart, l.plan.LogEnd, l.plan.LastStable = start, end, end
-	l.plan.RecoveryPoint = max(recoveryPoint, start)
-	l.plan.Producers = l.main.state
-	l.plan.Open = l.main.state.OpenTransactions()
+	l.prediction.LogStart, l.prediction.LogEnd, l.prediction.LastStable = start, end, end
+	l.prediction.RecoveryPoint = max(recoveryPoint, start)
+	l.prediction.Producers = l.main.state
+	l.prediction.Open = l.main.state.OpenTransactions()
 	first, open := l.main.state.FirstUndecidedOffset()
 	if !open {
 		first = math.MaxInt64
 	}
 	if first = min(first, l.main.unreplicated); first < math.MaxInt64 {
 		var err error
-		if l.plan.LastStable, err = l.find(max(first, start), end); err != nil {
+		if l.prediction.LastStable, err = l.find(max(first, start), end); err != nil {
 			return err
 		}
 	}
@@ -168,7 +170,7 @@ func (l *load) readTopicID() error {
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
 	}
-	if err == nil && l.plan.Metadata && m.TopicID != MetadataTopicID {
+	if err == nil && l.prediction.Metadata && m.TopicID != MetadataTopicID {
 		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
 	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)

@@ -15,17 +15,20 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// logPlan is what happens to a .log.
-type logPlan struct {
+// This file compares the model of a partition directory after the simulated startup with the real
+// directory, and counts the records that startup would remove.
+
+// logDecision is what happens to a .log.
+type logDecision struct {
 	Decision
-	// above: the records below this offset survive in another file.
+	// above is set if another file replaces this log. Only records from this offset on are lost.
 	above int64
 	kept  int64 // bytes of it that remain
 	next  int64 // the offset after the remaining records, if it was truncated
 }
 
 // raise sets the action, if it has a greater effect than the previous one.
-func (p *logPlan) raise(a Action, reason string) {
+func (p *logDecision) raise(a Action, reason string) {
 	if a.rank() >= p.Action.rank() {
 		p.Action, p.Reason = a, reason
 	}
@@ -33,7 +36,7 @@ func (p *logPlan) raise(a Action, reason string) {
 
 // listChanges compares the directory before and after.
 func (l *load) listChanges() error {
-	plan := l.plan
+	plan := l.prediction
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // written, and renamed
 	}
@@ -45,7 +48,7 @@ func (l *load) listChanges() error {
 	}
 	others := plan.Decisions
 	plan.Decisions = nil
-	for _, p := range slices.SortedFunc(maps.Values(l.logs), func(a, b *logPlan) int {
+	for _, p := range slices.SortedFunc(maps.Values(l.logs), func(a, b *logDecision) int {
 		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(a.File, b.File))
 	}) {
 		p.SizeAfter = p.kept
@@ -72,7 +75,7 @@ func (l *load) listChanges() error {
 	}
 	if gone := plan.EpochsBefore - len(plan.Epochs); plan.Loads && gone > 0 {
 		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
-			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries go", gone, plan.EpochsBefore)})
+			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries are removed", gone, plan.EpochsBefore)})
 	}
 	for name := range l.dir.before {
 		if !l.dir.has(name) {
@@ -91,22 +94,22 @@ func (l *load) listChanges() error {
 
 // filesAsSegments lists the existing segments if the log does not load.
 func (l *load) filesAsSegments() {
-	l.plan.Segments = nil
+	l.prediction.Segments = nil
 	for _, name := range l.dir.names() {
 		if base, thrown := offsetOf(name); thrown == nil && strings.HasSuffix(name, extLog) {
-			l.plan.Segments = append(l.plan.Segments, Segment{base, l.dir.files[name].size})
+			l.prediction.Segments = append(l.prediction.Segments, Segment{base, l.dir.files[name].size})
 		}
 	}
 }
 
 // lose counts what is lost of a log.
-func (l *load) lose(p *logPlan) error {
+func (l *load) lose(p *logDecision) error {
 	size := p.SizeBefore
 	switch {
 	case p.Action == Remove && p.above == 0, p.kept >= size:
 		// Removed leftovers were not part of the log.
 		return nil
-	case size > maxSegment && !l.plan.Loads:
+	case size > maxSegment && !l.prediction.Loads:
 		return nil
 	}
 	r, now, err := l.view.OpenFile(p.File)

@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
+// This file models the steps of loading a partition that are different in releases before Kafka
+// 3.0.
+
 // beginOld handles leftover files and opens the segments, in releases before
 // 3.0 (Log.loadSegments).
 func (l *load) beginOld() error {

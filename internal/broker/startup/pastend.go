@@ -12,11 +12,11 @@ import (
 // or the offsets of the batches don't rise, records remain in the file past
 // that end: fetches from there fail, and new records get the same offsets.
 func (l *load) findPastEnd() error {
-	if !l.plan.Loads || l.deleting || len(l.segments) == 0 {
+	if !l.prediction.Loads || l.deleting || len(l.segments) == 0 {
 		return nil
 	}
 	s := l.last()
-	if doubtful, err := s.mayHaveRecordsPastEnd(); err != nil || !doubtful {
+	if possible, err := s.mayHaveRecordsPastEnd(); err != nil || !possible {
 		return err
 	}
 	r, closeFile, err := l.open(s.log)
@@ -24,10 +24,10 @@ func (l *load) findPastEnd() error {
 		return err
 	}
 	defer closeFile()
-	c := count{lost: NoLoss(), above: l.plan.LogEnd, next: s.base}
+	c := count{lost: NoLoss(), above: l.prediction.LogEnd, next: s.base}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
-	l.plan.PastEnd = c.lost
+	l.prediction.PastEnd = c.lost
 	return err
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// producers is a ProducerStateManager: the state, and the snapshots that it
-// knows. The loader has one for the log and creates another for each recovery
-// of a segment. They delete each other's files.
+// producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
+// loader has one for the log and creates another for each recovery of a segment. They delete each
+// other's files.
 type producers struct {
 	l         *load
 	state     *producerstate.State
@@ -100,13 +100,13 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		if err == nil {
 			p.state.Load(snapshot.Entries, newest.offset)
-			p.l.plan.TrustedSnapshot = SnapshotFile{Path: p.l.dir.abs(newest.name), Offset: newest.offset}
+			p.l.prediction.TrustedSnapshot = SnapshotFile{Path: p.l.dir.abs(newest.name), Offset: newest.offset}
 		}
 		return err
 	}
 	p.state.Reset(logStart)
 	p.lastSnap = logStart
-	p.l.plan.TrustedSnapshot = SnapshotFile{}
+	p.l.prediction.TrustedSnapshot = SnapshotFile{}
 	return nil
 }
 
@@ -181,7 +181,7 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 	}
 	at = append(at, end)
 	if p.snapshots.len() == 0 && clean {
-		p.l.plan.Forgotten.NotReplayed = end > logStart
+		p.l.prediction.Forgotten.NotReplayed = end > logStart
 		for _, offset := range at {
 			p.state.SetEndOffset(offset)
 			p.take()

@@ -38,8 +38,8 @@ func TestManySegmentsWithManyProducers(t *testing.T) {
 	}
 }
 
-// After a clean stop without snapshots a broker knows no producers, and the
-// plan reports the forgotten ones. With a snapshot, or after an unclean stop,
+// After a clean shutdown without snapshots a broker knows no producers, and the
+// plan reports the forgotten ones. With a snapshot, or after an unclean shutdown,
 // the broker replays the log.
 func TestForgotten(t *testing.T) {
 	plain := batchtest.NewBatch(0, 1000, batchtest.Record{})

@@ -183,7 +183,7 @@ func (l *load) recoverUnflushed() error {
 		if truncated == 0 {
 			continue
 		}
-		if _, err := s.nextOffset(); err != nil { // for the log line
+		if _, err := s.nextOffset(); err != nil { // the broker computes it for a log message, which can fail
 			return err
 		}
 		later := unflushed[i+1:]

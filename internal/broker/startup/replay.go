@@ -16,11 +16,10 @@ type Snapshot struct {
 	Producers *producerstate.Saved
 }
 
-// Replay plans the recovery of the whole log of a partition without its
-// producer snapshots. The plan's snapshots then show the state according to the
-// log. The snapshot at the first segment is still used: it alone has the state
-// before the log. Unlike in a broker's recovery, a transaction that the cleaner
-// has emptied doesn't become open again.
+// Replay simulates the recovery of the whole log of a partition without its producer snapshots. The
+// prediction's snapshots then show the state according to the log. The snapshot at the first
+// segment is still used: it alone has the state before the log. Unlike in a broker's recovery, a
+// transaction that the cleaner has emptied doesn't become open again.
 func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Prediction, error) {
 	o.Clean, o.RecoveryPoint, o.replay = false, 0, true
 	return Partition(ctx, p, o)

@@ -10,22 +10,21 @@ import (
 const (
 	// maxTried is how many bytes of a record are searched for a flipped bit.
 	maxTried = 64 << 10
-	// maxMending is how many of these bits are checked with the checksum.
-	maxMending = 8
+	// maxCandidates is how many of the candidate bits are verified with the checksum.
+	maxCandidates = 8
 	// triedCost is how many bytes could be read in the time to try the bits of one
 	// byte.
 	triedCost = 512
 )
 
-// bits repairs two flipped bits. One of them is the reason why the record at
-// position at can't be read; it is in that record or in the one at position
-// before. With that bit flipped back, the checksum identifies the other one. By
-// itself, the checksum would identify a wrong pair too often.
+// bits repairs two flipped bits. One of them is the reason why the record at position at can't be
+// read; it is in that record or in the one at position before. With that bit flipped back, the
+// checksum identifies the other one. By itself, the checksum would identify a wrong pair too often.
 //
-// scattered reports whether a single bit explains why the record can't be read,
-// so that other flipped bits may be anywhere, or whether there is no credit to find
-// out. Data is nil if the other bits can't be identified.
-func (b *batch) bits(before, at int, delta int32) (mended Batch, scattered bool) {
+// scattered reports whether a single bit explains why the record can't be read, so that other
+// flipped bits may be anywhere, or whether the work limit (credit) was reached before that was
+// known. Data is nil if the other bits can't be identified.
+func (b *batch) bits(before, at int, delta int32) (corrected Batch, scattered bool) {
 	// The lengths of headers are after the value, so the whole record is
 	// searched, if its own length is plausible.
 	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
@@ -37,8 +36,8 @@ func (b *batch) bits(before, at int, delta int32) (mended Batch, scattered bool)
 			b.data[i] ^= 1 << n
 			if b.series(at, delta, 2) || i < at && before > 0 && b.series(before, delta-1, 3) {
 				scattered = true
-				if tries++; tries <= maxMending {
-					b.other(i, n, &mended)
+				if tries++; tries <= maxCandidates {
+					b.other(i, n, &corrected)
 				}
 			}
 			b.data[i] ^= 1 << n
@@ -47,25 +46,25 @@ func (b *batch) bits(before, at int, delta int32) (mended Batch, scattered bool)
 	if *b.credit < 0 {
 		return Batch{}, true // a bit that wasn't tried may explain it too
 	}
-	if tries > maxMending || mended.To < 0 {
-		mended = Batch{}
+	if tries > maxCandidates || corrected.To < 0 {
+		corrected = Batch{}
 	}
-	return mended, scattered
+	return corrected, scattered
 }
 
 // other finds the second flipped bit, with the first one, bit n of byte i,
 // flipped back. To is negative if there are two solutions.
-func (b *batch) other(i, n int, mended *Batch) {
+func (b *batch) other(i, n int, corrected *Batch) {
 	at, bit, ok := flipped(b.data, 2)
 	if !ok {
 		return
 	}
 	fixed := append([]byte(nil), b.data...)
 	fixed[at] ^= 1 << bit
-	if mended.Data != nil && string(mended.Data) != string(fixed) {
-		mended.To = -1
+	if corrected.Data != nil && string(corrected.Data) != string(fixed) {
+		corrected.To = -1
 		return
 	}
 	detail := fmt.Sprintf("bit %d of byte %d, bit %d of byte %d", n, i, bit, at)
-	*mended = Batch{To: len(fixed), Data: fixed, How: Bit, Detail: detail}
+	*corrected = Batch{To: len(fixed), Data: fixed, How: Bit, Detail: detail}
 }

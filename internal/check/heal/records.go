@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file rescues the undamaged records of a damaged batch. So that hostile input can't make the
+// search slow, each attempt is charged against a credit, which is measured in bytes read.
+
 // inARow is how many consecutive records must be readable before the damage
 // counts as over.
 const inARow = 8
@@ -30,7 +33,7 @@ type batch struct {
 	credit *int64 // how many bytes may still be read
 }
 
-// stamped reports whether the largest timestamp is the broker's, not that of a record.
+// stamped reports whether the largest timestamp is the broker's, not a record's.
 func (b *batch) stamped() bool { return b.TimestampType() == recordbatch.LogAppendTime }
 
 // records keeps those records of an uncompressed batch that are not near the
@@ -62,8 +65,8 @@ func records(data []byte, credit *int64) (Batch, bool) {
 		// Scattered bits may be in other records, too. Zeros at the end only look like
 		// them: one bit in a length makes them a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
-		if mended, scattered := b.bits(before, at, delta); mended.Data != nil || scattered && !zeroed {
-			return mended, mended.Data != nil
+		if corrected, scattered := b.bits(before, at, delta); corrected.Data != nil || scattered && !zeroed {
+			return corrected, corrected.Data != nil
 		}
 		// If there are several damages, one may be a piece of another batch, with
 		// records that would fit.

@@ -1,8 +1,8 @@
-// Package intact decides which batches of one log count.
+// Package intact reads the usable batches of a log that may be damaged.
 //
-// A batch counts if its checksum is right and its offsets fit. The checksum doesn't cover
-// the base offset, so the neighbors must vouch for that. Below, each batch is drawn as its
-// offsets, in the order of the file:
+// A batch is usable if its checksum is right and its offsets fit. The checksum doesn't cover the
+// base offset, so the neighbors must confirm it. Below, each batch is drawn as its offsets, in the
+// order of the file:
 //
 //		0-4  5-9  xxxxx  15-19  4116-4120  25-29  25-29  4126-4130
 //		          ^ 1           ^ 2               ^ 3    ^ 4
@@ -11,13 +11,13 @@
 //	 2. This batch is out of place: a longer series of batches contradicts it. One bit of its
 //	    offset has flipped, and healing puts it back at 20.
 //	 3. A duplicate is left out.
-//	 4. No batch follows the last one, so the small files are asked: a snapshot or a checkpoint
+//	 4. No batch follows the last one, so other files must confirm it: a snapshot or a checkpoint
 //	    at 35 shows that it begins at 30. See TrueOffset.
 //
 // An offset is never guessed. A gap alone is no fault here: package align decides whether
-// the cleaner has left it.
+// compaction caused it.
 //
-// Read yields the batches that count. A Reader does the same for callers who hold several
-// batches at once. Neither decodes records, except to find the first offset of a compressed
-// message of v0 or v1. Memory depends only on the size of batches.
+// Read yields the usable batches. A Reader does the same for callers who hold several batches at
+// once. Neither decodes records, except to find the first offset of a compressed message of v0 or
+// v1. Memory depends only on the size of batches.
 package intact

@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Entry is a batch that counts, with its place in the log.
+// Entry is a usable batch that a Reader has found, with its location and what surrounds it.
 type Entry struct {
 	offsets.Span
 	Batch   recordbatch.Batch
@@ -21,28 +21,28 @@ type Entry struct {
 	From, To int64
 	Rest     *Range
 
-	// Room is the offsets between its neighbors.
+	// Room is the range of offsets between the previous and the next batch.
 	Room offsets.Span
-	// AfterLoss means that something was left out before it in the file, or at the end of
-	// the previous file.
+	// AfterLoss means that damaged or misplaced bytes were skipped just before the batch, or at the
+	// end of the previous file.
 	AfterLoss bool
-	// Moved means that it was after later batches in the file.
+	// Moved means that the batch was stored after batches with higher offsets.
 	Moved  bool
 	Healed *Healed // nil: unchanged
 	Island *Island
 
-	// framed, if all that was left out before it is whole batches, is the range of their
-	// base offsets.
+	// framed is the range of the base offsets of the skipped batches before this one. It is nil
+	// unless all skipped bytes were complete batches.
 	framed *offsets.Span
-	// afterZeros means that zeroed bytes reach up to it, and maybe into its base offset.
+	// afterZeros means that zeroed bytes reach up to the batch, and maybe into its base offset.
 	afterZeros bool
 	damage     []*Left // the damage that was repaired, to be reported if the batch isn't kept
-	number     int     // of Log among those of the reader
+	number     int     // the index of Log in the reader's logs
 	reader     *Reader
 	chunk      *heldChunk
 }
 
-// Made returns an entry for a v2 batch that is in no file.
+// Made returns an entry for a v2 batch that kafsck has created in memory.
 func Made(data []byte) *Entry {
 	e := &Entry{Log: new(Log)}
 	e.setData(data, 0)
@@ -50,7 +50,7 @@ func Made(data []byte) *Entry {
 	return e
 }
 
-// Reader returns the reader from which the entry comes; nil if it was made.
+// Reader returns the reader from which the entry comes; nil for an entry from Made.
 func (e *Entry) Reader() *Reader { return e.reader }
 
 // Loose reports whether neither neighbor confirms the offset of the batch.
@@ -59,8 +59,8 @@ func (e *Entry) Loose() bool { return e.First != e.Room.First && e.Last != e.Roo
 // AfterGap reports whether the file skips offsets before the batch, without any damage.
 func (e *Entry) AfterGap() bool { return e.First > e.Room.First && !e.AfterLoss && e.Log.Named }
 
-// MayHide reports whether what was left out before the batch may have been a batch that
-// begins at an offset.
+// MayHide reports whether a batch with this base offset may have been in the bytes skipped before
+// e.
 func (e *Entry) MayHide(offset int64) bool {
 	if !e.AfterLoss {
 		return false
@@ -78,13 +78,15 @@ func Rewritten(b *recordbatch.Batch) bool {
 	return hasHorizon || b.Count <= b.LastOffsetDelta
 }
 
-// MarkerSize is the size of a batch with an end marker.
+// MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
-// StandsIn reports whether kafsck wrote the batch in place of lost ones: a filler that
-// closes a loss, or a marker. A broker gives a marker's record the base timestamp of its
-// batch; kafsck's is a millisecond later. With LogAppendTime, a broker's may look like that too.
-// Any real batch at these offsets is better.
+// StandsIn reports whether the batch is a placeholder that kafsck wrote for lost data: a filler at
+// the last offset of a loss, or a transaction marker. Any real batch at these offsets takes
+// precedence.
+//
+// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base
+// timestamp. In a broker's marker the two are equal, except with LogAppendTime.
 func (e *Entry) StandsIn() bool { return StandsIn(&e.Batch) }
 
 // StandsIn is Entry.StandsIn for a batch.
@@ -96,15 +98,15 @@ func StandsIn(b *recordbatch.Batch) bool {
 	return evidence.IsFiller(b)
 }
 
-// Reliability says how reliable a batch is.
+// Reliability says how far a batch's content can be trusted. Lower values are more reliable.
 type Reliability int
 
-// The degrees of doubt, the most reliable first.
+// The levels of reliability.
 const (
 	Untouched Reliability = iota
 	Restored              // corrected, and its checksum proves that
 	Rescued               // rebuilt from some records of a damaged batch
-	Unproved              // damaged, and nobody knows in which record
+	Unproved              // damaged, but it is unknown which record is wrong
 )
 
 // Reliability returns how reliable the batch is.
@@ -120,20 +122,20 @@ func (e *Entry) Reliability() Reliability {
 	return Restored
 }
 
-// Proved reports whether a checksum that a broker wrote proves the records.
+// Proved reports whether the records match a checksum that a broker wrote.
 func (e *Entry) Proved() bool { return e.Reliability() < Rescued && !e.Island.Alone() }
 
-// Island is the batches between two damaged places of a file whose content is unknown.
+// Island is a series of intact batches between two unrecognisable ranges of a file.
 type Island struct {
 	bytes       int64
-	after, ends bool // there is such a place before it, and after it
+	after, ends bool // whether such a range precedes it, and whether one follows it
 }
 
 // maxPayload is the largest record, in bytes, that may contain batches.
 const maxPayload = 16 << 20
 
-// Alone reports whether the batches may be part of a record: intact batches in
-// the value of a record look the same, and everything around them is damaged.
+// Alone reports whether the island is surrounded by damage, and small enough to be the value of a
+// damaged record. Its batches may then be payload that only looks like batches.
 func (i *Island) Alone() bool {
 	surrounded := i != nil && i.after && i.ends
 	return surrounded && i.bytes < maxPayload
@@ -153,8 +155,9 @@ func (e *Entry) Leave(reason, message string) {
 	e.Release()
 }
 
-// GiveWay drops a batch that was repaired, or is damaged, and reports its damage. It returns
-// false for other batches, and if the one that takes its place, which may be nil, is no better.
+// GiveWay drops a corrected or damaged batch in favour of the batch to, which may be nil, and
+// reports the original damage. It does nothing and returns false if e is undamaged, or if to isn't
+// more reliable.
 func (e *Entry) GiveWay(to *Entry) bool {
 	if to != nil && e.Reliability() <= to.Reliability() {
 		return false
@@ -189,8 +192,8 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 	return nil
 }
 
-// ReplaceUnsafeFiller makes the batch fit to be written into a partition directory with this
-// name. It changes only the fillers that would hang the transaction coordinator.
+// ReplaceUnsafeFiller prepares the batch for writing into the partition directory with this name.
+// It only changes an empty filler batch, where that would hang the transaction coordinator.
 func (e *Entry) ReplaceUnsafeFiller(directory string) {
 	if evidence.IsUnsafeFiller(directory, &e.Batch) {
 		e.setData(evidence.Filler(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)

@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Log is a file of batches, or the part of a disk image that was one.
+// Log is a file of batches. A carved log is a range of batches that was found in a disk image.
 type Log struct {
 	Path string
 	Base int64 // from its name
@@ -30,11 +30,11 @@ type Range struct {
 	EndPosition int64  `json:"endPosition"`
 }
 
-// Served returns the logs that a broker serves after its next start.
+// Served returns the logs that a broker serves after its next startup.
 func Served(v *logdir.View) []*Log { return Logs(v.Logs(), v.Loaded()) }
 
-// Logs returns files as logs, by base offset. If they are segments of dir, its small files
-// vouch for their offsets; otherwise dir is nil.
+// Logs returns files as logs, by base offset. If they are segments of dir, its snapshots and
+// checkpoints are used to confirm their offsets; otherwise dir is nil.
 func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 	files = slices.Clone(files)
 	slices.SortStableFunc(files, func(a, b logdir.Entry) int { return cmp.Compare(a.File.BaseOffset, b.File.BaseOffset) })
@@ -55,7 +55,8 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 	return logs
 }
 
-// namesSegment is false for a name below 0, although a broker parses it.
+// namesSegment reports whether a file is named like a segment. A negative base offset doesn't
+// count, although a broker parses it.
 func namesSegment(e *logdir.Entry) bool {
 	isLocalLog := e.File.Kind == logdir.KindLog && e.File.RemoteID == ""
 	return isLocalLog && e.File.HasOffset && e.File.BaseOffset >= 0

@@ -6,8 +6,8 @@ import (
 	"iter"
 )
 
-// Options say how far a reading goes to get batches out of damage. The zero value reads
-// only undamaged ones.
+// Options say how hard a Reader tries to recover damaged batches. With the zero value, it only
+// returns undamaged ones.
 type Options struct {
 	// Heal corrects damaged batches and their base offsets, if the result can be proved.
 	Heal bool
@@ -18,17 +18,19 @@ type Options struct {
 	// Unproved also yields damaged batches whose records can all be read.
 	Unproved bool
 
-	// MayBeCompacted means that a gap is nothing unusual, even if no batch shows a cleaner.
+	// MayBeCompacted means that gaps in the offsets are normal, even if no batch shows signs of
+	// compaction.
 	MayBeCompacted bool
-	// From allows to skip what is before this offset. Some earlier batches may come.
+	// From lets the Reader skip the batches before this offset. It may still return some of them.
 	From int64
-	// OnLeft, if not nil, gets each range that doesn't count, before the batches after it.
+	// OnLeft, if not nil, is called for each range that is left out, before the batches after it
+	// are returned.
 	OnLeft func(*Left)
 }
 
-// Read yields the batches that count, by rising offsets. Each is valid until the next one.
-// The logs may be any of one replica's, such as a single segment. If some bytes could not be
-// read, that error comes last.
+// Read yields the usable batches in offset order. Each is only valid until the next one is yielded.
+// logs can be any subset of one replica's segments. If some bytes could not be read, that error is
+// yielded last.
 func Read(ctx context.Context, logs []*Log, o Options) iter.Seq2[*Entry, error] {
 	return func(yield func(*Entry, error) bool) {
 		r := NewReader(ctx, logs, o)

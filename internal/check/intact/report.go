@@ -18,7 +18,7 @@ const (
 	BeingWritten = "being-written"
 )
 
-// Left is a range of a file that doesn't count.
+// Left is a range of a file that is left out, because it has no usable batch.
 type Left struct {
 	File        string           `json:"file"`
 	Position    int64            `json:"position"`

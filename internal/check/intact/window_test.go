@@ -18,8 +18,8 @@ func order(all []offsets.Span) (kept, left []offsets.Span) {
 				breaks++
 			}
 		}
-		i, verdict := choose(w, due, breaks)
-		if verdict == inOrder || verdict == moved {
+		i, placement := choose(w, due, breaks)
+		if placement == inOrder || placement == moved {
 			kept = append(kept, w[i])
 			due = w[i].Last + 1
 		} else {

@@ -9,7 +9,7 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file judges a partition whose history the operator has chosen.
+// This file checks a partition whose history the operator has chosen.
 
 // preferred is the copy that the operator has named with --prefer.
 type preferred struct {

@@ -103,7 +103,7 @@ func (c *Cluster) Replica(node int32, partition string) *Replica {
 	return c.Replicas[partition][i]
 }
 
-// Relist finds the replicas that a repair or a broker has made anew in another log dir.
+// Relist finds the replicas that a repair or a broker has created again in another log dir.
 func (c *Cluster) Relist() {
 	for name, replicas := range c.Replicas {
 		for _, r := range replicas {
@@ -116,7 +116,7 @@ func (c *Cluster) Relist() {
 	}
 }
 
-// Crashed reports whether the node of a path was copied without a clean stop.
+// Crashed reports whether the node of a path was copied without a clean shutdown.
 func (c *Cluster) Crashed(path string) bool {
 	for _, dir := range c.Dirs() {
 		if path == dir || strings.HasPrefix(path, dir+string(filepath.Separator)) {
@@ -126,7 +126,8 @@ func (c *Cluster) Crashed(path string) bool {
 	return false
 }
 
-// TopicID returns the content of partition.metadata, which tells a topic from its namesakes.
+// TopicID returns the content of partition.metadata, which distinguishes a topic from earlier
+// topics of the same name.
 func (r *Replica) TopicID() string {
 	return string(raw.Read(filepath.Join(r.Path, "partition.metadata")))
 }

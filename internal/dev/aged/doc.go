@@ -1,9 +1,9 @@
-// Package aged gives tests the copies of real clusters in testdata/lives, lays faults on them,
-// and judges what a repair has made of that.
+// Package aged gives tests the copies of real clusters in testdata/lives, injects faults into them,
+// and checks the result of a repair.
 //
-// Generated clusters have only what their author thought of. These have what Kafka did under
-// load: followers that lag, epochs without records, emptied batches, stale lines in checkpoints.
+// Generated clusters have only what their author thought of. These have what Kafka did under load:
+// followers that lag, epochs without records, emptied batches, stale lines in checkpoints.
 //
-// The judge predicts what a consumer gets after a start, whichever replica leads. It shares
-// only the decoder of batches with what it judges.
+// Judge is the test oracle. It predicts what a consumer gets after startup, whichever replica
+// leads. It shares only the decoder of batches with the code under test.
 package aged

@@ -156,7 +156,8 @@ func (r *Replica) Restore() {
 	r.restored = r.Load()
 }
 
-// Hurt causes one random fault. If no other replica is a witness, it is one that leaves a trace.
+// Hurt injects one random fault. witnessed means that another replica can reveal a loss. Otherwise
+// it only injects faults that the replica's own files show.
 func (r *Replica) Hurt(dice *rand.Rand, witnessed bool) { r.hurt(dice, witnessed, witnessed) }
 
 // HurtAsADisk is Hurt without the removal of a whole batch. Only an intact copy can show that.

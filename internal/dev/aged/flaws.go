@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/raw"
 )
 
-// This file knows the flaws that Kafka itself leaves in a cluster that nobody has harmed. It reads
-// the files, so that no finding of kafsck can excuse a step of kafsck.
+// This file detects the flaws that Kafka itself leaves in an undamaged cluster. It reads the files
+// directly, so that a wrong finding of kafsck can't justify a wrong repair step.
 
 // HidesAnAbort reports whether a file is a .txnindex in which a fetch may stop before it comes to
 // an abort that it needs. A follower writes a last stable offset past the marker if a later

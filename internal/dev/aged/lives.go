@@ -16,7 +16,8 @@ import (
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 )
 
-// The lives. testdata/lives/README.md describes them.
+// The lives, each of which is one recorded run of a real cluster. testdata/lives/README.md
+// describes them.
 const (
 	BusyKRaft     = "busy-kraft"
 	BusyZooKeeper = "busy-zookeeper"
@@ -66,8 +67,9 @@ func Copies(tb testing.TB, lives ...string) (copies []Copy) {
 	return copies
 }
 
-// UnharmedCopies returns the copies on which the laws of undamaged clusters are tried: every copy
-// of the two quiet lives, and one of each other situation. With KAFSCK_SEEDS it returns all copies.
+// UnharmedCopies returns the copies on which the rules for undamaged clusters are tested: every
+// copy of the two quiet lives, and one of each other situation. With KAFSCK_SEEDS it returns all
+// copies.
 func UnharmedCopies(tb testing.TB) []Copy {
 	if fixture.SeedsAreSet() {
 		return Copies(tb, Quiet1, Quiet2, Elections, BusyZooKeeper, BusyKRaft)

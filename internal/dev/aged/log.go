@@ -52,12 +52,12 @@ func field(data []byte, present bool) []byte {
 	return append([]byte{}, data...)
 }
 
-// Log is a partition directory as a broker has it after its start.
+// Log is a partition directory as a broker has it after startup.
 type Log struct {
 	Start, End int64
 	// CleanedTo is the entry in the cleaner's checkpoint.
 	CleanedTo int64
-	// Wrong is what neither the start nor a leader mends.
+	// Wrong lists the faults that neither startup nor fetching from a leader fixes.
 	Wrong []string
 
 	batches []*batch
@@ -163,7 +163,7 @@ func (l *Log) loadEpochs(path string, recovered map[int64]bool) {
 	}
 }
 
-// checkAborts compares the markers with the .txnindex files, by which consumers go.
+// checkAborts compares the markers with the .txnindex files, on which consumers rely.
 func (l *Log) checkAborts(indexed []abort, recovered map[int64]bool) {
 	for _, a := range consume(l.batches, 0).aborts {
 		hides := func(e abort) bool {

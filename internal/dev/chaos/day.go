@@ -22,7 +22,7 @@ const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 // Shape is what a cluster of three brokers has, beyond plain and transactional topics.
 type Shape struct {
 	Compacted bool // topics that each broker has cleaned to another point
-	Diverged  bool // replicas with the batches of an abandoned leader
+	Diverged  bool // replicas with the batches of a former leader
 	ZooKeeper bool // no metadata log, and on odd seeds no topic ids
 	TwoDisks  bool
 	Quorum    bool // all nodes are controllers, not only the first
@@ -31,7 +31,7 @@ type Shape struct {
 	Lived bool
 }
 
-// Day is a stopped cluster.
+// Day is a generated, stopped cluster into which faults can be injected.
 type Day struct {
 	Shape
 	Root       string
@@ -56,7 +56,7 @@ type disk struct {
 	id       [16]byte
 	node     *Node
 	replicas []*Replica
-	// stale are the lines of deleted namesakes in the cleaner's checkpoint.
+	// stale are the entries of deleted topics of the same name in cleaner-offset-checkpoint.
 	stale []batchtest.TopicPartitionOffset
 }
 

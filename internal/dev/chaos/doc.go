@@ -1,6 +1,7 @@
-// Package chaos makes bad days for tests: the log dirs of a small cluster from a seed, random
-// faults in them, and a judge of what a repair or a salvage has made of that.
+// Package chaos generates damaged clusters for tests. From a seed, it writes the log dirs of a
+// small cluster (a Day) and injects random faults. Its Judge methods are the test oracle, which
+// checks the result of a repair or a salvage.
 //
-// The judge knows what the producers wrote. It reads logs with its own decoder, and shares
-// no code with what it judges.
+// The oracle knows what the producers wrote. It reads logs with its own decoder, and shares no code
+// with the code under test.
 package chaos

@@ -74,7 +74,8 @@ var logFaults = []fault{
 	}},
 }
 
-// quietFaults leave a file that is sound in itself. They strike clusters that have lived.
+// quietFaults leave a file that looks valid by itself. They are only applied to clusters with a
+// history.
 var quietFaults = []fault{
 	{"a bit of the last offset flips", func(s *site) string {
 		s.log = s.logs[len(s.logs)-1]
@@ -178,7 +179,8 @@ func (s *site) spoil(path string) string {
 	return s.write(path, batchtest.Noise(s.dice.Uint64(), size))
 }
 
-// removeSegments spares the first one: retention removes that too.
+// removeSegments removes the chosen segment files, but never the first segment, whose loss looks
+// like retention.
 func (s *site) removeSegments(chosen func(file string) bool) string {
 	if s.log == s.logs[0] {
 		return ""

@@ -51,7 +51,7 @@ func (p *Partition) HasHole() bool {
 	})
 }
 
-// Log is a partition directory as a broker has it after its start.
+// Log is a partition directory as a broker has it after startup.
 type Log struct {
 	path    string
 	start   int64
@@ -173,7 +173,7 @@ func (p *Partition) needs(offset int64) bool {
 	return offset >= p.LogStart && p.intact[offset] && !p.removed[offset] && !p.records[offset].marker
 }
 
-// Leeway is what a judge allows.
+// Leeway lists the deviations that Judge accepts.
 type Leeway struct {
 	// Follows allows a log that is a beginning of the leader's, once it is truncated.
 	Follows *Replica
@@ -183,8 +183,8 @@ type Leeway struct {
 	Assumed bool
 }
 
-// Judge returns how a directory breaks the laws: every intact record is there, no other is,
-// and nothing comes back that an abort, a tombstone or DeleteRecords took away.
+// Judge returns an error unless a directory meets these rules: every intact record is there, no
+// other is, and nothing comes back that an abort, a tombstone or DeleteRecords took away.
 func (p *Partition) Judge(path string, allow Leeway) error {
 	l := p.Load(path)
 	end := int64(math.MaxInt64)
@@ -226,8 +226,8 @@ func (p *Partition) Judge(path string, allow Leeway) error {
 	return errors.Join(l.faults...)
 }
 
-// knownDeleted reports whether the files after the faults show that the value at an offset
-// was deleted: by the next tombstone, which the log lacks, or by a sound replica without both.
+// knownDeleted reports whether the files after the faults show that the value at an offset was
+// deleted: by the next tombstone, which the log lacks, or by an undamaged replica without both.
 func (p *Partition) knownDeleted(offset int64, l *Log) bool {
 	value := p.records[offset]
 	for at := offset + 1; value.value != "" && at < int64(len(p.records)); at++ {
@@ -239,8 +239,8 @@ func (p *Partition) knownDeleted(offset int64, l *Log) bool {
 	return false
 }
 
-// JudgeReplicas judges all directories of a partition. With ZooKeeper no file says who is in
-// sync, but the cluster knows.
+// JudgeReplicas checks all directories of a partition. With ZooKeeper no file says who is in sync,
+// but the cluster knows.
 func (d *Day) JudgeReplicas(p *Partition) (err error) {
 	for _, r := range p.Replicas {
 		var allow Leeway

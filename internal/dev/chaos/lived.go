@@ -28,8 +28,8 @@ func (d *Day) lag(follower *Replica) (shared int) {
 	return shared
 }
 
-// addLeftovers adds what remains of a namesake of the topic, or of a replica that was moved
-// while its broker was down. A start tidies all of that up.
+// addLeftovers adds what remains of a deleted topic of the same name, or of a replica that was
+// moved while its broker was down. The broker cleans these up at startup.
 func (d *Day) addLeftovers(p *Partition) {
 	if !p.Compacted {
 		// Kafka keeps the cleaner's line of a topic that was deleted while the broker was down.
@@ -39,7 +39,7 @@ func (d *Day) addLeftovers(p *Partition) {
 	away := slices.IndexFunc(d.Nodes, func(n *Node) bool {
 		return !slices.ContainsFunc(p.Replicas, func(r *Replica) bool { return r.disk.node == n })
 	})
-	if away < 0 || d.ZooKeeper { // without metadata, no file tells a leftover from a replica
+	if away < 0 || d.ZooKeeper { // without metadata, a leftover looks like a replica
 		return
 	}
 	former, shared := p, len(p.batches)/2

@@ -25,7 +25,7 @@ type Partition struct {
 	id [16]byte
 	// left is a directory that remains on a broker without a replica, or nil.
 	left *Replica
-	// committed is the high watermark: all replicas in sync have what lies below it.
+	// committed is the high watermark: all replicas in sync have the records below it.
 	committed int64
 	// cleanable is the number of batches that a cleaner may work on.
 	cleanable int
@@ -50,7 +50,7 @@ type Replica struct {
 	partition *Partition
 	disk      *disk
 	log       []batchtest.Batch // before the faults
-	// divergence is the offset from which on it has the batches of an abandoned leader.
+	// divergence is the offset from which on it has the batches of a former leader.
 	divergence int64
 	cleanedTo  int64
 	end        int64

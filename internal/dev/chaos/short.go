@@ -1,7 +1,7 @@
 package chaos
 
-// IsShort reports whether a start leaves the replica without a committed record that it had. Gaps
-// in a compacted part don't count, because nothing in one copy tells them from the cleaner's work.
+// IsShort reports whether startup leaves the replica without a committed record that it had. Gaps
+// in a compacted part don't count, because nothing in one copy distinguishes them from compaction.
 func (r *Replica) IsShort() bool {
 	p := r.partition
 	l := p.Load(r.Path)

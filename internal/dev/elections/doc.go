@@ -1,8 +1,9 @@
-// Package elections plays out the futures of one partition by the answers of Kafka's own
-// controller. It is the judge of everything that kafsck says about who may lead.
+// Package elections explores every sequence of events for one partition, using the recorded answers
+// of Kafka's own controller. It is the test oracle for everything that kafsck says about who may
+// lead.
 //
-// The answers are recorded in controller.txt, so that no Java is needed. A line with "=" begins
-// the table of one set of settings. Each line below it is a state, numbered from 0:
+// The answers are recorded in controller.txt, so that no Java is needed. A line with "=" begins the
+// table of one set of settings. Each line below it is a state, numbered from 0:
 //
 //	2 2 1 - 2 7 3 ...
 //	│ │ │ │ │ └ the state after each Event: those of broker 1, then those of broker 2, and so on

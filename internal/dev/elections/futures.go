@@ -11,7 +11,7 @@ import (
 type Moment struct {
 	*State
 	// Down are the brokers without a process. Crashed are those of them that will register without
-	// their last epoch; the others may do either, because a start can fail.
+	// their last epoch; the others may do either, because startup can fail.
 	Down, Crashed Set
 	// Short are the replicas that lack a committed record which another copy has.
 	Short Set

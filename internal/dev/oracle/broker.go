@@ -20,9 +20,8 @@ type BrokerOpts struct {
 	// Create lists the topics to create, Produce the records to write.
 	Create  []Topic
 	Produce []Produce
-	// Unclean removes the clean-shutdown marker before the start. Segments
-	// below the checkpointed recovery point are then still not scanned;
-	// NoRecoveryPoint removes that checkpoint as well.
+	// Unclean removes the clean-shutdown marker before startup. Segments below the checkpointed
+	// recovery point are then still not scanned; NoRecoveryPoint removes that checkpoint as well.
 	Unclean         bool
 	NoRecoveryPoint bool
 	// Dynamic stores the quorum in the metadata log (kraft.version 1) instead of
@@ -74,8 +73,8 @@ type BrokerReport struct {
 	// the records it served.
 	OK      bool
 	Failure *Error
-	// AliveAtEnd means that the broker was still running when it was stopped; Exit
-	// is 143 after a clean stop.
+	// AliveAtEnd means that the broker was still running when it was stopped; Exit is 143 after a
+	// clean shutdown.
 	AliveAtEnd    bool
 	Exit          int
 	CleanShutdown bool

@@ -75,8 +75,8 @@ type Indexes struct {
 	TxnIndex    TxnIndex `json:"txnIndex"`
 	// Snapshot is nil if no such file exists.
 	Snapshot *Snapshot `json:"snapshot"`
-	// SegmentSanity is the result of all checks by the loader after a clean stop;
-	// nil without a log file.
+	// SegmentSanity is the result of all checks by the loader after a clean shutdown; nil without a
+	// log file.
 	SegmentSanity *Check `json:"segmentSanity"`
 }
 

@@ -69,8 +69,8 @@ type LoadOpts struct {
 	LogStartOffset int64 `json:"logStartOffset,omitempty"`
 }
 
-// Loaded is the state of a copied partition directory after a broker has loaded it,
-// and after a clean stop.
+// Loaded is the state of a copied partition directory after a broker has loaded it, and after a
+// clean shutdown.
 type Loaded struct {
 	Logged
 	Partition string `json:"partition"`

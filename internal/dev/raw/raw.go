@@ -1,5 +1,5 @@
-// Package raw reads the files of a broker for the judges of tests. It shares no code with kafsck,
-// so that a fault there can't mislead the judges too.
+// Package raw reads the files of a broker for test oracles. It shares no code with kafsck, so that
+// a bug in kafsck can't mislead the oracles too.
 package raw
 
 import (

@@ -1,7 +1,7 @@
-// Package brokerlock reports whether a process holds the .lock file of a log
-// directory. A running broker holds it exclusively from start to stop
-// (LogManager.lockLogDirs, FileLock.java). Asking takes no lock and changes
-// nothing, except on Windows, where the only way to find out is to try.
+// Package brokerlock reports whether a process holds the .lock file of a log directory. A running
+// broker holds it exclusively from startup to shutdown (LogManager.lockLogDirs, FileLock.java).
+// Asking takes no lock and changes nothing, except on Windows, where the only way to find out is to
+// try.
 package brokerlock
 
 import (
@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 )
 
-// Name is the name of the file within a log directory. A clean stop removes the
-// file, and a crash leaves it: only the lock counts.
+// Name is the name of the file within a log directory. A clean shutdown removes the file, and a
+// crash leaves it: only the lock counts.
 const Name = ".lock"
 
 // Holder describes the process that holds the lock.
@@ -32,7 +32,7 @@ func Of(logDir string) (Holder, error) {
 		return Holder{}, nil
 	}
 	if err != nil {
-		return h, fmt.Errorf("ask for the lock of a broker: %w", err)
+		return h, fmt.Errorf("check whether a broker is running: %w", err)
 	}
 	return h, nil
 }

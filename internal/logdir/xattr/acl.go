@@ -41,8 +41,8 @@ const (
 	tagOthers     = 0x20
 )
 
-// ReadACL returns the ACL of the file at path, which has this mode. If it can't be read,
-// the mode alone counts.
+// ReadACL returns the ACL of the file at path, which has this mode. If it can't be read, the result
+// is derived from the mode alone.
 func ReadACL(path string, mode fs.FileMode) ACL {
 	value, _ := get(path, AccessACL)
 	return ParseACL(value, mode)

@@ -5,9 +5,13 @@ import (
 	"slices"
 )
 
-// checkBatches holds each batch of the inputs against the result, and follows the
-// transactions of all logs.
-func (t *trial) checkBatches(ctx context.Context) error {
+// This file checks that the repaired log (the result) has every batch of every input, unless
+// compaction has removed it. The inputs are the replica before the repair, the other replicas and
+// any backups. The logs are read side by side, and a step has each log's batch at one offset.
+
+// checkBatches compares each batch of the inputs with the result, and follows the transactions of
+// all logs.
+func (t *checker) checkBatches(ctx context.Context) error {
 	logs, due := t.logs(), int64(0)
 	transactions := newTransactions(ctx, t)
 	err := walk(ctx, logs, func(s *step) error {
@@ -42,10 +46,10 @@ func (t *trial) checkBatches(ctx context.Context) error {
 	return transactions.finish()
 }
 
-// checkConflict refuses a result that has another batch than an input at the same offsets.
-// If the replica had that batch before, the repair isn't the cause; the input is then no
-// witness from there on.
-func (t *trial) checkConflict(s *step, input *log) error {
+// checkConflict refuses a result that has a different batch than an input at the same offsets. If
+// the replica had that batch before, the repair isn't the cause; the rest of that input is then
+// ignored.
+func (t *checker) checkConflict(s *step, input *log) error {
 	mine, theirs := s.heads[t.result.index], s.heads[input.index]
 	if mine == nil || theirs == nil {
 		return nil
@@ -65,14 +69,15 @@ func (t *trial) checkConflict(s *step, input *log) error {
 	return &Refusal{Kind: Conflict, Offset: max(mine.first, theirs.first), Witness: input.Path}
 }
 
-// counts reports whether the result must answer for a batch of an input: a broker wrote it, and
-// it is neither overruled nor deleted.
-func (t *trial) counts(b *batch) bool { return !standsIn(b) && !b.overruled && b.last >= t.LogStart }
+// counts reports whether the result is required to have a batch of an input. It is if a broker
+// wrote the batch, it isn't below the log start, and the operator hasn't preferred another copy
+// there.
+func (t *checker) counts(b *batch) bool { return !standsIn(b) && !b.overruled && b.last >= t.LogStart }
 
-// agree reports whether two batches that overlap are the same, or what two cleaners left of one.
-func (t *trial) agree(a, b *batch) bool {
+// agree reports whether two overlapping batches are the same, apart from compaction.
+func (t *checker) agree(a, b *batch) bool {
 	if a.IsLegacy() && b.IsLegacy() && t.Compacted {
-		return true // a cleaner writes new wrappers
+		return true // compaction rewrites compressed v0 and v1 messages
 	}
 	if a.first != b.first || a.last != b.last || a.ProducerID != b.ProducerID {
 		return false
@@ -90,7 +95,7 @@ func wasRewritten(b *batch) bool {
 
 // checkKept refuses a result that has fewer records of a batch than an input, unless another
 // input shows that a cleaner has removed them.
-func (t *trial) checkKept(s *step, input *log) error {
+func (t *checker) checkKept(s *step, input *log) error {
 	theirs := s.batch(input)
 	if theirs == nil || !t.counts(theirs) || t.givenUp(theirs.first, theirs.last) {
 		return nil
@@ -112,12 +117,13 @@ func (t *trial) checkKept(s *step, input *log) error {
 	return &Refusal{Kind: Lost, Offset: theirs.first, Witness: input.Path}
 }
 
-// mayBeCleaned reports whether a cleaner may have left only so many records of a batch.
-func (t *trial) mayBeCleaned(s *step, b *batch, kept int64) bool {
+// mayBeCleaned reports whether compaction can explain that the result has only kept records of b.
+func (t *checker) mayBeCleaned(s *step, b *batch, kept int64) bool {
 	if !t.Compacted {
 		return false
 	}
-	// Damage may hide a gap that the replica's own cleaner has left. The keys decide then.
+	// The replica's damage may hide a gap from its own compaction. The check of the keys decides
+	// that case.
 	hiddenInBefore := b.last < t.before.CleanedTo && !t.before.shows(b.first, b.last)
 	isAsClean := func(l *log) bool { return l.shows(b.first, b.last) && s.records(l) <= kept }
 	return hiddenInBefore || slices.ContainsFunc(t.inputs, isAsClean)
@@ -133,7 +139,7 @@ func (s *step) records(l *log) int64 {
 
 // canFetch reports whether the replica gets a batch back from its leader, or the operator
 // has chosen a copy without it.
-func (t *trial) canFetch(b *batch) bool {
+func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		supplies := l.Standing != Behind && t.before.Standing < InSync && l.reach() > b.last
 		return supplies || l.Standing == Preferred

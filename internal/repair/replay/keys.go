@@ -11,21 +11,28 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file checks that every key of a compacted partition has its latest value in the repaired log
+// (the result), or stays deleted. The result is compared with the inputs: the replica before the
+// repair, the other replicas and any backups. Records from k.horizon on are exempt, because the
+// broker will fetch them.
+
 // room limits the memory for keys.
 type room struct {
 	suspects  int // hashes of keys
 	histories int
-	// pile is how many records of a file are followed at a time. Their fates fit the processor's cache.
+	// pile is how many records of the scratch file are processed at a time, so that their histories
+	// fit into the CPU cache.
 	pile int
 }
 
 // defaultRoom is about 100 MiB.
 var defaultRoom = room{suspects: 1 << 21, histories: 1 << 18, pile: 1 << 13}
 
-// ErrTooManyKeys means that all but the keys has passed. Their check needs Repair.Scratch.
-var ErrTooManyKeys = errors.New("the keys in question don't fit into memory")
+// ErrTooManyKeys means that all other checks have passed, but checking the keys needs
+// Repair.Scratch.
+var ErrTooManyKeys = errors.New("the keys to check don't fit into memory")
 
-// record is a committed record with a key, and who serves it.
+// record is a committed record with a key, and the logs that have it.
 type record struct {
 	offset     int64
 	key, value uint64 // hashes
@@ -37,28 +44,29 @@ type record struct {
 // keyHistory holds the last records of a key.
 type keyHistory struct {
 	latest record // in any log
-	// mine is that of the result, before that of the replica as it was. They have no
-	// holders if there is none.
+	// mine is the last record in the result, and before is the last one in the replica before the
+	// repair. If there is no such record, its holders are empty.
 	mine, before record
 	// fetched means that the result is yet to fetch a later record.
 	fetched bool
-	// skipped means that the result has a value, and behind it a tombstone below the cleaner's offset.
+	// skipped means that the result has a value followed by a tombstone below the cleaner offset.
+	// The cleaner would drop that tombstone and keep the value.
 	skipped bool
 }
 
 // keys follows the keys of a compacted log.
 type keys struct {
-	*trial
+	*checker
 	all     []*log
 	seed    maphash.Seed
 	decoder recordbatch.Decoder
 }
 
-// checkKeys first finds the keys about whose last record the logs differ, and then follows
-// only those. If they are too many, it follows all keys by way of a file. Either way it reads
-// the logs twice, and once more to name the key of a refusal.
-func (t *trial) checkKeys(ctx context.Context) error {
-	k := &keys{trial: t, all: t.logs(), seed: maphash.MakeSeed()}
+// checkKeys first finds the keys about whose last record the logs differ, and then follows only
+// those. If they are too many, it follows all keys using a scratch file. Either way it reads the
+// logs twice, and once more to name the key of a refusal.
+func (t *checker) checkKeys(ctx context.Context) error {
+	k := &keys{checker: t, all: t.logs(), seed: maphash.MakeSeed()}
 	k.decoder.Within(ctx)
 	var first *Refusal
 	suspects, err := k.suspects(ctx)
@@ -85,7 +93,7 @@ func earlier(a, b *Refusal) *Refusal {
 	return a
 }
 
-// suspects returns the keys whose last record needs a look, or ErrTooManyKeys.
+// suspects returns the keys that may be wrong in the result, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
 	valued := newGrowingSieve(k.recordCount)
@@ -127,8 +135,8 @@ func (k *keys) isSuspect(r record) bool {
 	return k.lacker(r, everyInput) != nil
 }
 
-// cleanerOffset returns where the next cleaning begins to look for keys. A cleaner ignores
-// a checkpoint behind the end of the log.
+// cleanerOffset returns where the next cleaning begins to look for keys. A cleaner ignores a
+// checkpoint past the end of the log.
 func (l *log) cleanerOffset() int64 {
 	if l.CleanedTo > l.end {
 		return 0
@@ -138,7 +146,8 @@ func (l *log) cleanerOffset() int64 {
 
 func everyInput(*log) bool { return true }
 
-// lacker returns one of the chosen inputs that lacks a record at a place without damage.
+// lacker returns an input for which chosen is true, and which lacks r although it has no damage
+// there, or nil.
 func (k *keys) lacker(r record, chosen func(*log) bool) *log {
 	for _, l := range k.inputs {
 		if !r.holders.has(l) && l.shows(r.offset, r.offset) && chosen(l) {
@@ -197,7 +206,7 @@ func newKeyHistories(expected int) *keyHistories {
 	return &keyHistories{index: make(map[uint64]int, expected), all: make([]keyHistory, 0, expected)}
 }
 
-// of returns the fate of a key. It is valid until the next call.
+// of returns the history of a key. It is valid until the next call.
 func (f *keyHistories) of(key uint64) *keyHistory {
 	i, known := f.index[key]
 	if !known {
@@ -213,8 +222,8 @@ func (f *keyHistories) reset() {
 	f.all = f.all[:0]
 }
 
-// checkAll returns the refusal with the lowest offset, or nil. A key whose last record
-// needs no look passes, whether it was followed or not.
+// checkAll returns the refusal with the lowest offset, or nil. A key whose last record isn't
+// suspect passes, whether it was followed or not.
 func (k *keys) checkAll(followed *keyHistories) (first *Refusal) {
 	for _, f := range followed.all {
 		if f.latest.holders != 0 && k.isSuspect(f.latest) {
@@ -272,8 +281,9 @@ func (k *keys) checkKey(f keyHistory) *Refusal {
 	return k.checkLacking(f)
 }
 
-// checkUntilFetched looks at a key whose latest record the result has yet to fetch. Until then it
-// must keep the value that it had: a cleaner that has seen more is no reason to drop that.
+// checkUntilFetched checks a key whose latest record the broker has yet to fetch. Until then, the
+// result must keep the value that the replica had, even if a longer copy has already compacted it
+// away.
 func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 	had := f.before.holders != 0 && !f.before.tombstone
 	keeps := f.mine.holders != 0 && f.mine.offset >= f.before.offset
@@ -287,10 +297,12 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 	return &Refusal{Kind: KeyLost, Offset: f.before.offset, Witness: k.before.Path}
 }
 
-// checkKept looks at a value that the result has and an input lacks. Either that input has
-// lost it, or its cleaner has removed it together with a tombstone that nobody has any more.
-// A value that the replica had may stay if a holder shows all offsets at which that tombstone
-// could be. A new one may not: its holder may have been away until the tombstone was gone.
+// checkKept checks a value that the result has and an input lacks. Either that input has lost the
+// value, or it was deleted by a tombstone that has expired everywhere.
+//
+// A value that the replica already had may stay, if some copy with the value is undamaged wherever
+// that tombstone could have been. A new value is refused, because its source may have been offline
+// and missed the tombstone.
 func (k *keys) checkKept(r record) *Refusal {
 	lacker := k.lacker(r, everyInput)
 	last := min(k.lastGap, k.result.reach()-1)
@@ -308,8 +320,8 @@ func (k *keys) checkKept(r record) *Refusal {
 	return &Refusal{Kind: KeyBack, Offset: r.offset, Witness: lacker.Path}
 }
 
-// checkLacking looks at a latest value that the result lacks. That is right if the key was
-// deleted by a tombstone that nobody has any more, as an input without the value suggests.
+// checkLacking checks a key whose latest value the result lacks. That is acceptable if an undamaged
+// input lacks it too, which suggests that it was deleted by a tombstone that has expired.
 func (k *keys) checkLacking(f keyHistory) *Refusal {
 	if f.hasValue() && f.mine.value == f.latest.value {
 		return nil // the same record; one copy has a wrong offset
@@ -336,7 +348,7 @@ func (k *keys) holder(r record) *log {
 	return nil
 }
 
-// nameKey adds the key at its offset to a refusal.
+// nameKey looks up the key at the refusal's offset, and returns the refusal with that key.
 func (k *keys) nameKey(ctx context.Context, why *Refusal) error {
 	err := walk(ctx, k.all, func(s *step) error {
 		for _, l := range k.all {

@@ -5,12 +5,12 @@ import (
 	"hash/fnv"
 )
 
-// Passed remembers a result that has passed. A result is checked before it is written, and again
-// from its files. If those have the same batches, only their .txnindex files are new to the check.
-// Use one only for checks with the same inputs and the same plan.
+// Passed remembers a repaired log that has passed Check. Each log is checked twice: before it is
+// written, and again from its files. If the batches are the same, the second check only has to
+// verify the .txnindex files. Only share a Passed between checks with the same inputs and plan.
 type Passed struct{ result *outline }
 
-// outline is the same for two logs with the same batches.
+// outline is a fingerprint of a log, which is equal for logs with the same batches.
 type outline struct {
 	batches                   uint64
 	start, end, cleanerOffset int64

@@ -10,7 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// records yields the records with a key that any log commits, by rising offsets.
+// records reads all copies side by side, and yields each record that has a key and is committed in
+// any copy, in offset order. Each record is yielded once, with the set of copies that have it.
 func (k *keys) records(ctx context.Context, yield func(record) error) error {
 	var records []record
 	return walk(ctx, k.all, func(s *step) (err error) {
@@ -53,8 +54,8 @@ func (k *keys) records(ctx context.Context, yield func(record) error) error {
 
 func byOffset(a, b record) int { return cmp.Compare(a.offset, b.offset) }
 
-// holders returns the logs that have the step's batch and don't abort it, if any of them
-// commits it. The others lack the marker so far.
+// holders returns the logs that have the current batch and don't abort it, including those that
+// don't have its marker yet. The set is empty unless at least one log commits the batch.
 func (k *keys) holders(s *step) (holders set) {
 	committed := false
 	for _, l := range k.all {
@@ -74,7 +75,7 @@ func (k *keys) holders(s *step) (holders set) {
 	return holders
 }
 
-// decode appends the records of a batch. Those behind a malformed one reach no consumer.
+// decode appends the records of a batch. It stops at a malformed record, as a consumer does.
 func (k *keys) decode(records []record, b *batch, holders set) ([]record, error) {
 	for r, err := range k.decoder.Records(b.Batch) {
 		if errors.Is(err, recordbatch.ErrDecompressLimit) || errors.Is(err, recordbatch.ErrUnread) {

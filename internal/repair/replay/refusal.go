@@ -2,7 +2,7 @@ package replay
 
 import "fmt"
 
-// Refusal is why a result must not replace a replica.
+// Refusal is the reason why a repaired log (the result) must not replace the replica.
 type Refusal struct {
 	Kind   Kind
 	Offset int64
@@ -10,18 +10,18 @@ type Refusal struct {
 	Key []byte
 	// Producer is set for Ending, Hanging and AbortUnindexed.
 	Producer int64
-	// Witness is the path of the input that proves it.
+	// Witness is the path of the copy that proves the result wrong.
 	Witness string
 }
 
-// Kind is the law that a result breaks.
+// Kind is the rule that a result breaks.
 type Kind int
 
 // The kinds of refusal.
 const (
 	// Lost: the result lacks a batch of the witness.
 	Lost Kind = iota + 1
-	// Dropped: the result ends before a batch that a plain start would keep.
+	// Dropped: the result ends before a batch that the broker would keep without a repair.
 	Dropped
 	// Conflict: the witness has another batch at the offset, and the leader epochs don't decide.
 	Conflict
@@ -33,7 +33,8 @@ const (
 	KeyLost
 	// KeyBack: a deleted key has a value.
 	KeyBack
-	// TombstoneSkipped: the cleaner's checkpoint lies behind a tombstone that it hasn't seen.
+	// TombstoneSkipped: the checkpointed cleaner offset is above a tombstone that the cleaner
+	// hasn't applied.
 	TombstoneSkipped
 	// Ending: the transaction that begins at the offset has another outcome.
 	Ending
@@ -48,13 +49,13 @@ func (r *Refusal) Error() string {
 	case Lost:
 		return fmt.Sprintf("the result would lack offset %d, which is intact in %s", r.Offset, r.Witness)
 	case Dropped:
-		return fmt.Sprintf("the result would lack offset %d, which a plain start keeps in %s", r.Offset, r.Witness)
+		return fmt.Sprintf("the result would lack offset %d, which the broker would keep in %s without a repair", r.Offset, r.Witness)
 	case Conflict:
-		return fmt.Sprintf("%s has another intact batch at offset %d, and the leader epochs don't decide", r.Witness, r.Offset)
+		return fmt.Sprintf("%s has a different intact batch at offset %d, and the leader epochs don't show which one is right", r.Witness, r.Offset)
 	case Superseded:
-		return fmt.Sprintf("from offset %d on, the result would have records of a leader that %s doesn't follow", r.Offset, r.Witness)
+		return fmt.Sprintf("from offset %d on, the result would have records of a former leader, which conflict with the leader epochs of %s", r.Offset, r.Witness)
 	case Unproven:
-		return fmt.Sprintf("from offset %d on, the result would have records that may never have been committed: %s may lead, and doesn't show them", r.Offset, r.Witness)
+		return fmt.Sprintf("from offset %d on, the result would have records that may never have been committed: %s could be elected, and has no trace of them", r.Offset, r.Witness)
 	case KeyLost:
 		return fmt.Sprintf("a key would lose its latest value, which %s has at offset %d", r.Witness, r.Offset)
 	case KeyBack:

@@ -1,11 +1,11 @@
 package replay
 
-// sieve is a Bloom filter of hashes. It may claim one that it wasn't given, but forgets none.
-// Each hash has four bits in one word, so a question costs one access to memory.
+// sieve is a Bloom filter of hashes, so it has false positives but no false negatives. The four
+// bits of a hash are in one word, so that a lookup needs only one memory access.
 type sieve []uint64
 
-// newSieve returns a sieve with 16 bits for each hash, which is wrong about one in 200. It takes
-// at most 64 MiB, and is then wrong more often.
+// newSieve returns a sieve with 16 bits per hash, which gives about 0.5 % false positives. Its size
+// is capped at 64 MiB, and the rate is higher beyond that.
 func newSieve(hashes int64) sieve {
 	const perWord, mostWords = 4, 8 << 20
 	return make(sieve, min(max(hashes/perWord, 1), mostWords))

@@ -27,8 +27,9 @@ const (
 	isTransactional
 )
 
-// spill sorts records into piles by their keys, and keeps the order within each pile. The
-// blocks of all piles share one file.
+// spill is for logs with too many keys for the memory. It distributes records into piles by the
+// hash of their keys, so that each pile can be checked separately, and keeps the order within a
+// pile. The blocks of all piles share one file.
 type spill struct {
 	file  Scratch
 	size  int64

@@ -10,10 +10,15 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// ledger is how the transactions of one log end, by its own markers.
+// This file checks that every transaction has the same outcome in the repaired log (the result) as
+// in the inputs: the replica before the repair, the other replicas and any backups. The logs are
+// read side by side, and a step has each log's batch at one offset.
+
+// ledger records the outcomes of one log's transactions, according to that log's own markers.
 type ledger struct {
 	open map[int64]transaction // by producer
-	// notCommitted has the other transactions of each producer, by rising offsets.
+	// notCommitted has each producer's finished transactions that weren't committed, in offset
+	// order.
 	notCommitted map[int64][]transaction
 }
 
@@ -21,7 +26,8 @@ type transaction struct {
 	first, last int64 // of its records
 	// outcome is Open also if its marker may have been in damaged bytes.
 	outcome Outcome
-	// removedBy is an input whose cleaner has removed its first batch, so it has ended.
+	// removedBy is an input in which compaction has removed the first batch, which proves that the
+	// transaction has ended.
 	removedBy *log
 }
 
@@ -40,15 +46,15 @@ func (l *ledger) outcome(b *batch) Outcome {
 	return Committed
 }
 
-// transactions fills the ledgers, and compares that of the result with the inputs.
+// transactions fills the ledgers, and compares the result's ledger with the inputs.
 type transactions struct {
-	*trial
+	*checker
 	all     []*log
 	decoder recordbatch.Decoder
 }
 
-func newTransactions(ctx context.Context, t *trial) *transactions {
-	x := &transactions{trial: t, all: t.logs()}
+func newTransactions(ctx context.Context, t *checker) *transactions {
+	x := &transactions{checker: t, all: t.logs()}
 	x.decoder.Within(ctx)
 	for _, l := range x.all {
 		l.ledger = ledger{open: map[int64]transaction{}, notCommitted: map[int64][]transaction{}}
@@ -56,8 +62,8 @@ func newTransactions(ctx context.Context, t *trial) *transactions {
 	return x
 }
 
-// marker returns the outcome that a batch declares, or Open if it is no marker. A broker
-// takes a marker that the cleaner has emptied for none.
+// marker returns the outcome that a batch declares, or Open if it is no marker. Like a broker, it
+// ignores a marker whose record compaction has removed.
 func (x *transactions) marker(b *batch) Outcome {
 	if b == nil || !b.IsControl() {
 		return Open
@@ -90,7 +96,8 @@ func (x *transactions) add(s *step) error {
 
 func (x *transactions) book(s *step, l *log, b *batch) {
 	t, open := l.ledger.open[b.ProducerID]
-	// The result is what consumers get, whatever it has lost.
+	// Damage in an input may hide a marker. The result is taken as it is, because consumers will
+	// read it that way.
 	if open && l != x.result && touches(l.unsure, t.last, b.first) {
 		l.ledger.close(b.ProducerID, Open)
 		open = false
@@ -119,8 +126,8 @@ func (l *ledger) close(producer int64, outcome Outcome) {
 	}
 }
 
-// checkMarker makes sure that a marker of any log ends the result's open transaction in
-// the way that all evidence says.
+// checkMarker checks that, where any log has a marker, the result ends its open transaction with
+// the same outcome.
 func (x *transactions) checkMarker(s *step) error {
 	mine := x.marker(s.batch(x.result))
 	for _, input := range x.inputs {
@@ -160,8 +167,8 @@ func (x *transactions) checkMarker(s *step) error {
 	return x.checkCommit(s, producer, t)
 }
 
-// missedItself reports whether the replica had the transaction open and lacked its marker
-// before, as a follower does that was away until the leader's cleaner had removed it.
+// missedItself reports whether the replica already lacked this marker before the repair. That
+// happens to a follower that was offline until the leader had compacted the marker away.
 func (x *transactions) missedItself(s *step, producer int64) bool {
 	return x.Compacted && slices.ContainsFunc(x.inputs, func(l *log) bool {
 		_, open := l.ledger.open[producer]
@@ -170,8 +177,9 @@ func (x *transactions) missedItself(s *step, producer int64) bool {
 	})
 }
 
-// checkIndexed refuses an abort that consumers don't learn of: they go by the .txnindex alone.
-// After a crash, the entry of an old marker may be missing until the start has made it.
+// checkIndexed refuses an abort marker without a .txnindex entry, because consumers rely on that
+// index alone. It accepts an entry that was already missing, since startup rebuilds it after a
+// crash.
 func (x *transactions) checkIndexed(s *step, producer int64, t transaction) error {
 	hides := func(l *log) bool {
 		e, ok := l.aborts[s.last]
@@ -184,7 +192,8 @@ func (x *transactions) checkIndexed(s *step, producer int64, t transaction) erro
 	return &Refusal{Kind: AbortUnindexed, Offset: t.first, Producer: producer, Witness: x.result.Path}
 }
 
-// checkCommit refuses to commit records across a loss in which a .txnindex has their abort.
+// checkCommit refuses a commit marker if a .txnindex shows that the records were aborted by an
+// earlier marker that is lost.
 func (x *transactions) checkCommit(s *step, producer int64, t transaction) error {
 	if !x.givenUp(t.first, s.last) {
 		return nil
@@ -195,7 +204,8 @@ func (x *transactions) checkCommit(s *step, producer int64, t transaction) error
 	return nil
 }
 
-// indexedAbort returns an input whose .txnindex aborts the records at first, by a marker up to last.
+// indexedAbort returns an input whose .txnindex says that the producer's record at first was
+// aborted by a marker at or before last, or nil.
 func (x *transactions) indexedAbort(producer, first, last int64) *log {
 	for _, input := range x.inputs {
 		all := input.abortsOf[producer]
@@ -227,7 +237,8 @@ func (x *transactions) finish() error {
 	return nil
 }
 
-// endedIn returns the input by which a transaction that is open in the result has ended, or may have.
+// endedIn returns an input which shows that t, a transaction that is open in the result, has ended
+// or may have. It returns nil if t may stay open.
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })

@@ -9,14 +9,14 @@ import (
 // maxLogs is how many logs fit into a set.
 const maxLogs = 64
 
-// set is some of the logs of a trial.
+// set is a bit set of logs, by their index.
 type set uint64
 
 func (s set) has(l *log) bool { return s&(1<<l.index) != 0 }
 func (s *set) add(l *log)     { *s |= 1 << l.index }
 
-// step is the batches of all logs that end at one offset. A cleaner keeps the last offset
-// of a batch, so they are forms of one batch.
+// step has the batches of all logs that end at one offset. Compaction preserves the last offset of
+// a batch, so these are versions of the same batch.
 type step struct {
 	first, last int64
 	// heads has the next batch of each log, by its index. It may end at a later offset.
@@ -31,7 +31,8 @@ func (s *step) batch(l *log) *batch {
 	return nil
 }
 
-// walk reads logs side by side.
+// walk reads copies of a partition side by side, and calls visit for each offset at which a batch
+// ends.
 func walk(ctx context.Context, logs []*log, visit func(*step) error) error {
 	var pulls [maxLogs]func() (*batch, error, bool)
 	for _, l := range logs {
@@ -70,4 +71,4 @@ func walk(ctx context.Context, logs []*log, visit func(*step) error) error {
 }
 
 // logs returns the result and the inputs.
-func (t *trial) logs() []*log { return append([]*log{t.result}, t.inputs...) }
+func (t *checker) logs() []*log { return append([]*log{t.result}, t.inputs...) }

@@ -1,35 +1,36 @@
-// Package align lays the replicas of a partition side by side, and decides for each offset
+// Package align compares the replicas of a partition batch by batch, and decides for each offset
 // whether a replica holds it, has lost it, or never had to have it.
 //
 // # The merge
 //
-// A Merger reads all replicas by offset. If they have different batches, the leader epochs
-// decide, as when a follower truncates its log. If these don't, an undamaged batch wins, then
-// the one that most replicas have, then the replica that was named first.
+// A Merger reads all replicas by offset. If they have different batches, the leader epochs decide,
+// as when a follower truncates its log. If these don't, an undamaged batch wins, then the one that
+// most replicas have, then the replica that was named first.
 //
 // # Lost or compacted?
 //
-// Each broker cleans its own replica, so one may lack what another still has. A loss leaves
-// the same gap. The keys tell them apart: no cleaner removes the latest value of a key. Below,
-// a letter is a record with that key, and a dot an offset without a record:
+// Each broker compacts its own replica, so one may lack what another still has. A loss leaves the
+// same gap. The keys tell them apart: compaction never removes the latest value of a key. Below, a
+// letter is a record with that key, and a dot an offset without a record:
 //
 //	offset  0123456
-//	whole   abcadbe
+//	full    abcadbe
 //	one     ..cadbe    compacted: a and b are written again
 //	two     ab.adbe    has lost offset 2, the only c
 //	three   abca       lags; that is no loss
 //
-// A value may only seem to be the latest, because a tombstone for it has expired. That
-// tombstone had an offset which no replica has any more:
+// A value may only seem to be the latest, because a tombstone for it has expired. That tombstone
+// had an offset which no replica has any more:
 //
 //	offset  0123456
 //	leader  .b.d.fg    a was deleted at offset 4, and the tombstone has expired
-//	away    ab.d.fg    was away from offset 2 on, and never got it
+//	away    ab.d.fg    was offline from offset 2 on, and never got it
 //
-// So one such offset may explain one missing key, and more missing keys prove a loss. With
-// fewer, the replica that has them is taken to keep deleted keys if it shows that it was away,
-// or if the gap is one that only a cleaner leaves. Otherwise the loss is likely, but unproved.
+// So one such offset may explain one missing key, and more missing keys prove a loss. If there are
+// enough such offsets, the keys count as deleted if the replica that still has them was evidently
+// offline, or if only compaction can leave that kind of gap. Otherwise the loss is likely, but
+// unproved.
 //
-// Lost gives these answers. Merger.Compact applies them to a merge. Both keep at most four
-// million keys in memory, and read the logs several times if there are more.
+// The function Lost reports these results, and Merger.Compact applies them to a merge. Both keep at
+// most four million keys in memory, and read the logs several times if there are more.
 package align

@@ -6,15 +6,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// key stands for the key of a record. Like the cleaner's offset map, it is a hash. Two keys
-// with the same hash can hide a loss, but never feign one.
+// key is the hash of a record's key, as in the log cleaner's offset map. A collision can hide a
+// loss, but can't cause a false report of one.
 type key uint64
 
 var keySeed = maphash.MakeSeed()
 
 func keyOf(r *recordbatch.Record) key { return key(maphash.Bytes(keySeed, r.Key)) }
 
-// write is a record as the cleaner sees it. The follower keeps only those with a note.
+// write is a record's offset, with a note that the caller has attached. A keyTracker only follows
+// the writes whose note isn't the zero value.
 type write[Note comparable] struct {
 	offset int64
 	note   Note
@@ -30,27 +31,27 @@ type pendingWrite[Note comparable] struct {
 	write[Note]
 }
 
-// follower follows keys through a log, and knows which of some records are still the latest
-// committed ones of their keys.
-type follower[Note comparable] struct {
+// keyTracker is given the records of a log in order, and tracks which of the followed ones are
+// still the latest committed record of their key. Compaction never removes such a value.
+type keyTracker[Note comparable] struct {
 	latest  map[key]write[Note]
 	pending map[int64][]pendingWrite[Note] // the open transaction of each producer
 	waiting int                            // writes in pending
-	// onReplace gets a followed write that a later one replaces, and returns the note of that
-	// later one. For an aborted write, later is the zero value.
+	// onReplace is called when a later write replaces a followed one, and returns the note for the
+	// later write. If the followed write was aborted instead, later is the zero value.
 	onReplace func(old, later write[Note]) Note
 }
 
-func newFollower[Note comparable](onReplace func(old, later write[Note]) Note) *follower[Note] {
-	return &follower[Note]{latest: map[key]write[Note]{}, pending: map[int64][]pendingWrite[Note]{}, onReplace: onReplace}
+func newKeyTracker[Note comparable](onReplace func(old, later write[Note]) Note) *keyTracker[Note] {
+	return &keyTracker[Note]{latest: map[key]write[Note]{}, pending: map[int64][]pendingWrite[Note]{}, onReplace: onReplace}
 }
 
 // size returns how many writes are in memory. While it is 0, a write without a note changes
 // nothing.
-func (f *follower[Note]) size() int { return len(f.latest) + f.waiting }
+func (f *keyTracker[Note]) size() int { return len(f.latest) + f.waiting }
 
 // add adds a record of a batch.
-func (f *follower[Note]) add(b *recordbatch.Batch, k key, w write[Note]) {
+func (f *keyTracker[Note]) add(b *recordbatch.Batch, k key, w write[Note]) {
 	if b.IsTransactional() {
 		f.pending[b.ProducerID] = append(f.pending[b.ProducerID], pendingWrite[Note]{k, w})
 		f.waiting++
@@ -60,7 +61,7 @@ func (f *follower[Note]) add(b *recordbatch.Batch, k key, w write[Note]) {
 }
 
 // end ends the transaction of a producer.
-func (f *follower[Note]) end(producer int64, committed bool) {
+func (f *keyTracker[Note]) end(producer int64, committed bool) {
 	writes := f.pending[producer]
 	delete(f.pending, producer)
 	for _, w := range writes {
@@ -72,9 +73,10 @@ func (f *follower[Note]) end(producer int64, committed bool) {
 	}
 }
 
-// apply makes a write count. The higher offset wins, even if its transaction ended first.
-func (f *follower[Note]) apply(k key, w write[Note]) {
-	// A transaction that has been overtaken may have written the key more than once.
+// apply records a committed write. The higher offset wins, even if its transaction ended first.
+func (f *keyTracker[Note]) apply(k key, w write[Note]) {
+	// A write is overtaken if one with a higher offset was committed first. Its transaction may
+	// have more writes of this key, so the winner must be remembered.
 	overtaken := false
 	if old, known := f.latest[k]; known {
 		if overtaken = old.offset > w.offset; overtaken {
@@ -91,8 +93,8 @@ func (f *follower[Note]) apply(k key, w write[Note]) {
 	}
 }
 
-// commits reports whether a control batch is a commit marker. One that the cleaner has
-// emptied shows nothing.
+// commits reports whether a control batch is a commit marker. It is false for a marker whose record
+// compaction has removed.
 func commits(b *recordbatch.Batch, decoder *recordbatch.Decoder) bool {
 	if decoder.Reset(b); !decoder.Next() {
 		return false

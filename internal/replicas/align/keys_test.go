@@ -11,7 +11,7 @@ func TestAnOvertakenTransactionLeavesNoLatestValue(t *testing.T) {
 	const k, producer, transactionalBit = key(1), 7, 0x10
 	var plain, transactional recordbatch.Batch
 	transactional.ProducerID, transactional.Attributes = producer, transactionalBit
-	f := newFollower(func(_, later write[bool]) bool { return later.note })
+	f := newKeyTracker(func(_, later write[bool]) bool { return later.note })
 	f.add(&transactional, k, write[bool]{offset: 0, note: true})
 	f.add(&transactional, k, write[bool]{offset: 1, note: true})
 	f.add(&plain, k, write[bool]{offset: 2})

@@ -21,7 +21,7 @@ const (
 	Compacted = "compacted"
 )
 
-// What decides between replicas.
+// The values of Decision.DecidedBy.
 const (
 	byEpoch      = "leader-epoch"
 	byMajority   = "majority"
@@ -54,14 +54,16 @@ type Listener interface {
 	Decided(*Decision)
 }
 
-// Merger merges the replicas into one log. Of the versions that compaction has made of a
-// batch, it takes the fullest.
+// Merger merges the replicas of a partition into one log, in offset order. It reads each replica as
+// a stream, whose head is its next batch. If compaction has left different versions of a batch in
+// different replicas, it takes the version with the most records.
 type Merger struct {
 	ctx       context.Context
 	partition *Partition
 	options   intact.Options
 	listener  Listener // may be nil
-	// onConflict, if not nil, sees each batch that another one at its offsets overrules.
+	// onConflict, if not nil, is called for each batch that loses to a different batch at the same
+	// offsets.
 	onConflict func(s *stream, left, kept *intact.Entry)
 
 	streams []*stream
@@ -85,7 +87,7 @@ func (p *Partition) Merge(ctx context.Context, o intact.Options, l Listener) *Me
 
 func (p *Partition) compacted() bool { return p.Policy == evidence.PolicyCompact }
 
-// Close releases everything.
+// Close closes the readers of all replicas.
 func (m *Merger) Close() {
 	for _, s := range m.streams {
 		s.Close()
@@ -160,8 +162,8 @@ func (m *Merger) TailDamaged() (damaged bool) {
 	return damaged
 }
 
-// before reports whether a comes before b: it has the smaller offset, or the
-// same offset and the better claim. What stands in for a loss never displaces a batch.
+// before reports whether a should be merged before b, because it has the smaller offset or wins at
+// the same offset. A placeholder that a repair wrote for lost records never wins over a real batch.
 func (m *Merger) before(a, b *intact.Entry) bool {
 	if a.StandsIn() != b.StandsIn() && a.Overlaps(b.Span) {
 		return b.StandsIn()
@@ -176,11 +178,10 @@ func (m *Merger) before(a, b *intact.Entry) bool {
 	return better
 }
 
-// better reports whether a has the better claim to offsets that b has too, and
-// the reason. The criteria, in this order, are: the right leader epoch, the
-// smaller doubt, the number of replicas with the same batch, no damage directly
-// before it (after damage, an apparent batch may be part of a record), a neighbor
-// that confirms its offset, and the order of the replicas.
+// better reports whether a wins over b, which has the same offsets, and by which rule. The
+// criteria, in this order, are: the right leader epoch, the higher reliability, the number of
+// replicas with the same batch, no damage directly before it (after damage, an apparent batch may
+// be part of a record), a neighbor that confirms its offset, and the order of the replicas.
 func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
 	right := func(e *intact.Entry) bool {
 		epoch, known := m.partition.Lineage.Epochs.At(e.First)
@@ -260,8 +261,8 @@ func (m *Merger) advance(s *stream) error {
 	return nil
 }
 
-// diverged reports whether a batch is one that its replica would truncate as a follower. The
-// histories decide, because no checksum covers the epoch of a batch.
+// diverged reports whether a batch is one that its replica would truncate as a follower. The leader
+// epoch histories decide, because no checksum covers the epoch of a batch.
 func (m *Merger) diverged(s *stream, e *intact.Entry) bool {
 	lineage, epoch := &m.partition.Lineage, e.Batch.PartitionLeaderEpoch
 	if e.First < lineage.Limits[s.number] || epoch < 0 {
@@ -271,7 +272,7 @@ func (m *Merger) diverged(s *stream, e *intact.Entry) bool {
 	return right != epoch
 }
 
-// decide reports that a batch gives way to what another file or replica has.
+// decide tells the listener that the batch left was dropped in favour of the file or replica kept.
 func (m *Merger) decide(left *intact.Entry, kept string, keptEpoch int32, by string) {
 	if m.listener == nil {
 		return
@@ -282,8 +283,9 @@ func (m *Merger) decide(left *intact.Entry, kept string, keptEpoch int32, by str
 	})
 }
 
-// dropTwin drops a head that is the head of best at another offset, or that head if its own
-// offset is the wrong one. It reports whether it dropped a batch.
+// dropTwin handles a batch that best and another replica have at different offsets, which means
+// that one base offset is damaged. It drops the copy with the wrong offset, and reports whether it
+// dropped one.
 func (m *Merger) dropTwin(best *stream) bool {
 	e := best.head
 	for _, s := range m.streams {
@@ -309,9 +311,10 @@ func (m *Merger) dropTwin(best *stream) bool {
 	return false
 }
 
-// recordStances sets the stances towards e, and drops the heads that have offsets of it.
+// recordStances records what each replica has at the offsets of the merged batch e (its stance),
+// and then drops the heads that overlap e.
 func (m *Merger) recordStances(e *intact.Entry) {
-	for _, s := range m.streams { // while all of them can still vote
+	for _, s := range m.streams { // before any head is dropped, so that all can vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
 			s.stance = stance{kind: s.without(e)}
@@ -334,7 +337,7 @@ func (m *Merger) recordStances(e *intact.Entry) {
 		case s.stance.kind == holds:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
 		case h.StandsIn():
-			s.overrule(h, intact.Duplicate, "it stood in for a loss, and another replica has the batch")
+			s.overrule(h, intact.Duplicate, "it is a placeholder for lost records, and another replica has the original batch")
 		default:
 			if m.onConflict != nil {
 				m.onConflict(s, h, e)
@@ -345,9 +348,9 @@ func (m *Merger) recordStances(e *intact.Entry) {
 	}
 }
 
-// versions reports whether two batches are one that the cleaner has rewritten in some
-// replica. It keeps offsets, producer and epoch (MemoryRecords.filterTo). A compressed message
-// of v0 or v1 has only the offsets of its records, so it shrinks.
+// versions reports whether two batches are the same batch at different stages of compaction. The
+// cleaner preserves the offset range, producer and epoch (MemoryRecords.filterTo). Only the range
+// of a compressed v0 or v1 message shrinks, because it is derived from its records.
 func (m *Merger) versions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
 	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()

@@ -2,8 +2,8 @@ package digest
 
 import "github.com/kafsck/kafsck/recordbatch"
 
-// Cells are sums for ranges of 2^Shift offsets: Sums[i] is the sum for the offsets
-// from (First+i)·2^Shift on.
+// Cells are checksums of a log by which replicas are compared, one for each range of 2^Shift
+// offsets. Sums[i] is the sum for the offsets from (First+i)·2^Shift on.
 type Cells struct {
 	Shift uint8
 	First int64

@@ -115,8 +115,8 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]b
 	return slices.DeleteFunc(assigned(s, s.Reload(d)), func(n Name) bool { return !slices.Contains(list, n) })
 }
 
-// assigned leaves out replicas that are newer than the log dir: it may be a backup, or its
-// broker was away when they were assigned.
+// assigned leaves out replicas that are newer than the log dir: it may be a backup, or its broker
+// was offline when they were assigned.
 func assigned(s *store.Store, d *logdir.Dir) (list []Name) {
 	own, _ := s.Copy(d)
 	for topic, number := range s.DirEvidence(d).Assigned() {

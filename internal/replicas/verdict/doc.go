@@ -1,19 +1,20 @@
-// Package verdict says of each offset of a partition whether a copy holds it, has lost it,
-// or never had to have it. It judges inventories, and reads no file.
+// Package verdict decides for each offset of a partition whether a copy holds it, has lost it, or
+// never had to have it. It works on inventories, which summarise each copy's offsets, and reads no
+// files.
 //
-// Below, a digit is a record of that leader epoch, x a damaged one, and a dot one that a
-// cleaner has removed. The high watermarks show that all before the ^ is committed:
+// Below, a digit is a record of that leader epoch, x a damaged one, and a dot one that compaction
+// has removed. The high watermarks show that everything before the ^ is committed:
 //
-//	0001111     in sync      whole; its last record may be uncommitted
-//	000111      in sync      whole: it only lags
-//	0..111      in sync      whole: compaction is no loss
-//	0x0111      any role     harmed
+//	0001111     in sync      complete; its last record may be uncommitted
+//	000111      in sync      complete: it only lags
+//	0..111      in sync      complete: compaction is no loss
+//	0x0111      any role     damaged
 //	0001        in sync      short: it has lost what it had acknowledged
 //	0001        a candidate  behind: intact, but its election would cost records
-//	00000       a follower   behind: the start truncates it to offset 3, and it fetches
+//	00000       a follower   behind: startup truncates it to offset 3, and it fetches
 //	      ^
 //
-// Only a proof makes a loss: damaged bytes, a file that shows the offsets, a copy that has
-// what no cleaner removes, or metadata that calls a short replica in sync. No copy wins
-// because it is longer.
+// A loss is only reported if there is proof: damaged bytes, a file that shows the offsets, a copy
+// that has records that compaction can't remove, or metadata that calls a short replica in sync. No
+// copy wins because it is longer.
 package verdict

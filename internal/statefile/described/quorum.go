@@ -31,8 +31,8 @@ type Member struct {
 	DirectoryID statefile.UUID
 }
 
-// recent is how many milliseconds ago a member that runs has fetched at most. An idle one
-// fetches twice a second, and the leader notes that it has caught up one fetch later.
+// recent is the maximum age, in milliseconds, of a running member's last fetch. An idle member
+// fetches twice a second, and the leader only notes that it has caught up at the following fetch.
 const recent = 3000
 
 // CaughtUp returns the voters that had the leader's whole log just before the output.
@@ -57,7 +57,8 @@ var ErrNoLeader = errors.New("no leader is described; expected the output of kaf
 	"If that command times out although a broker answers, no majority of the controllers is running")
 
 // ReadQuorum parses the output of Kafka 3.3 and later. It skips what is before the header. It
-// refuses a row that is cut short or wrapped, and a second table, because a log is moved on its word.
+// refuses a row that is cut short or wrapped, and a second table, because a repair may move a
+// metadata log away based on this output.
 func ReadQuorum(r io.Reader) (*Quorum, error) {
 	var table quorumTable
 	err := eachLine(r, limit.Quorum, func(l line) error {
@@ -133,7 +134,7 @@ func (q *Quorum) add(header, cells []string) error {
 		}
 		n, err := strconv.ParseInt(cells[i], 10, bits)
 		if err != nil {
-			failed = fmt.Errorf("%s is no number", column)
+			failed = fmt.Errorf("%s is not a number", column)
 		}
 		return n
 	}
@@ -145,7 +146,7 @@ func (q *Quorum) add(header, cells []string) error {
 	}
 	if i := slices.Index(header, "DirectoryId"); i >= 0 && failed == nil {
 		if m.DirectoryID, failed = statefile.ParseUUID(cells[i]); failed != nil {
-			failed = errors.New("DirectoryId is no id")
+			failed = errors.New("DirectoryId is not a valid id")
 		}
 	}
 	switch status := cells[len(cells)-1]; {

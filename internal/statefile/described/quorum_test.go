@@ -36,7 +36,7 @@ func TestQuorumRefusesWhatItCannotTrust(t *testing.T) {
 		"the status":       quorumHeader + "2 90 0 60000 60000 Lead",
 		"second table":     quorumHeader + quorumRows + quorumHeader,
 		"listed twice":     quorumHeader + quorumRows + quorumRows,
-		"no number":        quorumHeader + "2 90 0 now now Leader\n",
+		"not a number":     quorumHeader + "2 90 0 now now Leader\n",
 		"is missing":       "NodeId Status\n2 Leader\n",
 		"limit of 4 MiB":   quorumHeader + quorumRows + strings.Repeat("\n", 5<<20),
 	} {

@@ -47,9 +47,9 @@ type reader struct {
 	printsELR bool
 }
 
-// Read parses the output of any release. It skips lines that describe nothing, such as
-// prompts and warnings, and joins wrapped ones. It refuses a partition that is cut short or
-// described in two ways, because files are moved on its word.
+// Read parses the output of any release. It skips lines that describe nothing, such as prompts and
+// warnings, and joins wrapped ones. It refuses a partition that is cut short or described in two
+// ways, because a repair may move replicas away based on this output.
 func Read(input io.Reader) (*Cluster, error) {
 	c := &reader{Cluster: &Cluster{Topics: map[string]*Topic{}}, lists: map[listsKey]*Lists{}}
 	c.unwrapper.visit = c.addLine
@@ -173,7 +173,7 @@ func (c *reader) addPartition(t *Topic, r row, open bool) (err error) {
 }
 
 func (c *reader) fill(p *Partition, r row, open bool) (err error) {
-	// The ISR comes after the leader and the replicas, so its label shows that they are whole.
+	// The ISR comes after the leader and the replicas, so its label shows that they are complete.
 	if !r.has(labelLeader) || !r.has(labelReplicas) || !r.has(labelISR) {
 		return errCutShort
 	}

@@ -23,7 +23,7 @@ type line struct {
 	open bool
 }
 
-// redirect is the remedy for output that a terminal or a person has changed.
+// redirect is the advice for output that a terminal or a person has changed.
 const redirect = "redirect the whole output to a file instead of copying it from a terminal"
 
 var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")

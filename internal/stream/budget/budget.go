@@ -35,8 +35,7 @@ var Default = Limits{Shared: 32 << 20, Unit: 144 << 20, Ratio: 1032, Spare: 1 <<
 const Small = 1 << 20
 
 var (
-	// ErrSpent means that the budget doesn't allow more. It is no verdict on the
-	// data.
+	// ErrSpent means that the budget doesn't allow more. It doesn't mean that the data is damaged.
 	ErrSpent = errors.New("more than the budget of the run")
 	// ErrStopped means that the run was interrupted.
 	ErrStopped = errors.New("the run was interrupted")

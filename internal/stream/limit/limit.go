@@ -150,7 +150,7 @@ func (l Limit) ReadFile(path string) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s: is no regular file", path)
+		return nil, fmt.Errorf("%s: is not a regular file", path)
 	case l.Check(info.Size()) != nil:
 		return nil, fmt.Errorf("%s: %w", path, Error{l})
 	}

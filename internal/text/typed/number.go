@@ -65,7 +65,7 @@ func Size(s string) (bytes int64, note string, err error) {
 	if n, err := Number(s); err == nil || errors.Is(err, errTooLarge) {
 		return n, "", err
 	}
-	errForm := errors.New("a number of bytes, as in 50GB or 64MiB")
+	errForm := errors.New("expected a number of bytes, as in 50GB or 64MiB")
 	m := sizeForm.FindStringSubmatch(strings.ToLower(strings.TrimSpace(s)))
 	if m == nil {
 		return 0, "", errForm
@@ -99,7 +99,7 @@ func Rate(s string) (bytes int64, note string, err error) {
 	size, per, _ := strings.Cut(strings.ToLower(strings.TrimSpace(s)), "/")
 	bytes, note, err = Size(size)
 	if err != nil || bytes < 1 || per != "" && per != "s" && per != "sec" {
-		return 0, "", errors.New("bytes a second, as in 100MB/s or 64MiB/s")
+		return 0, "", errors.New("expected bytes per second, as in 100MB/s or 64MiB/s")
 	}
 	return bytes, note, nil
 }
@@ -125,7 +125,7 @@ func ParseRange(s string) (r Range, err error) {
 		return r, err
 	}
 	if err != nil || r.Last < r.First {
-		return Range{}, errors.New("a number or a range, as in 100-200, 100 or 100-")
+		return Range{}, errors.New("expected a number or a range, as in 100-200, 100 or 100-")
 	}
 	return r, nil
 }

@@ -28,7 +28,7 @@ var periodUnits = map[string]time.Duration{
 var (
 	periodPart = regexp.MustCompile(`^\+?([1-9]\d{0,2}(?:,\d{3})+|[\d.]+) *(\pL+) *`)
 	isoPeriod  = regexp.MustCompile(`^P((?:\d+[YWD])*)(?:T((?:[\d.]+[HMS])+))?$`)
-	errPeriod  = errors.New("a period, as in 28d, 12h, 30m or 10s")
+	errPeriod  = errors.New("expected a period, as in 28d, 12h, 30m or 10s")
 )
 
 // Period parses a positive period: 28d, 1d12h, 2w, "7 days", PT1H as Kafka's tools take

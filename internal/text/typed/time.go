@@ -16,7 +16,7 @@ var (
 	epochWithUnit = regexp.MustCompile(`^@?(\d{9,}(?:\.\d+)?) *(s|ms|us|ns)?$`)
 	dateAndTime   = regexp.MustCompile(`^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T _](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)?` +
 		` *(Z|UTC|GMT)?(?:([-+]\d\d):?(\d\d)?(?: [A-Z]+)?)?$`)
-	errTime = errors.New("a time: epoch milliseconds, 2026-01-31T09:00:00Z, 2026-01-31 09:00 +01:00, 2026-01-31, or 2h for two hours ago")
+	errTime = errors.New("expected a time: epoch milliseconds, 2026-01-31T09:00:00Z, 2026-01-31 09:00 +01:00, 2026-01-31, or 2h for two hours ago")
 )
 
 // wordyLayouts are those of date, Java and kubectl describe. Other names of zones are

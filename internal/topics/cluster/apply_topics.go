@@ -12,7 +12,7 @@ func (im *Image) topic(v *message.Value) error {
 	old, exists := im.topicIDs[t.Name]
 	im.Topics[t.ID], im.topicIDs[t.Name] = t, t.ID
 	if exists {
-		return fmt.Errorf("topic %q is there already, with id %s", t.Name, old)
+		return fmt.Errorf("topic %q already exists, with id %s", t.Name, old)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// ErrTooEarly means that the metadata log has no record of a time or before.
+// ErrTooEarly means that the metadata log has no record at or before the requested time.
 var ErrTooEarly = errors.New("the metadata log begins after that time")
 
 // ReadAt is Read up to an offset or a time. It also explains a missing metadata log.

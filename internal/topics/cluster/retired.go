@@ -12,7 +12,7 @@ type Replica struct {
 // partition away from its broker. Records before the checkpoint are unknown.
 func (im *Image) Retired(r Replica) bool { return im.retired[r] }
 
-// retire notes that the replicas of a partition end, except for those that stay.
+// retire records that the replicas of a partition are removed, except on the brokers in stay.
 func (im *Image) retire(topic UUID, number int32, p *Partition, stay []int32) {
 	for _, node := range p.Replicas {
 		if slices.Contains(stay, node) {

@@ -6,10 +6,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// group is as much of a group as decides whether its records load.
+// group is the part of a group's state that determines whether the coordinator can replay its
+// records.
 type group struct {
 	groupType
-	// simple means a classic group without a protocol. It gives way to a newer type.
+	// simple means a classic group without a protocol. A group of a newer type may replace it.
 	simple        bool
 	members       map[string]assignment
 	targets       map[string]bool

@@ -1,10 +1,10 @@
 // Package groupload predicts whether the group coordinator of Kafka 4 loads a partition of
 // __consumer_offsets whose records are all intact.
 //
-// The coordinator demands that a group is taken apart in order: a member's assignments,
-// then the member, the group's target, and the group (GroupMetadataManager.replay). A
-// follower that was away for longer than delete.retention.ms has missed tombstones. It
-// keeps members and groups that later records contradict, and fails when it becomes the leader.
+// The coordinator requires the tombstones of a group in a fixed order: a member's assignments, then
+// the member, the group's target, and the group (GroupMetadataManager.replay). A follower that was
+// offline for longer than delete.retention.ms has missed tombstones. It keeps members and groups
+// that later records contradict, and fails when it becomes the leader.
 package groupload
 
 import (

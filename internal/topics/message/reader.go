@@ -26,8 +26,8 @@ func (e *Error) Error() string {
 // underflow is the text of java.nio.BufferUnderflowException, which has no message.
 const underflow = "null"
 
-// UnknownVersionError means that a message is newer than the tables. It is no
-// damage, but only its bytes can be shown.
+// UnknownVersionError means that a message is newer than the tables. That isn't damage, but only
+// its bytes can be shown.
 type UnknownVersionError struct {
 	Type    string
 	Version int16

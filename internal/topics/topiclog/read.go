@@ -38,7 +38,7 @@ type Reader struct {
 	Topic topics.Topic
 	// Last is the last offset to read; All means no end.
 	Last int64
-	// From allows to skip the batches before this offset.
+	// From lets the reader skip the batches before this offset.
 	From int64
 	Visitor
 

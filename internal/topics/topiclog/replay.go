@@ -27,7 +27,7 @@ type Replayed struct {
 
 // ErrManyPartitions means that an offset was given for several logs, although it is
 // only meaningful for one.
-var ErrManyPartitions = errors.New("an offset means one partition, and there are several")
+var ErrManyPartitions = errors.New("an offset only applies to one partition, but there are several")
 
 // Replay reads the logs of several partitions, one after the other.
 func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed, error) {

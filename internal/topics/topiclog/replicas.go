@@ -80,7 +80,7 @@ func add(ctx context.Context, logs []Log, log Log) []Log {
 	return logs
 }
 
-// End is how far a replica has come.
+// End is the leader epoch and the offset at which a replica's log ends.
 type End struct {
 	Epoch  int32 // of its last record; −1 if unknown
 	Offset int64 // the log end offset; −1 if the log can't be read

@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Endings are the outcomes that the coordinators' logs still show, by producer id. That
-// takes transaction version 2, where each transaction has its own epoch and ends with the
-// next one (KIP-890).
+// Endings are the outcomes that the coordinators' logs still show, by producer id. This requires
+// transaction version 2, where each transaction has its own epoch and ends with the next one
+// (KIP-890).
 type Endings map[int64][]ending
 
 type ending struct {

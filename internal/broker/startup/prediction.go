@@ -29,9 +29,9 @@ type Options struct {
 	RecoveryPoint, LogStart int64
 	// Tiered means that older segments may be in remote storage.
 	Tiered bool
-	// Brief limits a plan to Loads, Failure, offsets, epochs and producers. It
-	// is then made only from what a broker reads: after a clean stop the end of
-	// the last segment and the small files.
+	// Brief limits the Prediction to Loads, Failure, offsets, epochs and producers. It then only
+	// reads what a broker reads, which after a clean shutdown is the end of the last segment and
+	// the small files.
 	Brief bool
 
 	replay bool // without snapshots: see Replay
@@ -42,16 +42,16 @@ type Action string
 
 // The actions, in rising order of their effect on a segment.
 const (
-	Keep         Action = "keep"          // not looked at, or not worth a word
-	Recover      Action = "recover"       // scanned to its end; the indexes are written anew
+	Keep         Action = "keep"          // left unchanged
+	Recover      Action = "recover"       // scanned to its end, and its indexes are rebuilt
 	RebuildIndex Action = "rebuild-index" // scanned because an index is missing or bad
 	Split        Action = "split"         // divided, because offsets don't fit
-	Truncate     Action = "truncate"      // cut at a position
-	Empty        Action = "empty"         // cut at its start
-	Delete       Action = "delete"        // the whole segment goes
-	Remove       Action = "remove"        // a file that is not, or no longer, part of the log goes
+	Truncate     Action = "truncate"      // truncated at a position
+	Empty        Action = "empty"         // truncated to size 0
+	Delete       Action = "delete"        // the whole segment is deleted
+	Remove       Action = "remove"        // deleted because it isn't part of the log, or no longer
 	Rename       Action = "rename"        // a .swap file is put in its place
-	Rewrite      Action = "rewrite"       // a snapshot is made anew, a checkpoint loses entries
+	Rewrite      Action = "rewrite"       // a snapshot is written again, or a checkpoint loses entries
 )
 
 func (a Action) rank() int {
@@ -99,7 +99,7 @@ func widen(low, high *int64, first, last int64) {
 
 // Decision is what happens to one file.
 type Decision struct {
-	File       string // as reached from the argument
+	File       string // begins with the PATH that the user gave
 	BaseOffset int64  // of a segment's file; −1 for others
 	Action     Action
 	SizeBefore int64
@@ -113,7 +113,7 @@ type Decision struct {
 	Lost         Loss
 }
 
-// Rebuilds reports whether the old indexes of a log are surely gone after the start.
+// Rebuilds reports whether startup certainly replaces or deletes the old indexes of a log.
 func (d *Decision) Rebuilds() bool { return d.Action != Keep && d.Action != Rename }
 
 // Segment is a segment of the loaded log.
@@ -128,7 +128,7 @@ type SnapshotFile struct {
 	Offset int64
 }
 
-// Prediction is what a broker does with a partition.
+// Prediction is what a broker does with a partition at startup.
 type Prediction struct {
 	Path      string
 	Partition string // the topic and partition, without marker
@@ -167,8 +167,8 @@ type Prediction struct {
 	// Metadata means that this is the metadata log.
 	Metadata bool
 
-	// Removed are the names that exist only before the start, Added those that
-	// exist only afterwards. Deferred deletions have not happened yet.
+	// Removed are the names that exist only before startup, Added those that exist only afterwards.
+	// Deferred deletions have not happened yet.
 	Removed, Added []string
 }
 
@@ -176,11 +176,11 @@ type Prediction struct {
 const (
 	reasonLeftover   = "file-leftover"
 	reasonOrphan     = "file-orphan"
-	reasonUnflushed  = "not-flushed"          // the stop was unclean, and it is above the recovery point
-	reasonAfterCut   = "after-damage"         // an earlier segment was cut
+	reasonUnflushed  = "not-flushed"          // it is above the recovery point after an unclean shutdown
+	reasonAfterCut   = "after-damage"         // an earlier segment was truncated
 	reasonBelowStart = "end-below-start"      // the log ends below its start offset
 	reasonReplaced   = "replaced-by-swap"     // its content is in a .swap file
-	reasonOfSegment  = "of-deleted-segment"   // its segment goes
+	reasonOfSegment  = "of-deleted-segment"   // its segment is deleted
 	reasonRecovered  = "of-recovered-segment" // recovering an earlier segment deletes it
 	reasonAboveEnd   = "snapshot-above-log-end"
 	reasonFails      = "load-fails"
@@ -188,12 +188,12 @@ const (
 	reasonRebuilt    = "snapshot-rebuilt"
 )
 
-// Partition returns what a broker does with the listed partition. An error
-// means that this can't be determined, because a file can't be read or the
-// context ended. Within a view of the partition, the plan describes that view.
+// Partition returns what a broker does with the listed partition. An error means that this can't be
+// determined, because a file can't be read or the context ended. Within a view of the partition,
+// the prediction describes that view.
 func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Prediction, err error) {
 	gone := p.View(ctx, func(v *logdir.View) error {
-		plan, err = planOf(ctx, v, o)
+		plan, err = predict(ctx, v, o)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errShrunk) || errors.As(err, new(*indexfile.KafkaError)) {
 			return logdir.ErrChanged
 		}
@@ -202,14 +202,14 @@ func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Predi
 	return plan, cmp.Or(gone, err)
 }
 
-func newPlan(p *logdir.Partition, o Options) *Prediction {
+func newPrediction(p *logdir.Partition, o Options) *Prediction {
 	return &Prediction{
 		Path: p.Path, Partition: partitionOf(p), Marker: p.Dir.Marker, Metadata: p.HasName && p.Dir.Topic == logdir.MetadataTopic,
 		Options: o, Lost: NoLoss(), PastEnd: NoLoss(), Producers: producerstate.New(o.Version, 0),
 	}
 }
 
-func planOf(ctx context.Context, v *logdir.View, o Options) (*Prediction, error) {
+func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error) {
 	p := v.Partition
 	for _, issue := range p.Issues {
 		if issue.Kind == logdir.Unreadable || issue.Kind == logdir.Vanished {
@@ -220,9 +220,9 @@ func planOf(ctx context.Context, v *logdir.View, o Options) (*Prediction, error)
 		o.LogStart = 0 // there is no such checkpoint
 	}
 	l := &load{
-		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logPlan),
-		deleting: strings.HasSuffix(baseOf(p.Path), "-delete"),
-		plan:     newPlan(p, o),
+		ctx: ctx, options: o, view: v, partition: partitionOf(p), dir: newDirectory(v), logs: make(map[string]*logDecision),
+		deleting:   strings.HasSuffix(baseOf(p.Path), "-delete"),
+		prediction: newPrediction(p, o),
 	}
 	for _, name := range l.dir.names() {
 		if strings.HasSuffix(strings.TrimSuffix(name, sufSwap), extLog) {
@@ -231,31 +231,31 @@ func planOf(ctx context.Context, v *logdir.View, o Options) (*Prediction, error)
 				base = -1
 			}
 			size := l.dir.files[name].size
-			l.logs[name] = &logPlan{Decision: Decision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: NoLoss()}}
+			l.logs[name] = &logDecision{Decision: Decision{File: l.dir.abs(name), BaseOffset: base, Action: Keep, SizeBefore: size, Position: -1, Lost: NoLoss()}}
 		}
 	}
 	if o.replay {
 		l.dir.forgetSnapshots()
 	}
 	err := l.at(l.run(), "", -1)
-	if err != nil && !errors.As(err, &l.plan.Failure) {
+	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}
-	l.plan.Loads = err == nil
+	l.prediction.Loads = err == nil
 	if err != nil {
-		l.failed(l.plan.Failure)
+		l.failed(l.prediction.Failure)
 	}
 	if l.epochs != nil {
-		l.plan.Epochs = l.epochs.Entries
+		l.prediction.Epochs = l.epochs.Entries
 	}
-	l.plan.Snapshots = l.dir.written()
+	l.prediction.Snapshots = l.dir.written()
 	if o.Brief {
-		return l.plan, nil
+		return l.prediction, nil
 	}
 	if err := errors.Join(l.listChanges(), l.findPastEnd(), l.findForgotten()); err != nil {
 		return nil, err
 	}
-	return l.plan, nil
+	return l.prediction, nil
 }
 
 // failed gives the exception the name it has in the release, and records it for
@@ -274,8 +274,8 @@ func (p *Prediction) Failed() (logDirOffline bool) {
 	return p.Failure != nil && !p.Options.Version.Before(1) && isIO(p.Failure.KafkaError)
 }
 
-// ToRead returns how many bytes of logs the broker reads completely, or up to
-// where it truncates them. The time of a start depends on it.
+// ToRead returns how many bytes of logs the broker reads completely, or up to where it truncates
+// them. This determines how long startup takes.
 func (p *Prediction) ToRead() (bytes int64) {
 	for i := range p.Decisions {
 		switch d := &p.Decisions[i]; d.Action {
