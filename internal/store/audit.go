@@ -8,8 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// audit works out a Coverage. It collects the facts about each file of the inventory, and the
-// rules in scope.go decide what they mean.
+// audit works out which files a run should have read but didn't (its Coverage). It compares the
+// inventory of all files below the PATHs with the command's Scope, which says what the command
+// intends to read, and gives each file a Reading, such as Whole or NotRead.
 type audit struct {
 	store     *Store
 	scope     *Scope
@@ -92,7 +93,8 @@ func (a *audit) partition(listed *logdir.Partition) {
 		}
 	}
 	for i := range p.Other {
-		// The search for strays passes over these, such as 450.log beside the log with the full name.
+		// The search for stray files skips these, such as a 450.log next to the log with the full
+		// name.
 		e := &p.Other[i]
 		isSecondLog := e.File.Kind == logdir.KindLog && e.File.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
@@ -172,7 +174,8 @@ func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	}))
 }
 
-// isExpendable asks for a running broker only if that can matter, because it takes a system call.
+// isExpendable reports whether an unopened file may simply have been deleted by a broker. It checks
+// for a running broker last, because that takes a system call.
 func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
 	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
 }

@@ -42,8 +42,9 @@ func (s *Store) Bounds(p *logdir.Partition) Bounds {
 	return b
 }
 
-// tiered asks the metadata. Without any, as with ZooKeeper, two signs must agree: the
-// broker has tiered storage, and its checkpoint lists a start before the first segment.
+// tiered reports whether the metadata enables tiered storage for a partition. Without metadata, as
+// with ZooKeeper, two signs must agree: the broker has tiered storage, and its checkpoint lists a
+// log start offset before the first segment.
 func (s *Store) tiered(p *logdir.Partition, listed bool) bool {
 	if c := s.Config(p); c.Topic != nil {
 		return c.Remote.Value

@@ -13,7 +13,7 @@ type Coverage struct {
 	tallies [readings]Tally
 }
 
-// Tally counts the files with one reading.
+// Tally counts the files that were left out for one reason.
 type Tally struct {
 	Reading Reading
 	Count   int64
@@ -79,8 +79,8 @@ func (c Coverage) Worst() Weight {
 	return worst
 }
 
-// LeftOut returns the tallies that limit the verdict. It omits the files that can't be read,
-// because an error or a finding names each of them.
+// LeftOut returns the tallies to report. It omits the files that can't be read, because an error or
+// a finding names each of them.
 func (c Coverage) LeftOut() []Tally {
 	return slices.DeleteFunc(c.tallies[:], func(t Tally) bool { return t.Count == 0 || t.Reading == Unreadable })
 }

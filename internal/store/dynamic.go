@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// This file decides whether a broker really uses the dynamic settings in the metadata log. A layer
+// is one source of settings, such as the topic's config or server.properties.
+
 // dynamic reports whether a layer holds settings of brokers from the metadata log.
 func (l layer) dynamic() bool { return l.source == FromBroker || l.source == FromCluster }
 
@@ -70,11 +73,12 @@ func (l layers) mayRefuse(key, value string) bool {
 	return false
 }
 
-// asTotal is the default of a limit for local segments: that for all segments.
+// asTotal is the default of log.local.retention.ms and .bytes, and means "the same as the total
+// retention".
 const asTotal = -2
 
-// keepsMoreLocally reports whether any layer has a limit for local segments above that for
-// all. Brokers refuse this even without tiered storage (DynamicLogConfig.validateReconfiguration).
+// keepsMoreLocally reports whether any layer has a local retention above the total retention.
+// Brokers refuse this even without tiered storage (DynamicLogConfig.validateReconfiguration).
 func (l layers) keepsMoreLocally(key string, total int64) bool {
 	return total != -1 && slices.ContainsFunc(l, func(o layer) bool {
 		text, has := o.values[key]

@@ -10,7 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
-// form is what a file looks like that belongs to no partition.
+// form classifies a file outside the regular files of a partition, to decide whether kafsck should
+// read it.
 type form uint8
 
 const (
@@ -41,7 +42,7 @@ func (c clues) form() form {
 	case c.archive:
 		return otherLog
 	case c.name.Canonical && (!kind.IsSegment() || c.name.Suffix != logdir.NoSuffix):
-		return notKafkas // a broker's file, but none with records that count
+		return notKafkas // a broker's file, but not a segment in use
 	case c.name.Canonical && !c.compressed && c.name.RemoteID == "":
 		return plainSegment
 	case c.numbered != logdir.KindUnknown && kind == c.numbered:
@@ -54,7 +55,7 @@ func (c clues) form() form {
 	case content == packed.Segments:
 		return otherLog
 	case content == packed.Text:
-		if kind.IsIndex() && c.besideLog() { // an empty index passes for a text
+		if kind.IsIndex() && c.besideLog() { // an empty index looks like text
 			return otherIndex
 		}
 	case c.numbered != logdir.KindUnknown:

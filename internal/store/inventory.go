@@ -13,8 +13,8 @@ import (
 )
 
 // inventory is the list of the files below the PATHs, and what the run has done with them. It is
-// made before the command begins. The FS reports each file that is opened, so a command can't
-// pass over a file unnoticed.
+// made before the command begins. The FS reports each file that is opened, so a command can't skip
+// a file unnoticed.
 type inventory struct {
 	// names has the files of each partition, by its clean path.
 	names map[string][]string
@@ -29,8 +29,8 @@ type inventory struct {
 	accepted map[string]bool
 }
 
-// takeInventory lists the files below the PATHs, and makes targets of the strays that the
-// command can read.
+// takeInventory lists the files below the PATHs, and makes targets of the stray files (segments
+// outside any partition) that the command can read.
 func (s *Store) takeInventory() {
 	s.inventory.names = map[string][]string{}
 	search := s.newStraySearch()
@@ -120,7 +120,7 @@ func (v *inventory) isAccepted(path string) bool {
 	return v.accepted[filepath.Clean(path)]
 }
 
-// Narrow sets Scope.Offsets for a command that learns only from its answer which offsets that
+// Narrow sets Scope.Offsets for a command that only knows afterwards which offsets its result
 // depends on. It returns the files that may have one of them, and that fail the run because they
 // were not read. No other goroutine may use the store meanwhile.
 func (s *Store) Narrow(span offsets.Span) (unread []string) {
@@ -141,7 +141,7 @@ type Unread struct {
 	stray *stray
 }
 
-// Unread returns those files in the order of the search.
+// Unread returns the stray files that should have been read, in the order in which they were found.
 func (s *Store) Unread() (files []Unread) {
 	for i := range s.inventory.strays {
 		if file := &s.inventory.strays[i]; file.reading.Weight() >= Incomplete {

@@ -7,8 +7,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// isFolderOfLogDirs reports whether a target passes for a partition only because loose
-// segments lie beside the log dirs in it.
+// isFolderOfLogDirs reports whether a target is a folder of log dirs that only looks like a
+// partition because it also has loose segments.
 func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 	if folder.Partition == nil || folder.Partition.HasName {
 		return false
@@ -37,7 +37,8 @@ func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
 	return d.OfBroker() || d != nil && s.properties != nil && s.configured(d)
 }
 
-// isStrayDir reports whether only strays lead to a log dir.
+// isStrayDir reports whether a log dir was only found by the search for stray files, for example in
+// a backup archive.
 func (s *Store) isStrayDir(d *logdir.Dir) bool {
 	leadsThere := func(t *logdir.Target) bool { return t.Stray && t.LogDir() == d }
 	return d != nil && slices.ContainsFunc(s.targets, leadsThere) && !slices.Contains(s.Dirs(), d)

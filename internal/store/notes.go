@@ -10,8 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Notes returns what was asked for and has no effect. Silence, or a verdict on no files,
-// must not look like an answer.
+// Notes returns notes about inputs and flags that had no effect, so that the user doesn't mistake a
+// run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
 	notes = slices.Concat(s.newerNotes(), s.journalNotes())
 	for _, a := range s.archives {
@@ -30,7 +30,7 @@ func (s *Store) Notes() (notes []string) {
 	notes = append(notes, s.fileNotes()...)
 	if s.properties != nil {
 		for _, p := range s.Unparsed() {
-			notes = append(notes, fmt.Sprintf("%s: %s=%s is no value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
+			notes = append(notes, fmt.Sprintf("%s: %s=%s is not a value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {

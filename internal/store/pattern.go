@@ -26,8 +26,9 @@ func (g *siblings) add(name string) {
 	g.ofPartition = g.ofPartition || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
 }
 
-// fill reports whether they are what a shell makes of DIR/* in a broker's directory.
-// Segment files alone may be a capture, whose other files aren't missing.
+// fill reports whether the names are exactly what a shell expands DIR/* to, in a partition or a log
+// dir. Segment files alone don't count, because they may be a capture that never had the other
+// files.
 func (g *siblings) fill(dir string) bool {
 	_, named := logdir.ParsePartitionDir(filepath.Base(dir))
 	if brokers := g.partition && g.ofLogDir || g.ofPartition && (g.log || named && len(g.names) > 1); !brokers {
@@ -38,8 +39,9 @@ func (g *siblings) fill(dir string) bool {
 	return err == nil && len(entries) == len(g.names) && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !g.names[e.Name()] })
 }
 
-// foldPatterns returns what the results of shell patterns mean. DIR/* is DIR. Among only
-// some partitions, the files of their log dir are read as their surroundings.
+// foldPatterns undoes the shell's expansion of patterns, so that DIR/* becomes DIR. If the paths
+// include only some partitions, it drops the log dir's own files, which are read for those
+// partitions anyway.
 func (s *Store) foldPatterns(paths []string) (folded []string) {
 	byDir := map[string]*siblings{}
 	for _, path := range paths {

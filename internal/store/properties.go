@@ -31,7 +31,7 @@ func (s *Store) Unparsed() []statefile.Property {
 	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, broker: true}})
 }
 
-// readProperties takes a pipe too, such as the output of kubectl.
+// readProperties reads the file of --config, which may be a pipe, such as the output of kubectl.
 func (s *Store) readProperties() error {
 	path := s.options.Config
 	if path == "" {
@@ -81,7 +81,7 @@ func firstLogSetting(data []byte) string {
 	return first.Key
 }
 
-// fit is how well the properties suit a log dir.
+// fit says whether the server.properties of --config belongs to a log dir's broker.
 type fit struct {
 	counts   bool   // their values are used
 	mismatch string // why the broker may have other values; "" if it hasn't
@@ -94,7 +94,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.mismatch == "":
 		return ""
 	case f.counts:
-		return fmt.Sprintf("%s: %s: its settings are used, but never to delete", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s: its settings are used, but never to delete anything", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.mismatch)
 	}
@@ -114,8 +114,9 @@ func (s *Store) fit(d *logdir.Dir) fit {
 	}))()
 }
 
-// compare allows for a disk that is mounted elsewhere. An equal node id alone proves
-// little: it is 1 in Kafka's sample files and on most single brokers.
+// compare decides whether the properties belong to a log dir, allowing for a disk that is mounted
+// elsewhere. An equal node id alone proves little: it is 1 in Kafka's sample files and on most
+// single brokers.
 func (s *Store) compare(d *logdir.Dir) fit {
 	p := s.properties
 	if d == nil {

@@ -10,8 +10,8 @@ const (
 // Readers returns how many partitions may be read in full at a time.
 func (s *Store) Readers() int { return min(s.Workers(), mostReaders) }
 
-// Waiters is Readers for work that waits for many small reads, and needs little CPU. That
-// takes more than there are cores, unless the run has only one.
+// Waiters is like Readers, for work that mostly waits for small reads. That benefits from more
+// goroutines than cores, unless the run is limited to one worker.
 func (s *Store) Waiters() int {
 	if s.Workers() == 1 {
 		return 1

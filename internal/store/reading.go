@@ -1,6 +1,6 @@
 package store
 
-// Reading is what a run did with one file.
+// Reading says whether a run has read a file completely, and if not, why.
 type Reading uint8
 
 // The readings. Their rows in the table below describe them.
@@ -27,15 +27,15 @@ const (
 	readings
 )
 
-// Weight says what a reading means for the verdict of a run. A later one is worse.
+// Weight says how much a Reading limits the result of a run. Higher values are worse.
 type Weight uint8
 
 // The weights.
 const (
-	Harmless   Weight = iota // nothing that the answer rests on was left out
+	Harmless   Weight = iota // nothing that the result depends on was left out
 	Asked                    // the user chose to leave it out
-	Partial                  // the verdict holds only for what was read
-	Incomplete               // the verdict must say that something is unchecked
+	Partial                  // the result only holds for what was read
+	Incomplete               // the output must say that something is unchecked
 	// Unproven fails a run that found no damage, unless the user has accepted it.
 	Unproven
 	// Failed fails every run. The reader has reported why.
@@ -78,5 +78,5 @@ func (r Reading) String() string { return readingRows[r].name }
 // InPart reports whether a part of such a file was checked.
 func (r Reading) InPart() bool { return readingRows[r].inPart }
 
-// Weight returns what such a file means for the verdict.
+// Weight returns how much such a file limits the result of a run.
 func (r Reading) Weight() Weight { return readingRows[r].weight }

@@ -18,13 +18,13 @@ type layer struct {
 	source Source
 	values map[string]string
 	broker bool // the keys are the broker's synonyms
-	seen   bool // values are all that it has, for certain
+	seen   bool // values is known to be complete
 }
 
-// layers are in the order in which Kafka asks them.
+// layers are sources of settings in Kafka's order of precedence.
 type layers []layer
 
-// values returns the typed settings under a topic's keys.
+// values returns the settings from flags under a topic's keys.
 func (t *Typed) values() map[string]string {
 	values := map[string]string{}
 	set := func(key string, value *int64) {

@@ -5,17 +5,17 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// Scope says which files a command is going to read. It is all that a command contributes to
-// its Coverage: the store lists the files, and sees which of them are opened. A command with
-// the zero Scope doesn't answer for single segments, and has no coverage.
+// Scope says which files a command is going to read. The store compares it with the files that are
+// actually opened, and gives each file a Reading, which says whether it was read and why not. With
+// the zero Scope, the store doesn't track any files.
 type Scope struct {
 	// Logs means that the command reads the logs. LogDepth says how far.
 	Logs     bool
 	LogDepth Reading // Whole, ChecksumsOnly or HeadersOnly
 	Indexes  IndexUse
 
-	// Selects means that the command passes over the segments of a partition that can't
-	// contain its answer. It still answers for those that it can't see.
+	// Selects means that the command skips the segments that can't contain its result. Segments
+	// that it couldn't have read still count as left out.
 	Selects bool
 	// Offsets, if not nil, are the only ones on which the answer depends.
 	Offsets *offsets.Span
@@ -58,7 +58,7 @@ type fileState uint8
 const (
 	unopened fileState = iota
 	opened
-	damaged    // a log that is damaged, by a check of its indexes
+	damaged    // a log in which the check of its indexes found damage
 	unreadable // it can't be opened or decoded
 )
 

@@ -62,7 +62,7 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	return Whole, ""
 }
 
-// deepestArchive is how many archives may lie within each other below a PATH.
+// deepestArchive is how many archives may be nested below a PATH.
 const deepestArchive = 4
 
 // straySearch looks for strays below the PATHs.

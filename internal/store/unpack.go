@@ -73,8 +73,8 @@ func (s *Store) unpackInPlace(root string) {
 	})
 }
 
-// hasFreePlace reports whether a file has the name of a broker's file and the extension of a
-// compressor, and whether no file before it has the same name without that. names are sorted.
+// hasFreePlace reports whether name is a compressed form of a broker's file, and the first name
+// that decompresses to that file. names must be sorted.
 func hasFreePlace(name string, names []string) bool {
 	stem := packed.Stem(name)
 	if stem == name || packed.NamedArchive(name) || !logdir.ParseName(stem).Canonical {

@@ -34,7 +34,7 @@ func beyondLimit(format string, args ...any) error {
 	return refusal(fmt.Sprintf(format, args...) + ", far more than a broker's files do: unpack it yourself if you trust it")
 }
 
-// meter holds what is unpacked against the limits, and stops when the run ends.
+// meter checks the unpacked size against the limits, and stops when the run ends.
 type meter struct {
 	ctx          context.Context
 	input        int64 // the size of a file, or what came from a pipe so far

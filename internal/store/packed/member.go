@@ -23,7 +23,7 @@ type member struct {
 	name    string
 	kind    fs.FileMode // only the bits of the type
 	link    string      // the target of a symbolic link, or the earlier name of a file
-	size    int64       // as the archive claims it
+	size    int64       // as declared in the archive
 	written time.Time
 	content io.Reader
 }

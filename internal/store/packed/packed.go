@@ -1,9 +1,8 @@
-// Package packed opens archives and compressed files as if they were unpacked: tar and
-// zip, gzip, zstd, bzip2 and xz, from disk or from a pipe. It knows them by content.
+// Package packed opens archives and compressed files as if they were unpacked: tar and zip, gzip,
+// zstd, bzip2 and xz, from disk or from a pipe. It recognises them by their content.
 //
-// Readers of Kafka's files need random access, so everything is unpacked into a private
-// directory, which is deleted afterwards. What is unpacked is limited, whatever the
-// archive claims.
+// Readers of Kafka's files need random access, so everything is unpacked into a private directory,
+// which is deleted afterwards. What is unpacked is limited, whatever the archive claims.
 package packed
 
 import (
@@ -35,8 +34,8 @@ var archiveExtensions = []string{"tar", "zip", "tgz", "tzst", "tbz", "tbz2", "tx
 // Extensions are the usual ones of the files that Open accepts.
 var Extensions = append([]string{"gz", "zst", "zstd", "bz2", "xz"}, archiveExtensions...)
 
-// Is reports whether path is for Open. A file with a name that a broker writes never
-// is: an archive in its place is damage.
+// Is reports whether path is an input that Open can unpack. It is always false for a name that a
+// broker writes, because an archive under such a name is damage.
 func Is(path string) bool {
 	if path == Stdin {
 		return true
@@ -124,7 +123,7 @@ func IsRefusal(err error) bool {
 	return refused
 }
 
-// blamed makes an error of a decoder say that the fault is the archive's.
+// blamed wraps a decoder's error in a message that says that the archive is at fault.
 func blamed(err error) error {
 	if _, system := errors.AsType[*fs.PathError](err); system || IsRefusal(err) {
 		return err

@@ -61,7 +61,8 @@ func Sniff(fsys *logdir.FS, name string) Content {
 	return Other
 }
 
-// zipHasSegments goes by the names of the members. It is true if they can't be listed.
+// zipHasSegments reports whether any member of a zip archive is named like a segment. It is true if
+// they can't be listed.
 func zipHasSegments(r io.ReaderAt, size int64) bool {
 	archive, err := zip.NewReader(&zipInput{r, limits.zipDirectory}, size)
 	return err != nil || slices.ContainsFunc(archive.File, func(f *zip.File) bool {
@@ -99,7 +100,7 @@ func beginsLikeBatch(head []byte) bool {
 	return false
 }
 
-// beginsLikeText asks only the start, because a dump may show binary values later.
+// beginsLikeText only looks at the first bytes, because a dump may show binary values later.
 func beginsLikeText(head []byte) bool {
 	const (
 		firstWords = 64
