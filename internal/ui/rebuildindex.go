@@ -33,7 +33,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 			v.refused++
 			p.Failed(err)
 		default:
-			v.plan(plan)
+			v.printPlan(plan)
 		}
 	}
 	p.StopProgress()
@@ -90,7 +90,7 @@ type rebuildView struct {
 	outFiles map[string][]string // what was written to --out-dir, by partition
 }
 
-func (v *rebuildView) plan(plan *rebuild.Plan) {
+func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if dir := filepath.Dir(plan.Log); dir != v.partition {
 		v.partition, v.headed, v.suggested = dir, false, false
 		v.partitions = append(v.partitions, dir)

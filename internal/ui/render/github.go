@@ -45,7 +45,7 @@ func (g *GitHub) EndUnit(string, []sanity.LeftOut) error { return g.err }
 // Close writes the outcome as a line of the log.
 func (g *GitHub) Close(o Outcome) error {
 	g.write(fmt.Sprintf("kafsck: %d files, %d errors, %d warnings, %d notes, %d unchecked: %s\n",
-		o.Files, o.Errors, o.Warnings, o.Infos, o.Unchecked, o.verdict()))
+		o.Files, o.Errors, o.Warnings, o.Infos, o.Unchecked, o.exitMeaning()))
 	return g.err
 }
 

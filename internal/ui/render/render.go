@@ -38,8 +38,8 @@ var exits = map[int]string{
 	130: "interrupted: not everything was checked",
 }
 
-// verdict returns the meaning of the exit code.
-func (o *Outcome) verdict() string {
+// exitMeaning returns the meaning of the exit code.
+func (o *Outcome) exitMeaning() string {
 	if s, ok := exits[o.Exit]; ok {
 		return s
 	}

@@ -145,7 +145,7 @@ func (s *SARIF) Close(o Outcome) error {
 		// check everything.
 		"executionSuccessful": o.Exit == 0 || o.Exit == 3,
 		"exitCode":            o.Exit,
-		"exitCodeDescription": o.verdict(),
+		"exitCodeDescription": o.exitMeaning(),
 	})
 	s.write("],\n\"properties\":")
 	s.json(map[string]int64{
