@@ -42,3 +42,21 @@ func TestTheCopyOfARunningLeaderIsEnough(t *testing.T) {
 	o := s.plans("unseen-replica? 0/t-0")
 	o.runs(o.decision().Choices[0], copyHere)
 }
+
+// oneRecordShort returns broker 0 without a record that is above the high watermark of broker 1.
+func oneRecordShort(s *scene) *scene { return s.write("1"+watermarks, entry(2)).leaders(offline) }
+
+func TestAnAwaitedReplicaGetsTheRecordsAboveTheHighWatermarks(t *testing.T) {
+	for _, cluster := range []func(*testing.T, ...string) *scene{zooKeeper, kraft} {
+		oneRecordShort(cluster(t, "ab", "abc")).digest(1).plans("fetch? 0/t-0")
+		oneRecordShort(cluster(t, "ab", "abc")).repair().logs("abc")
+	}
+}
+
+func TestAnAwaitedReplicaDoesNotGetTheTailOfAFormerLeader(t *testing.T) {
+	oneRecordShort(zooKeeper(t, "ab/c", "abxy")).plans()
+}
+
+func TestAReplicaThatShutDownCleanlyHasAllAcknowledgedRecords(t *testing.T) {
+	oneRecordShort(zooKeeper(t, "ab", "abc").cleanShutdown(0)).plans()
+}
