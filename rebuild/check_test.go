@@ -222,7 +222,35 @@ func TestTailOfACrashStaysInThePlan(t *testing.T) {
 	b := draw(t, "...")
 	b.crash()
 	b.appendTo(b.file(0, ".log"), make([]byte, 100))
-	if plan := b.mustRebuild(rebuild.Options{OnlyDamaged: true})[0]; plan.Damage == nil || !plan.Damage.Tail {
+	if plan := b.mustRebuild(rebuild.Options{OnlyDamaged: true})[0]; plan.Damage == nil || !plan.Damage.Tail || plan.Damage.InUse {
 		t.Errorf("got %+v", plan)
+	}
+}
+
+// After a clean shutdown, a broker takes the zeros for entries. After a crash, it rebuilds the file.
+func TestZerosCountTowardsTheMaximumSizeOnlyAfterACleanShutdown(t *testing.T) {
+	for crashed, want := range map[bool]string{false: "0.index", true: ""} {
+		b := draw(t, "...")
+		b.appendTo(b.file(0, ".index"), make([]byte, 800))
+		if crashed {
+			b.crash()
+		}
+		if got := filesThat(b.mustRebuild(rebuild.Options{MaxIndexSize: 400}), areDamaged); got != want {
+			t.Errorf("crashed %t: got %q", crashed, got)
+		}
+	}
+}
+
+// Kafka 0.10.0 wrote timestamps but no time index, which later releases need for lookups by time.
+func TestOldLogWithTimestampsGetsATimeIndex(t *testing.T) {
+	old := batchtest.NewSegment(0, batchtest.V1(0, 10, nil, []byte("v")))
+	b := brokerWith(t, true, &batchtest.Partition{Topic: "t", Segments: []*batchtest.Segment{old}})
+	b.remove("*.timeindex")
+	copied := filepath.Join(t.TempDir(), "t-0")
+	b.must(os.CopyFS(copied, os.DirFS(filepath.Join(b.root, "t-0"))))
+	for _, path := range []string{b.root, copied} {
+		if got := filesThat(b.mustRebuild(rebuild.Options{}, path), areDamaged); got != "0.timeindex" {
+			t.Errorf("%s: got %q", path, got)
+		}
 	}
 }

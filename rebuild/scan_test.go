@@ -156,3 +156,17 @@ func TestOversizedOldIndexIsNotLoadedOrReplaced(t *testing.T) {
 		t.Errorf("got %+v, and the error %v", x, plan.Err)
 	}
 }
+
+// An io.ReaderAt may return io.EOF together with the last bytes.
+func TestVerifyAcceptsAnEarlyEndOfFile(t *testing.T) {
+	b := draw(t, "....")
+	b.mustRebuild(rebuild.Options{OutDir: t.TempDir(), Verify: true, Reading: func(r io.ReaderAt) io.ReaderAt {
+		return readerFunc(func(p []byte, position int64) (int, error) {
+			n, err := r.ReadAt(p, position)
+			if position+int64(n) == b.partition.Segments[0].Layout.Size {
+				err = io.EOF
+			}
+			return n, err
+		})
+	}})
+}
