@@ -118,3 +118,10 @@ func TestSchemasComeOnlyFromTheSameCluster(t *testing.T) {
 	sameDir := changes{meta: nil, schemasLog: registryLog(), "0.log": framedLog()}
 	sampleCases{{"the same directory", sameDir, "0.log", "use-schemas %s", counts{decodedValue: 1}}}.run(t)
 }
+
+func TestRegistryWithAnotherNameIsNotDecodedWithItsOwnSchemas(t *testing.T) {
+	log := fileIn(sample(t, changes{"0.log": registryLog()}), "0.log")
+	o := optionsOf(t, "data use-schemas")
+	o.Schemas = []string{log}
+	dumpOf(t, o, nil, log).expect(t, "the topic t", counts{"| offset": 1, " error: ": 0})
+}

@@ -232,20 +232,19 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 				return
 			}
 			w := &share{chunk: chunk, faults: d.damage.inChunk(chunk)}
-			past := true
-			for i := range chunk.Items {
-				item := &chunk.Items[i]
-				if !item.IsBatch() {
-					past = false
-					continue
-				}
-				past = past && item.Batch.BaseOffset() > d.ToOffset
-			}
-			if !d.units(w, yield) || past && len(chunk.Items) > 0 && d.ToOffset < 1<<62 {
+			isLast := w.isAfter(d.ToOffset) // units releases the chunk
+			if !d.units(w, yield) || isLast {
 				return
 			}
 		}
 	}
+}
+
+// isAfter reports whether the whole chunk comes after an offset. With a fault, its offsets prove
+// nothing about the rest of the log.
+func (s *share) isAfter(offset int64) bool {
+	items := s.chunk.Items
+	return len(s.faults) == 0 && len(items) > 0 && items[0].Batch.BaseOffset() > offset
 }
 
 // units splits a chunk into units of work.

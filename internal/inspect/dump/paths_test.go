@@ -1,10 +1,15 @@
 package dump
 
 import (
+	"context"
+	"errors"
+	"io"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/store/storetest"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
@@ -90,4 +95,57 @@ func TestRecordsWhoseMarkerIsLostAreMarked(t *testing.T) {
 		{"text", lost, ".", "committed", counts{"aborted: unknown": 1}},
 		{"a format string", lost, ".", "committed %s", counts{"has 1 record ": 1}},
 	}.run(t)
+}
+
+func TestLostRecordsAreReportedIfTheDumpWouldHaveShownThem(t *testing.T) {
+	half := changes{"0.log": logOf(batchAt(0), batchAt(1))}
+	emptied := changes{"4.log": {}, "8.log": logOf(batchAt(8))}
+	reported, silent := counts{"records-missing": 1}, counts{"records-missing": 0}
+	sampleCases{
+		{"the end of a segment", half, ".", "%o", reported},
+		{"a whole segment", emptied, ".", "%o", reported},
+		{"outside the range", half, ".", "%o to=1", silent},
+		{"after the limit", half, ".", "%o limit=1", silent},
+		{"a log that is named by itself", half, "0.log", "%o", silent},
+	}.run(t)
+}
+
+func TestClosedOutputEndsTheDumpSilently(t *testing.T) {
+	s := storetest.Open(t, filepath.Dir(sample(t, nil)))
+	for _, settings := range []string{"", "key=k"} {
+		r := &recorder{Writer: new(failing)}
+		rows, err := Run(t.Context(), s, r, optionsOf(t, settings))
+		if !errors.Is(err, errClosed) || len(rows) != 1 || r.failure != nil {
+			t.Errorf("%q: %v after %d files, and reported %v", settings, err, len(rows), r.failure)
+		}
+	}
+}
+
+func TestInterruptedSearchDoesNotClaimThatNothingMatches(t *testing.T) {
+	s := storetest.Open(t, sample(t, nil))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	r := &recorder{Writer: io.Discard}
+	if _, err := Run(ctx, s, r, optionsOf(t, "key=k")); !errors.Is(err, context.Canceled) || len(r.messages) > 0 {
+		t.Errorf("%v: %s", err, r.messages)
+	}
+}
+
+func TestMaxBytesAppliesToEachLogOfAPartition(t *testing.T) {
+	dumpIn(t, sample(t, nil), ".", "max-bytes=70").expect(t, "one batch", counts{"baseOffset": 2})
+}
+
+// unreadable is a file on a failing disk.
+type unreadable struct{}
+
+func (unreadable) ReadAt([]byte, int64) (int, error) { return 0, syscall.EIO }
+
+func TestReadErrorIsNotCountedAsDamage(t *testing.T) {
+	dir := sample(t, nil)
+	for _, name := range []string{"4.log", "4.index", "4.snapshot"} {
+		r := dumpOf(t, optionsOf(t, ""), func(io.ReaderAt) io.ReaderAt { return unreadable{} }, fileIn(dir, name))
+		if isReported := r.failure != nil || len(r.messages) > 0; !isReported || r.rows[0].Findings > 0 {
+			t.Errorf("%s: %d findings, %v: %s", name, r.rows[0].Findings, r.failure, r.messages)
+		}
+	}
 }

@@ -103,10 +103,47 @@ func TestLastRecordsOfADamagedLog(t *testing.T) {
 	expectOutputs(t, logOf(batchAt(0), batchAt(1), make(batchtest.Raw, 100), batchAt(2)), map[string]string{"%o tail=2": "12"})
 }
 
-func TestRangesInALogOfSeveralChunks(t *testing.T) {
-	var entries []batchtest.Entry
-	for offset := range int64(8) {
-		entries = append(entries, batchtest.NewBatch(offset, 0, batchtest.Record{Value: make([]byte, 300<<10)}))
+// A format string with only values copies whole batches where it can.
+func TestExportOfValuesRespectsEachFilter(t *testing.T) {
+	second := batchtest.KV("k", "b")
+	second.TimestampDelta = 1
+	expectOutputs(t, logOf(batchtest.NewBatch(0, 0, batchtest.KV("k", "a"), second)), map[string]string{
+		"%s;":         "a;b;",
+		"%s;%o":       "a;0b;1",
+		"%o;":         "0;1;",
+		"%s; from=1":  "b;",
+		"%s; to=0":    "a;",
+		"%s; since=1": "b;",
+		"%s; limit=1": "a;",
+		"%s; limit=0": "",
+	})
+}
+
+func TestTimeRangeKeepsABatchWhoseHeaderLacksItsFirstTimestamp(t *testing.T) {
+	logCases{
+		{"a delete horizon", logOf(threeRecords().WithDeleteHorizon(99)), "until=20", counts{"baseOffset": 1}},
+		{"a wrapper", logOf(wrapperOf(messageAt(1), messageAt(2))), "until=10", counts{"magic: 1": 1}},
+	}.run(t)
+}
+
+func TestDumpStopsReadingAtTheEndOfItsRange(t *testing.T) {
+	const size = 24 << 20
+	path := fileIn(t.TempDir(), "0.log")
+	log := batchtest.NewRepeat(batchtest.ZeroValues(256<<10), size, 0)
+	must(t, log.WriteSparse(path))
+	for _, settings := range []string{"to=0", "limit=1", "limit=0"} {
+		if read := dumpOf(t, optionsOf(t, settings), nil, path).read; read > size/2 {
+			t.Errorf("%s: read %d bytes", settings, read)
+		}
 	}
-	expectOutputs(t, logOf(entries...), map[string]string{"%o": "01234567", "%o to=7": "01234567", "%o limit=3": "012"})
+	dumpOf(t, optionsOf(t, "to=80"), nil, path).expect(t, "a long range", counts{"baseOffset": 81})
+}
+
+// Each batch is too large to share a chunk, and no checksum covers the flipped bit.
+func TestWrongOffsetDoesNotEndARangeEarly(t *testing.T) {
+	var entries []batchtest.Entry
+	for _, offset := range []int64{0, 1 + 64, 2, 3} {
+		entries = append(entries, batchtest.NewBatch(offset, 0, batchtest.Record{Value: make([]byte, 1<<20)}))
+	}
+	expectOutputs(t, logOf(entries...), map[string]string{"%o to=3": "023"})
 }

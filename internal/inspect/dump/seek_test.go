@@ -108,3 +108,8 @@ func TestSearchByTimeStartsAtTheLastEntryThatTheLogConfirms(t *testing.T) {
 		must(t, log.Close())
 	}
 }
+
+func TestSearchByTimeReadsASmallLogWhole(t *testing.T) {
+	early := changes{"4.log": logOf(withWrongChecksum(batchAt(4)), batchAt(5), batchAt(6), batchAt(7))}
+	dumpIn(t, sample(t, early), "4.log", "since=70").expect(t, "damage before the time", counts{"batch-crc-mismatch": 1})
+}
