@@ -1,7 +1,9 @@
 package sanity
 
 import (
+	"os"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/topics/cluster"
@@ -106,4 +108,28 @@ func TestConflictsBetweenLogDirs(t *testing.T) {
 	expect(t, "other faults remain", "p", "node-id-mismatch", apart, withConfig("process.roles=broker\nnode.id=2\nlog.dirs=LOGDIR"))
 	expect(t, "copies without a topic in their names", "p", "!topic-id", inDir("copy"), lacking("meta.properties"), naming(".", "../other"),
 		withFile("../other/partition.metadata", batchtest.PartitionMetadata([16]byte{7})), withFile("../other/"+logFile, nil))
+}
+
+func TestSegmentsThatAFilterLeavesOut(t *testing.T) {
+	_, p := openPartition(t, "i|i|i", written(2, func(b *batchtest.Batch) { b.LeaderEpoch = 1 }))
+	since := time.Now().Add(-time.Hour)
+	for _, old := range []int{1, 2} { // first the middle one, then the newest too
+		if err := os.Chtimes(p.Segments[old].Log.Path, since, since.Add(-time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		if r := check(t, Options{Filter: Filter{ModifiedSince: since}}, p.Path); len(r.findings) > 0 || !r.summary.Healthy() {
+			t.Errorf("without segment %d: %+v\n%s", old, r.summary, r)
+		}
+	}
+	if r := check(t, Options{DirsOnly: true}, p.LogDir().Path); len(r.summary.LeftOut()) > 0 {
+		t.Errorf("only the log dir: %v", r.summary.LeftOut())
+	}
+}
+
+func TestFilesInTheWrongPlace(t *testing.T) {
+	expect(t, "a checkpoint of the log dir", "p", "doesn't belong", withFile("cleaner-offset-checkpoint", nil))
+	expect(t, "a folder in place of a checkpoint", "p", "file-name|!io-error", lacking("leader-epoch"), withFile("leader-epoch-checkpoint/x", nil))
+	expect(t, "a lone log for a release", "p", noAlarm, onlyTheLog, readBy("3.9"))
+	expect(t, "an unreadable swap file", "p", "io-error|!replaces the old one", renamed("0.log", "0.log.swap"), unopenable("0.log.swap", os.ErrPermission))
+	expect(t, "a shutdown marker beside a running broker", "p", noAlarm, withFile("0.timeindex", nil), cleanShutdown, running)
 }

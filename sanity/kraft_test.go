@@ -108,3 +108,8 @@ func TestTieredPartition(t *testing.T) {
 	expect(t, "only the files show tiering", "pp|p", code, expiredHead, disabled, logStartAt(0), withFile("../remote-log-index-cache/x", nil))
 	expect(t, "tiering is enabled", "p", "!"+code, tiered, withConfig("process.roles=broker\nremote.log.storage.system.enable=true"))
 }
+
+func TestDataBeforeTheSnapshotHeader(t *testing.T) {
+	header := batchtest.ControlBatch(1, at, batchtest.ControlRecord(batchtest.ControlSnapshotHeader, batchtest.SnapshotHeader(at)))
+	expect(t, "bootstrap.checkpoint", "", "SNAPSHOT_HEADER", withFile("../bootstrap.checkpoint", header.Append(kv(0).Encode())))
+}

@@ -121,3 +121,9 @@ func TestFaultsAreCombined(t *testing.T) {
 	expect(t, "garbage alone", "pp", "log-garbage", exchanged(0, junk))
 	expect(t, "a hole in another segment", "pp|ppp", "log-garbage", exchanged(0, zeros), exchanged(3, junk))
 }
+
+func TestEndOfThePartition(t *testing.T) {
+	expect(t, "a negative last offset delta", "pp", "small-0 [0-1]", lastOffsetDelta(1, -1))
+	expect(t, "a filler is never misplaced", "p..p", "!not-increasing", plainTopic,
+		exchanged(3, batchtest.Raw(evidence.Filler("small-0", 3, 0))), withFile("1.snapshot", batchtest.Snapshot()), lacking("4.snapshot"), cleanShutdown, recoveryPoint(2))
+}

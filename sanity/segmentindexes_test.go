@@ -136,3 +136,15 @@ func TestLostRecordsAfterASegment(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatIsNoDamageOfASegment(t *testing.T) {
+	for name, steps := range map[string][]step{
+		"a batch that is being written":        {lacking("1."), extended("0.log", kv(1).Encode()[:65]), running},
+		"a swap file that covers two segments": {withFile("0.log.swap", kv(1).Append(kv(0).Encode()))},
+	} {
+		s, p := openPartition(t, "p|p", steps...)
+		if x, err := CheckSegment(t.Context(), s, p, &p.AfterSwaps().Segments[0], 1); err != nil || len(x.Damage) > 0 {
+			t.Errorf("%s: %+v, %v", name, x.Damage, err)
+		}
+	}
+}

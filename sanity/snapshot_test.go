@@ -116,3 +116,11 @@ func TestFilesThatCannotBeOpened(t *testing.T) {
 	expect(t, "a .txnindex", "aA", "io-error|!entry-missing", unopenable("0.txnindex", fs.ErrPermission))
 	expect(t, "a log in a quick check", "p", "!index-", unopenable("0.log", fs.ErrPermission), quickly)
 }
+
+func TestNoSnapshotAfterACleanShutdown(t *testing.T) {
+	const code = "snapshot-missing"
+	none := lacking(".snapshot")
+	expect(t, "without producers", "p", "!"+code, none, cleanShutdown)
+	expect(t, "with a producer", "a", code, none, cleanShutdown)
+	expect(t, "in a quick check", "a", code, none, cleanShutdown, quickly)
+}

@@ -87,8 +87,9 @@ func TestCoordinatorLoad(t *testing.T) {
 // Beside a running broker, a prediction with an alarm must be confirmed by a second look.
 func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 	for name, change := range map[string]func(*startup.Prediction){
-		"a failed load": func(p *startup.Prediction) { p.Loads = false },
-		"lost records":  func(p *startup.Prediction) { p.Lost.Records = 1 },
+		"a failed load":         func(p *startup.Prediction) { p.Loads = false },
+		"lost records":          func(p *startup.Prediction) { p.Lost.Records = 1 },
+		"records after the end": func(p *startup.Prediction) { p.PastEnd.Records, p.PastEnd.Bytes = 1, 70 },
 	} {
 		p := partitionCheck{plan: &startup.Prediction{Loads: true}}
 		if p.planAlarms() {
@@ -98,4 +99,9 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 			t.Errorf("%s raises none", name)
 		}
 	}
+}
+
+func TestAFullCheckDecodesALargeCoordinatorLog(t *testing.T) {
+	large := batchtest.NewBatch(0, at, batchtest.Record{Key: []byte("\x00\x01\x00\x09g"), Value: make([]byte, mostDecoded)})
+	expect(t, "an incomplete key", "p", "record-undecodable", inDir("__consumer_offsets-0"), exchanged(0, large), fully)
 }

@@ -89,3 +89,29 @@ func TestProducersAreKeptApart(t *testing.T) {
 	expect(t, "an abort without records", "a+A", noAlarm, compactedTopic, logStartAt(1))
 	expect(t, "in a compacted log with all its segments", "a+A", noAlarm, compactedTopic)
 }
+
+func TestBoundariesOfProducerState(t *testing.T) {
+	expect(t, "a transaction from offset 0 ends", "a+", "!transaction-open")
+	expect(t, "a batch without a producer", "a", "!transaction-open", written(0, func(b *batchtest.Batch) { b.ProducerID = -1 }))
+	expect(t, "the largest sequence gap", "ii", "sequence-gap", sequence(1, 1<<30))
+	expect(t, "an open transaction needs no prediction", "a", "small-0: plan=false", fully)
+}
+
+func TestOnlyIdleProducersAreForgotten(t *testing.T) {
+	var p producers
+	p.add(0)
+	for id := int64(1); id <= mostProducers; id++ {
+		p.begin(p.add(id), &fact{base: id}, "")
+	}
+	if p.get(0) != nil || p.add(0) != nil || p.earliestOpen() != 1 {
+		t.Errorf("%d producers; the earliest transaction begins at %d", len(p.byID), p.earliestOpen())
+	}
+}
+
+func TestALateEntryMustBeForItsMarker(t *testing.T) {
+	s, p := openPartition(t, "aA")
+	c, index := newIndexCheck(t.Context(), s, p, Options{}), p.Segments[0].TxnIndex.Path
+	if !c.appended(index, 1) || c.appended(index, 3) {
+		t.Error("only the marker at offset 1 has an entry")
+	}
+}
