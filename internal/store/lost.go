@@ -67,9 +67,6 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 	if p.Next(offset) >= 0 {
 		return true
 	}
-	if p.Running() {
-		return false // the other files may be newer than the log that the caller has read
-	}
 	watermark, _ := p.Checkpointed(logdir.KindHighWatermarks)
 	recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
 	end := max(watermark, recoveryPoint)
@@ -79,5 +76,6 @@ func HasReached(p *logdir.Partition, offset int64) bool {
 	for _, epoch := range p.ValidEpochs() {
 		end = max(end, epoch.StartOffset)
 	}
-	return offset < end
+	// Beside a running broker, these files may be newer than the log that the caller has read.
+	return offset < end && !p.Running()
 }

@@ -71,13 +71,41 @@ func Pad(p []byte, n int, position, size int64) (int, error) {
 
 // ReadAt implements io.ReaderAt. The zeros of a hole are not read.
 func (f *File) ReadAt(p []byte, position int64) (int, error) {
-	large := len(p) >= largeRead
-	if large && f.sparse {
-		if next, err := f.NextData(position); err == nil && next-position >= int64(len(p)) {
-			clear(p)
-			return len(p), nil
+	if len(p) < largeRead || !f.sparse {
+		return f.read(p, position)
+	}
+	stored := f.beforeFinalHole(position, len(p))
+	if stored > 0 {
+		if n, err := f.read(p[:stored], position); err != nil {
+			return n, err
 		}
 	}
+	clear(p[stored:])
+	return len(p), nil
+}
+
+// beforeFinalHole returns how many of the n bytes at a position must be read, because the rest is
+// in one hole. For example, a preallocated index often has only a single page of entries.
+func (f *File) beforeFinalHole(position int64, n int) int {
+	end := position + int64(n)
+	onlyZerosFrom := func(from int64) bool {
+		next, err := f.NextData(from)
+		return err == nil && next >= end
+	}
+	if onlyZerosFrom(position) {
+		return 0
+	}
+	// The search for a hole may walk through all extents of a large file, so it is made only once.
+	if position == 0 {
+		if hole := f.nextHole(0); hole < end && onlyZerosFrom(hole) {
+			return int(hole)
+		}
+	}
+	return n
+}
+
+func (f *File) read(p []byte, position int64) (int, error) {
+	large := len(p) >= largeRead
 	if large {
 		f.guard.before(position, len(p))
 	}
