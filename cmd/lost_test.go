@@ -89,12 +89,7 @@ func TestAllCommandsReportALogThatWasCutBetweenBatches(t *testing.T) {
 func TestADeletedSegmentFailsOnlyTheAnswersThatNeedIt(t *testing.T) {
 	for _, lost := range exampleSegments[1:] {
 		partition := copyOfExamplePartition(t)
-		files, _ := filepath.Glob(filepath.Join(partition, fmt.Sprintf("%020d.*", lost.First)))
-		for _, file := range files {
-			if err := os.Remove(file); err != nil {
-				t.Fatal(err)
-			}
-		}
+		removeMatching(t, partition, fmt.Sprintf("%020d.*", lost.First))
 		expectLossEverywhere(t, partition, lost)
 		expectLosses(t, fmt.Sprint("dump --to-offset ", lost.First-1), partition, 0)
 		expectLosses(t, fmt.Sprint("lookup --offset ", lost.First-1), partition, 0)
@@ -110,6 +105,56 @@ func TestADeletedSegmentFailsOnlyTheAnswersThatNeedIt(t *testing.T) {
 			expectLosses(t, "lookup --timestamp "+timeOfOffset263, partition, 0)
 			expectLosses(t, "lookup --timestamp latest", partition, 3, lost)
 			expectLosses(t, "dump --tail 1", partition, 3, lost)
+		}
+	}
+}
+
+func TestAllCommandsReportADeletedLogWhoseIndexesRemain(t *testing.T) {
+	for _, lost := range exampleSegments {
+		partition := copyOfExamplePartition(t)
+		removeMatching(t, partition, logdir.FileName(lost.First, logdir.KindLog))
+		for _, line := range []string{"sanity-check", "index", "dump", "dump --committed"} {
+			expectLosses(t, line, partition, 3, lost)
+		}
+	}
+}
+
+// Each kind of file is enough to show that the newest log was longer, also for a dump that reads no index.
+func TestEachProofOfALostEndIsUsed(t *testing.T) {
+	const positionOfOffset288 = 2174
+	for proof, c := range map[string]struct {
+		removed []string
+		size    int64
+		lost    offsets.Span
+	}{
+		"checkpoints": {[]string{"*.snapshot", "*264.*index"}, 0, exampleSegments[2]},
+		"snapshot":    {[]string{"../*-checkpoint", "*264.*index"}, 0, exampleSegments[2]},
+		"time index":  {[]string{"../*-checkpoint", "*.snapshot", "*264.index"}, 0, exampleSegments[2]},
+		"index":       {[]string{"../*-checkpoint", "*.snapshot"}, positionOfOffset288, offsets.Span{First: 288, Last: 291}},
+	} {
+		t.Run(proof, func(t *testing.T) {
+			partition := copyOfExamplePartition(t)
+			removeMatching(t, partition, c.removed...)
+			if err := os.Truncate(filepath.Join(partition, logdir.FileName(264, logdir.KindLog)), c.size); err != nil {
+				t.Fatal(err)
+			}
+			expectLosses(t, "sanity-check", partition, 3, c.lost)
+			expectLosses(t, "dump --committed", partition, 3, c.lost)
+		})
+	}
+}
+
+func removeMatching(t *testing.T, dir string, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		files, _ := filepath.Glob(filepath.Join(dir, pattern))
+		if len(files) == 0 {
+			t.Fatalf("no file matches %s", pattern)
+		}
+		for _, file := range files {
+			if err := os.Remove(file); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 }

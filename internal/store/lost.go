@@ -16,7 +16,7 @@ import (
 
 // LostRecords returns a finding for each proven loss that overlaps a range of offsets. It reads
 // the cluster's metadata and the end of every log, so call it only for a partition that is
-// suspect, for example after [GapAfter] has returned true.
+// suspect, for example with a gap from [evidence.GapsAround].
 func (s *Store) LostRecords(p *logdir.Partition, span offsets.Span) (lost []finding.Finding) {
 	k := s.known.Load()
 	all := first(k, k.losses, p.Path, sync.OnceValue(func() []finding.Finding { return s.findLosses(p.Path) }))
@@ -50,32 +50,4 @@ func (s *Store) findLosses(path string) (lost []finding.Finding) {
 		return nil
 	}
 	return lost
-}
-
-// GapAfter returns the offsets between the end of a log and the next segment, if the partition has
-// reached any of them. end is the offset after the log's last batch. It reads no log, and doesn't
-// know whether compaction explains the gap.
-func GapAfter(p *logdir.Partition, base, end int64) (gap offsets.Span, ok bool) {
-	gap = OffsetsOf(p, base)
-	gap.First = end
-	return gap, gap.First <= gap.Last && HasReached(p, end)
-}
-
-// HasReached reports whether a later segment, a snapshot, a leader epoch or a checkpoint suggests
-// that a record was once written at an offset.
-func HasReached(p *logdir.Partition, offset int64) bool {
-	if p.Next(offset) >= 0 {
-		return true
-	}
-	watermark, _ := p.Checkpointed(logdir.KindHighWatermarks)
-	recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
-	end := max(watermark, recoveryPoint)
-	for i := range p.Snapshots {
-		end = max(end, p.Snapshots[i].File.BaseOffset)
-	}
-	for _, epoch := range p.ValidEpochs() {
-		end = max(end, epoch.StartOffset)
-	}
-	// Beside a running broker, these files may be newer than the log that the caller has read.
-	return offset < end && !p.Running()
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
-	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -78,9 +77,6 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 		}
 		r.sink.out.Findings(x.Missing(&segment)...)
 		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
-		for _, f := range x.Lost {
-			r.suspect = append(r.suspect, offsets.Span{First: f.Offset, Last: f.LastOffset})
-		}
 		j.reverts = x.Offsets != nil && x.Offsets.Convention.Reverts
 	}
 	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {

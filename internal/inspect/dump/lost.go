@@ -1,19 +1,16 @@
 package dump
 
 import (
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
-// logEnds remembers the gap after a log that was read up to its end. end is the offset after its
+// logEnds remembers the gaps around a log that was read up to its end. end is the offset after its
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
 func (r *run) logEnds(log *logdir.Entry, end int64) {
-	if !r.listed[log.Name] {
-		return
-	}
-	if gap, ok := store.GapAfter(log.Partition(), log.File.BaseOffset, end); ok {
-		r.suspect = append(r.suspect, gap)
+	if r.listed[log.Name] {
+		r.suspect = append(r.suspect, evidence.GapsAround(log.Partition(), log.File.BaseOffset, end)...)
 	}
 }
 

@@ -1,8 +1,8 @@
 package lookup
 
 import (
+	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/offsets"
-	"github.com/kafsck/kafsck/internal/store"
 )
 
 // offsetBeforeAnswer returns an offset whose record would have changed the answer, if that may
@@ -25,7 +25,7 @@ func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 // addLosses adds a finding if the answer is wrong because the partition has lost records.
 func (p *Partition) addLosses(r *Result) {
 	offset, ok := offsetBeforeAnswer(r)
-	if !ok || !store.HasReached(p.listing, offset) {
+	if !ok || !evidence.HasReached(p.listing, offset) {
 		return
 	}
 	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})

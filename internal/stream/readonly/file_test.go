@@ -43,11 +43,13 @@ func open(t *testing.T, path string) (*File, int64) {
 // size and position of the read.
 func TestReadsWhatIsThere(t *testing.T) {
 	for name, path := range map[string]string{
-		"empty":       build(t, 0, nil),
-		"no hole":     build(t, 200_000, map[int64]string{0: string(bytes.Repeat([]byte("kafka"), 40_000))}),
-		"only a hole": build(t, 1<<20+7, nil),
-		"islands":     build(t, 1<<20, map[int64]string{5: "a", 300_000: "bb", 1<<20 - 1: "c"}),
-		"hole at end": build(t, 1<<20+1, map[int64]string{0: "a", 65_536: "b"}),
+		"empty":              build(t, 0, nil),
+		"no hole":            build(t, 200_000, map[int64]string{0: string(bytes.Repeat([]byte("kafka"), 40_000))}),
+		"only a hole":        build(t, 1<<20+7, nil),
+		"islands":            build(t, 1<<20, map[int64]string{5: "a", 300_000: "bb", 1<<20 - 1: "c"}),
+		"preallocated index": build(t, 1<<20, map[int64]string{0: "entries"}),
+		"short hole":         build(t, 1<<20, map[int64]string{0: "a", 40_000: "b"}),
+		"hole at end":        build(t, 1<<20+1, map[int64]string{0: "a", 65_536: "b"}),
 	} {
 		want, err := os.ReadFile(path)
 		if err != nil {

@@ -1,0 +1,84 @@
+package evidence
+
+import (
+	"io"
+
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// Proving that records are lost takes the cluster's metadata and the end of every log. The
+// functions in this file are much cheaper, and tell a command that reads single segments whether
+// there is any reason to ask for that proof. They don't know whether compaction or retention
+// explains a gap.
+
+// GapsAround returns the offsets that may be lost next to the log with a base offset. end is the
+// offset after its last batch. The gap between two logs belongs to the earlier one.
+func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
+	if base == p.Next(-1) && beganBefore(p, base) {
+		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
+	}
+	switch next := p.Next(base); {
+	case next > end:
+		gaps = append(gaps, offsets.Span{First: end, Last: next - 1})
+	case next < 0 && HasReached(p, end):
+		gaps = append(gaps, offsets.Span{First: end, Last: offsets.All.Last})
+	}
+	return gaps
+}
+
+// beganBefore reports whether an index or a leader epoch is older than the first log. Retention
+// removes both together with a log.
+func beganBefore(p *logdir.Partition, firstBase int64) bool {
+	if firstBase <= 0 {
+		return false
+	}
+	epochs := p.ValidEpochs()
+	hasOlderEpoch := len(epochs) > 0 && epochs[0].StartOffset < firstBase
+	return hasOlderEpoch || p.Segments[0].BaseOffset < firstBase
+}
+
+// HasReached reports whether any file suggests that a record was once written at an offset.
+func HasReached(p *logdir.Partition, offset int64) bool {
+	if p.Next(offset) >= 0 {
+		return true
+	}
+	reached := offset < recordedEnd(p) || newestIndexReaches(p, offset)
+	// Beside a running broker, these files may be newer than the log that the caller has read.
+	return reached && !p.Running()
+}
+
+// recordedEnd returns the highest log end offset that the checkpoints, the producer snapshots and
+// the leader epochs show.
+func recordedEnd(p *logdir.Partition) int64 {
+	watermark, _ := p.Checkpointed(logdir.KindHighWatermarks)
+	recoveryPoint, _ := p.Checkpointed(logdir.KindRecoveryPoints)
+	end := max(watermark, recoveryPoint)
+	for i := range p.Snapshots {
+		end = max(end, p.Snapshots[i].File.BaseOffset)
+	}
+	for _, epoch := range p.ValidEpochs() {
+		end = max(end, epoch.StartOffset)
+	}
+	return end
+}
+
+// newestIndexReaches reports whether the newest segment may have an index entry at or after an offset.
+func newestIndexReaches(p *logdir.Partition, offset int64) bool {
+	if len(p.Segments) == 0 {
+		return false
+	}
+	s := &p.Segments[len(p.Segments)-1]
+	if s.Log == nil {
+		return true
+	}
+	if s.Log.Size == 0 && s.TimeIndex != nil && s.TimeIndex.Size > 0 {
+		return true
+	}
+	last := logdir.Parse(s.Index, func(r io.ReaderAt, size int64) (indexfile.OffsetEntry, error) {
+		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
+		return entries.Entry(usedSlots(entries) - 1)
+	})
+	return last.OK() && last.Value.Offset >= offset
+}
