@@ -127,10 +127,11 @@ func TestEachProofOfALostEndIsUsed(t *testing.T) {
 		size    int64
 		lost    offsets.Span
 	}{
-		"checkpoints": {[]string{"*.snapshot", "*264.*index"}, 0, exampleSegments[2]},
-		"snapshot":    {[]string{"../*-checkpoint", "*264.*index"}, 0, exampleSegments[2]},
-		"time index":  {[]string{"../*-checkpoint", "*.snapshot", "*264.index"}, 0, exampleSegments[2]},
-		"index":       {[]string{"../*-checkpoint", "*.snapshot"}, positionOfOffset288, offsets.Span{First: 288, Last: 291}},
+		"checkpoints":             {[]string{"*.snapshot", "*264.*index"}, 0, exampleSegments[2]},
+		"snapshot":                {[]string{"../*-checkpoint", "*264.*index"}, 0, exampleSegments[2]},
+		"time index":              {[]string{"../*-checkpoint", "*.snapshot", "*264.index"}, 0, exampleSegments[2]},
+		"time index of a cut log": {[]string{"../*-checkpoint", "*.snapshot", "*264.index"}, positionOfOffset288, offsets.Span{First: 288, Last: 299}},
+		"index":                   {[]string{"../*-checkpoint", "*.snapshot", "*264.timeindex"}, positionOfOffset288, offsets.Span{First: 288, Last: 291}},
 	} {
 		t.Run(proof, func(t *testing.T) {
 			partition := copyOfExamplePartition(t)

@@ -23,17 +23,32 @@ func (a *stateBuilder) indexed(s *logdir.Segment, end End) []finding.Claim {
 	if offset, ok := a.lastOffset(s, end); ok {
 		add(s.Index, offset)
 	}
-	// A time entry has no position. If the log has batches, a wrong entry looks
-	// the same as one whose batch is missing.
-	if end.Next > s.BaseOffset {
-		return evidence
+	if offset, ok := a.lastTimedOffset(s, end); ok {
+		add(s.TimeIndex, offset)
+	}
+	return evidence
+}
+
+// lastTimedOffset returns the offset of the last entry of a .timeindex, if its batch is past the end
+// of the log.
+func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
+	hasBatches := end.Next > s.BaseOffset
+	nextBase := a.p.Next(s.BaseOffset)
+	endIsConfirmed := end.Next == nextBase || a.closedAt(end.Next)
+	if hasBatches && (endIsConfirmed || len(end.Damage) > 0) {
+		return 0, false
 	}
 	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
-		if offset, ok := indexcheck.LastTimedOffset(indexfile.NewTimeReader(r, size, s.BaseOffset)); ok {
-			add(s.TimeIndex, offset)
+		entries := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		if !hasBatches {
+			offset, ok = indexcheck.LastTimedOffset(entries)
+			return
 		}
+		a.open(s.Log, func(log io.ReaderAt, _ int64) {
+			offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.Next, nextBase)
+		})
 	})
-	return evidence
+	return offset, ok
 }
 
 // lastOffset returns the offset of the last entry of an .index, if its batch is

@@ -73,12 +73,17 @@ func newestIndexReaches(p *logdir.Partition, offset int64) bool {
 	if s.Log == nil {
 		return true
 	}
-	if s.Log.Size == 0 && s.TimeIndex != nil && s.TimeIndex.Size > 0 {
-		return true
-	}
+	// Only a trimmed index is a proof, so the last slot is enough.
 	last := logdir.Parse(s.Index, func(r io.ReaderAt, size int64) (indexfile.OffsetEntry, error) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
-		return entries.Entry(usedSlots(entries) - 1)
-	})
-	return last.OK() && last.Value.Offset >= offset
+		return entries.Entry(entries.Slots() - 1)
+	}).Value
+	if last.Position > 0 && last.Offset >= offset {
+		return true
+	}
+	lastTimed := logdir.Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (indexfile.TimeEntry, error) {
+		entries := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		return entries.Entry(entries.Slots() - 1)
+	}).Value
+	return lastTimed.Timestamp > 0 && lastTimed.Offset >= offset
 }

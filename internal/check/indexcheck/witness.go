@@ -103,6 +103,44 @@ func LastTimedOffset(r *indexfile.TimeReader) (offset int64, ok bool) {
 	return r.BaseOffset() + offsets.last, times.step > 0 && times.credible() && offsets.credible()
 }
 
+// TimedOffsetPast returns the offset of the last entry of a .timeindex, if it proves that an intact
+// log went on after position end and offset next−1. nextBase is the base offset of the following
+// segment, or −1.
+//
+// A time entry has no position, so a damaged offset also points past the log. However, such an entry
+// still has the timestamp of a batch in the log, whereas the entry of a lost batch has a later one.
+// To rule out the index of another segment, all earlier entries must match their batches. If there
+// are none, the last entry must name the offset just before the following segment.
+func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBase int64) (offset int64, ok bool) {
+	last, err := r.Entry(r.Slots() - 1)
+	inNextSegment := nextBase >= 0 && last.Offset >= nextBase
+	if err != nil || last.Offset < next || inNextSegment {
+		return 0, false
+	}
+	if _, credible := LastTimedOffset(r); !credible {
+		return 0, false
+	}
+	matched := 0
+	entry, _ := r.Entry(matched) // LastTimedOffset has read all entries
+	for b, err := range recordbatch.Headers(log, end, 0) {
+		if err != nil || b.MaxTimestamp > entry.Timestamp {
+			return 0, false
+		}
+		if entry.Offset > b.LastOffset() {
+			if b.MaxTimestamp == last.Timestamp {
+				return 0, false
+			}
+			continue
+		}
+		if b.MaxTimestamp != entry.Timestamp {
+			return 0, false
+		}
+		matched++
+		entry, _ = r.Entry(matched)
+	}
+	return last.Offset, matched > 0 || last.Offset == nextBase-1
+}
+
 // Outlives reports after End whether the log was longer: the index has entries
 // past it, and is otherwise valid.
 func (x *Offsets) Outlives() bool {
