@@ -211,7 +211,14 @@ func (p *Partition) attachSnapshots() {
 func (p *Partition) Interrupted(base int64) bool {
 	return slices.ContainsFunc(p.Leftovers, func(e Entry) bool {
 		n := &e.File
-		return n.Kind == KindLog && n.HasOffset && (n.Suffix == Deleted && n.BaseOffset == base || n.Suffix == Swap && n.BaseOffset <= base)
+		switch {
+		case n.Kind != KindLog, !n.HasOffset, n.BaseOffset > base:
+			return false
+		case n.BaseOffset == base:
+			return n.Suffix == Deleted || n.Suffix == Swap
+		}
+		// A .swap file only replaces the segments that begin before its end.
+		return n.Suffix == Swap && base < endOffset(&e)
 	})
 }
 
