@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all
+// its partitions are present. This file has the types for that answer, and records why a precondition is
+// false or couldn't be verified.
+
 // When is the answer to whether the broker may be started.
 type When string
 
@@ -62,7 +66,7 @@ const (
 	OnlyChosen                  // the question was about some partitions, not about the log dir
 )
 
-// Forecasts reports whether it was read with Options.Forecast.
+// Forecasts reports whether the report was read with Options.Forecast.
 func (s *Report) Forecasts() bool { return s.options.Forecast }
 
 // Stopped reports whether no process holds any log dir of this one's broker.

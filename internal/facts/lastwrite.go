@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This file finds Report.LastWrite, the time at which a broker last wrote a segment. It uses modification
+// times, and ignores segments that were changed after the broker had stopped.
+
 // checkpointPeriod is how long a broker may have run after it wrote a checkpoint. By default it
 // writes each of the periodic ones at least once a minute.
 const checkpointPeriod = 2 * time.Minute

@@ -8,7 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// This file has the advice for replicas that must be compared with others before startup; see facts.Awaited.
+// An "awaited" replica looks intact, but its own files can't rule out a loss: it will lead an offline
+// partition after a crash, or it has an unexplained gap. This file tells the operator how to compare it
+// with the other replicas before startup, by copying either their directories or a digest (a summary file)
+// of their brokers.
 
 // askAboutAwaited adds one decision for the replicas without evidence. It leaves out those that
 // a step writes, or that wait for another decision.

@@ -10,9 +10,12 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// planGhosts closes the finished transactions in the snapshot that startup would take them from.
-// Unlike a rebuild, that works before a torn end of the log, and keeps the producers whose batches
-// the cleaner has removed.
+// A "ghost" is a transaction that has ended, but that a producer snapshot still lists as open. A broker
+// that loads the snapshot blocks read_committed consumers at that transaction.
+
+// planGhosts plans to mark the ghosts as closed in the snapshot. Unlike rebuilding the snapshot from the
+// log, this works if the last batch is incomplete, and keeps the producers whose batches were compacted
+// away.
 func (p *partition) planGhosts(r *replica) {
 	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
 	first := slices.IndexFunc(r.Findings, isGhost)

@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 )
 
+// If a repair moves a replica away, or lets startup truncate it, the broker fetches the records from the
+// leader again. This file estimates how many bytes that is, and whether the disk has room for them.
+
 // Refetch is what a broker fetches into one log dir after startup. Until it is done, each of the
 // partitions has one copy less.
 type Refetch struct {

@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// This file verifies a repair after it was applied, by planning again from the changed files. If the new
+// plan has one of the same steps, that step didn't work, and it is reported as taken in vain.
+
 // planAgain reads the partitions that the steps have changed, and plans their repair. It returns
 // nil if there is nothing to read.
 func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
@@ -37,8 +40,7 @@ func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) 
 	return after, nil
 }
 
-// setAsideInVain moves the steps that didn't remove their cause to InVain. A later plan has them
-// again, and would have them again and again.
+// setAsideInVain moves the steps that appear again in a later plan from Steps to InVain.
 func (a *Applied) setAsideInVain(later []*Step) {
 	again := make(map[stepKey]bool)
 	for _, step := range later {

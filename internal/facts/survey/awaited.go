@@ -11,7 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file finds the replicas that need evidence before they may lead; see facts.Awaited.
+// Some replicas may have lost records although their own files look intact: the next leader of an offline
+// partition after a crash, and a replica with an unexplained gap between segments. This file lists these
+// "awaited" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
+// operator's --assume-complete.
+//
+// The --leaders file is the saved output of kafka-topics.sh --describe. Described means that this file is
+// current for a partition.
 
 // nextLeader is what decides whether a replica needs such evidence.
 type nextLeader struct {

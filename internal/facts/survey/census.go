@@ -16,12 +16,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file shows that every partition that belongs to a broker is on its disks.
+// This file checks that every partition that belongs to a broker is on its disks.
 //
 // A broker that starts without a partition makes it again, empty. If that partition is offline and
 // waits for it, the empty replica leads, and the others delete their records. A disk on which the
 // broker has run lists its partitions in the checkpoints. A new one shows nothing, and goes on
 // showing nothing after a restore, so the list has to come from the cluster.
+//
+// A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
+// of kafka-topics.sh --describe, which has one line per partition. LogDir.Says is what the log dir's own
+// files show.
 
 // isNewDisk reports whether a known, stopped broker has never run on a log dir.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
@@ -131,7 +135,8 @@ func (u unusedDisk) census() facts.Census {
 	return facts.Uncounted
 }
 
-// countNew looks for what a log dir without history should have.
+// countNew sets the census of a log dir without checkpoints, and warns if no source shows which partitions
+// belong in it.
 func (c census) countNew(d *facts.LogDir) {
 	d.New = !d.Says.HasOwnPast()
 	againstLeaders := c.leadersOutput(d).shortcoming()
@@ -155,8 +160,8 @@ func (c census) countNew(d *facts.LogDir) {
 	}
 }
 
-// metadataAccountsFor reports whether the metadata of a cluster that has run gives the broker no
-// partition that it lacks, and whose other replicas could suffer from that unseen.
+// metadataAccountsFor reports whether the KRaft metadata can serve as the list: every partition that it
+// assigns to the broker is either on disk, or missing with a known effect.
 func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 	metadata := d.Says.PastMetadata()
 	if metadata == nil {

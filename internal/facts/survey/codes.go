@@ -5,22 +5,28 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// NeedsAction reports whether a finding must have a step or a decision.
+// This file classifies findings, the faults that the check reports in single files, by the kind of repair
+// that they need.
+
+// NeedsAction reports whether a repair plan must deal with a finding, either by fixing it or by asking the
+// operator.
 func NeedsAction(f *finding.Finding) bool {
 	return facts.IsProblem(f)
 }
 
-// SpoilsRecords reports whether only another copy can remove a finding, although no batch
-// is missing.
+// SpoilsRecords reports whether a finding is an error in the content of a batch whose checksum is valid.
+// No batch is missing, but only another copy of the partition can fix it.
 func SpoilsRecords(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Class() == finding.BadContent
 }
 
-// SpoilsMetadata reports whether a finding in a metadata log is about more than a derived file.
+// SpoilsMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
+// file that can be rebuilt from the log, such as an index.
 func SpoilsMetadata(f *finding.Finding) bool {
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent
 	return spoils && f.Severity == finding.Error
 }
 
-// HangsCoordinator reports whether a finding is about a filler that has to be replaced.
+// HangsCoordinator reports whether a finding is about an empty batch that an earlier repair wrote in place
+// of lost records, and that the transaction coordinator can't read past.
 func HangsCoordinator(f *finding.Finding) bool { return f.Code == finding.CoordinatorHangs }

@@ -13,7 +13,13 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
-// This file gathers what package election needs to know, from every source.
+// This file answers whether Kafka could elect a stopped broker before it has caught up. Package election
+// has the controller's rules. Their input comes from the broker's files and from the partition's line in
+// --leaders, the saved output of kafka-topics.sh --describe.
+//
+// "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with
+// that epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash,
+// and removes the broker from the ELR.
 
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.

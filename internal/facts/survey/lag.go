@@ -6,21 +6,31 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// leftISRCleanly reports whether a replica that lags has left the in-sync replicas in good order.
-// With ZooKeeper only those can be elected, and the last broker to stop cleanly is one of them.
+// A replica can be intact and still lack committed records, because its broker stopped before the others.
+// If Kafka elects it after a restart, the other replicas truncate their logs to match. This file counts
+// such lagging replicas, and reports which brokers to start first to avoid that.
+//
+// A partition's Verdict is the result of comparing its replicas. Verdict.Behind returns the committed
+// offsets that a replica hasn't reached.
+
+// leftISRCleanly reports whether a lagging replica is just the normal result of stopping brokers one by
+// one: its broker shut down cleanly, and so did a broker that has every committed record. The lagging
+// replica has then left the ISR, so only an unclean election could choose it. This matters with ZooKeeper,
+// where no file of a broker shows the ISR.
 func (p *Partition) leftISRCleanly(r *Replica) bool {
 	stoppedCleanly := func(o *Replica) bool { return o.Dir != nil && o.Dir.Clean && !o.Absent() }
 	finished := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.Behind(&o.Copy) == nil }
 	return !p.MayElectUncleanly() && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, finished)
 }
 
-// wasCompared reports whether the partition is one of a topic, and has a verdict.
+// wasCompared reports whether the partition's replicas were read and compared without an error. It is
+// false for the KRaft metadata log, whose elections follow other rules.
 func (p *Partition) wasCompared() bool {
 	return p.Verdict != nil && p.Err == nil && !p.Name.IsMetadata()
 }
 
-// reportLag counts the replicas whose election would cost records, and finds an order of
-// starts that avoids it.
+// reportLag counts the replicas whose election would lose committed records, and adds a safe order for
+// starting the brokers to the report.
 func (c *Cluster) reportLag() {
 	var risky []*Partition
 	for _, p := range c.Partitions {
@@ -32,7 +42,9 @@ func (c *Cluster) reportLag() {
 			risky = append(risky, p)
 		}
 		for _, r := range lagging {
-			if r.Dir == nil { // a replica in a digest has no problem in this report
+			// A replica on another machine has no entry of its own in the report. So record for the
+			// whole report that "no leader lacks records", a precondition of startup, is unverified.
+			if r.Dir == nil {
 				c.Report.LeaveOpen(finding.NeedsNoShortLeader, p.RiskText(r))
 			}
 		}

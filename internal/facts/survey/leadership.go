@@ -10,6 +10,12 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
+// What a short log means depends on whether its replica can be elected. This file finds the newest known
+// leader and ISR of a partition, in the KRaft metadata or in --leaders (the saved output of
+// kafka-topics.sh --describe). It then gives each copy one of three roles. A Follower can't be elected
+// before it has caught up. A Candidate can, but may lag. An InSync replica can, and must have every
+// committed record.
+
 // Leadership is what is known about who has a partition, and who may lead it.
 type Leadership struct {
 	// Assigned are the brokers with a replica, and Eligible those that are in sync or were
@@ -36,7 +42,8 @@ type Leadership struct {
 	newest *election.State
 }
 
-// assign takes the assignment that a replica knows, if its metadata is the newest.
+// assign takes the partition's replicas and ISR from the metadata of r's broker, unless newer metadata was
+// already seen. epoch and offset are where that broker's metadata log ends.
 func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 	at := [2]int64{int64(epoch), offset}
 	newer := p.Assigned == nil || slices.Compare(at[:], p.assignedAt[:]) > 0

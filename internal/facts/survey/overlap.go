@@ -7,9 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// repeatsNext reports whether a log goes on, at a position, with a batch that a later log has too.
-// A cleaner merges segments under the name of the first, and an interrupted swap can leave the
-// others. The gap before that batch is then the cleaner's, and no damage hides anything in it:
+// repeatsNext reports whether the batch at a byte position of a segment is also in a later segment. The
+// log cleaner merges segments under the name of the first, and an interrupted swap can leave the others in
+// place. The offsets missing before that batch were then compacted, not lost. Below, 0 is a record, a dot
+// is a compacted offset, and | is the position:
 //
 //	0.log    00.0..|0.00
 //	6.log          |0000
@@ -30,7 +31,8 @@ func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool
 	return sameOffsets && compactedOrSame
 }
 
-// firstBatch returns the first header from a position on that fits. Damage ends the search.
+// firstBatch returns the first batch header at or after a byte position for which fits is true. Damage
+// ends the search.
 func firstBatch(log *logdir.Entry, from int64, fits func(*recordbatch.Batch) bool) (found recordbatch.Batch, ok bool) {
 	if log == nil {
 		return found, false

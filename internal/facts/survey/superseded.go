@@ -7,10 +7,13 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to
+// recognise replicas of deleted topics, which need no repair.
+
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
 //
-// Another id alone shows nothing: a cluster that has lost its metadata gives every topic a new
+// A different id is no proof: a cluster that has lost its metadata gives every topic a new
 // one, and an answer from an earlier outage has the id of a predecessor. So the --leaders file must be
 // current, and know another partition of these brokers by its id.
 func (c *Cluster) markSuperseded() {

@@ -7,7 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file finds the controllers that have lost their vote; see facts.NonVoter.
+// A dynamic KRaft quorum knows each voter by its node id and its directory id. A replaced disk has a new
+// directory id, so its controller starts as an observer. This file finds such controllers, so that the
+// operator can be told to add them to the quorum again.
 
 // controllerDisk is the log dir in which a node keeps its metadata log.
 type controllerDisk struct {
