@@ -11,8 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// across compares log directories and partitions with each other, as their
-// results come in.
+// across finds the faults that no single partition shows: partitions of one topic with different
+// topic ids, and a partition that is in two log dirs of one broker. It is given the result of each
+// checked partition or log dir in turn.
 type across struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file reports damaged bytes in a segment. It also records each "cut", a place where a
+// broker's recovery would truncate the log, with the number of batches and records before it. From
+// those, the check later works out how much intact data a recovery would discard.
+
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
 	s.releaseHeld(nil)

@@ -13,6 +13,9 @@ type epochCheck struct {
 	checkpoint leaderepoch.History
 }
 
+// batch checks the leader epoch of cur against the checkpoint and the neighbouring batches. next is
+// nil if the following batch is unknown. Epochs never decrease, so without a checkpoint the
+// sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
 func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
@@ -44,6 +47,7 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 	e.last = max(e.last, cur.epoch)
 }
 
+// unknown reports a batch whose epoch differs from the checkpoint's entry for its offset.
 func (e *epochCheck) unknown(s *segmentCheck, cur *fact, entry statefile.EpochEntry) {
 	f := s.of(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
 	if newest := e.checkpoint[len(e.checkpoint)-1]; s.partition.env.live && entry == newest && cur.epoch > newest.Epoch {

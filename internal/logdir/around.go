@@ -8,6 +8,11 @@ import (
 	"slices"
 )
 
+// A user may name a single file or partition, but checking it takes its surroundings: an index
+// needs its .log, and a partition needs the checkpoints of its log dir. This file leads from a file
+// (Entry) to its Segment and Partition, and from there to the log dir (Dir). The field "in" of an
+// Entry or Partition remembers where it was listed, so that existing listings are reused.
+
 // Partition returns the listing of the directory that contains the file. If the user named several
 // files of one directory, they share the listing.
 func (e *Entry) Partition() *Partition {
@@ -95,6 +100,7 @@ func (fsys *FS) Dir(path string) *Dir {
 	})
 }
 
+// oneDir returns the cached listing of path, and calls list if there is none yet.
 func (fsys *FS) oneDir(path string, list func() *Dir) *Dir {
 	if fsys == nil {
 		return list()

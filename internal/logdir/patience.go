@@ -16,9 +16,8 @@ const (
 	leastLooks   = 5 // if any patience was left at the start
 )
 
-// Until calls look, at least once, until it returns true for a reliable result.
-// Until returns false if the patience or ctx ends before, or if live reports that
-// no broker is changing anything.
+// Until calls look, at least once, until look returns true. It gives up and returns false when the
+// time is used up, when ctx ends, or when live reports that no broker is running.
 func (p *patience) Until(ctx context.Context, live, look func() bool) bool {
 	if look() {
 		return true

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// Compaction renames a new segment from .cleaned to .swap before it deletes the segments that the
+// new one replaces. After a crash at that point, some records may exist only in the .swap file.
+// This file works out which segments the broker will have after startup, without changing any file.
+
 // completeSwaps returns the .swap files that the broker's next startup puts in place, by offset.
 // Those of an unfinished cleaning have a .cleaned file of the same or a lower offset
 // (LogLoader.removeTempFilesAndCollectSwapFiles).

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// "No damage found" only holds for the files that were read, so a run counts those that it skipped.
+// A Reading is the reason for skipping a file or a part of it, such as an index without its .log.
+// The reason's Weight says how much that limits the result, from Harmless to Failed.
+
 // Coverage counts the files that a run should have read, and didn't read completely. The last
 // line and the exit code of a command follow from it. The zero value leaves nothing out.
 type Coverage struct {
@@ -63,8 +67,9 @@ func (c *Coverage) Add(o Coverage) {
 	}
 }
 
-// Fails reports whether the run could not check what it was asked to. A missing log
-// doesn't outrank damage, because it is usually a part of that damage.
+// Fails reports whether the run must fail for not having checked what it was asked to. damage says
+// whether the run found damage. If so, only a reason of weight Failed counts, because a missing
+// log, for example, is usually a part of that damage.
 func (c Coverage) Fails(damage bool) bool {
 	unproven := slices.ContainsFunc(c.tallies[:], func(t Tally) bool { return t.Fails })
 	return c.Worst() == Failed || unproven && !damage

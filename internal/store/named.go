@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
+// This file adjusts the targets of a run, which are the files and directories that it reads. A
+// shell pattern often also matches "foreign" paths that aren't Kafka's. Those are moved to
+// s.foreign, so that they are neither checked nor treated as errors. Nothing is moved on disk.
+
 // logFor returns the path of the log that belongs to an index, also to one that is missing.
 // It returns any other path as it is.
 func (s *Store) logFor(path string) string {
@@ -94,7 +98,7 @@ func (s *Store) isForeign(e *logdir.Entry) bool {
 	return packed.Sniff(s.fs, e.Path) == packed.Text
 }
 
-// IsNamed reports whether a file is a target by itself.
+// IsNamed reports whether a file is a target by itself, and not just part of a target directory.
 func (s *Store) IsNamed(e *logdir.Entry) bool {
 	s.namedOnce.Do(func() {
 		s.namedFiles = map[string]bool{}

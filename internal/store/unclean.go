@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file decides whether an out-of-sync replica may be elected leader. A layer is one source of
+// settings, such as the topic's or a node's, and layers are listed in Kafka's order of precedence.
+
 // uncleanKey is the name of the setting for topics and for nodes.
 const uncleanKey = "unclean.leader.election.enable"
 

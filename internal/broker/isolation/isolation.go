@@ -21,11 +21,13 @@ type Outcomes struct {
 	decoder recordbatch.Decoder
 }
 
-// Open is what a producer has written since its last marker or the last loss.
+// Open is an open transaction: what a producer has written since its last marker, or since the last
+// lost batches that may have contained one.
 type Open struct {
 	Producer, First, Records int64
 
-	// The records up to the last emptied marker, and the offset after it.
+	// Compaction can empty a marker, which then no longer says commit or abort. unmarked counts the
+	// records before the last such marker, and afterEmptied is the offset after that marker.
 	unmarked, afterEmptied int64
 	// holds is the offset at which a consumer stops: First, unless the snapshot has another.
 	holds int64
@@ -70,7 +72,7 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	o.reach(b.LastOffset() + 1)
 }
 
-// reach moves on to an offset.
+// reach advances to an offset, and applies the producer snapshot on passing the snapshot's offset.
 func (o *Outcomes) reach(offset int64) {
 	if o.next < o.Snapshot.offset && o.Snapshot.offset <= offset {
 		o.believeSnapshot()

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A read_committed consumer stops at the first open transaction. The log alone doesn't always show
+// which transactions the broker considers open, because the broker loads them from its newest
+// producer snapshot, and replays only the batches after it. This file supplies the snapshot's part.
+
 // Snapshot has the transactions that a producer snapshot lists as open at its offset. The zero
 // value means that there is no snapshot.
 type Snapshot struct {
@@ -27,8 +31,13 @@ func NewSnapshot(offset int64, producers []statefile.ProducerEntry) Snapshot {
 	return s
 }
 
-// Opens reports whether a transactional batch of data opens a transaction, if its producer
-// has none. An empty one does so only for a broker that has fetched or replays it.
+// Opens reports whether the transactional data batch b begins a transaction, given that its
+// producer has no open transaction.
+//
+// A batch with records always does. A batch that compaction has emptied is normally the remnant of
+// a finished transaction. However, a broker that processes the empty batch treats it as a new
+// transaction. That has happened if the snapshot lists a transaction that begins at b, as on a
+// follower that fetched b. It also happens at startup if b comes after the snapshot.
 func (s Snapshot) Opens(b *recordbatch.Batch) bool {
 	if b.Count != 0 {
 		return true
@@ -39,5 +48,5 @@ func (s Snapshot) Opens(b *recordbatch.Batch) bool {
 	return fetched || replayed
 }
 
-// holdsBack reports whether a transaction is open from an offset on, or earlier.
+// holdsBack reports whether the snapshot has an open transaction that begins at or before offset.
 func (s Snapshot) holdsBack(offset int64) bool { return len(s.open) > 0 && s.earliest <= offset }

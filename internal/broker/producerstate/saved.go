@@ -32,7 +32,8 @@ func (s *State) Save() *Saved {
 	return v
 }
 
-// Holds reports whether Restore(v) is cheap.
+// Holds reports whether the producers are unchanged since v was saved or restored. Restore(v) then
+// needn't rebuild their table.
 func (s *State) Holds(v *Saved) bool { return s.saved == v && len(s.producers.changed) == 0 }
 
 // Restore replaces the state with a saved one, which belongs to an offset.

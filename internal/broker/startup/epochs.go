@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// This file simulates how a starting broker reads leader-epoch-checkpoint, and predicts the Java
+// exception that a malformed state file causes. The class of the exception differs between Kafka
+// releases. It matters because it decides whether the broker stops or only the log dir fails.
+
 // readEpochs reads leader-epoch-checkpoint. A broker creates it if it is
 // missing (LeaderEpochFileCache).
 func (l *load) readEpochs() error {

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
+// A starting broker looks up offsets in the indexes, for example to find the end of the log, so a
+// wrong entry can change the outcome. This file gives the simulated broker the same answers. They
+// come from the file on disk, or from memory (file.index) if the simulation has rebuilt that index.
+
 // offsets is an offset index that a recovery or a split wrote. If the index is
 // long and the offsets in the log rise from batch to batch, only the last entry
 // is kept. That doesn't change the result of any lookup: a scan that begins

@@ -6,6 +6,12 @@ import (
 	"strings"
 )
 
+// Compaction writes a new segment as .cleaned files, renames them to .swap, deletes the old
+// segments, and finally drops the suffix. This file simulates how startup deals with a crash in
+// between: .cleaned files are discarded, and complete .swap files replace the old segments. Since
+// Kafka 2.0, a .swap file counts as incomplete if a .cleaned file has the same or a lower offset.
+// Only l.dir, an in-memory model of the directory, is changed.
+
 // removeTemporary deletes what remains of an interrupted deletion, cleaning or
 // split, and returns the .swap files to complete
 // (LogLoader.removeTempFilesAndCollectSwapFiles).

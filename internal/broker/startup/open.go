@@ -7,6 +7,11 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
+// This file simulates the step of startup that opens each segment and checks its indexes. A segment
+// that fails the check is recovered immediately, even after a clean shutdown. Only l.dir, an
+// in-memory model of the directory, is changed. throw creates the exception that the broker would
+// throw, and l.at adds the file that causes it.
+
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {
 	l.segments = nil
@@ -85,6 +90,7 @@ func (l *load) checkIndexes(s *segment, hadIndex, hadTimes bool) (reason string,
 	return l.checkTxn(s)
 }
 
+// checkTxn returns why a segment's .txnindex forces a recovery, or "" if it doesn't.
 func (l *load) checkTxn(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extTxn)]
 	if f == nil || f.source == "" {

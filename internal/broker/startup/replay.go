@@ -16,10 +16,10 @@ type Snapshot struct {
 	Producers *producerstate.Saved
 }
 
-// Replay simulates the recovery of the whole log of a partition without its producer snapshots. The
-// prediction's snapshots then show the state according to the log. The snapshot at the first
-// segment is still used: it alone has the state before the log. Unlike in a broker's recovery, a
-// transaction that the cleaner has emptied doesn't become open again.
+// Replay computes what the producer snapshots of a partition should contain, by simulating a
+// recovery of the whole log that ignores the existing snapshots. Only those up to the first
+// segment's base offset are kept, because the log can't supply the state before it. Unlike in a
+// broker's recovery, a transaction that the cleaner has emptied doesn't become open again.
 func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Prediction, error) {
 	o.Clean, o.RecoveryPoint, o.replay = false, 0, true
 	return Partition(ctx, p, o)

@@ -100,8 +100,8 @@ func present(files []snapshot) (there []snapshot) {
 	return there
 }
 
-// noted updates the directory's list of snapshots when a file is added or
-// removed.
+// noted updates the directory's list of snapshots when the simulated broker adds or removes a file.
+// A snapshot with a nonstandard name sets d.odd, so that listSnapshots parses all names again.
 func (d *directory) noted(name string, there bool) {
 	if !strings.HasSuffix(name, extSnapshot) {
 		return

@@ -8,6 +8,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// An index stores offsets in 32 bits, relative to the segment's base offset. If a starting broker
+// finds an offset that doesn't fit into that range, it tries to split the segment into several.
+// This file simulates the split on an in-memory model of the directory, including the exceptions
+// with which it fails.
+
 // splitBuffer is how many bytes a split copies at once. Up to 4.0 index entries
 // have the last offset of each such piece.
 const splitBuffer = 1 << 20

@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// One cause can produce many findings. For example, a deleted .log leaves a gap in the offsets,
+// orphaned indexes, and producer snapshots that no longer match. PartitionState has the cause, and
+// this file recognizes the symptoms, so that they needn't be reported separately.
+
 // Explains reports whether a finding about the partition only repeats what its state already
 // shows: it follows from missing records, from converted line endings, or from an unfinished
 // deletion.

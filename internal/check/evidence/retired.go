@@ -12,9 +12,9 @@ import (
 // directory. So does a broker whose cluster has lost its metadata, or has gone back to an old copy
 // of it. Startup sets the directory aside in both cases, but only the second is a loss.
 
-// retirement returns the severity of a directory that the metadata doesn't assign to its
-// broker: a note if the cluster has retired it on purpose, an error if it can't have, and a
-// warning if that is unknown.
+// retirement returns the severity for a directory that the metadata doesn't assign to its broker.
+// It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
+// error if the metadata rules that out, and a warning if it is unknown.
 func (a *stateBuilder) retirement() finding.Severity {
 	d, newest := a.dir, a.dir.Cluster
 	replica := cluster.Replica{Topic: a.ID, Partition: a.p.Dir.Partition, Node: d.Node()}

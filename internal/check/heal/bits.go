@@ -7,6 +7,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A batch's CRC is enough to locate one flipped bit. This file handles two, by using the structure
+// of the records as a second clue: it flips each bit near the first unreadable record, and tests
+// whether consecutive records can then be parsed (b.series). delta is the offset delta that the
+// unreadable record should have.
+
 const (
 	// maxTried is how many bytes of a record are searched for a flipped bit.
 	maxTried = 64 << 10

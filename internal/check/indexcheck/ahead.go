@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// In a .txnindex that a leader wrote, an entry's last stable offset is at most the offset after its
+// abort marker. A follower can write a higher one, and this file tells that apart from damage.
+
 // A follower appends all batches of a fetch before it indexes their aborts
 // (UnifiedLog.append). If no transaction is open at a marker, its last stable
 // offset is then where another producer begins one later in that fetch
@@ -19,6 +22,7 @@ func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffs
 // stable returns the last stable offset that a leader would have written.
 func (e *txnEntry) stable() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
 
+// awaitAhead leaves an entry unchecked until another producer begins a transaction.
 func (x *Txns) awaitAhead(slot int) {
 	if x.ahead == nil {
 		x.ahead = map[int64][]int{}
@@ -45,8 +49,8 @@ func (x *Txns) confirmAhead(b *Batch) {
 	}
 }
 
-// endAhead checks the entries that no transaction followed. A fetch goes into
-// one segment.
+// endAhead checks the entries that still wait at the end of the segment. A fetch goes into one
+// segment, so they are wrong, unless compaction or damage may have removed the awaited transaction.
 func (x *Txns) endAhead(end *End) {
 	for _, slots := range x.ahead {
 		for _, slot := range slots {

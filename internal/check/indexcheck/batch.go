@@ -57,6 +57,7 @@ type End struct {
 // Span is a range of offsets.
 type Span struct{ First, Last int64 }
 
+// excuses reports whether an offset belongs to a batch that is already reported as out of order.
 func (e *End) excuses(offset int64) bool {
 	for _, s := range e.Excused {
 		if s.First <= offset && offset <= s.Last {

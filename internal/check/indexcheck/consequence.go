@@ -9,6 +9,14 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// This file tells the operator what a wrong index entry does to consumers (Finding.Broker). It
+// follows the broker's binary search to find the keys, offsets or timestamps, whose lookup ends at
+// that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
+// batch begins, but is only slower if it leads to an earlier batch.
+//
+// A slot is the number of an entry in the file. The field whole has the facts about the segment's
+// log, and whole.Size is negative if there is no log.
+
 // landing returns the keys whose search ends in a slot: from low to high, none
 // if low is above high. The search is AbstractIndex.indexSlotRangeFor: the warm
 // section at the end first, then the rest; an equal key ends it.

@@ -15,12 +15,14 @@ const fewPages = 16
 // stable offset.
 type point struct{ offset, value int64 }
 
-// pages gets all entries of an index, and chooses those to compare with the log.
+// pages is given all entries of an index, and chooses the sample that a quick check compares with
+// the log.
 //
-// Zeros and garbage break the order of the entries. A page of a similar index may keep
-// it, and a read of the log for each page would cost as much as the log. But such a page
-// rarely joins its neighbours with a step like those within them, and it shares fewer
-// offsets with the segment's other index than they do.
+// A page of zeros or garbage is easy to find, because it breaks the order of the entries. A page
+// from another, similar index may keep the order, and checking every page against the log would be
+// too slow. Two signs make such a page suspicious: the step (the difference between consecutive
+// entries) at its boundary is unusual, or it shares fewer offsets with the segment's other index
+// than the neighbouring pages do.
 type pages struct {
 	width int // of an entry, bytes
 	slots int // entries so far

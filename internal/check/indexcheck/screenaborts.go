@@ -6,10 +6,15 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed
+// consumers get aborted records. A Screen, the quick check of a segment's indexes, therefore
+// searches a limited part of the log for abort markers that the index lacks. s.markers has the
+// offsets of the markers that the index does list.
+
 // Aborts is what the other segments of a partition show about aborted transactions.
 type Aborts uint8
 
-// What they show.
+// The values of Aborts, from the least suspicion of a missing .txnindex to the most.
 const (
 	NoAborts     Aborts = iota
 	SomeAborts          // a segment has a .txnindex

@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file has the bookkeeping that the checks of .index, .timeindex and .txnindex share. A slot
+// is the place of one entry in the file, counted from 0. Each check loads the entries, gives each
+// slot a state while the log is read once, and finally reports neighbouring slots with the same
+// fault as one finding.
+
 // EntryStatus is what the log shows about an entry.
 type EntryStatus uint8
 
@@ -196,10 +201,10 @@ func (s *slots) before(i int) int {
 	return i
 }
 
-// forgiveTail marks the wrong entries at the end of a preallocated index as
-// stale: a truncation leaves them, and the broker will overwrite them. due
-// means that an entry was due since the last right one. Then these entries
-// replaced it, and are wrong.
+// forgiveTail marks the wrong entries at the end of the newest segment's preallocated index as
+// stale, because a truncation leaves such entries, and the broker will overwrite them. due means
+// that the broker should have written another entry after the last right one. Leftovers would then
+// have been overwritten, so the entries stay wrong.
 func (s *slots) forgiveTail(end *End, due bool) {
 	from := s.lastRight() + 1
 	if due || !end.Newest || !s.Layout.Preallocated() || !slices.ContainsFunc(s.states[from:], state.wrong) {

@@ -10,15 +10,19 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Spacing is the values of index.interval.bytes with which entries could have
-// been written; see Offsets.Interval.
+// A rebuilt index only equals the original if it uses the same index.interval.bytes, which the
+// segment's files don't record. This file estimates that setting from the distances, in bytes of
+// the log, between the entries of intact indexes.
+
+// Spacing is the range of values of index.interval.bytes that fit the entries of an index. High is
+// negative if nothing is known.
 type Spacing struct{ Low, High int64 }
 
 // NoSpacing says nothing about the interval.
 var NoSpacing = Spacing{High: -1}
 
-// With adds what another index of the topic shows. A restart makes a distance
-// longer, never shorter, so a Low above its High proves nothing.
+// With narrows the range by that of another index of the topic. A broker restart can lengthen the
+// distance between two entries, so other.Low is ignored if it is above other.High.
 func (s Spacing) With(other Spacing) Spacing {
 	if other.Low <= other.High {
 		s.Low = max(s.Low, other.Low)

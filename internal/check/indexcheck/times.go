@@ -8,6 +8,15 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// An entry of a .timeindex says that the segment's largest timestamp so far is at a certain offset.
+// So the entry is right if the batch with that offset has that maximum timestamp, and no earlier
+// batch has reached it (the old message formats allow a tie). Entries that point into a damaged
+// part of the log stay unchecked, so that the index isn't blamed for the log's damage.
+//
+// A slot is the number of an entry in the file. The embedded slots has the result for each entry
+// (states), the next entry in offset order that the log hasn't reached (head), and, once End is
+// called, the facts about the whole log (whole).
+
 // Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
 type Times struct {
@@ -80,6 +89,8 @@ func (x *Times) acceptZeroEntry() {
 	}
 }
 
+// meet checks the entry in a slot against b, the first trusted batch that doesn't end before the
+// entry's offset.
 func (x *Times) meet(slot int, b *Batch) state {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
@@ -122,6 +133,7 @@ func (x *Times) End(end *End) []finding.Finding {
 			x.states[slot], e.before = offsetRange, x.largest
 		}
 	}
+	// Batches that are out of order have their own finding, which excuses the entries for them.
 	for i := range x.states {
 		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
@@ -142,6 +154,7 @@ func (x *Times) End(end *End) []finding.Finding {
 			x.states[i] = notRising
 		}
 	}
+	// Wrong entries at the end of a preallocated index may be harmless leftovers of a truncation.
 	x.forgiveTail(end, x.overdue())
 	all := x.report(end, x.describe)
 	x.consequences(all, x.misdirected, x.explain)
@@ -149,8 +162,10 @@ func (x *Times) End(end *End) []finding.Finding {
 	return all
 }
 
-// overdue reports whether more than a closing entry is missing. A broker adds
-// entries of both kinds together.
+// overdue reports whether a broker would have written another entry after the last right one: the
+// timestamps rose again at position x.due, and the log continues for too long after that. A broker
+// adds entries to both indexes together, so none is expected if the .index has no entries for that
+// part of the log either.
 func (x *Times) overdue() bool {
 	neitherIndexed := x.whole.Unindexed > 0 && x.whole.Unindexed <= max(x.due, 1)
 	return x.due >= 0 && !neitherIndexed && Due(x.end-x.due, x.whole.Interval, x.batch)
@@ -180,6 +195,7 @@ func (x *Times) describe(f *finding.Finding, slot int) {
 	f.Message = x.why(slot)
 }
 
+// why returns the message for a wrong entry.
 func (x *Times) why(slot int) string {
 	end := &x.whole
 	e := &x.entries[slot]

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A log that was cut between two batches looks intact, but its indexes may still have entries for
+// the lost batches. This file decides whether such entries prove a loss. A step is the difference
+// between two consecutive entries, in bytes, offsets or time.
+
 // An entry past the end of a log proves that the log was longer, but garbage
 // points there too. So such an entry counts only if a broker could have written
 // the whole index: all entries rise, and the last step is of a usual size.
@@ -38,6 +42,8 @@ func (s *series) add(value, usualStep int64) {
 	}
 }
 
+// credible reports whether a broker could have written the values: they never fall, and the last
+// step is either of a usual size or comparable to many earlier ones.
 func (s *series) credible() bool {
 	return !s.falls && (!s.endsWide || s.wide > habitSteps && s.step/4 <= s.widest)
 }

@@ -15,6 +15,12 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// Resuming or undoing a repair is only safe if nothing else has written to the log dirs since. So
+// each round, which is one list of steps that are applied together, records stamps: hashes of the
+// names, sizes and modification times of the files that it leaves alone. This file compares the
+// disk with those stamps, and with the state that each step expects. Steps marked Access only
+// change owners or permissions, which stamps don't cover.
+
 // ErrWritten means that the log directories are not as the repair left them. Old or
 // prepared files would no longer fit, and could replace new records.
 var ErrWritten = errors.New("a broker or another program has written there since the repair")

@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// The journal records a repair as rounds of steps, and keeps the files that the steps replaced. An
+// undo runs a new round for each recorded one, newest first, with the steps reversed and their
+// Before and After exchanged. Because those rounds are recorded too, an interrupted undo can be run
+// again.
+
 // Undo reverts all changes of the journal in dir, including those of a killed run, and returns the
 // number of paths that it restored. If a broker has written to a changed log directory since, it
 // changes nothing and returns [ErrWritten].

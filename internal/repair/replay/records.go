@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// To verify the repair of a compacted log, the check of the keys compares each key's latest value
+// in the repaired log and in the copies that it was made from (together k.all). This file supplies
+// the records for that check, with keys and values reduced to hashes.
+
 // records reads all copies side by side, and yields each record that has a key and is committed in
 // any copy, in offset order. Each record is yielded once, with the set of copies that have it.
 func (k *keys) records(ctx context.Context, yield func(record) error) error {

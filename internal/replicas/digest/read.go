@@ -16,6 +16,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// A digest is a small summary of a replica, with a checksum for each range of offsets. It allows
+// replicas on different machines to be compared without copying their data. This file reads from
+// the log dirs what such a comparison needs: the identity of the broker (HeaderOf), the digest of
+// each partition (Of), and the partitions that the broker should have but lacks (Absent).
+
 // Unreadable is the topic id for a damaged partition.metadata, from which the real
 // id can't be read.
 var Unreadable = statefile.UUID{0xff}
@@ -91,10 +96,11 @@ func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition,
 	return d, err
 }
 
-// Absent returns the partitions that the cluster's metadata assigns to a log dir
-// but that don't exist. Partitions that are being moved to the broker may be
-// missing. A running broker gets some time to create partitions, and may have
-// deleted others, so the metadata is read again.
+// Absent returns the partitions that the cluster's metadata assigns to d, but that have no
+// directory. there is the set of partitions that the caller has found.
+//
+// A running broker may be about to create a directory, so Absent waits briefly. The broker may also
+// have just deleted a partition, so Absent then reads the metadata again.
 func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]bool) []Name {
 	list := slices.DeleteFunc(assigned(s, d), func(n Name) bool { return there[n] })
 	if len(list) == 0 {
@@ -115,10 +121,11 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]b
 	return slices.DeleteFunc(assigned(s, s.Reload(d)), func(n Name) bool { return !slices.Contains(list, n) })
 }
 
-// assigned leaves out replicas that are newer than the log dir: it may be a backup, or its broker
-// was offline when they were assigned.
+// assigned returns the partitions that must exist in d according to the cluster's metadata. If d
+// has its own copy of the metadata log, that copy must assign them too: a backup, or a broker that
+// was offline, rightly lacks the replicas that were assigned later.
 func assigned(s *store.Store, d *logdir.Dir) (list []Name) {
-	own, _ := s.Copy(d)
+	own, _ := s.Copy(d) // the metadata as this broker last saw it, or nil
 	for topic, number := range s.DirEvidence(d).Assigned() {
 		known := own == nil || hasReplica(own.Topic(topic.Name, topic.ID), number, d.Node())
 		if known && !mayAwaitCreation(topic.Partitions[number], d.Node()) {
