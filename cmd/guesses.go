@@ -150,7 +150,7 @@ func flagHint(cmd *cobra.Command, name string) string {
 	case name == "html" && slices.Contains(formatsOf(cmd), "html"):
 		return "; use --format html > FILE"
 	case slices.Contains(formatsOf(cmd), name):
-		return "; is it --format " + name + "?"
+		return "; did you mean --format " + name + "?"
 	}
 	otherwise := helpHint(cmd)
 	if len(owners) > 0 && len(owners) <= 3 {

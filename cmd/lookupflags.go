@@ -22,7 +22,7 @@ func parseLookupOffset(s string) (lookup.Target, error) {
 	}
 	offset, err := typed.Number(s)
 	if err == nil && offset < 0 {
-		err = errors.New("0 or more, earliest or latest")
+		err = errors.New("must be 0 or more, earliest or latest")
 	}
 	return lookup.Target{Offset: offset}, err
 }
@@ -44,7 +44,7 @@ func parseLookupTime(s string) (lookup.Target, string, error) {
 	case err != nil:
 		err = fmt.Errorf("%w; or else %s", err, specials)
 	case ms < 0:
-		err = fmt.Errorf("a time from 1970 on, or else %s", specials)
+		err = fmt.Errorf("must be a time from 1970 on, or else %s", specials)
 	}
 	return lookup.Target{ByTime: true, Timestamp: ms}, note, err
 }

@@ -71,7 +71,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		case errors.Is(err, errEmptyValue):
 			err = fmt.Errorf("--%s %w", flag.Name, errEmptyValue)
 		case flag.NoOptDefVal == "true":
-			err = fmt.Errorf("--%s %q: true or false", flag.Name, value)
+			err = fmt.Errorf("--%s %q: must be true or false", flag.Name, value)
 		default:
 			err = fmt.Errorf("--%s %q: %w", flag.Name, value, invalid.Unwrap())
 		}

@@ -96,7 +96,7 @@ of its records.
 			case prints && r.format == ui.Table:
 				return fmt.Errorf("--format %q: records are printed as json", r.format)
 			case prints && o.OutDir != "":
-				return errors.New("--records prints to the standard output; it takes no --out-dir")
+				return errors.New("--records prints to standard output, so it can't be combined with --out-dir")
 			case prints && r.changed("undecided"):
 				return errors.New(`--records takes no --undecided: it prints such records with "aborted":null`)
 			case prints && o.Decode:

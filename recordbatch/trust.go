@@ -17,7 +17,7 @@ func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	if right >= 0 {
 		return region(b.Position, right, ErrBadSize, "length %d; the checksum is right for length %d", length, right-b.Position-LogOverhead), nil
 	}
-	mismatch := fmt.Sprintf("stored %d, computed %d", b.CRC, b.ComputedCRC)
+	mismatch := fmt.Sprintf("the stored checksum is %d, but the data has %d", b.CRC, b.ComputedCRC)
 	whole := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
 	if plausible(b, head) {
 		if followed, err := j.followed(b); err != nil || followed {

@@ -268,11 +268,11 @@ func TestOpen(t *testing.T) {
 func TestMistypedPath(t *testing.T) {
 	t.Chdir(write(t, t.TempDir(), "kafka/data/orders-0/00000000000000000000.log", "kafka/date/", "other/"))
 	for path, want := range map[string]string{
-		"kafak/data/orders-0": "; is it kafka/data/orders-0?",
-		"kafka/data/order-0":  "; is it kafka/data/orders-0?",
-		"kafka/dats":          "; is it kafka/data or kafka/date?",
+		"kafak/data/orders-0": "; did you mean kafka/data/orders-0?",
+		"kafka/data/order-0":  "; did you mean kafka/data/orders-0?",
+		"kafka/dats":          "; did you mean kafka/data or kafka/date?",
 		"kafka/nothing":       "",
-		"kafka/dat/orders-0":  "; is it kafka/data/orders-0?",
+		"kafka/dat/orders-0":  "; did you mean kafka/data/orders-0?",
 	} {
 		_, err := logdir.Disk.Open(filepath.FromSlash(path))
 		if !errors.Is(err, fs.ErrNotExist) || !strings.HasSuffix(err.Error(), "no such file or directory"+filepath.FromSlash(want)) {

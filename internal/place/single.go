@@ -19,7 +19,7 @@ type FileOptions struct {
 }
 
 // ErrThere means that the file exists already.
-var ErrThere = fmt.Errorf("%w: is there already", ErrRefused)
+var ErrThere = fmt.Errorf("%w: it already exists", ErrRefused)
 
 // NewFile begins a file in an existing directory, and returns it with its own set.
 // It is refused if it would do harm: in a source, in a partition, or inside a log

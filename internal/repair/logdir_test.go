@@ -105,9 +105,9 @@ func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
 	}
 	both := expiring()
 	equal(t, "offsets", both.Offsets, 4)
-	mentions(t, both.Stake, "1 more", true)
+	mentions(t, both.Stake, "1 other", true)
 	s.running(1)
-	mentions(t, expiring().Stake, "more replica", false)
+	mentions(t, expiring().Stake, "other replica", false)
 }
 
 func TestWhichFaultsOfALogDirHaveNoStep(t *testing.T) {

@@ -107,9 +107,9 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.ReplicaBehind:
 		return p.Finding.Message, false
 	case p.Stops && p.Code == finding.FileName:
-		return fmt.Sprintf("the broker stops at %s: %s", p.Finding.File, about.Title), true
+		return fmt.Sprintf("startup would fail at %s: %s", p.Finding.File, about.Title), true
 	case p.Stops:
-		return fmt.Sprintf("the broker stops at %s: %s", name, about.Title), true
+		return fmt.Sprintf("startup would fail at %s: %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart:
 		return "", false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count

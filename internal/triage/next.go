@@ -46,10 +46,26 @@ func Next(s *store.Store, findings []*finding.Finding) advice.Step {
 	case worst.Severity < finding.Error:
 	case d != nil && !d.Meta().Absent(), d.IsGraylogJournal():
 		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
-	case p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog:
-		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("save the intact records before a broker starts")
+	case p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog && !allEmpty(s, partitionsOf(findings, worst)):
+		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("save whatever can be recovered before a broker starts")
 	}
 	return advice.Explain(string(worst.Code))
+}
+
+// allEmpty reports whether the partitions at paths are known to have only empty logs.
+func allEmpty(s *store.Store, paths []string) bool {
+	for _, path := range paths {
+		p, _ := placeOf(s, path)
+		if p == nil || len(p.Logs()) == 0 || len(p.Swapped()) > 0 {
+			return false
+		}
+		for _, log := range p.Logs() {
+			if info, err := s.FS().Stat(log.Path); err != nil || info.Size() > 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // denserIndexes returns the step for sparse indexes, if there are any and it can run.

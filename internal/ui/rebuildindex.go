@@ -30,7 +30,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		case errors.Is(err, context.Canceled):
 			return
 		case err != nil:
-			v.refused++
+			v.failed++
 			p.Failed(err)
 		default:
 			v.printPlan(plan)
@@ -79,8 +79,10 @@ type rebuildView struct {
 	byInterval                                           map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
 	segments, unread, files                              int
 	identical, valid, optional, needed, written, refused int
-	backups                                              bool
-	damagedLog                                           string // the first partition with a damaged log
+	// failed counts the errors that came without a plan for a segment.
+	failed     int
+	backups    bool
+	damagedLog string // the first partition with a damaged log
 
 	neededFiles []string
 	sparse      []string // the partitions with an .index that is intact, but sparse
@@ -276,8 +278,15 @@ func (v *rebuildView) summary() {
 	if v.needed > 0 && v.written == 0 {
 		others += fmt.Sprintf(", %d to rebuild", v.needed)
 	}
-	v.Wrap("", "  ", fmt.Sprintf("%s, %s: %d identical%s, %d written, %d refused",
-		text.Count(v.segments, "segment"), text.Count(v.files, "index file"), v.identical, others, v.written, v.refused))
+	trouble := ""
+	if v.refused > 0 {
+		trouble = "; refused to index " + text.Count(v.refused, "segment")
+	}
+	if v.failed > 0 {
+		trouble += "; " + text.Count(v.failed, "error")
+	}
+	v.Wrap("", "  ", fmt.Sprintf("%s, %s: %d identical%s, %d written%s",
+		text.Count(v.segments, "segment"), text.Count(v.files, "index file"), v.identical, others, v.written, trouble))
 	if v.unread > 0 {
 		v.Wrap("", "  ", fmt.Sprintf("Quick check: the indexes of %s look right, so their logs were not read. To find entries that are in order but wrong, run it without --quick.", text.Count(v.unread, "segment")))
 	}
@@ -298,7 +307,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		ToOutDir:   v.options.OutDir != "",
 		Needed:     v.needed > 0,
 		Written:    v.written > 0,
-		Refused:    v.refused > 0,
+		Refused:    v.refused+v.failed > 0,
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
 		Sparse:     len(v.sparse) > 0,

@@ -6,13 +6,19 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
 // decision shows what is at stake, the copies, the choices and the recommendation.
 func (p *Printer) decision(d *repair.Decision) {
-	p.Line("\n%s (%s): %s", p.paint(yellow, "decide"), cmp.Or(string(d.Code), string(d.Kind)), text.Quote(d.Path))
+	question := "what to do about"
+	if d.Code == finding.RetentionDue {
+		question = "whether to keep the expired records in"
+	}
+	p.Line("")
+	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("%s %s (%s):", question, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Stake)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() {

@@ -36,7 +36,7 @@ func To(name string, names []string) []string {
 	return found
 }
 
-// Question returns a hint to append to a message: "; is it a, b or c?", or
+// Question returns a hint to append to a message: "; did you mean a, b or c?", or
 // otherwise if nothing is similar.
 func Question[S ~string](found []S, otherwise string) string {
 	if len(found) == 0 {
@@ -46,7 +46,7 @@ func Question[S ~string](found []S, otherwise string) string {
 	for i, name := range found {
 		switch {
 		case i == 0:
-			b.WriteString("; is it ")
+			b.WriteString("; did you mean ")
 		case i == len(found)-1:
 			b.WriteString(" or ")
 		default:

@@ -29,7 +29,7 @@ func TestQuestion(t *testing.T) {
 		found []string
 		want  string
 	}{
-		{nil, "; none"}, {[]string{"a"}, "; is it a?"}, {[]string{"a", "b"}, "; is it a or b?"}, {[]string{"a", "b", "c"}, "; is it a, b or c?"},
+		{nil, "; none"}, {[]string{"a"}, "; did you mean a?"}, {[]string{"a", "b"}, "; did you mean a or b?"}, {[]string{"a", "b", "c"}, "; did you mean a, b or c?"},
 	} {
 		if got := Question(tt.found, "; none"); got != tt.want {
 			t.Errorf("Question(%q) = %q, want %q", tt.found, got, tt.want)

@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	errTooLarge = errors.New("too large a number")
+	errTooLarge = errors.New("the number is too large")
 	thousands   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([,\x{202f}]\d{3})+$`)
 	separators  = strings.NewReplacer(",", "", "\u202f", "", "_", "")
 )

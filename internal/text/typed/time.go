@@ -48,7 +48,7 @@ func Time(s string, now time.Time) (ms int64, note string, err error) {
 			return 0, "", errors.New("no such date or time")
 		}
 		if m[6]+m[7] == "" {
-			note = "has no zone: taken as UTC, " + text.Time(t.UnixMilli())
+			note = "no time zone was given, so it is read as UTC, " + text.Time(t.UnixMilli())
 			if local := t.In(now.Location()).Format("Z07:00"); local != "Z" {
 				note += "; add " + local + " for this machine's zone"
 			}
