@@ -13,6 +13,11 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// An old index can differ from the rebuilt one and still be valid, for example because the broker used
+// another index.interval.bytes. This file decides which old indexes are really damaged, since
+// Options.OnlyDamaged replaces only those. In an Index, Before describes the old file, or is nil if there
+// is none.
+
 // checkOld checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
 func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {

@@ -18,6 +18,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// Whether a consumer sees a transactional record depends on a commit or abort marker later in the log.
+// This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
+// If a marker may have been lost in one, the outcome of its transaction may be unknown.
+
 // Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
 // dump command use it.
 type Consumer struct {

@@ -5,9 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// checkpointFor returns the leader-epoch-checkpoint of the result: the history,
-// restricted to the kept offsets, if it agrees with the batches; otherwise the
-// epochs of the batches.
+// checkpointFor returns the leader-epoch-checkpoint for a salvaged log with the offsets from start up to
+// end. h is the history of leader epochs in the source replicas, and batches the history that the copied
+// batches show. It uses h, unless the batches contradict it.
 func checkpointFor(h, batches leaderepoch.History, start, end int64) []statefile.EpochEntry {
 	if !agrees(h, batches) {
 		h = batches

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// With --for LOGDIR, a salvaged partition is meant to replace a partition in that log dir. The broker only
+// accepts it with the right topic id and leader epochs, so this file reads them from the existing
+// partition. A Job is one partition to salvage.
+
 // Fit makes the result match a partition of an existing log dir.
 type Fit struct {
 	Path    string         // of the existing partition; the result gets its owner

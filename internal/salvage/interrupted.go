@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file finds the transactions whose commit or abort marker may be lost. It is given the batches and
+// the lost ranges of a log in offset order, and notes each transaction that is open at such a range. Their
+// outcomes are decided later.
+
 // stretch is a series of batches of one transaction, with holes (lost offset ranges) between it
 // and the producer's next batch. The transaction's marker may have been in one of the holes.
 type stretch struct {

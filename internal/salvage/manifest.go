@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// Beside each salvaged partition, NAME.manifest.ndjson records what was copied, what was left out, and
+// why. Each line is one Event.
+
 const (
 	manifestSuffix = ".manifest.ndjson"
 	// manifestVersion is in the summary, which is the last line. A manifest without a
@@ -20,8 +23,8 @@ const (
 type manifest struct {
 	tell    func(Event) error
 	encoder *json.Encoder
-	// provisional holds events back while the salvage of the partition may still have to restart: see
-	// errWithheld.
+	// provisional keeps events from Options.Tell while the partition may have to be salvaged again. That
+	// happens if records that were already copied turn out to lack their abort marker.
 	provisional bool
 	held        []Event
 	added, told int

@@ -35,7 +35,7 @@ type Marker struct {
 	Batch []byte `json:"-"`
 }
 
-// marker encodes the end of a stretch (EndTransactionMarker). A broker gives the record the base
+// marker encodes the marker for these batches (EndTransactionMarker). A broker gives the record the base
 // timestamp of its batch. Here it is a millisecond later, so that intact.Entry.StandsIn can
 // recognize the marker as a replacement.
 func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {

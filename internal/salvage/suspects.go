@@ -2,6 +2,10 @@ package salvage
 
 import "sort"
 
+// This file narrows down where a lost transaction marker can have been. The evidence comes from the
+// witnesses: transaction indexes, producer snapshots, and the headers of damaged batches. A stretch is a
+// transaction's batches up to the next lost range.
+
 // suspects are the holes (lost offset ranges) of a log that may have had a transaction marker. A
 // transaction whose producer never writes again spans all later holes, so each hole is classified
 // only once, and not for each transaction.

@@ -13,6 +13,10 @@ import (
 
 // This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects:
 // a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
+//
+// Each show method returns the evidence for one precondition. A precondition is then Shown (verified),
+// Refuted (false) or Open (unverified). LogDir.Says is what a log dir's own files show, and its Census
+// names the source that lists the partitions which belong in it.
 
 // Standing is how far a precondition is known to hold.
 type Standing uint8

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// A baseline is the saved output of an earlier sanity-check, whose findings no longer fail a run. Older
+// releases of kafsck reported some faults under other codes. This file matches those with today's
+// findings, so that an upgrade doesn't make known faults look new.
+
 // formerCodes maps a current code to the codes with which earlier releases reported the same fault.
 var formerCodes = []struct {
 	today  finding.Code

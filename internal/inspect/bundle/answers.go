@@ -13,6 +13,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the
+// bundle is made, and stores their JSON output. b.names removes private text from that output.
+
 // answers adds what sanity-check, recovery and status say about the target.
 func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 	report, err := b.findings(ctx, t)

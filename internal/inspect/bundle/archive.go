@@ -15,6 +15,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// This file writes the .tar.gz of a support bundle. Its first member is a manifest with the size and
+// checksum of every other member, so those are collected in a temporary file first.
+
 // spool keeps the members in one file until all are known, each as its own
 // compressed stream.
 type spool struct {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So
+// an index is only copied into the bundle if all its entries are plausible, and a producer snapshot only
+// if it is valid.
+
 // errStrange means that a file isn't copied, because it may contain data of another
 // file.
 var errStrange = errors.New("has implausible bytes that may come from another file, as can happen in a file system repair")

@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// This file lists the files that a support bundle describes, and writes that list as files.ndjson. It also
+// registers topic names and unknown file names with b.names, so that --redact-names can replace them in
+// messages.
+
 // item is a file, with its path as shown in the bundle.
 type item struct {
 	entry logdir.Entry

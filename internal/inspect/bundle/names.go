@@ -13,7 +13,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// namer replaces paths, names and texts for the bundle.
+// namer keeps private names out of a support bundle. It makes paths relative and, if redact is set,
+// replaces the names of topics and of unknown files with hashes, including inside messages.
 type namer struct {
 	base   string // the directory to which paths are relative
 	redact bool

@@ -12,7 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// state adds one of the small text files, written again from the decoded values.
+// state adds a small file, such as a checkpoint or meta.properties, to a support bundle. It parses the
+// file and writes the values again, because a plain copy could leak secrets or, after damage, record data.
 func (b *builder) state(it *item) error {
 	text, err := b.decoded(&it.entry)
 	if err != nil {

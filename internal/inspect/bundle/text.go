@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// An error message about a damaged file can quote its bytes, as text or as a huge number, and those bytes
+// may be record data. This file removes such quotations before a message goes into a support bundle.
+
 const leftOut = "<left out>"
 
 var (

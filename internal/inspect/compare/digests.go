@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
+// This file decides whether the copies of a partition agree, using only their digests. A digest has a
+// replica's leader epochs, and one checksum (sum) for each fixed range of offsets (cell). Copies are
+// identified by their index in the list, and "there" lists those that exist.
+
 // Agreement is the result of comparing all copies of a partition.
 type Agreement string
 

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// Two replicas can hold the same records in different batches, for example with another compression. Where
+// their batches aren't identical, this file compares them record by record. A side is one replica being
+// read, and its head is its next batch.
+
 // cursor iterates over the records of one replica in a group of batches that
 // overlap those of the other.
 type cursor struct {

@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// This file finds the copies of each partition among the paths given to kafsck compare. A set is the
+// partitions at one path: a log dir, a partition directory, or a digest file that summarises a broker.
+
 // replica is a copy of a partition in a set.
 type replica struct {
 	set *set

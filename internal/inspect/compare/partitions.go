@@ -12,6 +12,11 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
+// This file compares all partitions of several brokers. It first compares their digests, which are
+// checksums over ranges of offsets, computed here or read from a file made on the broker. Where those
+// differ and the logs are available, it reads them to find the exact offsets. A set is the partitions at
+// one given path, and a group is all copies of one partition.
+
 // Partition describes how the copies of one partition relate.
 type Partition struct {
 	Type      string          `json:"type"` // compare-partition

@@ -12,6 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// This file opens the paths given to kafsck compare. Replicas are compared by their digests, which are
+// checksums over ranges of offsets. A path is either a digest file that was made on a broker, or a
+// directory, whose digests are computed here.
+
 // set is the partitions at one path: a log dir, a partition directory, or a digest.
 // Directories only have the path, the header and the names of a digest file.
 type set struct {

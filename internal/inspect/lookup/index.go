@@ -12,6 +12,11 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This file searches a segment's .index and .timeindex as a broker does, to find where the scan of the log
+// begins. Unlike a broker, it checks the entry against the log, and scans from position 0 if the entry is
+// wrong. A slot is the space for one entry. In a preallocated file, the last slots may hold zeros, or
+// stale entries from before a truncation.
+
 // index is an open index, with the number of slots that are entries.
 type index[E any] struct {
 	kind    indexfile.Kind

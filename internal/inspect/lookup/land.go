@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp.
+// This file has the last step, which decodes that batch and "lands" on the record.
+
 // withBatch reads the whole batch of a header and calls use with it; its bytes are
 // only valid during the call. use is not called if not even the size of the batch
 // can be read. Damage is reported.

@@ -5,6 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// A lookup returns the first record at or after its target. If a segment is missing, it would silently
+// return a later record. This file detects that case, and reports the lost offsets.
+
 // offsetBeforeAnswer returns an offset whose record would have changed the answer, if that may
 // have been lost between two segments or at an end of the log.
 func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {

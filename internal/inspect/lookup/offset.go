@@ -5,6 +5,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// byOffset finds the first record at or after the target offset, as a broker does for a fetch. It begins
+// in the segment that should have the offset, and continues in later ones, because compaction may have
+// removed the record. If there is no such record, the result says why.
 func (l *lookup) byOffset() error {
 	p, target := l.partition, l.result.Target.Offset
 	i := p.floor(target)

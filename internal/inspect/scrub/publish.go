@@ -14,6 +14,10 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
+// This file writes the two outputs of kafsck scrub: Prometheus metrics, and a digest, whose checksums let
+// kafsck compare check this broker against others. A "record" here is what the state file remembers about
+// the last verification of one .log file.
+
 // forget drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
 func (s *scrub) forget() {

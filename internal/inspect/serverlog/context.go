@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// kafsck explain matches each entry of a server.log (a message with its stack trace) with a Reason, the
+// explanation of a known message. The same message can have different causes, so this file corrects the
+// match from the rest of the entry. "shown" is the line that matched.
+
 // inContext corrects a reason if the entry shows that it is about something else. "Failed to
 // decompress record stream" is damage when a consumer reads the log, but not when a leader
 // refuses a request. It returns nil if the reason doesn't hold.

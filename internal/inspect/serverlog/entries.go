@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// This file splits a broker's server.log, or text pasted from it, into entries. It assumes no fixed
+// layout: a line with a level such as ERROR begins an entry, and a stack trace continues it.
+
 // mostText limits a line and an entry. What follows is skipped.
 const mostText = 256 << 10
 

@@ -17,6 +17,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file opens the input of kafsck explain. A "log" here is a text such as server.log, possibly
+// compressed, and never a partition's segment. The resulting Diagnosis lists the causes of failure in it.
+
 var errNoText = errors.New("isn't the text of a broker's log; kafsck status checks log dirs and segments")
 
 // ReadFile reads a log from a file or a named pipe, or from stdin if the path is "-".

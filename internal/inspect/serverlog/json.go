@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// Many deployments write server.log as one JSON object per line. This file turns such a line back into a
+// plain message with its stack trace, so that the same patterns match both forms.
+
 // record has the fields of a line of JSON: those of Log4j's, Logstash's and Elastic's
 // layouts, of Docker's log files and of journald. Their case doesn't matter.
 type record struct {

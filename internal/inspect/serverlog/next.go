@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file chooses the command that kafsck explain suggests for a Cause, a failure that it recognised in
+// server.log. The Place has the log dir and the partition that the message names. Unknown parts are
+// printed as placeholders, such as LOGDIR.
+
 // Next returns what to run on the broker's machine; nothing if the files aren't the cause.
 func (c *Cause) Next() advice.Step {
 	switch status := advice.Kafsck("status"); {

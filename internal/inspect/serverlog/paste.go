@@ -6,6 +6,9 @@ import (
 	"regexp"
 )
 
+// An excerpt of server.log from a mail, a chat or a ticket often has wrapped or joined lines, and changed
+// quotes. This file undoes that, so that Kafka's messages can still be recognised.
+
 // longestPaste limits the input that is read again as a paste.
 const longestPaste = 16 << 10
 

@@ -2,8 +2,9 @@ package transactions
 
 import "github.com/kafsck/kafsck/internal/advice"
 
-// NextStep returns what to do about the partition, or the zero Step. archived means that its files
-// are in an archive, where they can't be repaired.
+// NextStep returns the advice that kafsck transactions prints for a partition, or the zero Step. Ghosts
+// come first: they are transactions that a producer snapshot wrongly lists as open. archived means that
+// the files are in an archive, where they can't be repaired.
 func (r *Report) NextStep(archived bool) advice.Step {
 	switch {
 	case r.Ghosts > 0 && !archived:

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's
+// real retention. This file looks for evidence that it doesn't, and then marks those suggestions
+// (proposals) as losing data. "Due" segments are those that retention would delete.
+
 // Disproof is a segment that a running broker kept long after its supposed retention had
 // ended. So the broker has other settings than those that kafsck sees: from --override,
 // for example.

@@ -1,6 +1,7 @@
 package simulate
 
-// Advice is the assessment of an interval.
+// Advice rates a value of index.interval.bytes, by the index size and the lookup cost that were simulated
+// for it.
 type Advice string
 
 // The assessments.

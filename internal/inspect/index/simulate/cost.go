@@ -2,6 +2,10 @@ package simulate
 
 import "github.com/kafsck/kafsck/indexfile"
 
+// This file calculates what offset lookups would cost under a Rule, which is a choice of
+// index.interval.bytes and segment.bytes. It assumes one lookup of every offset, and counts the index
+// entries compared and the log bytes scanned.
+
 // Simulation is the result of one rule for a log, with the cost of looking up each
 // offset that its batches cover.
 type Simulation struct {
