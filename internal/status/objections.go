@@ -50,9 +50,17 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 		all = append(all, o)
 	}
 	if s.allRunning() {
-		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: "a broker is running already"}})
+		all = append(all, &objection{Objection: facts.Objection{Precondition: finding.NeedsLoadableFiles, Refutes: true, Reason: s.runningReason()}})
 	}
 	return all
+}
+
+// runningReason says which kind of node is running on the log dirs.
+func (s *Report) runningReason() string {
+	if slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return !d.Says.OnlyController() }) {
+		return "a broker is running already"
+	}
+	return "a controller is running already"
 }
 
 // allRunning reports whether no broker is left that could be started.

@@ -89,7 +89,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
 	p := &Partition{Path: v.Path, listing: v.Partition, store: s}
 	if !starts.OK() && !starts.Absent() {
-		p.Unread = fmt.Errorf("which records were deleted is unknown: %w", starts.Err)
+		p.Unread = fmt.Errorf("can't tell which records were deleted on purpose: %w", starts.Err)
 	}
 	if named != nil {
 		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}
