@@ -165,8 +165,8 @@ func (j *inspector) search(from int64) (int64, error) {
 			if part[i+MagicPosition] > 2 || part[i] >= 0x80 || part[i+8] >= 0x80 {
 				continue
 			}
-			if part[i+9]|part[i+10]|part[i+11] == 0 {
-				// No length ends in three zero bytes: skip the zeros.
+			if part[i+8]|part[i+9]|part[i+10]|part[i+11] == 0 {
+				// No batch has the length 0, so skip the zeros.
 				i += max(zeros(part[i+9:])-3, 0)
 				continue
 			}
