@@ -50,8 +50,14 @@ func TestLegal(t *testing.T) {
 		{"an empty active segment without indexes", built(of(three), func(t tree) { t[dir0+"00000000000000000003.log"] = nil }), ""},
 		{"an interrupted compaction", built(of(three), func(t tree) {
 			t[seg0+".log.swap"] = t[seg0+".log"]
-			t[dir0+"00000000000000000003.index"] = nil
+			t[dir0+"00000000000000000002.index"] = nil
 		}), "file-leftover×1"},
+		// The broker renames the .log of a segment before its indexes.
+		{"an interrupted compaction that emptied its last segment", built(of(three), func(t tree) {
+			t[seg0+".log.swap"] = t[seg0+".log"]
+			t[dir0+"00000000000000000003.log.deleted"] = nil
+			t[dir0+"00000000000000000003.index"] = nil
+		}), "file-leftover×2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			x := exhibit{tree: c.tree}
