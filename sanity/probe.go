@@ -23,7 +23,6 @@ type probe struct {
 	kraft         bool // ... a control record of the kinds that came with kraft.version 1
 	coordinator   int32
 	faults        []finding.Finding // nil for a healthy batch
-	undecodable   bool              // not all records were read
 	lastDisproved bool              // the header's last offset is smaller than a record's
 }
 
@@ -49,7 +48,7 @@ func (p *prober) look(b *recordbatch.Batch, out *probe) {
 	}
 	if b.Codec() > recordbatch.CodecZstd {
 		out.fault(p, b, finding.BatchBadCodec, "codec %d doesn't exist; 4 is the largest", uint8(b.Codec()))
-		out.undecodable, out.records = true, 0
+		out.records = 0
 		return
 	}
 	if p.depth != Records && !b.IsControl() {
@@ -128,7 +127,6 @@ func (p *prober) broken(b *recordbatch.Batch, err error, out *probe) bool {
 	if err == nil {
 		return false
 	}
-	out.undecodable = true
 	if errors.Is(err, budget.ErrStopped) {
 		return true
 	}

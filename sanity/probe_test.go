@@ -51,6 +51,8 @@ func TestControlRecords(t *testing.T) {
 		return exchanged(0, batchtest.ControlBatch(0, at, batchtest.ControlRecord(kind, value)))
 	}
 	expect(t, "an incomplete leader change", "p", "control-malformed", control(batchtest.ControlLeaderChange, 0, 0))
+	expect(t, "the index may know what a malformed marker was", "aAp", "control-malformed|!txnindex-",
+		exchanged(1, batchtest.ControlBatch(1, at, batchtest.ControlRecord(0, []byte{0}))))
 	expect(t, "incomplete voters", "p", "control-malformed", control(batchtest.ControlKRaftVoters, 0, 0))
 	expect(t, "an unknown version", "p", noAlarm, control(batchtest.ControlSnapshotFooter, 0, 99, 0))
 	expect(t, "an unknown type", "p", noAlarm, control(99, 0, 0))

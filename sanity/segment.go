@@ -98,12 +98,12 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	s.releaseHeld(f)
 	for i := range p.faults {
 		s.fault(p.faults[i])
+		if p.faults[i].Code == finding.ControlMalformed {
+			s.partition.trust.partition |= damaged // it may have ended a transaction
+		}
 	}
 	if reads := s.partition.c.reads; reads != nil {
 		reads.read(s, &item.Batch, p)
-	}
-	if p.undecodable && p.faults[0].Code == finding.ControlMalformed {
-		s.partition.trust.partition |= damaged // it may have ended a transaction
 	}
 	s.log.batches++
 	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
