@@ -9,10 +9,11 @@ import (
 	"path/filepath"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/kafsck/kafsck/internal/dev/grants"
 	"github.com/kafsck/kafsck/internal/logdir/xattr"
 	"github.com/kafsck/kafsck/internal/place"
-	"golang.org/x/sys/unix"
 )
 
 // editAs changes the log dir of a partition as a user.
