@@ -71,7 +71,7 @@ func (s *Report) Forecasts() bool { return s.options.Forecast }
 
 // Stopped reports whether no process holds any log dir of this one's broker.
 func (d *LogDir) Stopped() bool {
-	return !slices.ContainsFunc(d.Says.Broker.Dirs, (*logdir.Dir).Running)
+	return !slices.ContainsFunc(d.Evidence.Broker.Dirs, (*logdir.Dir).Running)
 }
 
 // HasRecords reports whether any selected partition in the log dir, except the metadata log, has records.

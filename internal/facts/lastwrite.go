@@ -41,7 +41,7 @@ func (s *Report) noteWrite(d *LogDir, segment *logdir.Segment) {
 	if !written.After(s.LastWrite) {
 		return
 	}
-	if d.Says.Live || writtenByBroker(written, periodicCheckpoints(d.Says.Listing)) {
+	if d.Evidence.Live || writtenByBroker(written, periodicCheckpoints(d.Evidence.Listing)) {
 		s.LastWrite = written
 	}
 }

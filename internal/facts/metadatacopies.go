@@ -20,16 +20,16 @@ func (s *Report) compareMetadata(ctx context.Context) {
 	clusters := map[*evidence.Cluster][]*Replica{}
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
-			isMetadataLog := r.Name.IsMetadata() && r.inUse() && d.Says.Cluster != nil
+			isMetadataLog := r.Name.IsMetadata() && r.inUse() && d.Evidence.Cluster != nil
 			if isMetadataLog && !slices.ContainsFunc(r.Findings, damagesLog) {
-				clusters[d.Says.Cluster] = append(clusters[d.Says.Cluster], r)
+				clusters[d.Evidence.Cluster] = append(clusters[d.Evidence.Cluster], r)
 			}
 		}
 	}
 	for _, copies := range clusters {
 		leader := slices.MaxFunc(copies, likelierLeader)
 		for _, r := range copies {
-			if r.Dir.Says.Node() != leader.Dir.Says.Node() && !r.Dir.Says.Live {
+			if r.Dir.Evidence.Node() != leader.Dir.Evidence.Node() && !r.Dir.Evidence.Live {
 				s.compareWithLeader(ctx, r, leader)
 			}
 		}
@@ -49,7 +49,7 @@ func damagesLog(f *finding.Finding) bool {
 
 // likelierLeader prefers a controller, and then the copy that wins an election.
 func likelierLeader(a, b *Replica) int {
-	votes := func(r *Replica) bool { return r.Dir.Says.Broker.Role == evidence.RoleController }
+	votes := func(r *Replica) bool { return r.Dir.Evidence.Broker.Role == evidence.RoleController }
 	return cmp.Or(order.TrueFirst(votes(b), votes(a)), furtherAhead(a, b))
 }
 
@@ -86,7 +86,7 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 	}
 	f := finding.At(finding.ReplicaDiverged, r.Path)
 	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.End-1
-	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.Dir.Says.Node(), f.Offset, own[0].epoch)
+	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.Dir.Evidence.Node(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
 	endsInsideBatch := led[len(led)-1].last >= r.State.End
 	if endsInsideBatch {

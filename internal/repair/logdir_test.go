@@ -123,9 +123,9 @@ func TestWhichFaultsOfALogDirHaveNoStep(t *testing.T) {
 	}.check(t, hasStep)
 
 	bootstrap := finding.At(finding.KRaftCheckpointMalformed, o.s.at("0/bootstrap.checkpoint"))
-	dir.Says.Cluster.LastOffset = 0
+	dir.Evidence.Cluster.LastOffset = 0
 	equal(t, "the metadata log has a record", hasStep(bootstrap), true)
-	dir.Says.Cluster.LastOffset = -1
+	dir.Evidence.Cluster.LastOffset = -1
 	equal(t, "the metadata log is empty", hasStep(bootstrap), false)
 }
 

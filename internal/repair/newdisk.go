@@ -15,9 +15,9 @@ import (
 // askNewDisk adds the choices to the decision about such a log dir.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	switch {
-	case dir.Says.Node() < 0:
+	case dir.Evidence.Node() < 0:
 		plan.askWhoseDisk(d, dir)
-	case dir.Says.OnlyController():
+	case dir.Evidence.OnlyController():
 		plan.askNewController(d, dir)
 	case plan.mayBeOnlyController(dir):
 		d.Choices = nil
@@ -40,7 +40,7 @@ var startUnlisted = advice.Step{
 // askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
-	if dir.Says.Broker.Configured {
+	if dir.Evidence.Broker.Configured {
 		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
@@ -50,7 +50,7 @@ func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 // mayBeOnlyController reports whether a node's role is unknown, and the answers of the cluster
 // suggest a controller: it is a voter, or it has no partition.
 func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
-	node, broker := dir.Says.Node(), &dir.Says.Broker
+	node, broker := dir.Evidence.Node(), &dir.Evidence.Broker
 	if broker.Mode != evidence.KRaft || broker.Config != nil || broker.Role == evidence.RoleBroker || dir.HasRecords() {
 		return false
 	}
@@ -74,7 +74,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.brief = "find out which partitions wait for it"
 	answered := plan.options.Leaders != nil
-	if answered && !plan.cluster.Lists(dir.Says.Node()) {
+	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
 		// The same question would only get the same answer.
 		d.Choices = nil
 		d.recommend(advice.NoAction, startUnlisted)
@@ -102,7 +102,7 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
 	stopped := advice.Do("if all brokers are stopped, start the others first, and then ask them who leads")
-	if dir.Says.PastMetadata() != nil && !dir.Says.Broker.Configured {
+	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.Configured {
 		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")
 	}
 	return []advice.Step{first, stopped}
@@ -121,7 +121,7 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 	if i < 0 || plan.hasOtherWork() {
 		return nil
 	}
-	if plan.Decisions[i].newDisk.Says.OnlyController() {
+	if plan.Decisions[i].newDisk.Evidence.OnlyController() {
 		return plan.newControllerQuestion()
 	}
 	return &advice.Question{

@@ -71,7 +71,7 @@ func markerOf(d *facts.LogDir) string {
 func (plan *Plan) planLeavingELR() {
 	for _, d := range plan.report.Dirs {
 		if p := plan.leavingELR(d); p != nil {
-			does := fmt.Sprintf("empty it, so that broker %d leaves the eligible leaders, and can't lead %s before it has caught up", d.Says.Node(), p.Name)
+			does := fmt.Sprintf("empty it, so that broker %d leaves the eligible leaders, and can't lead %s before it has caught up", d.Evidence.Node(), p.Name)
 			plan.Steps = append(plan.Steps, &Step{Kind: LeaveELR, Path: markerOf(d), Text: does})
 		}
 	}
@@ -92,7 +92,7 @@ func (plan *Plan) markerChanges() (changes []journal.Change) {
 func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
-			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Says.Node(), p.Name)
+			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.Node(), p.Name)
 			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
 		}
 	}

@@ -50,9 +50,9 @@ func (plan *Plan) Rejoin() advice.Step {
 	}
 	// A quorum changes one voter at a time, so the others come in later runs.
 	controller := plan.report.NonVoters[0]
-	node, tools := controller.Dir.Says.Node(), plan.store.Tools()
+	node, tools := controller.Dir.Evidence.Node(), plan.store.Tools()
 	config := advice.Literal("server.properties")
-	if controller.Dir.Says.Broker.Config != nil {
+	if controller.Dir.Evidence.Broker.Config != nil {
 		config = advice.Input(plan.store.ConfigPath())
 	}
 	var commands []advice.Command
@@ -65,7 +65,7 @@ func (plan *Plan) Rejoin() advice.Step {
 	commands = append(commands, tools.AddController(config))
 
 	wait := fmt.Sprintf("start node %d, and wait until this shows it as an Observer with a Lag of 0", node)
-	if controller.Dir.Says.Live {
+	if controller.Dir.Evidence.Live {
 		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
 	}
 	step := advice.Do(wait, tools.DescribeQuorum())

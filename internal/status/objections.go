@@ -57,7 +57,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 
 // runningReason says which kind of node is running on the log dirs.
 func (s *Report) runningReason() string {
-	if slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return !d.Says.OnlyController() }) {
+	if slices.ContainsFunc(s.Dirs, func(d *facts.LogDir) bool { return !d.Evidence.OnlyController() }) {
 		return "a broker is running already"
 	}
 	return "a controller is running already"

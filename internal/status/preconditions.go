@@ -15,7 +15,7 @@ import (
 // a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
 //
 // Each show method returns the evidence for one precondition. A precondition is then Shown (verified),
-// Refuted (false) or Open (unverified). LogDir.Says is what a log dir's own files show, and its Census
+// Refuted (false) or Open (unverified). LogDir.Evidence is what a log dir's own files show, and its Census
 // names the source that lists the partitions which belong in it.
 
 // Standing is how far a precondition is known to hold.
@@ -93,12 +93,12 @@ func (s *Report) showLoads() grounds {
 func (s *Report) showOwnLogDir() grounds {
 	var all []string
 	for _, d := range s.Dirs {
-		switch mode := d.Says.Broker.Mode; {
+		switch mode := d.Evidence.Broker.Mode; {
 		case d.Loose && !s.Forecasts():
 			return lacking("no broker has used " + d.Path + " as its log dir")
-		case d.Says.Meta != nil:
+		case d.Evidence.Meta != nil:
 			all = append(all, "the ids in meta.properties")
-		case d.Says.Live:
+		case d.Evidence.Live:
 			all = append(all, "the lock of a running broker")
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
 			all = append(all, string(mode)+" needs no meta.properties")

@@ -151,13 +151,13 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 		dir  facts.LogDir
 		want bool
 	}{
-		"meta.properties":                  {facts.LogDir{FullyChecked: true, Says: formatted}, true},
-		"a partition outside of a log dir": {facts.LogDir{Loose: true, Says: formatted}, false},
-		"a running broker":                 {facts.LogDir{FullyChecked: true, Says: &evidence.Dir{Live: true}}, true},
-		"ZooKeeper":                        {facts.LogDir{FullyChecked: true, Says: withMode(evidence.ZooKeeper)}, true},
-		"Graylog":                          {facts.LogDir{FullyChecked: true, Says: withMode(evidence.Graylog)}, true},
-		"KRaft without meta.properties":    {facts.LogDir{FullyChecked: true, Says: withMode(evidence.KRaft)}, false},
-		"only some partitions were chosen": {facts.LogDir{Says: withMode(evidence.KRaft)}, true},
+		"meta.properties":                  {facts.LogDir{FullyChecked: true, Evidence: formatted}, true},
+		"a partition outside of a log dir": {facts.LogDir{Loose: true, Evidence: formatted}, false},
+		"a running broker":                 {facts.LogDir{FullyChecked: true, Evidence: &evidence.Dir{Live: true}}, true},
+		"ZooKeeper":                        {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.ZooKeeper)}, true},
+		"Graylog":                          {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.Graylog)}, true},
+		"KRaft without meta.properties":    {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.KRaft)}, false},
+		"only some partitions were chosen": {facts.LogDir{Evidence: withMode(evidence.KRaft)}, true},
 	} {
 		r := &Report{Report: facts.Report{Dirs: []*facts.LogDir{&c.dir}}}
 		if got := r.showOwnLogDir(); got.enough != c.want {
@@ -167,7 +167,7 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 }
 
 func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
-	replica := &facts.Replica{Dir: &facts.LogDir{Says: new(evidence.Dir)}}
+	replica := &facts.Replica{Dir: &facts.LogDir{Evidence: new(evidence.Dir)}}
 	awaited := func(all ...facts.EndEvidence) facts.Compared {
 		compared := facts.Compared{Complete: true}
 		for _, evidence := range all {
@@ -236,7 +236,7 @@ func TestWhichProblemMayExplainTheOthers(t *testing.T) {
 }
 
 func TestWhenARunningBrokerIsTheOnlyObjection(t *testing.T) {
-	stopped := []*facts.LogDir{{Says: new(evidence.Dir)}}
+	stopped := []*facts.LogDir{{Evidence: new(evidence.Dir)}}
 	for name, c := range map[string]struct {
 		Report
 		want bool

@@ -89,7 +89,7 @@ func (p *Partition) awaits(r *Replica) bool {
 	return nextLeader{
 		offline:       p.RunningLeader < 0,
 		mayLead:       r.MayLead() && !r.Absent(),
-		cleanShutdown: r.Dir.Says.Clean,
+		cleanShutdown: r.Dir.Evidence.Clean,
 		otherReplicas: len(p.othersThan(r)),
 	}.needsEvidence()
 }
@@ -139,8 +139,8 @@ func repairedSince(saved time.Time, replica *logdir.Partition) bool {
 // copiedSince reports whether a used log dir was copied as a whole after a time. Its files then
 // have new times, which some file systems round too.
 func copiedSince(saved time.Time, d *facts.LogDir) bool {
-	meta := d.Says.Listing.MetaProperties
-	return d.Says.HasHistory() && meta != nil && meta.ModTime.After(saved)
+	meta := d.Evidence.Listing.MetaProperties
+	return d.Evidence.HasHistory() && meta != nil && meta.ModTime.After(saved)
 }
 
 func matchesAny(patterns []string, name string) bool {

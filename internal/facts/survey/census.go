@@ -24,13 +24,13 @@ import (
 // showing nothing after a restore, so the list has to come from the cluster.
 //
 // A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
-// of kafka-topics.sh --describe, which has one line per partition. LogDir.Says is what the log dir's own
+// of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
 // files show.
 
 // isNewDisk reports whether a known, stopped broker has never run on a log dir.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
-	ofStoppedBroker := d.Says.Node() >= 0 && !d.Says.Live && c.Store.IsTarget(d.Says.Listing)
-	return ofStoppedBroker && !d.Says.HasHistory()
+	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
+	return ofStoppedBroker && !d.Evidence.HasHistory()
 }
 
 // linesOf yields the lines of the --leaders file that name a broker, in order.
@@ -54,12 +54,12 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 // addAwaited adds to a new disk the partitions of its broker that are on none of its disks, and that
 // it may lead: they are offline, or an election can choose it before it has caught up.
 func (g *gathering) addAwaited(d *facts.LogDir) {
-	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Says.Listing) {
+	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
 	}
-	for dir, line := range g.linesOf(d.Says.Node()) {
+	for dir, line := range g.linesOf(d.Evidence.Node()) {
 		// A line that is too old or lacks its summary proves nothing; leadersOutput says so.
-		usable := !line.InSync(d.Says.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
+		usable := !line.InSync(d.Evidence.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
 		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
@@ -87,11 +87,11 @@ func (c *Cluster) takeCensus() {
 	}
 	for _, d := range c.Report.Dirs {
 		switch {
-		case d.Loose, !c.Store.IsTarget(d.Says.Listing):
+		case d.Loose, !c.Store.IsTarget(d.Evidence.Listing):
 			d.Census = facts.OnlyChosen
 		case c.isNewDisk(d):
 			counter.countNew(d)
-		case d.Says.Live, d.Says.HasHistory(), d.Says.Broker.Mode == evidence.Graylog:
+		case d.Evidence.Live, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
 			d.Census = facts.ByCheckpoints
 		}
 	}
@@ -105,7 +105,9 @@ func (c *Cluster) takeCensus() {
 
 // disksOf returns the log dirs in the report that belong to the same broker as d, with d.
 func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
-	ofOther := func(o *facts.LogDir) bool { return o != d && !slices.Contains(d.Says.Broker.Dirs, o.Says.Listing) }
+	ofOther := func(o *facts.LogDir) bool {
+		return o != d && !slices.Contains(d.Evidence.Broker.Dirs, o.Evidence.Listing)
+	}
 	return slices.DeleteFunc(slices.Clone(c.Report.Dirs), ofOther)
 }
 
@@ -138,13 +140,13 @@ func (u unusedDisk) census() facts.Census {
 // countNew sets the census of a log dir without checkpoints, and warns if no source shows which partitions
 // belong in it.
 func (c census) countNew(d *facts.LogDir) {
-	d.New = !d.Says.HasOwnPast()
+	d.New = !d.Evidence.HasOwnPast()
 	againstLeaders := c.leadersOutput(d).shortcoming()
 	d.Census = unusedDisk{
-		onlyMetadata:        c.IsMetadataLogDir(d.Says.Listing) || d.Says.OnlyController(),
-		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Says.HasHistory() }),
-		partitionsElsewhere: !d.New && d.Says.OnUnseenDisks() != nil,
-		metadataSuffices:    c.metadataAccountsFor(d) || d.Says.BootstrapsTopics(),
+		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),
+		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Evidence.HasHistory() }),
+		partitionsElsewhere: !d.New && d.Evidence.OnUnseenDisks() != nil,
+		metadataSuffices:    c.metadataAccountsFor(d) || d.Evidence.BootstrapsTopics(),
 		quorumSuffices:      c.MayRefetch(d),
 		leadersSuffice:      againstLeaders == "",
 	}.census()
@@ -152,7 +154,7 @@ func (c census) countNew(d *facts.LogDir) {
 	case d.Census == facts.ByLeaders:
 		c.acceptReplacement(d)
 	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
-	case d.Says.OnlyController():
+	case d.Evidence.OnlyController():
 		const unknown = "nothing here shows that a majority of the controllers is running without it"
 		c.reportNewDisk(d, "the node starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
 	default:
@@ -163,14 +165,14 @@ func (c census) countNew(d *facts.LogDir) {
 // metadataAccountsFor reports whether the KRaft metadata can serve as the list: every partition that it
 // assigns to the broker is either on disk, or missing with a known effect.
 func (c census) metadataAccountsFor(d *facts.LogDir) bool {
-	metadata := d.Says.PastMetadata()
+	metadata := d.Evidence.PastMetadata()
 	if metadata == nil {
 		return false
 	}
 	for _, topic := range metadata.Topics {
 		for number, state := range topic.Partitions {
 			name := logdir.PartitionDir{Topic: topic.Name, Partition: number, Canonical: true}
-			lacks := slices.Contains(state.Replicas, d.Says.Node()) && !d.Says.Broker.Has(topic.Name, number)
+			lacks := slices.Contains(state.Replicas, d.Evidence.Node()) && !d.Evidence.Broker.Has(topic.Name, number)
 			if lacks && !c.knowsEffectOfMissing(d, name) {
 				return false
 			}
@@ -182,7 +184,7 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 // knowsEffectOfMissing reports whether it is known what follows if the broker starts without a partition.
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
-		r := p.On(d.Says.Node())
+		r := p.On(d.Evidence.Node())
 		if r == nil || r.Dir == nil || p.Verdict == nil {
 			return false
 		}
@@ -205,7 +207,7 @@ type leadersOutput struct {
 }
 
 func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
-	output := leadersOutput{node: d.Says.Node(), given: c.Leaders != nil}
+	output := leadersOutput{node: d.Evidence.Node(), given: c.Leaders != nil}
 	if !output.given {
 		return output
 	}
@@ -297,9 +299,9 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	switch {
 	case !d.New || d.HasRecords():
 		state = d.Path + " has no checkpoints"
-	case d.Says.Meta == nil:
+	case d.Evidence.Meta == nil:
 		state = d.Path + " is a new disk or isn't mounted"
-	case d.Says.OnlyController():
+	case d.Evidence.OnlyController():
 		state = "no controller has run on " + d.Path
 	default:
 		state = "no broker has run on " + d.Path
@@ -315,16 +317,16 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 
 // countBroker looks for partitions of a broker that are in none of its available log dirs.
 func (c census) countBroker(d *facts.LogDir) {
-	node := d.Says.Node()
+	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
-		if waits && !d.Says.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
+		if waits && !d.Evidence.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
 			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return
 		}
 	}
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
-	if unseen := d.Says.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Says.Broker.Configured {
+	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.Configured {
 		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))
 	}
 }

@@ -24,14 +24,14 @@ import (
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
 func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
-	return c.electionIn(line, d).MayLead(d.Says.Node(), c.knowsEpoch(d))
+	return c.electionIn(line, d).MayLead(d.Evidence.Node(), c.knowsEpoch(d))
 }
 
 // electionIn returns a line of --leaders, with the settings that the files of a log dir add.
 func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *election.State {
 	// Only KRaft has eligible leaders, so with ZooKeeper "Elr: N/A" hides nobody. Such a controller
 	// never empties the ISR. A line that lists eligible leaders is still believed.
-	withZooKeeper := d.Says.Broker.Mode == evidence.ZooKeeper && !d.Says.Broker.ModeGuessed
+	withZooKeeper := d.Evidence.Broker.Mode == evidence.ZooKeeper && !d.Evidence.Broker.ModeGuessed
 	hasNoELR := withZooKeeper && len(line.ISR) > 0
 	return &election.State{
 		Leader: line.Leader, Replicas: line.Replicas, ISR: line.ISR,
@@ -81,7 +81,7 @@ func (p *Partition) Reassigned(r *Replica) bool {
 // crash, or nil if --leaders shows that none does. That registration holds for all partitions of
 // the broker, also for those on its other disks and those that this run doesn't read.
 func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
-	node := d.Says.Node()
+	node := d.Evidence.Node()
 	for _, name := range c.partitionsOf(d) {
 		line := c.Leaders.Partition(name.Topic, name.Partition)
 		if line == nil || c.electionIn(line, d).Needs(node) {
@@ -93,19 +93,19 @@ func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 
 // partitionsOf returns the partitions that any source gives to the broker of a log dir, in order.
 func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
-	node := d.Says.Node()
+	node := d.Evidence.Node()
 	names := make(map[logdir.PartitionDir]bool)
 	add := func(topic string, number int32) {
 		names[logdir.PartitionDir{Topic: topic, Partition: number, Canonical: true}] = true
 	}
-	for _, disk := range d.Says.Broker.Dirs {
+	for _, disk := range d.Evidence.Broker.Dirs {
 		for _, ref := range disk.Partitions {
 			if !ref.Dir.IsMetadata() && !ref.Dir.Marker.SetAside() {
 				add(ref.Dir.Topic, ref.Dir.Partition)
 			}
 		}
 	}
-	if metadata := d.Says.PastMetadata(); metadata != nil {
+	if metadata := d.Evidence.PastMetadata(); metadata != nil {
 		for _, topic := range metadata.Topics {
 			for number, state := range topic.Partitions {
 				if slices.Contains(state.Replicas, node) {
@@ -135,8 +135,8 @@ func (c *Cluster) knowsEpoch(d *facts.LogDir) bool {
 	if c.epochKnown == nil {
 		c.epochKnown = make(map[*facts.LogDir]bool)
 	}
-	marker := logdir.Parse(d.Says.Listing.CleanShutdown, statefile.ReadCleanShutdown)
-	c.epochKnown[d] = mayHaveBrokerEpoch(d.Says.Listing.Clean(), marker.Err == nil, marker.Value.BrokerEpoch != nil)
+	marker := logdir.Parse(d.Evidence.Listing.CleanShutdown, statefile.ReadCleanShutdown)
+	c.epochKnown[d] = mayHaveBrokerEpoch(d.Evidence.Listing.Clean(), marker.Err == nil, marker.Value.BrokerEpoch != nil)
 	return c.epochKnown[d]
 }
 

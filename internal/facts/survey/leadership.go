@@ -78,7 +78,7 @@ func (p *Partition) ledLast(r *Replica) bool {
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
 		p.unclean.add(r.Config.UncleanElection)
-		if r.Dir.Says.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
+		if r.Dir.Evidence.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
 	}
@@ -92,7 +92,7 @@ func (p *Partition) learnLeader() {
 
 // Stopped reports whether a broker's log dirs or digest are available, and it isn't running.
 func (c *Cluster) Stopped(node int32) bool {
-	isStopped := func(d *facts.LogDir) bool { return d.Says.Node() == node && !d.Says.Live }
+	isStopped := func(d *facts.LogDir) bool { return d.Evidence.Node() == node && !d.Evidence.Live }
 	return c.Digest(node) != nil || slices.ContainsFunc(c.Report.Dirs, isStopped)
 }
 
@@ -184,7 +184,7 @@ func (p *Partition) sinceStopOf(r *Replica) *election.State {
 	sources := metadataSources{
 		runningLeader: p.RunningLeader,
 		replicas:      p.Assigned,
-		voters:        p.Local()[0].Dir.Says.Broker.Voters,
+		voters:        p.Local()[0].Dir.Evidence.Broker.Voters,
 		available:     func(node int32) bool { return p.cluster.knowsMetadataOf(p, node) },
 	}
 	if p.Described || sources.outlast(r.Node) {
@@ -222,7 +222,7 @@ func (p *Partition) metadataIsCurrent() bool {
 			furthest = r
 		}
 	}
-	voters := p.Local()[0].Dir.Says.Broker.Voters
+	voters := p.Local()[0].Dir.Evidence.Broker.Voters
 	ofOnlyVoter := len(voters) == 1 && p.cluster.hasMetadataOf(voters[0])
 	return ofOnlyVoter || p.cluster.hasMetadataOf(furthest.Node)
 }
@@ -238,7 +238,7 @@ func (c *Cluster) hasMetadataOf(node int32) bool {
 // assignVoterRoles gives the copies of the metadata log their roles. Raft never elects a voter that
 // lacks committed records, unless it is the only one or has lost them.
 func (p *Partition) assignVoterRoles() {
-	voters := p.Local()[0].Dir.Says.Broker.Voters
+	voters := p.Local()[0].Dir.Evidence.Broker.Voters
 	for _, r := range p.Replicas {
 		mayBeController := r.Dir != nil && r.MayVote()
 		votes := mayBeController || slices.Contains(voters, r.Node)

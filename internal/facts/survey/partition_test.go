@@ -75,7 +75,7 @@ func checkVariants(t *testing.T, build func() *Partition, rule func(*Partition, 
 
 func (s *site) partition() *Partition { return drawnPartition(s.survey()) }
 
-func brokerRuns(_ *Partition, r *Replica) { r.Dir.Says.Live = true }
+func brokerRuns(_ *Partition, r *Replica) { r.Dir.Evidence.Live = true }
 
 func withFinding(code finding.Code) func(*Partition, *Replica) {
 	return func(_ *Partition, r *Replica) { r.Findings = append(r.Findings, new(finding.At(code, r.Path))) }
@@ -183,7 +183,7 @@ func TestAllSeenAndTiered(t *testing.T) {
 	checkVariants(t, s.partition, func(p *Partition, _ *Replica) bool { return p.cluster.Unassigned() }, []variant{
 		{"ZooKeeper may know more replicas", unchanged, true},
 		{"the replicas are known", func(p *Partition, _ *Replica) { p.Assigned = nodes(0, 1) }, false},
-		{"Graylog has only one", func(_ *Partition, r *Replica) { r.Dir.Says.Broker.Mode = evidence.Graylog }, false},
+		{"Graylog has only one", func(_ *Partition, r *Replica) { r.Dir.Evidence.Broker.Mode = evidence.Graylog }, false},
 		{"the metadata log has no assignment", func(p *Partition, _ *Replica) { p.Name.Topic = logdir.MetadataTopic }, false},
 		{"a directory that isn't in use", func(p *Partition, _ *Replica) { p.Verdict = nil }, false},
 	})

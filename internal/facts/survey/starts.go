@@ -37,12 +37,12 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 // majority returns the brokers that must run before anybody can lead, because they are
 // controllers too.
 func (c *Cluster) majority(waiting []*Partition) (brokers []int32, ok bool) {
-	says := waiting[0].Local()[0].Dir.Says
-	if len(says.Broker.Voters) == 0 || says.Cluster == nil {
+	files := waiting[0].Local()[0].Dir.Evidence
+	if len(files.Broker.Voters) == 0 || files.Cluster == nil {
 		return nil, true
 	}
-	isBroker := func(node int32) bool { return says.Cluster.Brokers[node] != nil }
-	return brokersForMajority(says.Broker.Voters, isBroker, func(node int32) bool { return c.mayStartFirst(node, waiting) })
+	isBroker := func(node int32) bool { return files.Cluster.Brokers[node] != nil }
+	return brokersForMajority(files.Broker.Voters, isBroker, func(node int32) bool { return c.mayStartFirst(node, waiting) })
 }
 
 // brokersForMajority returns the brokers that complete a majority of the voters. Of three nodes that
@@ -97,8 +97,8 @@ func (p *Partition) onAny(nodes []int32) bool {
 // first, it would lead them without records. A log dir without an id may be any broker's.
 func (c *Cluster) hasEmptyDisk(node int32) bool {
 	return slices.ContainsFunc(c.Report.Dirs, func(d *facts.LogDir) bool {
-		mayBeItsDisk := d.Says.Node() == node || d.Says.Node() < 0
-		return mayBeItsDisk && len(d.Says.Listing.Partitions) == 0 && IsEmpty(d.Says.Listing)
+		mayBeItsDisk := d.Evidence.Node() == node || d.Evidence.Node() < 0
+		return mayBeItsDisk && len(d.Evidence.Listing.Partitions) == 0 && IsEmpty(d.Evidence.Listing)
 	})
 }
 

@@ -27,7 +27,7 @@ func TestIsEmpty(t *testing.T) {
 
 // A log dir that has lost everything except its metadata log looks like a metadata.log.dir.
 func TestIsMetadataLogDir(t *testing.T) {
-	is := func(c *Cluster) string { return fmt.Sprint(c.IsMetadataLogDir(c.Report.Dirs[0].Says.Listing)) }
+	is := func(c *Cluster) string { return fmt.Sprint(c.IsMetadataLogDir(c.Report.Dirs[0].Evidence.Listing)) }
 	bare := together(kraft(0, 0), remove("0/t-0"), remove("0/*-checkpoint"))
 	checkExamples(t, is, []example{
 		{"the broker has registered another disk", "a", after(bare, register(0, 1)), "true"},

@@ -71,12 +71,12 @@ func lacksSummary(mode evidence.Mode, topicHasSummary, anyTopicHasSummary bool) 
 }
 
 func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
-	return lacksSummary(d.Says.Broker.Mode, !topic.LacksSettings(), c.Leaders.HasSummaries)
+	return lacksSummary(d.Evidence.Broker.Mode, !topic.LacksSettings(), c.Leaders.HasSummaries)
 }
 
 // uncleanSourcesOf returns what the output and the files of a log dir say about the topic of a line.
 func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) uncleanSources {
-	broker, files := &d.Says.Broker, d.Says.Listing
+	broker, files := &d.Evidence.Broker, d.Evidence.Listing
 	setting := c.Store.Config(files.Absent(nameOf(line))).UncleanElection
 	sources := uncleanSources{
 		output:         c.Leaders.UncleanElections(line.Topic),

@@ -51,14 +51,14 @@ func isDynamic(voters map[int32]statefile.UUID) bool {
 
 func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
-		meta, broker := d.Says.Meta, &d.Says.Broker
+		meta, broker := d.Evidence.Meta, &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
 			continue
 		}
 		disk := controllerDisk{
-			node:          d.Says.Node(),
+			node:          d.Evidence.Node(),
 			directoryID:   *meta.DirectoryID,
-			newController: d.New && broker.Configured && broker.Role == evidence.RoleController && !d.Says.BootstrapsTopics(),
+			newController: d.New && broker.Configured && broker.Role == evidence.RoleController && !d.Evidence.BootstrapsTopics(),
 			staticConfig:  broker.Configured && len(broker.Config.Voters()) > 0,
 			voters:        c.voterDirectories(d),
 		}
@@ -70,10 +70,10 @@ func (c *Cluster) reportNonVoters() {
 
 // holdsMetadataLog reports whether a log dir has the metadata log, or gets it by the configuration.
 func holdsMetadataLog(d *facts.LogDir) bool {
-	if broker := &d.Says.Broker; broker.Configured {
+	if broker := &d.Evidence.Broker; broker.Configured {
 		return logdir.Same(d.Path, broker.Config.MetadataLogDir)
 	}
-	return d.Says.Listing.Has(logdir.MetadataTopic, 0)
+	return d.Evidence.Listing.Has(logdir.MetadataTopic, 0)
 }
 
 // voterDirectories returns the voters in the --quorum file, or else those in the metadata log.
@@ -84,8 +84,8 @@ func (c *Cluster) voterDirectories(d *facts.LogDir) map[int32]statefile.UUID {
 		for _, member := range c.Quorum.Voters {
 			voters[member.Node] = member.DirectoryID
 		}
-	case d.Says.Cluster != nil:
-		for _, voter := range d.Says.Cluster.Voters {
+	case d.Evidence.Cluster != nil:
+		for _, voter := range d.Evidence.Cluster.Voters {
 			voters[voter.ID] = voter.DirectoryID
 		}
 	}

@@ -50,7 +50,7 @@ type harmless struct {
 }
 
 // Legend names the kinds of ranges; those without a name are not shown.
-type Legend struct{ Sound, Damaged, Cut, Lost string }
+type Legend struct{ Intact, Damaged, Cut, Lost string }
 
 // Part is a partition, or another path that was checked.
 type Part struct {

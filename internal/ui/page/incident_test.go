@@ -21,7 +21,7 @@ func incidentText(t *testing.T, i *Incident) string {
 // damagedIncident returns a report on a damaged partition and an intact one.
 func damagedIncident(name string) *Incident {
 	i := &Incident{Title: "kafsck " + name, Path: name, State: Damaged, Verdict: "The files are damaged: " + name, Facts: []string{name}, Do: name, Command: name,
-		Legend: Legend{Sound: "sound", Damaged: "damaged", Lost: "lost", Cut: "cut"}}
+		Legend: Legend{Intact: "sound", Damaged: "damaged", Lost: "lost", Cut: "cut"}}
 	i.Add(Part{Name: "sound-0", Logs: []Log{{Name: "0.log", Size: 100}}})
 	i.Add(Part{Name: name + "-0", Path: name, State: Damaged, Verdict: name, Do: name, Command: name, Facts: []string{name},
 		Logs: []Log{{Name: name, Size: 300}, {Name: "2.log", Size: 600, Ranges: []Range{{From: 200, To: 600, Kind: RangeLost}, {From: 200, To: 300, Kind: RangeDamaged}}}, {Name: "3.log", Size: 100, Ranges: []Range{{To: 100, Kind: RangeCut}}}},
