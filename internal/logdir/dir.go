@@ -55,8 +55,8 @@ type Dir struct {
 	Path string
 	// Partitions are sorted by topic, partition number, marker and name.
 	Partitions []PartitionRef
-	// UnknownDirs are directories whose names are not those of partitions. Each of
-	// them keeps a broker from using the log directory.
+	// UnknownDirs are directories that aren't named like a partition. Each of them keeps a broker
+	// from using the log directory.
 	UnknownDirs []Entry
 	// RemoteIndexCache is the directory of indexes of remote segments.
 	RemoteIndexCache *Entry

@@ -30,7 +30,7 @@ type Filter struct {
 	// later.
 	ModifiedSince time.Time
 
-	// notTopics are those of the patterns in Topic that name a partition.
+	// notTopics are the patterns in Topic that name a partition, such as orders-3.
 	notTopics []string
 }
 

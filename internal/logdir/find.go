@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// The user may give a directory above the log directories, such as /var/lib or an unpacked backup.
+// This file finds the log directories and partitions below it, and drops paths that would be read
+// twice.
+
 const (
 	// deepest is how many levels below a directory are searched for log
 	// directories.
@@ -99,6 +103,7 @@ func (fsys *FS) Foreign(path string) bool {
 // RepairJournal is the name of the journal in the directory of a repair.
 const RepairJournal = "journal.jsonl"
 
+// search is the state of one search below root. read counts the directories that it has listed.
 type search struct {
 	root  string
 	found []string

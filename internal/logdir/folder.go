@@ -8,8 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// folder is what the entries of one listing share: their FS, the small files that were
-// parsed, and the files that a view holds open.
+// folder is the state that all entries of one directory listing share. It caches the parsed
+// checkpoints and other small files. While a View (the partition's files at one moment) is in use,
+// it also keeps files open, so that they stay readable if a running broker renames or deletes them.
 type folder struct {
 	fs        *FS
 	partition *Partition // nil unless this is its listing

@@ -7,8 +7,13 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// Running reports whether a process holds the .lock now. If that is unknown, it returns
-// false, so that no damage is excused by a running broker. Writers take the lock instead.
+// kafsck may read a log directory while its broker is running. This file detects such a broker by
+// its lock on .lock, so that a file that the broker deletes during the run isn't reported as a
+// fault.
+
+// Running reports whether a process holds the .lock now. If that is unknown, it returns false, so
+// that real damage isn't mistaken for a broker's unfinished write. Code that changes files must
+// take the lock instead.
 func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running(d.Path) }
 
 // Running is Dir.Running for the directory that contains the partition.

@@ -8,6 +8,10 @@ import (
 	"slices"
 )
 
+// kafsck unpacks archives and compressed files into a temporary directory, but its output must show
+// the user's paths, such as backup.tgz/orders-0. This file translates those paths to the unpacked
+// copies. A mount is one such mapping, not a mount of the operating system.
+
 // mounts maps archives and compressed files to the temporary copies into which they were unpacked.
 // Each map is keyed by the path that the user sees.
 type mounts struct {

@@ -72,8 +72,8 @@ func (e *Entry) offsetInName() (int64, bool) {
 	return parseOffset(digits[1])
 }
 
-// renamedSegment returns the file, and those of its segment that were renamed in the same way.
-// A file of an unknown kind may be a log.
+// renamedSegment returns the file, and the other files of its segment that were renamed in the same
+// way. A file of an unknown kind may be a log.
 func (e *Entry) renamedSegment() (s Segment) {
 	switch kind := e.File.Kind; {
 	case kind == KindUnknown:

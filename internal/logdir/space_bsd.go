@@ -4,5 +4,5 @@ package logdir
 
 import "golang.org/x/sys/unix"
 
-// blockOf returns the unit of the counts.
+// blockOf returns the size in bytes of the blocks that statfs counts.
 func blockOf(disk *unix.Statfs_t) int64 { return int64(disk.Bsize) }

@@ -9,8 +9,12 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// Parsed is the content of a small file, or why there is none. The caller decides what
-// that means.
+// This file parses and caches the small files of log directories and partitions: the checkpoints,
+// meta.properties, partition.metadata and quorum-state. It distinguishes an absent, a damaged and
+// an unreadable file, because a file that kafsck can't read may still be valid for the broker.
+
+// Parsed is the content of a small file, or why there is none. The caller decides whether that is a
+// fault.
 type Parsed[T any] struct {
 	Value T      // zero unless the file is OK
 	Path  string // "" if the file is not listed

@@ -11,8 +11,8 @@ import (
 // new one replaces. After a crash at that point, some records may exist only in the .swap file.
 // This file works out which segments the broker will have after startup, without changing any file.
 
-// completeSwaps returns the .swap files that the broker's next startup puts in place, by offset.
-// Those of an unfinished cleaning have a .cleaned file of the same or a lower offset
+// completeSwaps returns the .swap files that the broker's next startup puts in place, by offset. A
+// .swap file is incomplete if there is a .cleaned file with the same or a lower offset
 // (LogLoader.removeTempFilesAndCollectSwapFiles).
 func (p *Partition) completeSwaps() []Entry {
 	var swaps []Entry

@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// Walk passes each directory below root, and root itself, to visit with the names of its
-// files. It leaves out what Find passes over and what can't be listed, but has no limit of
-// depth. It doesn't list the directories for which skip reports true.
+// Walk passes each directory below root, and root itself, to visit with the names of its files. It
+// leaves out directories such as .git and lost+found, the directories in which a repair keeps
+// replaced files, and entries that can't be listed. There is no limit on the depth. It doesn't list
+// the directories for which skip reports true.
 func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir string, files []string)) {
 	s := search{root: root}
 	var walk func(dir string, linked bool)

@@ -16,6 +16,11 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
+// A repair copies files and directories to back them up and to install their replacements. This
+// file makes such a copy, with its owners, modes and file modification times. A Tree lists what to
+// create, parents first, with one Node for each file, directory or link. "Access" means the owner,
+// mode and extended attributes.
+
 // Source is the content of a new file: the first bytes of the file at Path, or Data.
 type Source struct {
 	Path string
@@ -50,9 +55,9 @@ type Copy struct {
 	BeforeLast func() error
 }
 
-// Make creates a copy, whose path must not exist. It calls progress with each number
-// of bytes that it has dealt with. After an error a part of the copy may exist; whoever
-// may use the whole can use that part.
+// Make creates a copy, whose path must not exist. It calls progress with each number of bytes that
+// it has dealt with. After an error a part of the copy may exist; that part is accessible to the
+// same users as the complete copy would be.
 func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) error {
 	top := filepath.Base(c.Path)
 	return e.in(filepath.Dir(c.Path), func(r rooted) (err error) {
@@ -133,8 +138,8 @@ func (c Copy) link(r rooted, n Node) error {
 	return os.Link(source, n.In(c.Path))
 }
 
-// prepareLink gives a file on the directory's file system the access of a node. It leaves
-// alone one that has it already: a kept file may belong to another user.
+// prepareLink gives a file on the directory's file system the access of a node. It doesn't touch a
+// file whose access is already right, because that file may belong to another user.
 func (r rooted) prepareLink(source string, want Node) error {
 	info, err := os.Lstat(source)
 	if err != nil {

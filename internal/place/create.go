@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// kafsck may run as another user than the broker, and may be killed at any moment. This file
+// creates files and directories so that, where possible, the broker never sees one before it has
+// the right access: its owner, mode and ACL. The receiver, a rooted, is the open parent directory.
+
 // create creates a file that must not exist. One file that a broker can't read takes
 // its log directory offline, so the file has its access before it has a name, wherever
 // the system allows that, and always before it has content.

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 )
 
-// Draft is a private directory that shows how another one will look: it has links to
-// the files that stay, beside the new ones. Nothing in it is flushed, and no write
-// follows a link.
+// Draft is a private directory in which a repair prepares a partition without changing the
+// original. It holds the new files, and links to the files that stay unchanged. Nothing in it is
+// flushed, and no write follows a link.
 type Draft struct{ path string }
 
 // NewDraft creates the directory, and its parents.

@@ -15,13 +15,14 @@ import (
 type EditorOptions struct {
 	// Own reports whether the caller uses a name in the editor's own directory.
 	Own func(name string) bool
-	// Fault, if not nil, is called before each write and instead of each sync. Its
-	// error is that of the operation. It is for tests.
+	// Fault, if not nil, is called before each write and instead of each sync. If it returns an
+	// error, the operation fails with that error. It is for tests.
 	Fault func(operation, path string) error
 }
 
-// Editor changes log directories whose locks it holds, and a directory of its own
-// outside of them. All paths are absolute. Each change is durable when it returns.
+// Editor performs the file operations of a repair. It only changes the log directories that it has
+// locked against brokers, and its own directory outside of them, where the repair keeps its journal
+// and backups. All paths are absolute. Each change is durable when it returns.
 type Editor struct {
 	own     *Dir
 	logDirs []string

@@ -13,6 +13,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This file opens the directory into which a command writes its output. It checks that writing
+// there is safe, locks the directory against other kafsck runs, and removes the temporary files
+// that a killed run has left.
+
 // partial is the suffix of a new directory's name until it is complete.
 const partial = ".partial"
 
@@ -245,7 +249,7 @@ func (d *Dir) absent(name string) error {
 	return err
 }
 
-// checkName returns an error unless name is that of a single entry.
+// checkName returns an error unless name is a plain file name, without any directory.
 func checkName(name string) error {
 	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, `/\`+"\x00") {
 		return fmt.Errorf("%q can't be the name of a file", name)

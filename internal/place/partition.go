@@ -11,6 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This file replaces single files, such as rebuilt indexes, in a broker's partition directory. The
+// new files belong to a Set, which gives them their final names when it is committed.
+
 // OpenPartition opens the directory of a partition for [Set.Replace], for files
 // whose names o.Own accepts. No broker can start on its log directory until Close;
 // if one is running, the error is [brokerlock.ErrHeld].
@@ -76,10 +79,11 @@ func (d *Dir) keepOut() error {
 	return nil
 }
 
-// Replace begins a file that replaces an existing one. The old file is kept as
-// NAME.bak-TIME, and the new one gets its access. If there is no old file, it gets
-// that of the set's sources. Replace refuses anything but a plain file of that kind. A
-// symbolic link is followed to a file in the same directory, unless a broker uses that too.
+// Replace begins a file that replaces an existing one. The old file is kept as NAME.bak-TIME, and
+// the new one gets its owner and permissions. If there is no old file, these come from the files
+// that were passed to [Dir.Begin]. Replace refuses anything but a regular file whose name
+// Options.Own accepts. A symbolic link is followed to a file in the same directory, unless a broker
+// uses that too.
 func (s *Set) Replace(name string) (*File, error) {
 	own := s.dir.fs
 	if !s.dir.own(name) {

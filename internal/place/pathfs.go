@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 )
 
-// PathFS is rebuild.FS: operations on paths, with which a program of another module
-// watches a write or makes it fail. kafsck itself uses System, which follows no link.
+// PathFS is the path-based file system interface that the public package rebuild exports as FS.
+// Programs that import rebuild can implement it to observe writes or to make them fail. kafsck
+// itself uses System, which works on open directories and follows no symbolic link.
 type PathFS interface {
 	Open(path string) (PathFile, error)
 	CreateTemp(dir, pattern string) (PathTempFile, error)
@@ -70,8 +71,8 @@ func (pathDisk) Names(dir string) (names []string, err error) {
 
 func (pathDisk) SyncDir(dir string) error { return within(dir, rooted.Sync) }
 
-// Through lets a PathFS create, list and publish the files of a directory that
-// Options.System was given.
+// Through returns a System that creates, lists, renames and removes the files of dir by calling
+// paths. Use it in Options.System. If dir isn't a real directory on disk, it is returned unchanged.
 func Through(paths PathFS, dir System) System {
 	if root, ok := dir.(rooted); ok {
 		return through{root, paths}

@@ -18,7 +18,9 @@ func OnNewDisk(path, name string) string {
 	return path
 }
 
-// Write commits the set that add fills, or discards it after an error. See Begin.
+// Write calls add to create a set of new files, and commits them together, or discards them after
+// an error. The files get their owner and permissions from sources, the paths that they are made
+// from.
 func (d *Dir) Write(sources []string, add func(*Set) error) error {
 	set, err := d.Begin(sources...)
 	if err != nil {

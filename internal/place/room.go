@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// A repair must not run out of disk space halfway. This file adds up the bytes and inodes ("room")
+// that its copies take and its removals free, in order, and compares the peak on each file system
+// with what is available.
+
 // Use is the room that a change takes on the file system of a directory. It is negative
 // for room that becomes free.
 type Use struct {
@@ -83,7 +87,8 @@ func (m *Meter) Takes(c Copy) Use {
 	return u
 }
 
-// Frees returns the room that the removal of a tree frees. A file with another name stays.
+// Frees returns the room that the removal of a tree frees. A file with another hard link frees
+// nothing.
 func (m *Meter) Frees(top string, t Tree) Use {
 	u := Use{dir: filepath.Dir(top)}
 	for _, n := range t {

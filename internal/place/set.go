@@ -15,7 +15,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Set is a group of files that get their names together.
+// Set is a group of new files that are committed together, so that nobody sees a half-written one.
+// They are written under temporary names, or into a new directory with a temporary name. Commit
+// syncs and renames them. Each step records how to undo it, so that a failure can be rolled back.
 type Set struct {
 	dir      *Dir
 	access   Access
@@ -29,7 +31,7 @@ type Set struct {
 	done     bool
 }
 
-// folder is an open directory: that of the set, or a new one in it.
+// folder is an open directory: the set's output directory, or a new subdirectory of it.
 type folder struct {
 	fs     System
 	name   string // "" for the set's own
@@ -130,6 +132,7 @@ func (s *Set) create(f *File, access Access) (*File, error) {
 	return f, nil
 }
 
+// did records how to undo a step. f is nil for a step that belongs to no single file.
 func (s *Set) did(f *File, undo func() error) { s.steps = append(s.steps, step{f, undo}) }
 
 // undo undoes all steps for a file or, if f is nil, all steps.

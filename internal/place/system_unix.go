@@ -14,9 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncDir makes names durable. If a file system can't sync directories, it returns
-// EINVAL or ENOTSUP. That is no error, because such file systems have no weaker
-// state.
+// syncDir makes names durable. If a file system can't sync directories, it returns EINVAL or
+// ENOTSUP. That is ignored, because nothing more can be done on such a file system.
 func syncDir(dir *os.File) error {
 	err := dir.Sync()
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOTSUP) {
@@ -32,8 +31,8 @@ func owner(info fs.FileInfo) (uid, gid int) {
 	return -1, -1
 }
 
-// lock locks a directory against other runs of this program until the returned file
-// is closed, which also happens when the process ends.
+// lock locks a directory against other runs of this program until dir is closed, which also happens
+// when the process ends.
 func lock(dir *os.File) (busy bool, err error) {
 	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	// Other errors mean that the file system has no locks.
@@ -56,8 +55,8 @@ func entryOf(path string) (e entry, err error) { return e, unix.Stat(path, &e) }
 
 func same(a, b entry) bool { return a.Dev == b.Dev && a.Ino == b.Ino }
 
-// onDisk reports whether the file system of e is on a disk or a partition of it,
-// also through volumes such as those of LVM, according to Linux.
+// onDisk reports whether the file system of e is on the block device disk. On Linux, that includes
+// the device's partitions, and volumes that are built on them, for example with LVM.
 func onDisk(e, disk entry) bool {
 	if disk.Mode&unix.S_IFMT != unix.S_IFBLK {
 		return false

@@ -8,6 +8,11 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// A run must not look successful if it skipped files that it should have checked. This file
+// collects the facts about each log and index, and counts the files that were left out. A target is
+// a file, partition or log dir that the run reads. An orphan is an index without its log, and a
+// stray is a segment file or archive that belongs to no target.
+
 // audit works out which files a run should have read but didn't (its Coverage). It compares the
 // inventory of all files below the PATHs with the command's Scope, which says what the command
 // intends to read, and gives each file a Reading, such as Whole or NotRead.

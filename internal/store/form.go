@@ -97,8 +97,9 @@ func (s *Store) cluesOf(dir, name string, names []string) clues {
 	return c
 }
 
-// isBackupName reports whether a name is that of a broker's file with something appended, as in
-// "00000000000000000450.log.orig", and whether the log of that segment is still there. names are sorted.
+// isBackupName reports whether name is a segment's file name with something appended, as in
+// "00000000000000000450.log.orig", and the log of that segment is still there. names are the sorted
+// file names of the directory.
 func isBackupName(name string, names []string) bool {
 	at := numberedName.FindStringSubmatchIndex(name)
 	if at == nil {

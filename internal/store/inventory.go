@@ -12,6 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// This file tracks which files a run opens, so that its result can say what wasn't checked (the
+// Coverage). The PATHs are the command's arguments, and the targets are the files, partitions and
+// log dirs that they lead to. The Scope says which kinds of file the command intends to read.
+
 // inventory is the list of the files below the PATHs, and what the run has done with them. It is
 // made before the command begins. The FS reports each file that is opened, so a command can't skip
 // a file unnoticed.

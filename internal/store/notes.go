@@ -54,8 +54,8 @@ func (s *Store) Notes() (notes []string) {
 	return notes
 }
 
-// strayNotes names the stray files that the command doesn't look for, or that belong to no
-// partition that the user chose.
+// strayNotes names the loose segments and archives below the user's paths that aren't read, because
+// the command doesn't look for such files, or because they are in no partition that the user chose.
 func (s *Store) strayNotes() (notes []string) {
 	left := s.inventory.strays
 	if !s.options.Scope.readsSegments() {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
+// DIR/* should give the same result as DIR, but the shell expands the pattern into separate paths,
+// for which the checks of the directory as a whole wouldn't run. This file recognises such a list
+// of paths, and replaces it with the directory.
+
 // siblings are the paths that were named in one directory.
 type siblings struct {
 	names                 map[string]bool

@@ -16,6 +16,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file reads the server.properties given with --config, and decides whether it belongs to the
+// broker of a log dir. Another broker's retention settings could make live records look expired. So
+// the settings are ignored if they are clearly another node's, and are never used to delete
+// anything if the match is uncertain.
+
 // Properties returns the content of the file that Options.Config names, or nil. It may be
 // another broker's: see Misfit.
 func (s *Store) Properties() *statefile.ServerProperties { return s.properties }
@@ -87,8 +92,8 @@ type fit struct {
 	mismatch string // why the broker may have other values; "" if it hasn't
 }
 
-// Misfit returns why the properties are not known to be those of the log dir's broker,
-// and what follows. It is "" if they are, or if there are none.
+// Misfit returns a message that says why server.properties may not apply to the log dir's broker,
+// and whether its settings are still used. It returns "" if the file applies, or if none was given.
 func (s *Store) Misfit(d *logdir.Dir) string {
 	switch f := s.fit(d); {
 	case f.mismatch == "":

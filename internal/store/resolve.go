@@ -13,6 +13,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file looks up a topic setting in Kafka's order of precedence, and decides whether the value
+// is certain. For example, log.retention.hours from server.properties is only a guess if no
+// metadata log is available, because the topic may override it with retention.ms. A synonym is the
+// broker's key for a topic setting.
+
 // layer is one source of settings.
 type layer struct {
 	source Source
@@ -62,8 +67,8 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 	return nil
 }
 
-// dynamic returns the settings in the metadata log. loading, if not nil, replaces those
-// of the brokers.
+// dynamic returns the settings in the metadata log. loading, if not nil, replaces the dynamic
+// broker settings.
 func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
 	if metadata == nil {
@@ -103,8 +108,8 @@ type resolver struct {
 	unparsed []statefile.Property
 }
 
-// resolve returns the first value of a topic's key or of the broker's synonyms for it.
-// A value that can't be parsed, such as one from a config provider, is unknown.
+// resolve returns the first value of a topic's key or of the broker's synonyms for it. A value that
+// can't be parsed, such as one from a config provider, is unknown. kafkas is Kafka's default.
 func resolve[T any](r *resolver, kafkas T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
 	known := true
 	for _, layer := range r.layers {

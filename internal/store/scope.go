@@ -5,6 +5,11 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// This file has the rules that decide whether a run has read enough of each log and index. For
+// example, a log that was never opened is NotRead, which fails the run, if the command reads all
+// logs. It is NotNeeded if the command only selects some segments. "The answer" is the command's
+// result, and a stray file is a segment file or archive that isn't a regular file of a partition.
+
 // Scope says which files a command is going to read. The store compares it with the files that are
 // actually opened, and gives each file a Reading, which says whether it was read and why not. With
 // the zero Scope, the store doesn't track any files.

@@ -12,7 +12,9 @@ import (
 
 // The search below a PATH finds log dirs and partitions, as a broker would load them. A folder of
 // fixtures also has strays: loose and renamed segments, archives, and partitions in odd places.
-// The store makes a target of each, or keeps it in the inventory as unread.
+// They are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it
+// to the targets that the command reads, or records why it isn't read, so that the result can say
+// so.
 
 // stray is a file that looks like a segment, an index or an archive, and belongs to no target.
 type stray struct {
@@ -29,7 +31,7 @@ type stray struct {
 type strayFacts struct {
 	index  bool
 	packed bool
-	// backup means that its name is that of a partition's file with something appended.
+	// backup means that it has a segment's file name with something appended, such as .orig.
 	backup bool
 	// duplicate means that its partition has a log with the same base offset.
 	duplicate   bool

@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// kafsck's advice includes commands for Kafka's own tools, whose options differ between releases.
+// This file estimates the release from the log dirs, so that the user can run those commands.
+
 // Tools returns the builder of Kafka's commands for the release that the user named, or else
 // for the oldest one that can have written the log dirs.
 func (s *Store) Tools() advice.Tools {

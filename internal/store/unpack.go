@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
+// This file unpacks the compressed files and archives that kafsck finds below the user's paths.
+// They go into temporary directories. "In place" only means that directory listings show NAME.log
+// instead of NAME.log.gz: the user's directory never changes.
+
 // unnamedQuota is how many bytes a run unpacks from files that the user didn't name. It is ample
 // for fixtures, and keeps the backup of a broker from filling $TMPDIR.
 var unnamedQuota int64 = 1 << 30
@@ -90,7 +94,8 @@ func (s *Store) isInLogDir(partition string) bool {
 	return s.IsLogDirOfBroker(p.LogDir())
 }
 
-// replaceCompressed leaves a file that it can't unpack to the search for strays, which reports it.
+// replaceCompressed makes listings show the decompressed file instead of the one at path. It
+// ignores an error, because the later search for files that no partition includes reports it.
 func (s *Store) replaceCompressed(path string) {
 	unpacked, err := s.unpackFound(path)
 	if err == nil && !unpacked.Archive {

@@ -8,6 +8,11 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// After a leader change, replicas can have different records at the same offsets. This file picks
+// the replica whose history counts (the authority), and finds the offset at which each other
+// replica diverges from it (that replica's limit). A History lists leader epochs with their start
+// offsets, as leader-epoch-checkpoint does.
+
 // NoLimit is the limit of a log that doesn't diverge from the partition's history.
 const NoLimit = math.MaxInt64
 
@@ -34,7 +39,7 @@ type Run struct {
 type Lineage struct {
 	// Authority is the index of the log that the others follow.
 	Authority int
-	// Epochs are those of the authority, completed by the logs that share them.
+	// Epochs is the authority's history, with missing epochs filled in from the other logs.
 	Epochs History
 	// Limits has, for each log, the offset at which it diverges from the authority, or NoLimit.
 	Limits []int64
@@ -84,8 +89,8 @@ func Follow(logs []Log, authority int) Lineage {
 	return lineage
 }
 
-// Runs returns the runs that the history gives a log which ends before an offset. They stand
-// in for those of segments that were not read.
+// Runs returns the runs that the history gives a log which ends before an offset. Use it for
+// segments whose batches were not read.
 func (h History) Runs(end int64) (runs []Run) {
 	for i, e := range h {
 		next := end

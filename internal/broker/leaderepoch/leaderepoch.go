@@ -1,8 +1,7 @@
-// Package leaderepoch compares the leader epochs of replicas: it finds the
-// epoch in which a record was written, and the offset from which on two
-// replicas diverge. The rules are those by which a follower truncates its log
-// to that of its leader (LeaderEpochFileCache, OffsetsForLeaderEpoch; KIP-101,
-// KIP-279).
+// Package leaderepoch compares the leader epochs of replicas: it finds the epoch in which a record
+// was written, and the offset from which on two replicas diverge. The rules are those by which a
+// follower truncates its log to match the leader's log (LeaderEpochFileCache,
+// OffsetsForLeaderEpoch; KIP-101, KIP-279).
 package leaderepoch
 
 import (

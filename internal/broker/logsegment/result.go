@@ -12,7 +12,8 @@ type Timestamp struct {
 	Offset    int64
 }
 
-// Result is the result of a recovery, or where it failed.
+// Result is the outcome of the simulated recovery of one segment: how much of the .log the broker
+// keeps, the indexes that it rebuilds, and any exception.
 type Result struct {
 	Size       int64 // of the .log before the recovery
 	ValidBytes int64 // of the .log afterwards

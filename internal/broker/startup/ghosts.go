@@ -23,11 +23,11 @@ type Ghost struct {
 	WrongSnapshot bool
 }
 
-// Ghosts returns those of the open transactions that have ended, the oldest first. v is the view of
-// the partition that the prediction was made from.
+// Ghosts returns the transactions that the broker will treat as open although they have ended, the
+// oldest first. v is the view of the partition that the prediction was made from.
 //
-// It reads the batch headers from the oldest open transaction up to the trusted snapshot, which is
-// far only if that transaction is old. It stops after maxBytes of the log.
+// It reads the batch headers from the oldest open transaction up to the snapshot that the broker
+// loads, which is far only if that transaction is old. It stops after maxBytes of the log.
 func (p *Prediction) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, nil

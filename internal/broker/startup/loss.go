@@ -102,7 +102,8 @@ func (l *load) filesAsSegments() {
 	}
 }
 
-// lose counts what is lost of a log.
+// lose counts the records that startup removes from one .log, and stores the result in p.Lost. For
+// a truncation without a reason, it also sets the reason from the damage at that position.
 func (l *load) lose(p *logDecision) error {
 	size := p.SizeBefore
 	switch {

@@ -14,6 +14,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file simulates how a starting broker rebuilds the producer state: it loads the newest valid
+// .snapshot, replays the later batches, and writes new snapshots. Files are only written and
+// deleted in l.dir, the in-memory model of the partition directory. A file without a source is one
+// that the simulation has written.
+
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
 // loader has one for the log and creates another for each recovery of a segment. They delete each
 // other's files.

@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file simulates log recovery at broker startup. To recover a segment, the broker rereads it,
+// rebuilds its indexes, and truncates it at the first invalid batch. The methods change only l.dir,
+// the in-memory model of the partition directory. l.main is the log's ProducerStateManager, and a
+// reason argument is the explanation that the prediction gives for a change.
+
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the
 // recovery throws an exception, that is the error, and the segment stays as the

@@ -8,7 +8,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// segment is a segment that was opened (LogSegment).
+// segment is a segment that the simulated broker has opened at startup (LogSegment). Its methods
+// find offsets as Kafka does, trusting the index and the batch headers, so that damage misleads
+// them in the same way. They read the real files, but change only the in-memory model of the
+// directory.
 type segment struct {
 	l      *load
 	base   int64

@@ -9,6 +9,9 @@ import (
 	"sync"
 )
 
+// While kafsck changes a log directory, it holds the lock on .lock so that no broker can start
+// there. Callers within the process share one Lock for each file, and the last one releases it.
+
 // ErrHeld means that a broker is using the log directory.
 var ErrHeld = errors.New("a broker holds the .lock of the log directory")
 

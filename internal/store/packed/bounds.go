@@ -12,6 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// A small archive can unpack to enough data to fill the disk. This file limits the unpacked size in
+// proportion to the archive's size. Zeros are counted separately, because a broker's preallocated
+// files are mostly zeros, and are unpacked as sparse files.
+
 // limits bound what one archive may unpack to. Tests lower them.
 var limits = struct {
 	spare, ratio int64 // of data: spare bytes, and ratio times the size of the archive

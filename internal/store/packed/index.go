@@ -9,8 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// isIndex reports whether the head of a pipe is that of an .index or a .timeindex. Read as a log,
-// an intact one would be garbage.
+// isIndex reports whether head, the first bytes from a pipe, looks like an .index or a .timeindex.
+// Piped input has no file name and is assumed to be a log, so an intact index would otherwise be
+// reported as a damaged log.
 func isIndex(head []byte) bool {
 	return ascends(head, indexfile.OffsetEntrySize) || ascends(head, indexfile.TimeEntrySize)
 }

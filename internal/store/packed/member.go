@@ -18,6 +18,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file writes the members of an archive into the scratch directory, a private temporary one.
+// The archive isn't trusted: no name or link may lead outside of it, and the number and size of its
+// members are limited.
+
 // member is one entry of a tar or zip archive.
 type member struct {
 	name    string
@@ -120,6 +124,7 @@ func (u *unpacker) hardLink(name string, m member) error {
 	return u.addData(logdir.StatOnDisk(info).Bytes) // it will be read once more
 }
 
+// leaveOut counts a member that isn't unpacked, and records its name if it looks like Kafka's data.
 func (u *unpacker) leaveOut(m member) {
 	const mostNamed = 20
 	u.LeftOut++

@@ -44,7 +44,7 @@ func Is(path string) bool {
 	switch {
 	case err != nil:
 		return false
-	case info.Mode()&fs.ModeNamedPipe != 0: // only that of <(command): others may never open
+	case info.Mode()&fs.ModeNamedPipe != 0: // only a pipe from <(command): others may never open
 		return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
 	case !info.Mode().IsRegular(), logdir.ParseName(info.Name()).Canonical:
 		return false
@@ -256,8 +256,8 @@ func extension(name string) string {
 	return strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))
 }
 
-// cutExtensions returns a name without the extensions of packers, and whether one of
-// them is that of an archive.
+// cutExtensions returns a name without the extensions of packers, and whether one of them means a
+// tar or zip archive.
 func cutExtensions(name string) (stem string, archive bool) {
 	for slices.Contains(Extensions, extension(name)) {
 		archive = archive || slices.Contains(archiveExtensions, extension(name))
