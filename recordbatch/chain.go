@@ -2,6 +2,9 @@ package recordbatch
 
 import "github.com/kafsck/kafsck/internal/stream/blocks"
 
+// No checksum covers the length of a batch. To test the length of a damaged batch, this file follows
+// the chain of headers after it, in which each length gives the position of the next header.
+
 // manyHeaders is how many plausible headers in a row are accepted as proof that
 // the framing is right.
 const manyHeaders = 64

@@ -34,7 +34,7 @@ const (
 )
 
 // gzipForget is an empty deflate block with its own codes. When a block uses
-// distance codes without defining any, the decoder uses those of an earlier
+// distance codes without defining any, the decoder uses the codes of an earlier
 // block, even one of another payload. Decoding gzipForget before each member
 // makes the result depend on that member alone.
 var gzipForget = []byte("\x05\xc0\x81\x00\x00\x00\x00\x00\x90\xff\x6b\x00")

@@ -80,7 +80,7 @@ func (j *inspector) zeroRun(position int64) (Item, error) {
 	if from == j.end {
 		return region(position, j.end, ErrZeroTail, "%d bytes", j.end-position), nil
 	}
-	// A batch may itself begin with zeros, at most eleven: those of a small
+	// A batch may itself begin with zeros, at most eleven: the high bytes of a small
 	// base offset and length.
 	intact, err := j.nextOwn(max(position+1, from-11))
 	if err != nil {

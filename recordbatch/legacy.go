@@ -164,7 +164,7 @@ func (d *Decoder) nextInner(r *Record) bool {
 type Inspection struct {
 	FirstOffset int64 // of the first record; the batch's base offset if there is none
 	Count       int   // records that could be decoded
-	Valid       bool  // the batch's checksum and those of all inner messages are right
+	Valid       bool  // the checksums of the batch and of all inner messages are right
 }
 
 // Inspect decodes b to the end. Kafka finds the base offset of a legacy wrapper

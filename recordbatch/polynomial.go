@@ -11,7 +11,7 @@ import (
 // A CRC is the remainder of a polynomial over GF(2). The CRC of two adjacent
 // ranges can therefore be computed from their CRCs: the first, times x^8 for
 // each byte of the second, plus the second. In the same way the CRC of the
-// second range follows from those of the first and of both.
+// second range follows from the CRCs of the first and of both.
 //
 // Polynomials are reversed, as in hash/crc32: bit 31 is x^0.
 type polynomial struct {

@@ -7,6 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
+// After damage, a scan no longer knows where the next batch begins. This file searches the following
+// bytes for a header that a broker could have written, and whose checksum matches.
+
 const (
 	inspectorBuffer = 256 << 10
 	// firstLook is how many bytes a search reads first: usually the result is

@@ -4,6 +4,10 @@ import (
 	"fmt"
 )
 
+// When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This
+// file decides where the damage ends. The result is either the whole batch with an error, or a region:
+// a range of bytes that isn't treated as a batch.
+
 // badChecksum decides whether the length of a batch can be trusted although its
 // checksum is wrong. A damaged length may by chance lead to the start of
 // another batch, and a damaged batch may have intact ones in the values of its

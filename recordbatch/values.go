@@ -2,7 +2,7 @@ package recordbatch
 
 // AppendValues is a fast path for a reader that needs only the values of a batch. It appends each
 // of them to dst, followed by a separator. That works if the batch is uncompressed, and all its
-// records are small, intact, without headers, and have rising offsets within those of the batch.
+// records are small, intact, without headers, and have rising offsets within the batch's range.
 // For any other batch it returns dst and false, and the caller must use a Decoder.
 func (b *Batch) AppendValues(dst []byte, separator string) (with []byte, ok bool) {
 	if b.Magic != 2 || b.Codec() != CodecNone || len(b.Data) <= HeaderSize || b.LastOffset() < b.Offset {

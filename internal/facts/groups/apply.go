@@ -7,6 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
+// This file applies records of __consumer_offsets and __share_group_state to the image, which is the
+// state of all groups so far in the replay.
+
 // Kafka's numbers for the record types in __consumer_offsets that describe a group.
 const (
 	legacyOffsetCommit = 0

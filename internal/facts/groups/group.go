@@ -32,7 +32,7 @@ type Group struct {
 	ProtocolType string  `json:"protocolType"` // for classic groups, such as "consumer"; "" without metadata
 	Protocol     *string `json:"protocol"`     // the assignor of a classic group
 	Leader       *string `json:"leader"`       // of a classic group
-	// Epoch is a classic group's generation. AssignmentEpoch is that of the target
+	// Epoch is a classic group's generation. AssignmentEpoch is the epoch of the target
 	// assignment. −1 means none.
 	Epoch           int32         `json:"epoch"`
 	AssignmentEpoch int32         `json:"assignmentEpoch"`
@@ -85,7 +85,7 @@ type Offset struct {
 	RecordOffset    int64            `json:"recordOffset"`    // of the record in __consumer_offsets
 	Pending         bool             `json:"pending"`
 	ProducerID      int64            `json:"producerId"` // −1 outside of transactions
-	Log             *Extent          `json:"-"`          // nil if the partition is not at hand
+	Log             *Extent          `json:"-"`          // nil if the partition is absent or unreadable
 }
 
 // ShareOffset is the position of a share group in a partition.

@@ -24,7 +24,7 @@ func (o *Offset) OutOfRange() bool {
 func (o *Offset) PastEnd() bool { return o.Log != nil && int64(o.Offset) > o.Log.End }
 
 // Lag returns the distance to the log end as Kafka's tool shows it, which is negative
-// past the end. It is nil if the partition is not at hand.
+// past the end. It is nil if the partition is absent or unreadable.
 func (o *Offset) Lag() *int64 {
 	if o.Log == nil {
 		return nil
@@ -98,7 +98,7 @@ func (t *topicsAround) dropDeletedShares(g *Group) {
 	g.ShareOffsets = slices.DeleteFunc(g.ShareOffsets, func(o ShareOffset) bool { return t.isDeleted(o.TopicID) })
 }
 
-// isDeleted reports whether intact metadata is at hand, and none has a topic id.
+// isDeleted reports whether there are intact copies of the metadata, and none has the topic id.
 func (t *topicsAround) isDeleted(id statefile.UUID) (deleted bool) {
 	for _, d := range t.store.Dirs() {
 		c := t.store.Cluster(d)
@@ -113,8 +113,8 @@ func (t *topicsAround) isDeleted(id statefile.UUID) (deleted bool) {
 	return deleted
 }
 
-// furthest returns the replica that is furthest ahead. One that can't be read is not
-// at hand.
+// furthest returns the replica that is furthest ahead. One that can't be read counts
+// as absent.
 func (t *topicsAround) furthest(ctx context.Context, key partition) replica {
 	if r, known := t.leading[key]; known {
 		return r

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
+// These functions replay the records of consumer, share and streams groups. An apply function stores a
+// record's value in the group or its member, and a drop function handles a tombstone. "Target" and
+// "current" are Kafka's target assignment and current assignment.
+
 const stable = "STABLE"
 
 // Kafka's names of a member's state, by number; 127 is UNKNOWN.

@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// A digest is a file from "kafsck scrub --digest" that describes the log dirs of one broker. This file
+// loads digests, so that a repair can take brokers on other machines into account.
+
 // Split separates the digests from the other paths of a command line.
 func Split(paths []string) (others, digests []string) {
 	for _, path := range paths {
@@ -75,7 +78,7 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 	return &f.Header, nil
 }
 
-// ranSince reports whether the metadata at hand shows a later run of the broker. Its
+// ranSince reports whether the available metadata shows a later run of the broker. Its
 // epoch is the offset of its registration, which it must have read to be unfenced.
 func ranSince(s *store.Store, b *inventory.Broker) bool {
 	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {

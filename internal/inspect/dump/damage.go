@@ -118,7 +118,7 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 }
 
 // trimsIndexes reports whether a broker has closed a segment, and so has trimmed its indexes. A
-// shutdown leaves those of the metadata log and of directories that were set aside as they are.
+// shutdown doesn't trim the indexes of the metadata log, or of directories that were set aside.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
 	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
 	return p.Next(base) >= 0 || trimmedAtShutdown

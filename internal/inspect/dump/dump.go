@@ -164,7 +164,7 @@ func (r *run) partition(p *logdir.Partition) error {
 	})
 }
 
-// files dumps listed files, and skips those of unknown kinds. A name such as server.log has no
+// files dumps listed files, and skips files of unknown kinds. A name such as server.log has no
 // offset: if such a file is a segment, the store has made a target of it.
 func (r *run) files(list []logdir.Entry) {
 	for i := range list {

@@ -6,6 +6,10 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
+// dump collects gaps in the offsets in r.suspect, and then asks the store whether records were lost
+// there.
+
 // logEnds remembers the gaps around a log that was read up to its end. end is the offset after its
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
 func (r *run) logEnds(log *logdir.Entry, end int64) {

@@ -5,7 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Scope returns the files that such a dump reads.
+// Scope returns the files that a dump with these options reads.
 func (o *Options) Scope() store.Scope {
 	scope := store.Scope{
 		Logs:     true,

@@ -27,7 +27,7 @@ type tailStart struct {
 	scanFrom int64
 }
 
-// skipsBatch reports whether a batch comes before that of the first record.
+// skipsBatch reports whether a batch comes before the batch with the first record to show.
 func (t *tailStart) skipsBatch(b *recordbatch.Batch) bool {
 	return t != nil && b.Position < t.first.position
 }
@@ -37,7 +37,7 @@ func (t *tailStart) skipsRecord(b *recordbatch.Batch, r *recordbatch.Record) boo
 	return t != nil && b.Position == t.first.position && r.Offset < t.first.offset
 }
 
-// lastRecords returns those of a partition's logs that hold the last Options.Tail records,
+// lastRecords returns the .log files of a partition that hold the last Options.Tail records,
 // and enters the first of these in r.tailStarts. It counts only records that pass the
 // filters, and no transaction markers. Damage is reported later, when the logs are dumped.
 func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {

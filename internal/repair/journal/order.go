@@ -13,6 +13,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A repair may be killed after any step (the change of one file or directory), and a broker may then
+// start on the half-repaired files. This file orders the steps with that in mind: by phase, then by
+// directory, and within a partition by turn, segment and kind of file.
+
 // phase orders the steps of all log directories. What keeps a broker from starting also keeps it
 // from truncating a damaged log, so it is repaired last.
 type phase int

@@ -15,6 +15,11 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// This file carries out a round: the changes of one Apply or Undo. Each step changes one tree (a file,
+// or a directory with its content), and is recorded first, so that a killed run can be continued. The
+// open round is the one that hasn't ended. Kept files are the originals, saved for an undo. A stamp is
+// a fingerprint that shows whether files have changed.
+
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
 const (

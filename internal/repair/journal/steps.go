@@ -18,6 +18,10 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// This file turns the requested changes into steps, each of which is a single rename. It merges the
+// changes into one goal per path, and compares each goal with what is on disk. A tree is a file, or a
+// directory with its content.
+
 // goal is the state that one path should have after all changes.
 type goal struct {
 	clear bool             // nothing of what is there stays

@@ -70,5 +70,5 @@ func walk(ctx context.Context, logs []*log, visit func(*step) error) error {
 	}
 }
 
-// logs returns the result and the inputs.
+// logs returns the repaired log and the copies that it is checked against.
 func (t *checker) logs() []*log { return append([]*log{t.result}, t.inputs...) }

@@ -13,7 +13,7 @@
 //  1. The file system stored a batch in two pieces: its checksum proves that they
 //     belong together.
 //  2. The bytes between two runs are a damaged batch.
-//  3. The offsets of one run continue those of the other, and so does a producer.
+//  3. The offsets of one run continue where the other ends, and so does a producer.
 //  4. The offsets continue, and the runs have no producer in common.
 //
 // A producer alone proves nothing: it writes to many partitions and counts from

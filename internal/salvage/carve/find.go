@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file drives the search for partitions in sources such as disk images. It scans for runs (series
+// of consecutive batches), groups the runs by partition, and sorts each group by offset.
+
 // Extent is a range of a source.
 type Extent struct {
 	Source   int

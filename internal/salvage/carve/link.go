@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A scan of a disk image finds runs (series of consecutive batches), but no file names. This file
+// groups the runs that belong to one partition, by checksums, offsets and producer sequences. A run is
+// torn if an incomplete batch follows it.
+
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {
 	f.byFirst = slices.Clone(f.runs)
@@ -99,8 +103,8 @@ func (f *finder) damagedLogs() {
 	}
 }
 
-// follow joins two groups if the offsets of the second continue those of the
-// first, and the producers match: they continue (goesOn), or there are none in
+// follow joins two groups if the offsets of the second continue where the
+// first ends, and the producers match: they continue (goesOn), or there are none in
 // common (unknown). The second group must begin a file, and the first must end
 // one. If several groups fit, none is joined.
 func (f *finder) follow(by evidence) {

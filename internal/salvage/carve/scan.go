@@ -69,7 +69,7 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 	return nil
 }
 
-// zerosAtEnds is how many zeros batches often begin or end with: those of an
+// zerosAtEnds is how many zeros batches often begin or end with: the high bytes of an
 // offset.
 const zerosAtEnds = 7
 

@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
+// When the cluster's metadata is rebuilt, the records of __consumer_offsets and __transaction_state
+// give two clues: how many partitions these topics had, and which producer ids were allocated.
+
 // Key is a group or a transactional id, and the partition in which its coordinator
 // stores it: hash modulo the number of partitions.
 type Key struct {

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// When lost cluster metadata is rebuilt, this file chooses each partition's replicas, ISR, leader and
+// leader epoch from the brokers' logs. "The copy" is the surviving copy of the metadata log on which
+// the new metadata builds, if there is one.
+
 // Partition is a partition in the new metadata.
 type Partition struct {
 	Number int32

@@ -23,15 +23,15 @@ type Result struct {
 	Checkpoint *Checkpoint // from which the image starts; nil if it starts empty
 	// BrokerConfigs are the dynamic configs of brokers as the checkpoint has them.
 	BrokerConfigs map[Resource]map[string]string
-	// LastOffset is that of the last record read, −1 for none, with its epoch and
+	// LastOffset is the offset of the last record read, −1 for none, with its epoch and
 	// timestamp. The files don't show whether a quorum had committed it.
 	LastOffset    int64
 	LastEpoch     int32
 	LastTimestamp int64
-	// IntactOffset is that of the last record before the first gap; LastOffset is
+	// IntactOffset is the offset of the last record before the first gap; LastOffset is
 	// larger if the log continues after damage.
 	IntactOffset int64
-	Records      int64 // number applied, including those of the checkpoint
+	Records      int64 // number applied, including the checkpoint's records
 	Skipped      int64 // number that could not be decoded, or have a newer type
 	// OpenTransaction is the name of a metadata transaction that didn't end. Its
 	// records are not applied; Pending is their number.
@@ -45,7 +45,7 @@ type Checkpoint struct {
 	File      string `json:"file"`
 	EndOffset int64  `json:"endOffset"` // exclusive
 	Epoch     int32  `json:"epoch"`     // −1 for bootstrap.checkpoint
-	// Timestamp is that of the last log record that it includes.
+	// Timestamp is the time of the last log record that the checkpoint includes.
 	Timestamp int64 `json:"timestamp"`
 }
 

@@ -155,7 +155,7 @@ func (p *logReplay) gap(file string, position, from, to int64) {
 }
 
 // compare checks the epochs of checkpoints against the log: the epoch of a
-// checkpoint is that of the last offset it includes.
+// checkpoint is the epoch of the last offset it includes.
 func (p *logReplay) compare(checkpoints []Checkpoint) {
 	for _, c := range checkpoints {
 		at := c.EndOffset - 1

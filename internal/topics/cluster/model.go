@@ -29,7 +29,7 @@ type Image struct {
 	// quorum is then configured on the nodes.
 	KRaftVersion int16
 	Voters       []Voter
-	// LeaderID and LeaderEpoch are those of the last election in the log, −1 for
+	// LeaderID and LeaderEpoch come from the last election in the log, −1 for
 	// none.
 	LeaderID    int32
 	LeaderEpoch int32

@@ -18,7 +18,7 @@ const (
 	abortTransaction = "ABORT_TRANSACTION_RECORD"
 )
 
-// replay applies records to an image. It holds back those of a metadata transaction
+// replay applies records to an image. It holds back the records of a metadata transaction
 // until its end.
 type replay struct {
 	image   *Image

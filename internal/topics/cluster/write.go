@@ -13,7 +13,7 @@ import (
 const batchSize = 1 << 20
 
 // AppendRecords appends batches with these records, as a controller writes them to
-// its log. offset is that of the first record; the result includes the offset after
+// its log. The first record gets offset; the result includes the offset after
 // the last.
 func AppendRecords(dst []byte, offset int64, epoch int32, timestamp int64, records []Record) ([]byte, int64) {
 	for len(records) > 0 {
