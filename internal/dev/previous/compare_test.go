@@ -18,6 +18,7 @@ import (
 var (
 	oldProgram = flag.String("old", "", "the previous build")
 	newProgram = flag.String("new", "", "the build to compare with it")
+	reworded   = flag.Bool("reworded", false, "ignore text for people, and compare only JSON without its phrases")
 )
 
 // day is some files, and what an operator does with them.

@@ -95,7 +95,7 @@ func describeContent(name string, data []byte) string {
 		return "written"
 	}
 	if isText(name) {
-		return mask(string(data))
+		return comparedPart(mask(string(data)))
 	}
 	return fmt.Sprintf("%d bytes, %.8x", len(data), sha256.Sum256(data))
 }

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -43,6 +44,28 @@ func mask(text string) string {
 			return word
 		}
 		return "NOW"
+	})
+}
+
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// comparedPart returns the whole text, unless -reworded is set. Then it keeps only the lines of JSON,
+// and replaces each string with a space in it, except for commands of kafsck.
+func comparedPart(text string) string {
+	if !*reworded {
+		return text
+	}
+	var objects strings.Builder
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, "{") {
+			objects.WriteString(line)
+		}
+	}
+	return jsonString.ReplaceAllStringFunc(objects.String(), func(value string) string {
+		if strings.Contains(value, " ") && !strings.HasPrefix(value, `"kafsck `) {
+			return "PHRASE"
+		}
+		return value
 	})
 }
 

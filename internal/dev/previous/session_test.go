@@ -71,8 +71,8 @@ func differences(old, now []call) (all []string) {
 		files := fileDifferences(a.files, b.files)
 		found := slices.Concat(
 			firstDifference("exit", fmt.Sprint(a.exit), fmt.Sprint(b.exit)),
-			firstDifference("stdout", a.stdout, b.stdout),
-			firstDifference("stderr", a.stderr, b.stderr),
+			firstDifference("stdout", comparedPart(a.stdout), comparedPart(b.stdout)),
+			firstDifference("stderr", comparedPart(a.stderr), comparedPart(b.stderr)),
 			files)
 		if len(found) > 0 {
 			all = append(all, fmt.Sprintf("kafsck %s\n%s", a.line, strings.Join(found, "\n")))
