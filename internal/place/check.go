@@ -140,7 +140,7 @@ func outside(dir *os.File, path, up string, own func(name string) bool) error {
 		case holder.Held:
 			return refuse(path, "is inside the log directory %s, which a broker is using (process %d)", real, holder.PID)
 		case inPartition:
-			return refuse(path, "is in the directory of a partition, %s (it has a %s)", real, kind)
+			return refuse(path, "is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
 		}
 		return refuse(path, "is inside the log directory %s (it has a %s): a broker would not start with it there", real, kind)
 	}
