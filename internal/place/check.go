@@ -13,7 +13,12 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir/brokerlock"
 )
 
-// ErrRefused means that writing to a place would do harm. Nothing was changed.
+// This file decides whether kafsck may write its output into a directory. It refuses a directory
+// inside a source (a path that the command reads), inside a log directory or a partition, or on a
+// file system with too little space. A rooted is an open directory, and an entry is a stat result.
+
+// ErrRefused means that kafsck won't write to a path, because that is unsafe or would fail. Nothing
+// was changed.
 var ErrRefused = errors.New("refused")
 
 // ErrLink means that a file to replace is a link to another place.
@@ -94,8 +99,9 @@ func roomIn(dir *os.File, path string, needs int64) error {
 	return nil
 }
 
-// apart refuses a directory that is in a source, in a source's partition, or on a
-// disk that is itself a source: new files could overwrite the data to recover.
+// apart refuses a directory that is in a source, in a source's partition, or on a disk that is
+// itself a source: new files could overwrite the data to recover. around has the directory itself,
+// followed by all its parents.
 func apart(around []entry, path, source string) error {
 	real, err := filepath.EvalSymlinks(source)
 	if err != nil {
