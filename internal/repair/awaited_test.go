@@ -9,7 +9,7 @@ import (
 
 func TestACrashedNextLeaderIsComparedFirst(t *testing.T) {
 	s := zooKeeper(t, "ab", "ab").only("0").leaders(offline)
-	o := s.plans("unseen-replica? 0").offers("mkdir, scp, status --from", "ssh, scp, status", "status --assume-complete")
+	o := s.plans("unseen-replica? 0").offers("mkdir, scp, status --from", "ssh scrub --digest, scp, status", "status --assume-complete")
 	o.runs(o.AskForEvidence(), "mkdir, scp, status --from")
 	equal(t, "damage", o.LeavesDamage(), false)
 	o = s.from("1").plans()
@@ -23,6 +23,6 @@ func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {
 func TestManyAwaitedPartitionsAreComparedByDigest(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	open := slices.Repeat([]facts.Awaited{{Partition: "t-0", Others: []int32{1}}}, MostNamed+1)
-	o.runs(o.evidenceChoices(open)[0], "ssh, scp, status")
+	o.runs(o.evidenceChoices(open)[0], "ssh scrub --digest, scp, status")
 	o.runs(o.evidenceChoices(open[1:])[0], "mkdir, scp, status --from")
 }

@@ -27,7 +27,7 @@ func TestANewDiskIsFilledFromAllReplicasRatherThanByAnElection(t *testing.T) {
 
 func TestARestoredSnapshotIsComparedWithAllReplicas(t *testing.T) {
 	s := besideALaggard(t, "ab|c")
-	s.plans("unseen-replica? 0").offers("mkdir, scp, scp, status --from", "ssh, scp, ssh, scp, status", "status --assume-complete")
+	s.plans("unseen-replica? 0").offers("mkdir, scp, scp, status --from", "ssh scrub --digest, scp, ssh scrub --digest, scp, status", "status --assume-complete")
 	s.fetchBoth().repair().logs("abcd")
 }
 

@@ -78,6 +78,9 @@ func (o outline) gist(step advice.Step) string {
 }
 
 func (o outline) commandGist(words []string) string {
+	if words[0] == "ssh" {
+		return "ssh " + o.commandGist(words[2:])
+	}
 	if words[0] != "kafsck" {
 		return strings.TrimSuffix(strings.TrimPrefix(words[0], "kafka-"), ".sh")
 	}
@@ -209,7 +212,7 @@ const (
 	moveOut    = "mkdir, mv"
 	whoLeads   = "topics, repair --leaders"
 	askAgain   = "topics, repair"
-	makeDigest = "scrub --digest"
+	makeDigest = "ssh scrub --digest"
 	prefer0    = "repair --prefer 0/t-0"
 	prefer1    = "repair --prefer 1/t-0"
 	prefer2    = "repair --prefer 2/t-0"

@@ -45,7 +45,7 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 			return nil, fmt.Errorf("%s and %s are both of broker %d: give one digest of all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:
 			if ranSince(s, h.Inventory) { // or its disk is an old backup, which the others must know
-				note("note: %s is older than the last start of broker %d; unless it was just written, %s", path, h.BrokerID, again)
+				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, again)
 			}
 			brokers, from[h.BrokerID] = append(brokers, h.Inventory), path
 		}
