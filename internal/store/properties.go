@@ -99,7 +99,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.mismatch == "":
 		return ""
 	case f.counts:
-		return fmt.Sprintf("%s: %s: its settings are used, but never to delete anything", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s. This file may belong to another broker, so its settings are used, but never to delete records", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.mismatch)
 	}

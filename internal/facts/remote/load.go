@@ -40,7 +40,7 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 			return nil, err
 		case slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool { return d.Node() == h.BrokerID }):
 		case h.Inventory == nil:
-			note("note: %s is not used: the digest of a daily scrub lists no segments; %s", path, again)
+			note("note: %s is not used, because the daily scrub of broker %d only wrote a summary. To get a full digest, %s", path, h.BrokerID, again)
 		case from[h.BrokerID] != "":
 			return nil, fmt.Errorf("%s and %s are both of broker %d: give one digest of all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:

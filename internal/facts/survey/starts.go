@@ -10,7 +10,7 @@ import (
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
 // its records. The first few start together, the others one after the other. It returns nil if
-// no order does that.
+// no order does that. waiting has the partitions in which Kafka could elect a replica that lacks records.
 func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int) {
 	if len(waiting) == 0 {
 		return nil, 0

@@ -45,11 +45,11 @@ func (l *log) outlived(dir *logdir.Dir) *Disproof {
 	for closed < len(l.segments)-1 && l.segments[closed].Log.ModTime.Before(then) {
 		closed++
 	}
-	kept := l.dueOf(closed, l.ownLimits(), then)
-	if l.assumed || l.dueOf(closed, l.limits, then) <= kept {
+	dueByOwnLimits := l.dueOf(closed, l.ownLimits(), then)
+	if l.assumed || l.dueOf(closed, l.limits, then) <= dueByOwnLimits {
 		return nil
 	}
-	return &Disproof{Type: "usage-disproof", File: l.segments[kept].Log.Path, RanUntil: ran.UnixMilli()}
+	return &Disproof{Type: "usage-disproof", File: l.segments[dueByOwnLimits].Log.Path, RanUntil: ran.UnixMilli()}
 }
 
 // ranUntil returns when a broker last wrote the checkpoints that only a broker writes.
@@ -65,7 +65,9 @@ func ranUntil(dir *logdir.Dir) (last time.Time) {
 // distrust withdraws the proposals that rely on the broker's retention settings. One segment that
 // has outlived these settings disproves them for all partitions that inherit them.
 func (u *Partition) distrust() {
-	if u.why[Due] -= u.inherited; u.why[Due] <= 0 {
+	// The bytes that only those settings made due now have an unknown retention.
+	u.why[Due] -= u.inherited
+	if u.why[Due] <= 0 {
 		delete(u.why, Due)
 	}
 	u.why.add(RetentionUnknown, u.inherited)
@@ -74,7 +76,11 @@ func (u *Partition) distrust() {
 	}
 	for i := range u.free {
 		if c := &u.free[i]; c.inherited {
-			c.Loses, c.Assumed, c.Disproved, c.order.rank, c.Settings = true, true, true, assumed, u.Settings
+			c.Loses = true
+			c.Assumed = true
+			c.Disproved = true
+			c.order.rank = assumed
+			c.Settings = u.Settings
 		}
 	}
 }

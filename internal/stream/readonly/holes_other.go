@@ -7,6 +7,8 @@ import (
 	"os"
 )
 
+// On these systems kafsck can't find the holes of a sparse file, so it reads their zeros like any data.
+
 func isSparse(fs.FileInfo) bool { return false }
 
 func (f *File) nextHole(int64) int64 { return f.size }

@@ -21,7 +21,7 @@ func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {
 	case errors.Is(err, topiclog.ErrNoPartition) && dir.Meta().Value.BrokerID != nil:
-		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk; kafsck usage lists the topics that are here", target.Path)
+		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk. To list the topics in this log dir, run \"kafsck usage\" on it", target.Path)
 	case at.Time == typed.Newest.Time:
 	case err != nil:
 		return nil, err
