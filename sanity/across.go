@@ -65,7 +65,7 @@ func (a *across) see(r *unitResult) {
 	}
 }
 
-// topic compares the topic's id with that of the partitions seen before.
+// topic compares the topic's id with the id in the partitions seen before.
 func (a *across) topic(r *unitResult) {
 	p := r.partition
 	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil || p.env.marker.SetAside() {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file has the additional checks for the KRaft metadata log: a snapshot must cover the offsets
+// before the log, each snapshot must be complete, and the records must replay. "Checkpoint" here means
+// a KRaft snapshot, whose name ends in .checkpoint.
+
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
 // begins with its first segment: a controller opens it with log start 0 and

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// A broker decides by a file's name whether to load, delete or ignore it. This file reports the
+// invalid names in a partition directory, leftovers (files with a temporary suffix such as .deleted),
+// and indexes without a .log.
+
 // names reports names that a broker can't use, and leftovers.
 func (p *partitionCheck) names() {
 	fold := newCombiner(p.report)

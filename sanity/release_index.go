@@ -50,8 +50,8 @@ func failsLoad(err error) bool {
 	return errors.As(err, &thrown) && strings.HasSuffix(thrown.Class, ".CorruptIndexException")
 }
 
-// reload adds to the faults of a segment's indexes that the load repairs them,
-// or that it fails.
+// reload updates the findings about a segment's indexes if one of them fails the load-time check: the
+// release then either rebuilds them or does not start.
 func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 	if len(s.failing) == 0 {
 		return

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// This file reports the directory names and the small files, such as meta.properties, that the Kafka
+// release named by the user would refuse. A nil *release means that none was named. A marker is the
+// ending -delete, -future or -stray of a partition directory.
+
 // markerReleases are the releases that know a marker of a partition directory.
 // To others the name is invalid (Log.parseTopicPartitionName).
 var markerReleases = map[logdir.Marker]kafkaversion.Range{

@@ -13,9 +13,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// segmentCheck reads one .log. It receives the batches in order and holds one
-// back, so that both neighbors are known when it checks that batch's offsets.
-// Then it passes the batch to the observers, which share only the trust in the log.
+// segmentCheck reads one .log. It receives the batches in order and holds one back, so that both
+// neighbors are known when it checks that batch's offsets. Then it passes the batch to the observers:
+// the checks of leader epochs, producers and indexes. They share only partition.trust, which records
+// damage and compaction. A fact is the summary of a batch.
 type segmentCheck struct {
 	partition *partitionCheck
 	file      string

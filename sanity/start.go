@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file asks package startup, a model of how a broker loads a log, whether a partition will load.
+// The model's prediction is called the plan. A survey is a check for kafsck's other commands, which
+// use the plan too.
+
 // start checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) start() {

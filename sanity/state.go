@@ -10,7 +10,11 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// checkState reports what is wrong with a small file, and whether it is intact.
+// This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and
+// quorum-state. p.c.reads adds the rules of the Kafka release that the user has named, if any.
+
+// checkState reports what is wrong with a small file, and returns whether it is intact. broker says
+// what a broker does if the file is malformed.
 func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Code, broker string) bool {
 	switch {
 	case file.OK():

@@ -5,8 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// afterSwaps runs a check on the segments that a broker has after its next startup. It
-// never reads those that complete .swap files replace.
+// afterSwaps runs a check on the segments that a broker has after its next startup. Startup finishes
+// an interrupted compaction by putting complete .swap files in place of the old segments, so the old
+// segments aren't read.
 func (p *partitionCheck) afterSwaps(check func()) {
 	listed := p.p
 	p.p = listed.AfterSwaps()

@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
+// enabled in its configuration, and leader-epoch-checkpoint covers their offsets. This file checks
+// both.
+
 // tiered reports what cuts a broker off from the remote offsets of a partition.
 func (p *partitionCheck) tiered() {
 	if p.env.live || p.env.marker != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {

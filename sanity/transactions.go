@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks
+// one (p.forgetful), aborted records can become visible. If it has one whose end the broker will never
+// see (a "ghost"), read_committed consumers stop there. The plan is the prediction of what startup
+// does with the partition.
+
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {

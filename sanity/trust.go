@@ -1,5 +1,9 @@
 package sanity
 
+// Some checks assume that they have seen every batch. For example, a jump in a producer's sequence
+// means nothing after damaged bytes. This file tracks why that assumption fails, so that those checks
+// can avoid false alarms.
+
 // distrust is a reason not to draw conclusions from a log.
 type distrust uint8
 

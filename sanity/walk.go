@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file reads the .log of a segment. Workers (probers) decode chunks of batches in parallel. Their
+// results (probes) then go in file order to the segmentCheck, which compares the batches with each
+// other and with the indexes.
+
 // openEntry opens a listed file. If that fails, it reports the failure and
 // returns nil.
 func (p *partitionCheck) openEntry(e *logdir.Entry) *file {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// A partition directory that was deleted or not restored leaves no file to check. This file finds such
+// partitions by comparing a log dir (Dir) with the cluster's metadata or, with ZooKeeper, with its
+// checkpoints.
+
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
 // had records, its state lists them as missing.

@@ -11,6 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// Every KRaft node has its own copy of the metadata log, which may be behind or damaged. This file
+// replays a copy, and chooses the copy against which a log dir is checked.
+
 // Cluster is the content of a copy of the metadata log.
 type Cluster struct {
 	*cluster.Result
@@ -27,8 +30,8 @@ type Cluster struct {
 	summarised bool // it comes from a digest, which has the state but not the records
 }
 
-// Clusters are the available copies of metadata logs: those of several nodes,
-// perhaps of several clusters.
+// Clusters are the available copies of metadata logs. They may come from several nodes, and even from
+// several clusters.
 type Clusters []*Cluster
 
 // Of returns the newest copy that belongs to the cluster of a log dir: the one

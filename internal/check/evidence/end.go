@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// To find missing offsets, kafsck needs the last offset of every segment. This file gets it cheaply,
+// by using the .index to skip to the last batches of the .log.
+
 // End describes the end of a log.
 type End struct {
 	// Next is the offset after the last complete batch in the file, intact or

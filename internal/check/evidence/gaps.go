@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A gap between two segments can come from compaction or from a lost file. This file decides which,
+// for one replica. Its weigh functions return no evidence if the gap is normal, evidence with a caveat
+// if a loss is possible, and evidence alone if a loss is proved.
+
 // gap is a range of offsets between the last batch of a segment and the next segment.
 type gap struct {
 	before, after *logdir.Segment

@@ -7,6 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// Graylog buffers its messages in a journal that has the format of a Kafka log. This file has the
+// checks that replace a broker's startup checks (Dir.Fit) for such a directory.
+
 // GraylogRelease is the Kafka whose classes write Graylog's journal.
 var GraylogRelease = kafkaversion.Version{0, 9, 0, 1}
 

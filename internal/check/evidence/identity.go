@@ -13,6 +13,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file checks that a log dir belongs to the broker that will use it, and that none of the
+// broker's disks is missing. It compares the ids in meta.properties with the configuration, the other
+// log dirs and the cluster's metadata. f.report adds an error if its first argument is true, and
+// otherwise an unverified warning.
+
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
 // used reports whether a broker has run on a log dir: it isn't just a place with copies

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
+// turns such entries into evidence of a loss, unless other files confirm that the log ends where it
+// should.
+
 // indexed returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence.
 func (a *stateBuilder) indexed(s *logdir.Segment, end End) []finding.Claim {

@@ -6,6 +6,10 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// A broker moves the start of the first leader epoch when it deletes old segments. A log that begins
+// later than that epoch may therefore have lost its first segments. This file lists the harmless
+// explanations.
+
 // lateBeginning describes a log whose first segment begins after its first leader epoch.
 type lateBeginning struct {
 	// inLogDir is false for a partition directory that was copied out of its log dir.

@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// A checkpointed offset past the end of a log suggests that records were lost. This file decides
+// whether it proves that. After a crash, the checkpoint may predate a truncation, or refer to a
+// "namesake": a deleted topic of the same name.
+
 // line is a partition's entry in a checkpoint of its log dir.
 type line struct {
 	file   string

@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is
+// listed twice, and one that is left out. f.report(true, ...) adds an error.
+
 // level checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path.
 func (f *fit) level() bool {

@@ -13,6 +13,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file walks the segments of one replica to find lost offsets before, between and after them. A
+// range (Missing) stays "open" while evidence for it is collected, such as an index entry or a
+// checkpoint that names an offset in it. The range is closed and reported at the next segment with a
+// .log, or at the end of the partition.
+
 // missing finds the offsets that existed and are gone.
 func (a *stateBuilder) missing() {
 	if a.p.Dir.Marker.SetAside() {

@@ -28,7 +28,8 @@ type Inside struct {
 // Harmless reports whether it is certain that the broker needs nothing in the directory.
 func (i Inside) Harmless() bool { return i == Inside{} }
 
-// IsBackup reports whether the directory holds a log dir, and the broker has everything that this has.
+// IsBackup reports whether the directory holds a log dir, and the broker has everything in that log
+// dir.
 func (i Inside) IsBackup() bool {
 	return i.LogDir != "" && i == Inside{LogDir: i.LogDir}
 }

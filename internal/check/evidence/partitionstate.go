@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file combines the ends of a replica's segments with its other files and the cluster's metadata.
+// The result says which offsets are lost, and whether the next startup keeps the directory.
+
 // Known is what the caller already knows about a partition.
 type Known struct {
 	// Unclean assumes that the broker crashed, even if there is a clean-shutdown marker.

@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file checks that a KRaft node can rejoin its quorum, by comparing its configuration,
+// quorum-state and directory id with the recorded voters. f.report adds an error if its first argument
+// is true, and otherwise an unverified warning.
+
 // ownCopy returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownCopy() *Cluster {
 	for _, c := range d.setup.Clusters {

@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
+// At startup, a KRaft broker deletes the partitions that the metadata doesn't assign to it, or renames
+// them to -stray. This file predicts that. It is harmless if the partition was deleted or moved on
+// purpose ("retired"), but not if the metadata was lost. A "copy" is one node's metadata log.
+
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
 func (a *stateBuilder) findStartupAction() {

@@ -10,7 +10,8 @@ import (
 )
 
 // Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
-// digests, so it must contain no secrets. Fields may be added, but not changed.
+// digest files, which are copied to other machines, so it must contain no secrets. Fields may be
+// added, but not changed.
 type Summary struct {
 	Epoch     int32                  `json:"epoch"`
 	Offset    int64                  `json:"offset"`

@@ -15,8 +15,8 @@ type User struct {
 	Groups []uint32
 }
 
-// ParseUser parses USER[:GROUP,...], by names or numbers. Numbers aren't looked up: they
-// may be those of a container.
+// ParseUser parses USER[:GROUP,...], by names or numbers. Numbers aren't looked up: they may only
+// exist in a container.
 func ParseUser(spec string) (*User, error) {
 	name, list, hasGroups := strings.Cut(spec, ":")
 	var groups []string

@@ -19,8 +19,8 @@ const inARow = 8
 const resumeCost = 16
 
 const (
-	// freeHeaders is how many headers of a record the flat costs cover. Each tried bit reads all
-	// headers again, so those of a record with thousands have to be paid for.
+	// freeHeaders is how many headers of a record the flat costs cover. Each tried bit reads all headers
+	// again, so each further header is charged separately.
 	freeHeaders = 64
 	// headerCost is how many bytes could be read in the time to skip one header.
 	headerCost = 16

@@ -9,7 +9,7 @@ type Batch struct {
 	MaxTimestamp  int64
 	Magic         int8
 	Loose         bool   // the cleaner may have indexed any of its offsets, or it is a wrapper that wasn't decoded
-	Suspect       bool   // its offsets contradict those of the surrounding batches
+	Suspect       bool   // its offsets contradict the surrounding batches
 	Unreliable    bool   // its content is wrong, and its header may be wrong too
 	AfterGap      bool   // bytes directly before it could not be read or trusted
 	Incomplete    bool   // records or markers may be missing in the log up to here

@@ -16,7 +16,7 @@
 //     its timestamp as the largest, and all earlier batches have smaller ones.
 //     Messages of format v0 have no timestamp, so their entries are not checked.
 //     The last entry of a closed segment must have its largest timestamp.
-//   - An entry of a .txnindex is right if its last offset is that of an abort
+//   - An entry of a .txnindex is right if its last offset points at an abort
 //     marker of its producer, and the rest is what the transaction shows.
 //     Compaction may have removed the marker.
 //

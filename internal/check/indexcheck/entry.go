@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This file gives the result of an index check for a single entry. A slot is the number of an entry in
+// its file, from 0. Offsets, Times and Txns are the checks of an .index, a .timeindex and a .txnindex.
+
 // Entry is the verdict on one entry, with the batch that decided it.
 type Entry struct {
 	Status    EntryStatus

@@ -18,12 +18,12 @@ type Use uint8
 const (
 	// Trusted indexes are read as they are.
 	Trusted Use = iota
-	// Rebuilt indexes are those of a rolled segment that recovery reads after a crash.
+	// Rebuilt indexes belong to a rolled segment that recovery reads after a crash.
 	Rebuilt
-	// Active indexes are those of the newest segment of a broker that runs or has crashed.
+	// Active indexes belong to the newest segment of a broker that runs or has crashed.
 	Active
-	// Copied indexes are those of the newest segment outside a log dir, where nothing shows
-	// how the broker was stopped.
+	// Copied indexes belong to the newest segment outside a log dir, where nothing shows how the broker
+	// was stopped.
 	Copied
 )
 

@@ -7,6 +7,11 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// This file checks that each entry of an .index points at the batch with its offset. x.states has the
+// result for each slot (the number of an entry), and x.head returns the next slot to check. Both
+// "right" and "later" are valid states: Kafka 2.0 to 4.0.0 index an append of several batches with its
+// first position and its last offset, so the offset can belong to a later batch.
+
 // leastDistance is the distance between entries that Due assumes at least. The
 // interval may have changed since they were written, so it is not the topic's.
 const leastDistance = 4096
@@ -236,8 +241,7 @@ func (x *Offsets) Distance() int64 {
 	return distance
 }
 
-// Unindexed returns the position after that of the last right entry, or 0 if the index has
-// wrong ones.
+// Unindexed returns the log position of the last right entry plus 1, or 0 if the index has wrong ones.
 func (x *Offsets) Unindexed() int64 {
 	if x.Count().Wrong > 0 {
 		return 0

@@ -21,7 +21,7 @@ type Spacing struct{ Low, High int64 }
 // NoSpacing says nothing about the interval.
 var NoSpacing = Spacing{High: -1}
 
-// With narrows the range by that of another index of the topic. A broker restart can lengthen the
+// With narrows the range by the range of another index of the topic. A broker restart can lengthen the
 // distance between two entries, so other.Low is ignored if it is above other.High.
 func (s Spacing) With(other Spacing) Spacing {
 	if other.Low <= other.High {

@@ -9,6 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
+// No checksum covers the base offset of a batch. This file finds wrong base offsets by comparing each
+// batch with its neighbours and with the offset range of its segment.
+
 // Fault is what is wrong with the offsets of a batch.
 type Fault uint8
 

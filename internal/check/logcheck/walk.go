@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Walk applies the rules to the batches of one log, which the caller passes to it in order. It
-// decides about each batch at once. If it needs the following batch for that, and the caller
-// doesn't have it yet, it reads it from the file.
+// Walk checks the offsets of the batches of one log, which the caller passes to it in order. It
+// decides about each batch at once. If it needs the following batch for that, and the caller doesn't
+// have it yet, it reads it from the file.
 type Walk struct {
 	segment        Segment
 	log            io.ReaderAt

@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Reasons for leaving out a batch, besides those of package intact.
+// Reasons for leaving out a batch, besides the reasons in package intact.
 const (
 	// Diverged: written in a leader epoch that the partition's history doesn't
 	// have at that offset.

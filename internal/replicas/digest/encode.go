@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A digest file summarises a broker's partitions, so that replicas on different machines can be
+// compared. This file encodes and parses its entries. Cells are the checksums of a log, one for each
+// range of offsets.
+
 func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
 }
