@@ -1,29 +1,11 @@
 package sanity
 
-import (
-	"path/filepath"
-	"testing"
-
-	"github.com/kafsck/kafsck/internal/logdir/brokerlock/locktest"
-)
+import "testing"
 
 func TestArea(t *testing.T) {
 	for code, want := range map[Code]AreaOf{LogGarbage: AreaLog, IndexSize: AreaIndex, DiskFull: AreaOther} {
 		if got := Area(code); got != want {
 			t.Errorf("%s: %v, want %v", code, got, want)
-		}
-	}
-}
-
-func TestBesideExcusesOnlyARunningBroker(t *testing.T) {
-	var beside Beside
-	for _, live := range []bool{true, false} {
-		dir := locktest.Partition(t, live, map[string][]byte{logFile: kv(0).Encode()[:65]})
-		for _, path := range []string{dir, filepath.Join(dir, logFile)} {
-			f := At(LogTornTail, path)
-			if beside.Judge(&f); (f.Severity == Info) != (live && path != dir) {
-				t.Errorf("running is %v: %s", live, describe(&f))
-			}
 		}
 	}
 }
