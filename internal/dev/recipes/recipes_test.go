@@ -172,7 +172,7 @@ func TestTimer(t *testing.T) {
 	start := regexp.MustCompile(`(?m)^ExecStart=(.*)$`).FindStringSubmatch(unit)[1]
 	settings := strings.ReplaceAll(read(t, recipe("kafsck.default")), "#LOG_DIRS=/var/lib/kafka/data1 /var/lib/kafka/data2", "LOG_DIRS='"+filepath.Join(cluster(t), "n1")+"'")
 	script := "RATE_LIMIT=50MB/s\n" + settings + "\n" + strings.ReplaceAll(start, "%S", dir)
-	if out := run(t, dir, "sh", "-ec", script); !strings.HasPrefix(out, "verified ") {
+	if out := run(t, dir, "sh", "-ec", script); !strings.HasPrefix(out, "this run verified ") {
 		t.Error(out)
 	}
 }
