@@ -48,6 +48,8 @@ type BrokerOpts struct {
 	initialControllers string
 	// InSync waits until all replicas are in sync.
 	InSync bool
+	// existing are topics to wait for, even if the broker doesn't list them yet.
+	existing []string
 }
 
 // Topic is a topic to create.
@@ -147,6 +149,9 @@ func (c *Client) consume(r *BrokerReport, opts BrokerOpts, brokers ...*broker) e
 	}
 	if len(opts.Topics) > 0 {
 		fields["topics"] = opts.Topics
+	}
+	if len(opts.existing) > 0 {
+		fields["existing"] = opts.existing
 	}
 	var create, produce []string
 	for _, t := range opts.Create {

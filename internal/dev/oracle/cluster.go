@@ -17,6 +17,9 @@ type Cluster struct {
 	client  *Client
 	nodes   []*broker
 	options []BrokerOpts // options of each node
+	// existing are the topics that ZooKeeper had at startup. Its controller tells the brokers about each
+	// other before it tells them about the topics, so a broker that is up may still list no topic.
+	existing []string
 }
 
 // ClusterUp starts a broker on each log dir, and returns when the records of opts
@@ -141,6 +144,7 @@ func (cl *Cluster) Produce(list ...Produce) {
 
 func (cl *Cluster) consume(opts BrokerOpts) map[string]Served {
 	cl.tb.Helper()
+	opts.existing = cl.existing
 	r := new(BrokerReport)
 	running := slices.DeleteFunc(slices.Clone(cl.nodes), func(b *broker) bool { return !b.running() })
 	if err := cl.client.consume(r, opts, running...); err != nil || !r.OK {

@@ -45,6 +45,11 @@ func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ..
 	opts.Properties, opts.InSync = properties, true
 	starter := &Cluster{tb: c.tb, client: &Client{tb: c.tb, server: &server{harness: h}}}
 	cluster := &Cluster{tb: c.tb, client: c}
+	for name := range all {
+		if path.Dir(name) == "/brokers/topics" {
+			cluster.existing = append(cluster.existing, path.Base(name))
+		}
+	}
 	for _, root := range roots {
 		cluster.nodes = append(cluster.nodes, starter.start(root, opts))
 	}

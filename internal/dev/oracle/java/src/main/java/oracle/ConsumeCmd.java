@@ -48,6 +48,7 @@ final class ConsumeCmd {
             for (String spec : list(q.raw("produce"))) produce(bootstrap, spec);
             names.addAll(admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get());
             for (String spec : created) names.add(spec.split(":")[0]); // another broker may have answered
+            names.addAll(list(q.raw("existing"))); // the broker may not have heard of them yet
             if (q.has("topics")) names.retainAll(Set.copyOf(list(q.raw("topics"))));
             until(deadline, brokers, () -> {
                 tps.clear();
