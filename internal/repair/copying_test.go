@@ -46,14 +46,14 @@ func TestTheCopyOfARunningLeaderIsEnough(t *testing.T) {
 // oneRecordShort returns broker 0 without a record that is above the high watermark of broker 1.
 func oneRecordShort(s *scene) *scene { return s.write("1"+watermarks, entry(2)).leaders(offline) }
 
-func TestAnAwaitedReplicaGetsTheRecordsAboveTheHighWatermarks(t *testing.T) {
+func TestTheLastInSyncReplicaGetsTheRecordsAboveTheHighWatermarks(t *testing.T) {
 	for _, cluster := range []func(*testing.T, ...string) *scene{zooKeeper, kraft} {
 		oneRecordShort(cluster(t, "ab", "abc")).digest(1).plans("fetch? 0/t-0")
 		oneRecordShort(cluster(t, "ab", "abc")).repair().logs("abc")
 	}
 }
 
-func TestAnAwaitedReplicaDoesNotGetTheTailOfAFormerLeader(t *testing.T) {
+func TestTheLastInSyncReplicaDoesNotGetTheTailOfAFormerLeader(t *testing.T) {
 	oneRecordShort(zooKeeper(t, "ab/c", "abxy")).plans()
 }
 

@@ -22,10 +22,10 @@ type logForecast struct {
 	// holes are the offsets that are damaged or missing.
 	holes offsets.Spans
 	// end is the log end offset after startup. reached is the end that the replica's own files
-	// show, and due the end that it needs to have every acknowledged record.
-	end, reached, due     int64
-	inSync, mustCatchUp   bool
-	compacted, hasRecords bool
+	// show, and requiredEnd the end that it needs to have every acknowledged record.
+	end, reached, requiredEnd int64
+	inSync, mustCatchUp       bool
+	compacted, hasRecords     bool
 }
 
 // usable reports whether the broker can go on with the log that startup leaves.
@@ -36,11 +36,11 @@ func (f logForecast) usable() bool {
 // keepsAll reports whether startup removes the damage, and keeps every record that the replica
 // must have. That is the case for the torn last batch that a crash leaves.
 func (f logForecast) keepsAll() bool {
-	due := f.due
+	requiredEnd := f.requiredEnd
 	if !f.inSync { // nothing says that it had more than its own files show
-		due = min(due, f.reached)
+		requiredEnd = min(requiredEnd, f.reached)
 	}
-	complete := f.holes == nil && !f.mustCatchUp && f.end >= due
+	complete := f.holes == nil && !f.mustCatchUp && f.end >= requiredEnd
 	return f.usable() && complete && !f.harmful
 }
 

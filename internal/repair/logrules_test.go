@@ -36,10 +36,10 @@ func newFinding(code finding.Code, severity finding.Severity, file string) *find
 func TestWhenStartupKeepsAllRecords(t *testing.T) {
 	type f = logForecast
 	rows[f, bool]{
-		"a torn batch after the last acknowledged one": {f{inSync: true, end: 5, reached: 5, due: 5}, true},
-		"the torn batch may have been acknowledged":    {f{inSync: true, end: 5, reached: 5, due: 6}, false},
-		"a replica out of sync may lag":                {f{end: 5, reached: 5, due: 6}, true},
-		"a replica out of sync loses what it had":      {f{end: 4, reached: 5, due: 6}, false},
+		"a torn batch after the last acknowledged one": {f{inSync: true, end: 5, reached: 5, requiredEnd: 5}, true},
+		"the torn batch may have been acknowledged":    {f{inSync: true, end: 5, reached: 5, requiredEnd: 6}, false},
+		"a replica out of sync may lag":                {f{end: 5, reached: 5, requiredEnd: 6}, true},
+		"a replica out of sync loses what it had":      {f{end: 4, reached: 5, requiredEnd: 6}, false},
 		"a hole":                              {f{holes: offsets.Between(1, 2)}, false},
 		"it must catch up first":              {f{mustCatchUp: true}, false},
 		"startup truncates intact records":    {f{harmful: true}, false},

@@ -74,7 +74,7 @@ var errDecided = errors.New("all outcomes are known")
 // transaction stops a consumer, and reads past last until all earlier transactions have ended.
 func (p *pass) consume(last int64) (*Consumer, error) {
 	defer p.close()
-	n, kept, due := &Consumer{files: map[string][]offsets.Span{}}, map[*intact.Log][]offsets.Span{}, int64(-1)
+	n, kept, expected := &Consumer{files: map[string][]offsets.Span{}}, map[*intact.Log][]offsets.Span{}, int64(-1)
 	resumed := n.resume(p.job.Replicas[0].partition)
 	if p.job.copies() == 1 { // no snapshot describes a merged log
 		n.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
@@ -90,19 +90,19 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 			openBeforeHole := t.Records > 0 || h.Last >= resumed // else a snapshot has it open after the hole
 			return openBeforeHole && p.mayEnd(t, h)
 		})
-		due = h.Last + 1
+		expected = h.Last + 1
 	}, func(c *intact.Entry) error {
 		if c.First > last && n.IsFinal(last) {
 			return errDecided
 		}
 		// A damaged batch may be a marker, and so may one that the walk has refused.
-		afterGap := due >= 0 && c.First > due
+		afterGap := expected >= 0 && c.First > expected
 		afterRefused := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
 		if c.Reliability() == intact.Unproved || afterRefused {
 			n.Lose(c.First, nil)
 		}
 		n.Add(&c.Batch)
-		due = c.Last + 1
+		expected = c.Last + 1
 		if all := kept[c.Log]; len(all) > 0 && all[len(all)-1].Last+1 == c.From {
 			all[len(all)-1].Last = c.To - 1
 		} else {

@@ -94,7 +94,7 @@ func (s *Report) showOwnLogDir() grounds {
 	var all []string
 	for _, d := range s.Dirs {
 		switch mode := d.Evidence.Broker.Mode; {
-		case d.Loose && !s.Forecasts():
+		case d.OutsideLogDir && !s.Forecasts():
 			return lacking("no broker has used " + d.Path + " as its log dir")
 		case d.Evidence.Meta != nil:
 			all = append(all, "the ids in meta.properties")
@@ -145,11 +145,11 @@ func (s *Report) showNoShortLeader() grounds {
 	if !s.Complete {
 		return lacking("the replicas were not compared")
 	}
-	if open := s.AwaitedWith(facts.NoEvidence); len(open) > 0 {
-		return lacking(facts.AwaitedText(open))
+	if open := s.UnprovenWith(facts.NoEvidence); len(open) > 0 {
+		return lacking(facts.UnprovenText(open))
 	}
 	shown := "none of these replicas that can be elected is known to lack committed records"
-	if assumed := s.AwaitedWith(facts.ByOperator); len(assumed) > 0 {
+	if assumed := s.UnprovenWith(facts.ByOperator); len(assumed) > 0 {
 		shown += "; --assume-complete replaces the comparison of " + text.Count(len(assumed), "partition")
 	}
 	return shownBy(shown)

@@ -152,7 +152,7 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 		want bool
 	}{
 		"meta.properties":                  {facts.LogDir{FullyChecked: true, Evidence: formatted}, true},
-		"a partition outside of a log dir": {facts.LogDir{Loose: true, Evidence: formatted}, false},
+		"a partition outside of a log dir": {facts.LogDir{OutsideLogDir: true, Evidence: formatted}, false},
 		"a running broker":                 {facts.LogDir{FullyChecked: true, Evidence: &evidence.Dir{Live: true}}, true},
 		"ZooKeeper":                        {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.ZooKeeper)}, true},
 		"Graylog":                          {facts.LogDir{FullyChecked: true, Evidence: withMode(evidence.Graylog)}, true},
@@ -168,10 +168,10 @@ func TestWhatShowsThatALogDirIsTheBrokers(t *testing.T) {
 
 func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
 	replica := &facts.Replica{Dir: &facts.LogDir{Evidence: new(evidence.Dir)}}
-	awaited := func(all ...facts.EndEvidence) facts.Compared {
+	unproven := func(all ...facts.EndEvidence) facts.Compared {
 		compared := facts.Compared{Complete: true}
 		for _, evidence := range all {
-			compared.Awaited = append(compared.Awaited, facts.Awaited{Replica: replica, Evidence: evidence})
+			compared.Unproven = append(compared.Unproven, facts.UnprovenReplica{Replica: replica, Evidence: evidence})
 		}
 		return compared
 	}
@@ -180,9 +180,9 @@ func TestWhatShowsThatNoLeaderLacksRecords(t *testing.T) {
 		want bool
 	}{
 		"the replicas were not compared":     {facts.Compared{}, false},
-		"nothing waits for a crashed broker": {awaited(), true},
-		"each partition has its evidence":    {awaited(facts.ByOtherCopy, facts.ByRepair, facts.ByOperator), true},
-		"one has none":                       {awaited(facts.ByOtherCopy, facts.NoEvidence), false},
+		"nothing waits for a crashed broker": {unproven(), true},
+		"each partition has its evidence":    {unproven(facts.ByOtherCopy, facts.ByRepair, facts.ByOperator), true},
+		"one has none":                       {unproven(facts.ByOtherCopy, facts.NoEvidence), false},
 	} {
 		r := &Report{Report: facts.Report{Compared: c.Compared}}
 		if got := r.showNoShortLeader(); got.enough != c.want {
@@ -255,7 +255,7 @@ func TestWhenARunningBrokerIsTheOnlyObjection(t *testing.T) {
 func TestAnAssumptionIsNamedInTheEvidence(t *testing.T) {
 	for _, kind := range []facts.EndEvidence{facts.ByOperator, facts.ByOtherCopy} {
 		r := new(Report)
-		r.Compared = facts.Compared{Complete: true, Awaited: []facts.Awaited{{Evidence: kind}}}
+		r.Compared = facts.Compared{Complete: true, Unproven: []facts.UnprovenReplica{{Evidence: kind}}}
 		if got := r.showNoShortLeader().text; strings.Contains(got, "--assume-complete") != (kind == facts.ByOperator) {
 			t.Error(got)
 		}

@@ -73,7 +73,7 @@ func TestWhatAScreenSaysAboutTheLogDirs(t *testing.T) {
 		s := newScene(t)
 		c.change(s)
 		screen := s.status(facts.Options{}).Screen(status.Verbatim, false)
-		if got := (marks{screen.LogDirs[0].New, screen.WithoutHistory, screen.Loose, screen.Searched}); got != c.want {
+		if got := (marks{screen.LogDirs[0].New, screen.WithoutHistory, screen.OutsideLogDir, screen.Searched}); got != c.want {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

@@ -131,21 +131,21 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 }
 
 func (t *traces) read(log io.ReaderAt, size, base, from int64) {
-	due := base
+	expected := base
 	for b, err := range recordbatch.NewScanner(log, size, recordbatch.Options{Base: max(base, 0)}).Headers() {
 		if err != nil || b.IsLegacy() { // the offsets of the next batch show nothing
-			due = -1
+			expected = -1
 			continue
 		}
 		if b.BaseOffset() >= from && !IsFiller(b) {
-			if due >= 0 && b.BaseOffset() > max(due, from) {
+			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}
 			if t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta); t.compacted {
 				return
 			}
 		}
-		due = b.LastOffset() + 1
+		expected = b.LastOffset() + 1
 	}
 }
 

@@ -4,18 +4,18 @@ import "math"
 
 // Batch is what the checks need to know about a batch of the log.
 type Batch struct {
-	Position, End int64 // bytes
-	First, Last   int64 // offsets
-	MaxTimestamp  int64
-	Magic         int8
-	Loose         bool   // the cleaner may have indexed any of its offsets, or it is a wrapper that wasn't decoded
-	Suspect       bool   // its offsets contradict the surrounding batches
-	Unreliable    bool   // its content is wrong, and its header may be wrong too
-	AfterGap      bool   // bytes directly before it could not be read or trusted
-	Incomplete    bool   // records or markers may be missing in the log up to here
-	Abort         *Abort // of an abort marker
-	Begins        bool   // it is the first batch of a transaction
-	ProducerID    int64
+	Position, End   int64 // bytes
+	First, Last     int64 // offsets
+	MaxTimestamp    int64
+	Magic           int8
+	AllowsAnyOffset bool   // the cleaner may have indexed any of its offsets, or it is a wrapper that wasn't decoded
+	Suspect         bool   // its offsets contradict the surrounding batches
+	Unreliable      bool   // its content is wrong, and its header may be wrong too
+	AfterGap        bool   // bytes directly before it could not be read or trusted
+	Incomplete      bool   // records or markers may be missing in the log up to here
+	Abort           *Abort // of an abort marker
+	Begins          bool   // it is the first batch of a transaction
+	ProducerID      int64
 }
 
 // Abort describes an aborted transaction, as the log shows it at its marker.

@@ -13,7 +13,7 @@ type Convention struct {
 // observe records a valid entry that points at b.
 func (c *Convention) observe(b *Batch, offset int64) {
 	// The cleaner writes the offset of the last record that it kept, which may be the first one.
-	showsConvention := b.Magic >= 2 && b.First < b.Last && !b.Loose
+	showsConvention := b.Magic >= 2 && b.First < b.Last && !b.AllowsAnyOffset
 	switch {
 	case !showsConvention:
 	case offset == b.Last:

@@ -20,7 +20,7 @@ func TestConventionReverts(t *testing.T) {
 		{"an upgrade", []entry{first, last}, false},
 		{"a first offset after a last one", []entry{last, first, last}, true},
 		{"a batch of one record shows nothing", []entry{{Batch{Magic: 2, First: 9, Last: 9}, 9}, first}, false},
-		{"compaction kept only the first record", []entry{last, {Batch{Magic: 2, First: 12, Last: 13, Loose: true}, 12}}, false},
+		{"compaction kept only the first record", []entry{last, {Batch{Magic: 2, First: 12, Last: 13, AllowsAnyOffset: true}, 12}}, false},
 		{"an old format", []entry{last, {Batch{Magic: 1, First: 12, Last: 13}, 12}}, false},
 	} {
 		var convention Convention

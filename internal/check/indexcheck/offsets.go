@@ -12,7 +12,7 @@ import (
 // "right" and "later" are valid states: Kafka 2.0 to 4.0.0 index an append of several batches with its
 // first position and its last offset, so the offset can belong to a later batch.
 
-// leastDistance is the distance between entries that Due assumes at least. The
+// leastDistance is the distance between entries that EntryRequired assumes at least. The
 // interval may have changed since they were written, so it is not the topic's.
 const leastDistance = 4096
 
@@ -254,13 +254,13 @@ func (x *Offsets) Unindexed() int64 {
 // last right one and the log's end, because it wrote enough there.
 func (x *Offsets) due() bool {
 	last, distance := x.spacing()
-	return Due(x.end-last, distance, x.LargestBatch)
+	return EntryRequired(x.end-last, distance, x.LargestBatch)
 }
 
-// Due reports whether an appending broker must have added an entry within this
+// EntryRequired reports whether an appending broker must have added an entry within this
 // many bytes of the log, judging by the largest distance between entries and
 // the largest batch.
-func Due(bytes, distance, largestBatch int64) bool {
+func EntryRequired(bytes, distance, largestBatch int64) bool {
 	return bytes > 2*(max(distance, leastDistance)+largestBatch)
 }
 

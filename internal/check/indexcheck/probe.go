@@ -50,12 +50,12 @@ func (p *Probe) batchOf(header *recordbatch.Batch) Batch {
 	b := Batch{First: header.Offset, Last: header.LastOffset()}
 	switch {
 	case !header.IsLegacy():
-		b.Loose = header.Count <= header.LastOffsetDelta
+		b.AllowsAnyOffset = header.Count <= header.LastOffsetDelta
 	case header.Codec() == recordbatch.CodecNone:
 	case p.WrapperFirst != nil:
-		b.First, b.Loose = p.WrapperFirst(header), true
+		b.First, b.AllowsAnyOffset = p.WrapperFirst(header), true
 	default:
-		b.First, b.Loose = math.MinInt64, true
+		b.First, b.AllowsAnyOffset = math.MinInt64, true
 	}
 	return b
 }

@@ -12,7 +12,7 @@ func (b *Batch) names(offset int64) bool {
 // batch. Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its
 // last offset. The cleaner takes the offset of the last record that it kept.
 func (b *Batch) endsAppend(offset int64) bool {
-	return offset == b.Last || b.Loose && b.First <= offset && offset < b.Last
+	return offset == b.Last || b.AllowsAnyOffset && b.First <= offset && offset < b.Last
 }
 
 // confirmsTime reports whether an entry of a .timeindex is right, given that this is the first

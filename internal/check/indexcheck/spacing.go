@@ -73,7 +73,7 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		}
 		batch := Batch{Position: b.Position, End: b.EndPosition(), First: b.Offset, Last: b.LastOffset()}
 		if b.IsLegacy() { // a wrapper's header lacks its first offset
-			batch.First, batch.Loose = base+int64(x.last)+1, true
+			batch.First, batch.AllowsAnyOffset = base+int64(x.last)+1, true
 		}
 		x.Batch(&batch)
 	}

@@ -168,7 +168,7 @@ func (x *Times) End(end *End) []finding.Finding {
 // part of the log either.
 func (x *Times) overdue() bool {
 	neitherIndexed := x.whole.Unindexed > 0 && x.whole.Unindexed <= max(x.due, 1)
-	return x.due >= 0 && !neitherIndexed && Due(x.end-x.due, x.whole.Interval, x.batch)
+	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.whole.Interval, x.batch)
 }
 
 // Last returns the timestamp of the last right entry, −1 if there is none.

@@ -53,8 +53,8 @@ func Made(data []byte) *Entry {
 // Reader returns the reader from which the entry comes; nil for an entry from Made.
 func (e *Entry) Reader() *Reader { return e.reader }
 
-// Loose reports whether neither neighbor confirms the offset of the batch.
-func (e *Entry) Loose() bool { return e.First != e.Room.First && e.Last != e.Room.Last }
+// OffsetUnconfirmed reports whether neither neighbor confirms the offset of the batch.
+func (e *Entry) OffsetUnconfirmed() bool { return e.First != e.Room.First && e.Last != e.Room.Last }
 
 // AfterGap reports whether the file skips offsets before the batch, without any damage.
 func (e *Entry) AfterGap() bool { return e.First > e.Room.First && !e.AfterLoss && e.Log.Named }

@@ -9,7 +9,7 @@ import (
 
 // order passes a series of batches through windows like a Reader.
 func order(all []offsets.Span) (kept, left []offsets.Span) {
-	due := int64(0)
+	expected := int64(0)
 	for len(all) > 0 {
 		w := all[:min(len(all), windowBatches)]
 		breaks := 0
@@ -18,10 +18,10 @@ func order(all []offsets.Span) (kept, left []offsets.Span) {
 				breaks++
 			}
 		}
-		i, placement := choose(w, due, breaks)
+		i, placement := choose(w, expected, breaks)
 		if placement == inOrder || placement == moved {
 			kept = append(kept, w[i])
-			due = w[i].Last + 1
+			expected = w[i].Last + 1
 		} else {
 			left = append(left, w[i])
 		}

@@ -38,7 +38,7 @@ type Window struct {
 // and fits into the segment. Order finds no fault in such a batch unless the next one overlaps
 // it, so callers can skip Order for nearly all batches.
 func (s *Segment) Continues(previous, first, last int64) bool {
-	return first == s.due(previous) && !s.overflows(last) && !s.reachesNext(last)
+	return first == s.expected(previous) && !s.overflows(last) && !s.reachesNext(last)
 }
 
 // overflows reports whether an index of the segment can't store an offset. The distance from
@@ -80,14 +80,14 @@ func (s *Segment) Order(w Window) (fault Fault, previous int64) {
 // other two, whereas in 0–9, 10–19, 4–13 the third one is wrong.
 func (s *Segment) jumps(w Window) bool {
 	b, next := w.Batch, w.Next
-	due := w.Previous + 1
+	expected := w.Previous + 1
 	if w.Previous < 0 {
-		due = s.Base
+		expected = s.Base
 	}
-	if b.First <= due || next.First <= due {
+	if b.First <= expected || next.First <= expected {
 		return false
 	}
-	fitsExactly := next.First-due == b.Last-b.First+1
+	fitsExactly := next.First-expected == b.Last-b.First+1
 	return fitsExactly || b.First > next.Last
 }
 
@@ -149,14 +149,14 @@ func (s *Segment) about(b *Batch, code finding.Code, format string, args ...any)
 // batch belongs. There must be no damage directly before the batch. mayBeCompacted is only called
 // if a gap precedes it.
 func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.Finding {
-	b, due := w.Batch, s.due(w.Previous)
+	b, expected := w.Batch, s.expected(w.Previous)
 	endsPartition := w.Next == nil && s.Next < 0 && s.Partition != nil
-	if !endsPartition || b.First <= due || b.Magic < 2 || s.overflows(b.Last) {
+	if !endsPartition || b.First <= expected || b.Magic < 2 || s.overflows(b.Last) {
 		return nil
 	}
 	first, misplaced := intact.TrueOffset(s.Partition, intact.DeclaredOffsets{
 		Span:           offsets.Span{First: b.First, Last: b.Last},
-		Due:            due,
+		Expected:       expected,
 		SkipsSequence:  w.Before != nil && intact.SkipsSequence(w.Before.sequences(), b.sequences()),
 		MayBeCompacted: mayBeCompacted(),
 	})

@@ -65,7 +65,7 @@ func (b *Batch) sequences() *recordbatch.Batch {
 // WrapperFirst returns the first offset to assume for a compressed message of format v0 or v1
 // that was not decoded. Its header only has the last offset, so the previous batch, which ends
 // with offset previous, is the only limit.
-func (s *Segment) WrapperFirst(previous, last int64) int64 { return min(last, s.due(previous)) }
+func (s *Segment) WrapperFirst(previous, last int64) int64 { return min(last, s.expected(previous)) }
 
-// due returns the offset at which a batch begins if there is no gap after offset previous.
-func (s *Segment) due(previous int64) int64 { return max(s.Base, previous+1) }
+// expected returns the offset at which a batch begins if there is no gap after offset previous.
+func (s *Segment) expected(previous int64) int64 { return max(s.Base, previous+1) }

@@ -51,9 +51,9 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 	}
 }
 
-// addAwaited adds to a new disk the partitions of its broker that are on none of its disks, and that
+// addOfflinePartitions adds to a new disk the partitions of its broker that are on none of its disks, and that
 // it may lead: they are offline, or an election can choose it before it has caught up.
-func (g *gathering) addAwaited(d *facts.LogDir) {
+func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
 	}
@@ -87,7 +87,7 @@ func (c *Cluster) takeCensus() {
 	}
 	for _, d := range c.Report.Dirs {
 		switch {
-		case d.Loose, !c.Store.IsTarget(d.Evidence.Listing):
+		case d.OutsideLogDir, !c.Store.IsTarget(d.Evidence.Listing):
 			d.Census = facts.OnlyChosen
 		case c.isNewDisk(d):
 			counter.countNew(d)

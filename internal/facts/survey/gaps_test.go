@@ -18,7 +18,7 @@ func TestWhenAGapNeedsEvidence(t *testing.T) {
 
 func TestWhichGapsNeedEvidence(t *testing.T) {
 	gap := together(clean(0), deleteSegment(0, 2))
-	checkExamples(t, awaited, []example{
+	checkExamples(t, unproven, []example{
 		{"the next leader", "ab|cd|e", after(gap, leaders(-1, 0)), "none23"},
 		{"a quick check", "ab|cd|e", after(gap, leaders(-1, 0), quick), "none23"},
 		{"a file that still has it in sync", "ab|cd|e", after(gap, leaders(1, 0, 1)), "none23"},
@@ -34,7 +34,7 @@ func TestWhichGapsNeedEvidence(t *testing.T) {
 
 func TestEvidenceForAGap(t *testing.T) {
 	gap := together(clean(0), deleteSegment(0, 2), leaders(-1, 0))
-	checkExamples(t, awaited, []example{
+	checkExamples(t, unproven, []example{
 		{"a copy has the same gap", "ab|cd|e ab|cd|e", after(gap, deleteSegment(1, 2), only("0"), from("1")), "copy23"},
 		{"a copy reaches the end of the gap", "ab|cd|e abcd", after(gap), "copy23"},
 		{"a copy ends before the gap", "ab|cd|e ab", after(gap), "none23"},

@@ -115,7 +115,7 @@ func (p *Partition) assignRoles() {
 			current:        current,
 			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
 		}.role()
-		r.Awaited = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.awaits(r)
+		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.awaits(r)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // checkBatches compares each batch of the inputs with the result, and follows the transactions of
 // all logs.
 func (t *checker) checkBatches(ctx context.Context) error {
-	logs, due := t.logs(), int64(0)
+	logs, expected := t.logs(), int64(0)
 	transactions := newTransactions(ctx, t)
 	err := walk(ctx, logs, func(s *step) error {
 		for _, input := range t.inputs {
@@ -29,10 +29,10 @@ func (t *checker) checkBatches(ctx context.Context) error {
 		t.recordCount += most
 		if most <= s.last-s.first {
 			t.lastGap = s.last
-		} else if s.first > due {
+		} else if s.first > expected {
 			t.lastGap = s.first - 1
 		}
-		due = s.last + 1
+		expected = s.last + 1
 		for _, input := range t.inputs {
 			if err := t.checkKept(s, input); err != nil {
 				return err

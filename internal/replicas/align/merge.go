@@ -66,10 +66,10 @@ type Merger struct {
 	// offsets.
 	onConflict func(s *stream, left, kept *intact.Entry)
 
-	streams []*stream
-	due     int64
-	kept    intact.Recent
-	filling filling
+	streams  []*stream
+	expected int64
+	kept     intact.Recent
+	filling  filling
 }
 
 // Merge starts to read the replicas. l may be nil. The caller closes the merger.
@@ -142,7 +142,7 @@ func (m *Merger) Next() (*intact.Entry, error) {
 			m.recordStances(e)
 			m.kept.Add(&e.Batch)
 		}
-		best.head, m.due = nil, e.Last+1
+		best.head, m.expected = nil, e.Last+1
 		return e, nil
 	}
 }
@@ -155,7 +155,7 @@ func (m *Merger) TailDamaged() (damaged bool) {
 		case s.replica.Further || s.overruled:
 		case s.EndsDamaged():
 			damaged = true
-		case s.Due() >= m.due:
+		case s.Expected() >= m.expected:
 			return false
 		}
 	}
@@ -198,8 +198,8 @@ func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
 		return x > y, byMajority
 	case a.AfterLoss != b.AfterLoss:
 		return b.AfterLoss, byDamage
-	case a.Loose() != b.Loose():
-		return b.Loose(), byDamage
+	case a.OffsetUnconfirmed() != b.OffsetUnconfirmed():
+		return b.OffsetUnconfirmed(), byDamage
 	}
 	return m.ReplicaOf(a) < m.ReplicaOf(b), byOrder
 }
@@ -248,14 +248,14 @@ func (m *Merger) advance(s *stream) error {
 			right, _ := lineage.Epochs.At(e.First)
 			m.decide(e, authority, right, byEpoch)
 			s.overrule(e, Diverged, fmt.Sprintf("the leader epoch is %d, but the history of %s has %d", epoch, authority, right))
-		case e.First >= m.due:
+		case e.First >= m.expected:
 			s.head = e
 		case e.GiveWay(nil):
 		case m.kept.Has(&e.Batch):
 			e.Leave(intact.Duplicate, "another replica has the same batch")
 		default:
 			m.decide(e, "", epoch, byOrder)
-			s.overrule(e, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.due-1))
+			s.overrule(e, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.expected-1))
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 		rest, err := f.read(a.source, a.to, sector-a.to%sector)
 		return len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0 && compare(a, b) == goesOn, err
 	}
-	if between.Offset < a.due() || between.LastOffset() >= b.first || !f.affords(size) {
+	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.affords(size) {
 		return false, nil
 	}
 	data, err := f.read(a.source, a.to, size)
@@ -115,13 +115,13 @@ func (f *finder) follow(by evidence) {
 			begin[g.first] = append(begin[g.first], g)
 		}
 		if !g.ending.torn {
-			end[g.due()] = append(end[g.due()], g)
+			end[g.expected()] = append(end[g.expected()], g)
 		}
 	}
 	type link struct{ a, b *group }
 	var links []link
 	for _, a := range all {
-		b := only(begin[a.due()], func(b *group) bool { return follows(a.ending, b.beginning) && compare(a.ending, b.beginning) == by })
+		b := only(begin[a.expected()], func(b *group) bool { return follows(a.ending, b.beginning) && compare(a.ending, b.beginning) == by })
 		if !a.ending.torn && b != nil && a == only(end[b.first], func(a *group) bool { return follows(a.ending, b.beginning) && compare(a.ending, b.beginning) == by }) {
 			links = append(links, link{a, b})
 		}

@@ -40,7 +40,7 @@ const (
 
 // compare checks whether run b can follow run a, by the producer sequences at their ends.
 func compare(a, b *run) evidence {
-	missing := b.first - a.due()
+	missing := b.first - a.expected()
 	result := unknown
 	for i := range b.head {
 		switch goOn(a.tail, &b.head[i], missing) {

@@ -14,8 +14,8 @@ const sector = 512
 // span is the first and the last offset of batches.
 type span struct{ first, last int64 }
 
-// due returns the offset that follows.
-func (s span) due() int64 { return s.last + 1 }
+// expected returns the offset that follows.
+func (s span) expected() int64 { return s.last + 1 }
 
 // run is a series of consecutive batches in a file, by rising offsets. Damage
 // may be between them.

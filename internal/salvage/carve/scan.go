@@ -20,10 +20,10 @@ type scanner struct {
 	source int
 	run    *run   // the current run
 	held   *batch // the newest batch, not yet in a run
-	// bridge is where damaged batches after the newest one end, and due the
+	// bridge is where damaged batches after the newest one end, and expected the
 	// offset after them.
-	bridge, due int64
-	ended       int64 // position where the last run ends
+	bridge, expected int64
+	ended            int64 // position where the last run ends
 }
 
 // scan searches a source from a place on.
@@ -53,7 +53,7 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 				}
 			case s.held == nil:
 			case chunk.Items[i].IsBatch() && s.touches(b.Position, b.Offset):
-				s.bridge, s.due = b.EndPosition(), b.LastOffset()+1
+				s.bridge, s.expected = b.EndPosition(), b.LastOffset()+1
 			default:
 				b, err := f.covered(source, s.held.to)
 				if err != nil {
@@ -100,7 +100,7 @@ func (f *finder) covered(source int, position int64) (*recordbatch.Batch, error)
 // newest one: it follows that one, or a damaged one of known length, or begins
 // in the sector in which that one ends.
 func (s *scanner) touches(position, offset int64) bool {
-	return position == s.held.to || position == s.bridge && offset == s.due ||
+	return position == s.held.to || position == s.bridge && offset == s.expected ||
 		position-position%sector < s.held.to && !mayHaveForeignOffset(position)
 }
 
@@ -128,13 +128,13 @@ func (s *scanner) place(next *batch) {
 		// Another file may begin at a sector. Elsewhere, two batches that continue each
 		// other show it: a single one may have a wrong offset.
 		back := b.first <= s.run.last
-		if b.from%sector == 0 && (back || goOn(s.run.tail, &b.producer, b.first-s.run.due()) == contradiction) ||
-			back && next != nil && next.first == b.due() {
+		if b.from%sector == 0 && (back || goOn(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction) ||
+			back && next != nil && next.first == b.expected() {
 			s.end()
 		}
 	}
 	if s.run == nil {
-		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.due() {
+		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.expected() {
 			return
 		}
 		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended}

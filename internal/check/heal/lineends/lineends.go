@@ -175,11 +175,11 @@ func (s search) removed(data []byte) ([]byte, int) {
 // error rate of one in ten thousand. It detects batches with too many pairs for
 // Undo.
 func LackPairs(data []byte) bool {
-	const due = 10 // with 10 pairs expected, the chance of none is e^-10
+	const enoughPairs = 10 // with 10 pairs expected, the chance of none is e^-10
 	if bytes.Contains(data, crlf) {
 		return false
 	}
-	return bytes.Count(data, []byte("\r"))*bytes.Count(data, lf) >= due*len(data)
+	return bytes.Count(data, []byte("\r"))*bytes.Count(data, lf) >= enoughPairs*len(data)
 }
 
 // Shortened reports whether the batch after the first one in data begins too early, by as

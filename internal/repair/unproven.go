@@ -8,21 +8,21 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// An "awaited" replica looks intact, but its own files can't rule out a loss: it will lead an offline
+// An "unproven" replica looks intact, but its own files can't rule out a loss: it will lead an offline
 // partition after a crash, or it has an unexplained gap. This file tells the operator how to compare it
 // with the other replicas before startup, by copying either their directories or a digest (a summary file)
 // of their brokers.
 
-// askAboutAwaited adds one decision for the replicas without evidence. It leaves out those that
+// askAboutUnproven adds one decision for the replicas without evidence. It leaves out those that
 // a step writes, or that wait for another decision.
-func (plan *Plan) askAboutAwaited() {
+func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
 		for _, r := range p.inDirs {
 			dealtWith[r.Seen] = p.blocked != nil || r.rewrites || r.replaced
 		}
 	}
-	open := slices.DeleteFunc(plan.report.AwaitedWith(facts.NoEvidence), func(a facts.Awaited) bool { return dealtWith[a.Replica] })
+	open := slices.DeleteFunc(plan.report.UnprovenWith(facts.NoEvidence), func(a facts.UnprovenReplica) bool { return dealtWith[a.Replica] })
 	if len(open) == 0 {
 		return
 	}
@@ -32,17 +32,17 @@ func (plan *Plan) askAboutAwaited() {
 	}
 	plan.Decisions = append(plan.Decisions, &Decision{
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
-		Stake:   facts.AwaitedText(open) + ". " + consequence,
+		Stake:   facts.UnprovenText(open) + ". " + consequence,
 		Choices: plan.evidenceChoices(open),
 		Advice:  "compare it with the other replicas before you start it",
 		brief:   "compare it with the other replicas",
 	})
 }
 
-// AskForEvidence returns the step that compares the awaited replicas with others, and the
+// AskForEvidence returns the step that compares the unproven replicas with others, and the
 // alternatives to it. It is the zero Step if none lacks evidence.
 func (plan *Plan) AskForEvidence() advice.Step {
-	open := plan.report.AwaitedWith(facts.NoEvidence)
+	open := plan.report.UnprovenWith(facts.NoEvidence)
 	if len(open) == 0 {
 		return advice.Step{}
 	}
@@ -54,7 +54,7 @@ func (plan *Plan) AskForEvidence() advice.Step {
 
 // evidenceChoices returns the ways to show that the replicas are complete. A few partitions are best
 // copied, because the other broker can then go on running.
-func (plan *Plan) evidenceChoices(open []facts.Awaited) []advice.Step {
+func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
 	sources := wantedReplicas{}
 	var assume advice.Command
 	for _, a := range open {

@@ -20,9 +20,9 @@ func TestARewrittenNextLeaderNeedsNoComparison(t *testing.T) {
 	zooKeeper(t, "ab|c").zero(0, 0).leaders(offline).acceptLoss().plans("write-log 0/t-0", "lose 0..0")
 }
 
-func TestManyAwaitedPartitionsAreComparedByDigest(t *testing.T) {
+func TestManyUnprovenPartitionsAreComparedByDigest(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
-	open := slices.Repeat([]facts.Awaited{{Partition: "t-0", Others: []int32{1}}}, MostNamed+1)
+	open := slices.Repeat([]facts.UnprovenReplica{{Partition: "t-0", Others: []int32{1}}}, MostNamed+1)
 	o.runs(o.evidenceChoices(open)[0], "ssh scrub --digest, scp, status")
 	o.runs(o.evidenceChoices(open[1:])[0], "mkdir, scp, status --from")
 }

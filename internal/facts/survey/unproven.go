@@ -13,7 +13,7 @@ import (
 
 // Some replicas may have lost records although their own files look intact: the next leader of an offline
 // partition after a crash, and a replica with an unexplained gap between segments. This file lists these
-// "awaited" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
+// "unproven" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
 // operator's --assume-complete.
 //
 // The --leaders file is the saved output of kafka-topics.sh --describe. Described means that this file is
@@ -47,9 +47,9 @@ func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
 	return facts.NoEvidence
 }
 
-// reportAwaited adds the replicas that need evidence to the report. One whose directory is missing
+// reportUnproven adds the replicas that need evidence to the report. One whose directory is missing
 // is a problem of its own.
-func (c *Cluster) reportAwaited() {
+func (c *Cluster) reportUnproven() {
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
 	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
@@ -58,7 +58,7 @@ func (c *Cluster) reportAwaited() {
 		}
 		for _, r := range p.Local() {
 			if gap := p.unverifiedGap(r); gap != nil || p.awaits(r) {
-				c.Report.Awaited = append(c.Report.Awaited, facts.Awaited{
+				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
 					Replica:   r.Seen,
 					Others:    p.othersThan(r),
@@ -99,7 +99,7 @@ func (p *Partition) othersThan(r *Replica) []int32 {
 	return slices.DeleteFunc(slices.Clone(p.describedState().Replicas), func(node int32) bool { return node == r.Node })
 }
 
-// onlyInCopies returns the offsets past the end of an awaited replica that a copy in --from has.
+// onlyInCopies returns the offsets past the end of an unproven replica that a copy in --from has.
 // Such a copy comes without a high watermark, so any of its records may be committed.
 func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
 	if !p.awaits(r) {

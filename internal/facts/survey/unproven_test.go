@@ -83,11 +83,11 @@ func TestRepairedSince(t *testing.T) {
 	}
 }
 
-// awaited names the evidence for each replica that needs some, followed by the offsets of its gap.
-func awaited(c *Cluster) string {
+// unproven names the evidence for each replica that needs some, followed by the offsets of its gap.
+func unproven(c *Cluster) string {
 	names := map[facts.EndEvidence]string{facts.NoEvidence: "none", facts.ByOtherCopy: "copy", facts.ByRepair: "repair", facts.ByOperator: "operator"}
 	var all []string
-	for _, a := range c.Report.Awaited {
+	for _, a := range c.Report.Unproven {
 		all = append(all, names[a.Evidence]+digits(a.Gap))
 	}
 	return strings.Join(all, " ")
@@ -103,7 +103,7 @@ func assumeComplete(s *site) { s.AssumeComplete = []string{"t-*"} }
 
 func TestEvidenceForACrashedLeader(t *testing.T) {
 	offline := leaders(-1, 0)
-	checkExamples(t, awaited, []example{
+	checkExamples(t, unproven, []example{
 		{"only its own files", "ab", after(offline), "none"},
 		{"the partition waits for another broker", "ab", after(leaders(-1, 1)), ""},
 		{"a lost directory is a problem of its own", "ab", after(offline, remove("0/t-0")), ""},
