@@ -142,6 +142,8 @@ func (s Spans) String() string {
 	}
 	first, last := s[0].First, s[len(s)-1].Last
 	switch {
+	case last < 0 && len(s) > 1:
+		return fmt.Sprintf("%s and %s", s[:len(s)-1], s[len(s)-1:])
 	case last < 0:
 		return fmt.Sprintf("any records from offset %d on", first)
 	case first == last:

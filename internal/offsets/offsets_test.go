@@ -37,3 +37,19 @@ func TestSpansBehaveLikeSets(t *testing.T) {
 		}
 	}
 }
+
+func TestString(t *testing.T) {
+	for want, spans := range map[string]Spans{
+		"no offsets":                   nil,
+		"offset 3":                     {{3, 3}},
+		"offsets 3-5":                  {{3, 5}},
+		"4 offsets between 3 and 9":    {{3, 5}, {9, 9}},
+		"any records from offset 3 on": {{3, -1}},
+		// The offsets 6 to 8 are not among them.
+		"offsets 3-5 and any records from offset 9 on": {{3, 5}, {9, -1}},
+	} {
+		if got := spans.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
