@@ -95,3 +95,21 @@ func TestThePlanReplaysALogWithALossBeforeItIsWritten(t *testing.T) {
 	_, refused := errors.AsType[*refusal](p.replayPlanned(t.Context(), r))
 	equal(t, "a log that lacks one more record is refused", refused, true)
 }
+
+func TestDamageDoesNotHideDisplacedBatchesOfTheFirstSegment(t *testing.T) {
+	s := zooKeeper(t, "abcde|f").zero(0, 0).remove("0/t-0/*00.*index")
+	s.rename(segmentFile(0, 0, ".log"), segmentFile(0, 4, ".log")).acceptLoss().plans("displaced? 0/t-0")
+}
+
+func TestBatchesThatRetentionHasDeletedAreDroppedFromDamage(t *testing.T) {
+	s := zooKeeper(t, "ab|cd|e")
+	log := segmentFile(0, 2, ".log")
+	s.write(log, garbage+s.content(segmentFile(0, 0, ".log"))+s.content(log))
+	s.remove("0/t-0/*00.*").write("0"+leaderEpochs, "0\n1\n0 2\n").acceptLoss()
+	equal(t, "decisions", len(s.plan().Decisions), 0)
+}
+
+func TestDamageDoesNotHideDisplacedBatchesOfACompactedLog(t *testing.T) {
+	s := zooKeeper(t, ".1|23456|7").zero(0, 2).remove("0/t-0/*2.*index").write("0"+cleanerOffsets, entry(7))
+	s.rename(segmentFile(0, 2, ".log"), segmentFile(0, 6, ".log")).acceptLoss().plans("displaced? 0/t-0")
+}
