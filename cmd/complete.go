@@ -18,7 +18,8 @@ var (
 	allExtensions   = func() (all []string) {
 		for _, kind := range logdir.Kinds() {
 			front, extension, _ := strings.Cut(kind.String(), ".")
-			if extension != "" && (front != "" || kind.Numbered()) && !slices.Contains(all, extension) {
+			isDotFile := front == "" && !kind.Numbered() // such as .lock, whereas .log follows an offset
+			if extension != "" && !isDotFile && !slices.Contains(all, extension) {
 				all = append(all, extension)
 			}
 		}

@@ -20,7 +20,8 @@ func noCommand(root *cobra.Command, args []string) error {
 	}
 	var names, near []string
 	for _, c := range root.Commands() {
-		if names = append(names, c.Name()); slices.Contains(c.SuggestFor, strings.ToLower(args[0])) {
+		names = append(names, c.Name())
+		if slices.Contains(c.SuggestFor, strings.ToLower(args[0])) {
 			near = append(near, c.Name())
 		}
 	}

@@ -9,18 +9,18 @@ type Explained struct{ Name, Means string }
 
 var meanings = []Explained{
 	{Name: "OUT", Means: "a new directory outside of every log dir"},
-	{Name: "HOST:PORT", Means: "a running broker"},
+	{Name: "HOST:PORT", Means: "the address of a running broker"},
 	{Name: "ZOOKEEPER-CONNECT", Means: "the broker's zookeeper.connect"},
-	{Name: "BACKUP", Means: "a directory with copies of the partition directories"},
+	{Name: "BACKUP", Means: "a directory that has copies of the partition directories"},
 	{Name: "FETCHED", Means: "a new directory for the copies"},
 	{Name: "SAVED", Means: "a new directory for the unused replicas, outside of every log dir"},
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},
 	{Name: "MACHINE", Means: "the host of another broker or controller"},
-	{Name: "FILE", Means: "a new file"},
+	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "that broker's log dirs"},
 }
 
-// Placeholders returns those in the commands of a step, in the order of their first use.
+// Placeholders returns the placeholders in the commands of a step, in the order of their first use.
 func (s Step) Placeholders() (used []Explained) {
 	for _, command := range s.Commands {
 		for _, word := range command {

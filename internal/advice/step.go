@@ -1,5 +1,5 @@
-// Package advice describes what an operator should do next. Answers return steps;
-// only the printer turns their words into shell text.
+// Package advice describes what an operator should do next. Other packages return steps whose commands are
+// lists of words, and only the printer quotes those words for a shell.
 package advice
 
 import (

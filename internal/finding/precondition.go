@@ -12,5 +12,5 @@ const (
 	NeedsNoShortLeader Precondition = "no-short-leader" // no replica that lacks committed records can be elected
 )
 
-// Claim returns the precondition of a startup that the code puts in question. Every row names one.
+// Claim returns the precondition of a safe startup that a finding with this code puts in question.
 func (c Code) Claim() Precondition { return c.row().precondition }

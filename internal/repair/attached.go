@@ -17,7 +17,7 @@ func (r *replica) isAttached() bool {
 	return r.Listing != nil && (r.Listing.Link != "" || place.IsMountPoint(r.Path))
 }
 
-// takingAway returns the changes that remove a replica's log. An attached directory stays, so that
+// takingAway returns the changes that remove a replica's log. A link or a mount point stays, so that
 // the broker fetches the records to the same disk.
 func (p *partition) takingAway(r *replica) []journal.Change {
 	if !r.isAttached() {

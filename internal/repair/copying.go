@@ -43,7 +43,7 @@ func (w wantedReplicas) copyStep(purpose string) advice.Step {
 		mkdir = mkdir.Args(to)
 		copies = append(copies, scp.Args(to))
 	}
-	reason := fmt.Sprintf("copy the directory of another replica here, and %s. %s is the host of broker %d", purpose, hostOf(nodes[0]), nodes[0])
+	reason := fmt.Sprintf("copy the directory of another replica to this machine, and %s. %s is the host of broker %d", purpose, hostOf(nodes[0]), nodes[0])
 	if len(nodes) > 1 {
 		reason = fmt.Sprintf("copy all surviving replicas to this machine, and %s. BROKERn is the host of broker n", purpose)
 	}

@@ -12,7 +12,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, "gives up "+plan.lossText()+": no copy has them intact")
+		costs = append(costs, "gives up records that none of the given copies has intact: "+plan.lossText())
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {
@@ -34,9 +34,9 @@ func (plan *Plan) lossText() string {
 			others++
 		}
 	}
-	line := fmt.Sprintf("%s of %s", first, name)
+	line := fmt.Sprintf("in %s, %s", name, first)
 	if others > 0 {
-		line += ", and offsets of " + text.Count(others, "more partition")
+		line += ", and records in " + text.Count(others, "more partition")
 	}
 	return line
 }

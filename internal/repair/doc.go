@@ -19,5 +19,5 @@
 //	check     packages sanity and replay verify the draft
 //	apply     package journal puts it in place, and keeps the old files
 //
-// If anything is in doubt, the logs of that partition stay as they are.
+// If anything is uncertain, the logs of that partition stay as they are.
 package repair

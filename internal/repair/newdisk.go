@@ -12,7 +12,8 @@ import (
 // This file has the advice for a log dir on which no broker has run. It may replace a failed disk,
 // and no file shows which partitions belong in it.
 
-// askNewDisk adds the choices to the decision about such a log dir.
+// askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
+// saved output of kafka-topics.sh --describe. d.next is the choice that status prints.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	switch {
 	case dir.Evidence.Node() < 0:
@@ -72,7 +73,7 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
-	d.brief = "find out which partitions wait for it"
+	d.brief = "find out which partitions depend on this broker"
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
 		// The same question would only get the same answer.
@@ -80,7 +81,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 		d.recommend(advice.NoAction, startUnlisted)
 		return
 	}
-	ask := advice.Do("if it replaces a disk, ask the running brokers who leads", plan.describeCommand()).Then(plan.statusWithLeaders())
+	ask := advice.Do("if this disk replaces another one, save the list of partition leaders, and check again with it", plan.describeCommand()).Then(plan.statusWithLeaders())
 	if lacking := plan.cluster.Undescribed(dir); lacking != nil {
 		d.brief = "check that the output is complete"
 		d.next = advice.Step{}
@@ -101,7 +102,7 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	if len(dir.Replicas) > 1 || dir.HasRecords() { // it has more than the metadata log of a format
 		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
-	stopped := advice.Do("if all brokers are stopped, start the others first, and then ask them who leads")
+	stopped := advice.Do("if all brokers are stopped, start the other brokers first, and then run this check again")
 	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.Configured {
 		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")
 	}
@@ -125,8 +126,9 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 		return plan.newControllerQuestion()
 	}
 	return &advice.Question{
-		Ask:       advice.Do("list the partition leaders", plan.describeCommand()),
+		Ask:       advice.Do(saveLeaders, plan.describeCommand()),
 		Then:      plan.statusWithLeaders().Because("check whether any partition depends on this broker's lost data"),
+		Unknown:   "No file shows which partitions belong in this log dir, so it may be the replacement for a failed disk.",
 		If:        "this disk replaces another one and other brokers are running",
 		Otherwise: plan.besideLeaders(plan.Decisions[i].newDisk),
 	}
@@ -134,6 +136,6 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 
 // WithAllLogDirs returns the step that checks the disks of a broker that weren't given.
 func (plan *Plan) WithAllLogDirs() advice.Step {
-	return advice.Do("give all log dirs of the broker; its configuration lists them",
+	return advice.Do("check again with the broker's configuration, which lists all its log dirs",
 		plan.withTypedFlags(advice.Kafsck("status", "--config", "server.properties")))
 }

@@ -71,12 +71,12 @@ func TestTheConfigurationShowsThatAMetadataLogIsLost(t *testing.T) {
 
 func TestAPipeIsReplacedByAFileInCommands(t *testing.T) {
 	o := Options{Reading: advice.Run("--leaders", "-", "--quorum", "-")}
-	o.ForgetLeadersPipe()
-	o.ForgetQuorumPipe()
+	o.ReplaceLeadersPipe()
+	o.ReplaceQuorumPipe()
 	equal(t, "flags", o.Reading.Line(), "--leaders topics.txt --quorum quorum.txt")
 	for _, flags := range []advice.Command{advice.Run("--user", "kafka"), advice.Run("--quorum")} {
 		o = Options{Reading: slices.Clone(flags)}
-		o.ForgetQuorumPipe()
+		o.ReplaceQuorumPipe()
 		equal(t, "flags without a pipe", o.Reading.Line(), flags.Line())
 	}
 }

@@ -100,7 +100,7 @@ func (a *adviser) holdForELR() {
 
 // whyElectable says why a replica could be elected although a running broker leads, and returns the
 // choice that prevents its election.
-func (p *partition) whyElectable(r *replica) (why string, bar advice.Step) {
+func (p *partition) whyElectable(r *replica) (why string, preventElection advice.Step) {
 	describe := p.plan.describeCommand()
 	again := func(reason string, first ...advice.Command) advice.Step {
 		step := p.plan.withLeaders()

@@ -154,5 +154,5 @@ func (plan *Plan) CaughtUp() advice.Step {
 		return advice.Step{}
 	}
 	command := plan.store.Tools().DescribeTopics().Args("--under-replicated-partitions")
-	return advice.Do("stop no other broker until this no longer lists the partitions", command)
+	return advice.Do("don't stop another broker while this command still lists these partitions", command)
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
-// planSuperseded moves the damaged replicas of a deleted topic away. Startup would set them
-// aside too, but only after it has loaded them.
+// planSuperseded moves away the damaged replicas of a topic that was deleted and created again. Startup
+// would rename them to -stray too, but only after it has loaded them, and that may fail.
 func (p *partition) planSuperseded() {
 	for _, r := range p.local() {
 		r.handle(func(*finding.Finding) bool { return true })

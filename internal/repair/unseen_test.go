@@ -95,7 +95,7 @@ func TestRecordsThatAnotherCopyHasAreNotCountedAsLost(t *testing.T) {
 
 func TestFetchingByHandWarnsOfUncleanElections(t *testing.T) {
 	p, _ := kraft(t, "a").setting("unclean.leader.election.enable", "true").plan().replica(0)
-	mentions(t, p.ifBarred(), "turned off", true)
+	mentions(t, p.refetchCondition(), "turned off", true)
 }
 
 func TestTheCopyComesFromTheLeader(t *testing.T) {

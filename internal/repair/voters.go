@@ -22,9 +22,9 @@ func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 
 func (plan *Plan) newControllerQuestion() *advice.Question {
 	return &advice.Question{
-		If:   "it replaces a disk",
+		If:   "this disk replaces another one",
 		Ask:  advice.Do("find out which controllers are running", plan.describeQuorumCommand()),
-		Then: plan.Status(plan.quorumFlag()...).Because("see whether this controller may start, and how it gets its vote back"),
+		Then: plan.Status(plan.quorumFlag()...).Because("check whether this controller may start, and how it becomes a voter again"),
 		Otherwise: []advice.Step{
 			advice.Do("if this is a new controller or cluster that has never run, start it"),
 			advice.Do("if no majority of the controllers is running, start the other controllers first"),

@@ -119,7 +119,7 @@ func TestWhichDecisionIsOfferedWithoutAProblem(t *testing.T) {
 	} {
 		a.Decisions = []*repair.Decision{&c.decision}
 		a.report.cause.unverified = c.cause
-		if got := a.next().More != nil || a.ending(a.report.cause).More != nil; got != c.want {
+		if got := a.next().More != nil || a.resolving(a.report.cause).More != nil; got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -96,7 +96,8 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	return all
 }
 
-// reasonOf says why a problem speaks against startup, or returns "" if it doesn't.
+// reasonOf says why a problem speaks against startup, or returns "" if it doesn't. refutes means that
+// startup would certainly fail or lose records. A Holder below 0 means that no intact copy is known.
 func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	name := cmp.Or(p.Partition, p.Path)
 	records := "records"
@@ -115,9 +116,9 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.ReplicaBehind:
 		return p.Finding.Message, false
 	case p.Stops && p.Code == finding.FileName:
-		return fmt.Sprintf("startup would fail at %s: %s", p.Finding.File, about.Title), true
+		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
 	case p.Stops:
-		return fmt.Sprintf("startup would fail at %s: %s", name, about.Title), true
+		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
 	case p.Harmless, p.Action == advice.ToStart:
 		return "", false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count
@@ -127,13 +128,13 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Code == finding.PartitionStray && p.Lost:
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
 	case p.Lost && p.Holder < 0:
-		return fmt.Sprintf("%s would lose %s", name, records), true
+		return fmt.Sprintf("%s would lose %s at startup", name, records), true
 	case p.Code == finding.PartitionDelete:
-		return "startup deletes " + name, false
+		return "startup would delete " + name + ", which still has records", false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}
-	return name + ": " + about.Title, false
+	return "in " + name + ", " + about.Title, false
 }
 
 // missingRecords calls records lost only if no replica is left that may have them.
@@ -146,5 +147,5 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	case !p.AllSeen:
 		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
 	}
-	return fmt.Sprintf("%s has lost %s: restore a backup, or give them up", name, records)
+	return fmt.Sprintf("%s has lost %s, which you must restore from a backup or give up", name, records)
 }

@@ -55,6 +55,7 @@ func selects(codes []finding.Code, c finding.Code) bool {
 	return slices.Contains(codes, c) || c == finding.PartitionDelete && slices.Contains(codes, finding.FileLeftover)
 }
 
+// noteFormer keeps a line that may need these rules, until the summary shows which release wrote it.
 func (b *Baseline) noteFormer(l *line) {
 	if l.Slot != nil || hasRule(finding.Code(l.Code)) {
 		b.pending = append(b.pending, *l)
@@ -90,6 +91,7 @@ func (b *Baseline) endOutput(version int) error {
 	return nil
 }
 
+// hadUnderAnotherCode reports whether an older release found the same fault, according to formerCodes.
 func (b *Baseline) hadUnderAnotherCode(f *finding.Finding) (had bool) {
 	for _, was := range b.former[path.Dir(portable(f.File))] {
 		code := finding.Code(was.Code)
@@ -97,7 +99,10 @@ func (b *Baseline) hadUnderAnotherCode(f *finding.Finding) (had bool) {
 			return false // that release had the code, so the fault has changed
 		}
 		for _, rule := range formerCodes {
-			had = had || rule.today == f.Code && slices.Contains(rule.former, code) && rule.same(f, &was)
+			applies := rule.today == f.Code && slices.Contains(rule.former, code)
+			if applies && rule.same(f, &was) {
+				had = true
+			}
 		}
 	}
 	return had

@@ -15,41 +15,58 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file chooses the "next:" line after a check of files, such as sanity-check or index. A path is
+// "packed" if it is inside an archive, where no command can change it.
+
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {
 	return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(b.Records(), a.Records()))
 }
 
-// Next returns the one step to take about the worst findings. A check knows neither the
-// other replicas nor the next startup, so it only advises what can't lose records, and
-// leaves everything else in a log dir to the planner of repair.
-func Next(s *store.Store, findings []*finding.Finding) advice.Step {
-	all := findings
-	findings = needingAction(s, findings)
+// Next returns the one step to take about the worst findings. The commands that call it know neither the
+// other replicas nor what broker startup would do. So it only advises what can't lose records, and
+// refers to kafsck repair for all other damage in a log dir.
+func Next(s *store.Store, all []*finding.Finding) advice.Step {
+	findings := needingAction(s, all)
 	if len(findings) == 0 {
 		return denserIndexes(s, all)
 	}
-	first := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
-	worst := findings[max(first, 0)]
+	// An index is rebuilt from its log, so any other damage comes first.
+	firstOther := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
+	onlyIndexes := firstOther < 0
+	worst := findings[max(firstOther, 0)]
 	p, d := placeOf(s, worst.File)
+	inArchive := s.FS().Packed(worst.File)
+	inLogBytes := p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog
 	switch {
-	case worst.Code == finding.DirEmpty && !s.FS().Packed(worst.File):
+	case worst.Code == finding.DirEmpty && !inArchive:
 		return advice.Do(`see which disk is mounted there; for a new disk, read "kafsck explain dir-empty"`, advice.Run("df", "-h").Paths(worst.File))
-	case worst.Code.Unchecked(), s.FS().Packed(worst.File):
-	case first < 0 && renamedLog(s, worst.File) != "":
+	case worst.Code.Unchecked(), inArchive:
+		// A file that couldn't be checked or can't be changed has no repair, only an explanation.
+	case onlyIndexes && renamedLog(s, worst.File) != "":
 		return RebuildIndex(s, renamedLog(s, worst.File))
-	case first < 0 && p != nil:
+	case onlyIndexes && p != nil:
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
 			return advice.RebuildSnapshots(paths...).Because("rebuild the producer snapshots first, because a .txnindex is built from them")
 		}
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error:
-	case d != nil && !d.Meta().Absent(), d.IsGraylogJournal():
+		// A warning doesn't justify changing a log.
+	case isUsedByBroker(d):
 		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
-	case p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog && !allEmpty(s, partitionsOf(findings, worst)):
-		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("save whatever can be recovered before a broker starts")
+	case inLogBytes && !allEmpty(s, partitionsOf(findings, worst)):
+		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("before a broker starts on these files, copy the intact records to a new directory")
 	}
 	return advice.Explain(string(worst.Code))
+}
+
+// isUsedByBroker tells a real log dir, which kafsck repair can work on, from a folder of copied
+// partitions. Graylog's journal is a log dir too, but has no meta.properties.
+func isUsedByBroker(d *logdir.Dir) bool {
+	if d == nil {
+		return false
+	}
+	return !d.Meta().Absent() || d.IsGraylogJournal()
 }
 
 // allEmpty reports whether the partitions at paths are known to have only empty logs.
@@ -109,7 +126,8 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 	}
 	for _, f := range findings {
 		if path := logdir.Parent(f.File); f.Code == finding.SnapshotMismatch && spoiled[path] {
-			paths, spoiled[path] = append(paths, path), false
+			paths = append(paths, path)
+			spoiled[path] = false
 		}
 	}
 	return paths
@@ -118,7 +136,7 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 // rebuildIndexes returns the step for the partitions at paths, of which p is one. If there are many in one log
 // dir, the command names that log dir instead.
 func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, findings []*finding.Finding) advice.Step {
-	const few = 3
+	const few = 3 // the most partitions whose logs the command lists one by one
 	d := p.LogDir()
 	var named []string
 	for _, path := range paths {
@@ -129,8 +147,9 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		}
 	}
 	step := RebuildIndex(s, named...)
-	special := func(path string) bool {
-		return logdir.Parent(path) != logdir.Parent(p.Path) || borrowed(s, path) != nil
+	// A command for the whole log dir would miss this partition, or use the wrong settings for it.
+	needsOwnCommand := func(path string) bool {
+		return logdir.Parent(path) != logdir.Parent(p.Path) || settingsFromElsewhere(s, path) != nil
 	}
 	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
@@ -138,7 +157,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
 		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
-	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, special):
+	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
 	return step
@@ -185,8 +204,8 @@ func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []stri
 	return logs
 }
 
-// renamedLog returns the log of an index that is named as a PATH and was renamed, or "". The
-// directory around it is no partition.
+// renamedLog returns capture.log for an index such as capture.index, which somebody has copied out of its
+// partition and renamed. It returns "" for any other index.
 func renamedLog(s *store.Store, index string) string {
 	t, err := s.FS().Open(index)
 	if err != nil || t.File == nil || !t.File.File.Renamed {
@@ -203,11 +222,14 @@ func renamedLog(s *store.Store, index string) string {
 // settings that the store has for them.
 func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 	step := rebuildIn(s, paths...)
-	command, commands := step.Commands[0].With(s.SettingFlags()...), []advice.Command{}
+	command := step.Commands[0].With(s.SettingFlags()...)
+	commands := []advice.Command{}
 	var last advice.Command
 	for i, path := range paths {
-		if flags := borrowed(s, path); i == 0 || !slices.Equal(flags, last) {
-			commands, last = append(commands, command.With(flags...)), flags
+		// Neighbouring paths that need the same flags share one command.
+		if flags := settingsFromElsewhere(s, path); i == 0 || !slices.Equal(flags, last) {
+			commands = append(commands, command.With(flags...))
+			last = flags
 		}
 		commands[len(commands)-1] = commands[len(commands)-1].Paths(path)
 	}
@@ -215,7 +237,7 @@ func RebuildIndex(s *store.Store, paths ...string) advice.Step {
 	return step
 }
 
-// rebuildIn returns the form of rebuild-index that can work on these paths, without them.
+// rebuildIn chooses between --in-place and --out-dir for some paths. The caller appends the paths.
 func rebuildIn(s *store.Store, paths ...string) advice.Step {
 	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
 		return advice.RebuildIndexElsewhere()
@@ -223,15 +245,18 @@ func rebuildIn(s *store.Store, paths ...string) advice.Step {
 	return advice.RebuildIndex()
 }
 
-// borrowed returns as flags the settings that come from another log dir, a digest or the
-// intact indexes. A command that gets only the partition would not find them.
-func borrowed(s *store.Store, path string) (flags advice.Command) {
+// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a
+// digest or from the intact indexes. A command that gets only the partition would not find them.
+func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	p, d := placeOf(s, path)
 	if interval, ok := s.SuggestedInterval(p); ok {
 		return flags.Flag("--interval", text.Int(interval))
 	}
-	own, _ := s.Copy(d) // the check has reported its errors
-	if c := s.Cluster(d); p == nil || c == nil || c == own || c.Named {
+	ownMetadata, _ := s.Copy(d) // the log dir's own metadata log, whose errors the check has reported
+	used := s.Cluster(d)
+	// The suggested command reads the log dir's own metadata again, or the copy that was Named with --metadata.
+	foundAgain := used == nil || used == ownMetadata || used.Named
+	if p == nil || foundAgain {
 		return nil
 	}
 	add := func(flag string, setting store.Setting[int64]) {
@@ -246,7 +271,7 @@ func borrowed(s *store.Store, path string) (flags advice.Command) {
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.
-// What a baseline knows needs no action, and a mistyped path no explanation.
+// It leaves out the findings that the user has accepted with --baseline, and paths that don't exist.
 func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	findings := slices.DeleteFunc(slices.Clone(all), func(f *finding.Finding) bool {
 		if f.Code == finding.IOError {
@@ -282,8 +307,11 @@ func kindOf(f *finding.Finding) logdir.Kind { return logdir.ParseName(filepath.B
 func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []string) {
 	seen := map[string]bool{}
 	for _, f := range findings {
-		if path := logdir.Parent(f.File); !seen[path] && (kindOf(f) == logdir.KindLog) == (kindOf(like) == logdir.KindLog) {
-			paths, seen[path] = append(paths, path), true
+		path := logdir.Parent(f.File)
+		sameKind := (kindOf(f) == logdir.KindLog) == (kindOf(like) == logdir.KindLog)
+		if sameKind && !seen[path] {
+			paths = append(paths, path)
+			seen[path] = true
 		}
 	}
 	return paths
@@ -293,7 +321,8 @@ func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []s
 // found below a directory may be unrelated.
 func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
 	for _, other := range s.Dirs() {
-		if other == d || !s.Found() && !s.FS().Packed(other.Path) {
+		namedByUser := !s.Found() && !s.FS().Packed(other.Path)
+		if other == d || namedByUser {
 			paths = append(paths, other.Path)
 		}
 	}

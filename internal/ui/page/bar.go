@@ -51,7 +51,7 @@ const (
 	visibleWidth = 3.0
 )
 
-// heights: kinds of ranges differ in shape, not only in colour.
+// heights has the top edge and the height of each kind of range, so that they differ in shape and not only in colour.
 var heights = map[RangeKind][2]float64{RangeDamaged: {1, 26}, RangeLost: {9, 10}, RangeCut: {11, 6}}
 
 func newBar(logs []Log) bar {
@@ -75,7 +75,8 @@ func newBar(logs []Log) bar {
 		begin += max(l.Size, 0)
 		// If there are very many logs, those without a range are only drawn if they
 		// are wide enough to see.
-		if len(l.Ranges) == 0 && width < barWidth/float64(maxBoxes*2) && x < drawn+1 && len(logs) > maxBoxes {
+		invisible := width < barWidth/float64(maxBoxes*2) && x < drawn+1
+		if len(logs) > maxBoxes && len(l.Ranges) == 0 && invisible {
 			continue
 		}
 		drawn = x

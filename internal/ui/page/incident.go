@@ -140,8 +140,8 @@ func (i *Incident) Advise(about func(path string) (do, command string)) {
 // incidentPage is the data for the template.
 type incidentPage struct {
 	*Incident
-	Loud, Quiet []partView
-	LeftOut     int // parts with problems that are not shown
+	Loud, Quiet []partView // the parts with problems, and those without
+	LeftOut     int        // parts with problems that are not shown
 	QuietMore   int
 	Parts       int
 	Harmless    []harmless

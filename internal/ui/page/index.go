@@ -1,11 +1,16 @@
 package page
 
 import (
+	"cmp"
 	"encoding/base64"
 	"slices"
 
 	"github.com/kafsck/kafsck/indexfile"
 )
+
+// The page of a segment draws the log as a row of "items". An item is one batch or, in a log with very
+// many batches, a group of neighbouring ones. This file adds the entries of the .index. A usual entry
+// costs one bit (a mark on its item), and an "odd" entry is listed with its offset and position.
 
 const (
 	maxOdd   = 4000 // the maximum number of entries that a page lists individually
@@ -43,7 +48,7 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 		}
 		i, ok := s.at(int64(e.Position))
 		switch {
-		case !s.leads(e, i, ok):
+		case !s.isUsable(e, i, ok):
 			x.bad++
 		case s.batches.group > 1 || s.batches.items[i].last == int64(e.RelativeOffset):
 			x.marks[i/8] |= 1 << (i % 8)
@@ -57,27 +62,22 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 	return nil
 }
 
-// leads reports whether a lookup can start at an entry.
-func (s *Segment) leads(e indexfile.OffsetEntry, i int, ok bool) bool {
+// isUsable reports whether a lookup can start at an entry. If ok is set, item i contains its position.
+func (s *Segment) isUsable(e indexfile.OffsetEntry, i int, ok bool) bool {
 	if !ok || e.Position <= 0 {
 		return false
 	}
 	it := &s.batches.items[i]
-	return s.batches.group > 1 || it.position == int64(e.Position) && it.first <= int64(e.RelativeOffset)
+	if s.batches.group > 1 { // the positions of the batches within a group aren't kept
+		return true
+	}
+	return it.position == int64(e.Position) && it.first <= int64(e.RelativeOffset)
 }
 
 // at returns the item that contains a position.
 func (s *Segment) at(position int64) (int, bool) {
 	items := s.batches.items
-	i, exact := slices.BinarySearchFunc(items, position, func(it item, p int64) int {
-		switch {
-		case it.position < p:
-			return -1
-		case it.position > p:
-			return 1
-		}
-		return 0
-	})
+	i, exact := slices.BinarySearchFunc(items, position, func(it item, p int64) int { return cmp.Compare(it.position, p) })
 	if exact {
 		return i, true
 	}

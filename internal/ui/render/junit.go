@@ -159,7 +159,7 @@ func (j *JUnit) open() {
 // contain are written as visible escapes.
 func escapeXML(s string) string { return escapeXMLText(text.Quote(s)) }
 
-// escapeXMLText is escapeXML for text that has been through visible already and
+// escapeXMLText is escapeXML for text that has been through text.Quote already and
 // whose line ends are kept.
 func escapeXMLText(s string) string {
 	return xmlEscapes.Replace(s)

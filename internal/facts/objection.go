@@ -21,7 +21,7 @@ const (
 	Later When = "later" // another step comes first
 )
 
-// Objection is a reason to doubt one of the preconditions of a safe startup.
+// Objection says why a precondition of a safe startup is false or unverified.
 type Objection struct {
 	Precondition finding.Precondition
 	// Refutes means that startup would fail or lose records. Otherwise the precondition is only unverified.

@@ -7,11 +7,14 @@ import (
 	"github.com/kafsck/kafsck/internal/inspect/index/simulate"
 )
 
+// The page of a segment has a size limit, however many batches the log has. This file collects the batches
+// as items, merges neighbouring items until they fit, and encodes them for the page's script.
+
 const (
 	// maxItems is how many items are kept while a log is read.
 	maxItems = 1 << 17
-	// itemRoom is how many bytes the items may take in a page, with a mark for
-	// each; everything else takes less than 50,000.
+	// itemRoom is how many bytes the items may take in a page, including one bit each that says whether
+	// the item has an index entry. Everything else takes less than 50,000 bytes.
 	itemRoom = MaxBytes - 55_000
 )
 
