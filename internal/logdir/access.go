@@ -12,7 +12,8 @@ type Access struct {
 	Known bool
 }
 
-// Access returns the access to the file or directory at path. Unpacked files have none.
+// Access returns the owner and permissions of the file or directory at path. They are unknown for a file in an archive
+// (Packed), because only its temporary copy could be examined.
 func (fsys *FS) Access(path string) Access {
 	info, err := fsys.Stat(path)
 	if err != nil || fsys.Packed(path) {

@@ -16,18 +16,18 @@ import (
 // Partition returns the listing of the directory that contains the file. If the user named several
 // files of one directory, they share the listing.
 func (e *Entry) Partition() *Partition {
-	in, dir := e.in.or(), filepath.Dir(e.Path)
+	in, dir := e.in.orNew(), filepath.Dir(e.Path)
 	list := func() *Partition {
 		p, _ := in.fs.Partition(dir) // if that fails, the file is read without its neighbours
 		p.followLink()
 		return p
 	}
 	switch {
-	case in.partition != nil:
+	case in.partition != nil: // the file came from a listing
 		return in.partition
-	case in.fs == nil:
+	case in.fs == nil: // there is no cache
 		return list()
-	case in.fs.isMount(e.Path):
+	case in.fs.isMount(e.Path): // a compressed file, which may be older than the plain files next to it
 		return newPartition(dir, listing{fs: in.fs, files: e.withUnpackedSiblings()})
 	}
 	return in.fs.around.get(dir, list)
@@ -36,7 +36,7 @@ func (e *Entry) Partition() *Partition {
 // LogDir returns the log directory that contains the partition. It is nil if the parent directory
 // has none of a broker's own files, as with a copied partition.
 func (p *Partition) LogDir() *Dir {
-	in := p.in.or()
+	in := p.in.orNew()
 	if in.logDir != nil || in.fs.isMount(p.Path) {
 		return in.logDir
 	}
@@ -84,7 +84,7 @@ func (fsys *FS) dirAbove(path string) *Dir {
 // Dir lists any directory as a log directory, and caches the result. If listing fails, Dir.Unread
 // returns the error, and the result has the files that can still be opened by name.
 func (fsys *FS) Dir(path string) *Dir {
-	return fsys.oneDir(path, func() *Dir {
+	return fsys.cachedDir(path, func() *Dir {
 		l, err := fsys.readDir(path)
 		if err == nil {
 			return newDir(path, l)
@@ -100,8 +100,8 @@ func (fsys *FS) Dir(path string) *Dir {
 	})
 }
 
-// oneDir returns the cached listing of path, and calls list if there is none yet.
-func (fsys *FS) oneDir(path string, list func() *Dir) *Dir {
+// cachedDir returns the cached listing of path, and calls list if there is none yet.
+func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 	if fsys == nil {
 		return list()
 	}
@@ -133,10 +133,10 @@ func (p *Partition) SegmentOf(e *Entry) Segment {
 // file, or a file from remote storage, is grouped with the files that have the same kind of name.
 func (e *Entry) Segment() Segment { return e.Partition().SegmentOfNamed(e) }
 
-// SegmentOfNamed is Entry.Segment within a listing.
+// SegmentOfNamed is like Entry.Segment, but looks for the segment's other files in p.
 func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	s := p.SegmentOf(e)
-	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // its log may be in place already
+	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // the broker may already have renamed the .log.swap to .log
 		after := p.AfterSwaps()
 		i, found := after.find(s.BaseOffset)
 		if found && slices.ContainsFunc(after.Segments[i].Indexes(), func(x *Entry) bool { return x.Name == e.Name }) {
@@ -144,11 +144,12 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 		}
 		return s
 	}
-	// The indexes of a .cleaned may be unfinished, and a backup is outdated.
+	// Look for siblings with the same suffix or remote id. An index with a suffix other than .deleted
+	// gets no log: the index of a .cleaned log may be unfinished, and a backup is outdated.
 	isRemote := e.File.RemoteID != ""
 	isLogWithSuffix := e.File.Suffix != NoSuffix && e.File.Kind == KindLog
-	pairs := e.File.Suffix == Deleted || isRemote || isLogWithSuffix
-	if !pairs {
+	hasMatchingSiblings := e.File.Suffix == Deleted || isRemote || isLogWithSuffix
+	if !hasMatchingSiblings {
 		return s
 	}
 	for _, other := range slices.Concat(p.Leftovers, p.Other) {

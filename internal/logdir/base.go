@@ -7,8 +7,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// mostWitnesses is how many entries of each index are used to infer the base offset.
-const mostWitnesses = 16
+// maxSampledEntries is how many entries of each index are used to infer the base offset.
+const maxSampledEntries = 16
 
 // inferBase returns the base offset of a renamed segment whose file names don't show it. Usually
 // that is first, the offset of its first batch. After a compaction it is lower, and only the
@@ -58,7 +58,7 @@ func basesByPosition(log io.ReaderAt, logSize int64, index *Entry) (bases []int6
 	}
 	defer f.Close()
 	entries := indexfile.NewOffsetReader(f, size, 0)
-	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), mostWitnesses)) {
+	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil || e.Position <= 0 || int64(e.Position) >= logSize {
 			break
 		}
@@ -84,7 +84,7 @@ func basesByTime(log io.ReaderAt, logSize int64, index *Entry) (bases []int64) {
 	defer f.Close()
 	relative := map[int64]int32{} // by timestamp
 	entries := indexfile.NewTimeReader(f, size, 0)
-	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), mostWitnesses)) {
+	for e, err := range entries.EntriesBetween(0, min(entries.Slots(), maxSampledEntries)) {
 		if err != nil {
 			break
 		}

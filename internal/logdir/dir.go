@@ -30,6 +30,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	if err == nil {
 		l, err = l.fs.readDir(r.Path)
 	}
+	// A name such as kafka-logs-1 looks like a partition, but the content may show that it is a log directory.
 	if err == nil && len(l.dirs) > 0 && kindOfDir(r.Path, &l) == dirIsLogDir {
 		l, err = listing{fs: l.fs}, fmt.Errorf("%s: is a log directory inside of another one; check it in a separate run", r.Path)
 	}
@@ -117,7 +118,7 @@ func newDir(path string, l listing) *Dir {
 // it is a folder in which somebody has collected partitions. It is false for a nil Dir.
 func (d *Dir) OfBroker() bool { return d != nil && d.ofBroker }
 
-// Alone returns a log directory that has only this file.
+// Alone returns a Dir that contains only this file, such as a checkpoint that the user named.
 func (e *Entry) Alone() *Dir {
 	d := &Dir{Path: filepath.Dir(e.Path)}
 	if slot := d.file(e.File.Kind); slot != nil {
@@ -126,6 +127,7 @@ func (e *Entry) Alone() *Dir {
 	return d
 }
 
+// sort adds a file to the list or field for its kind.
 func (d *Dir) sort(e *Entry) {
 	if e.File.Suffix != NoSuffix {
 		d.Leftovers = append(d.Leftovers, *e)
@@ -148,7 +150,8 @@ func (d *Dir) file(kind Kind) **Entry {
 	}[kind]
 }
 
-// Ref returns the directory of a partition in use. A nil Dir has none.
+// Ref returns the directory of a partition, ignoring directories that end in -delete, -future or -stray. A nil Dir has
+// no partitions.
 func (d *Dir) Ref(topic string, partition int32) (ref PartitionRef, ok bool) {
 	if d == nil {
 		return ref, false
@@ -162,7 +165,7 @@ func (d *Dir) Ref(topic string, partition int32) (ref PartitionRef, ok bool) {
 	return ref, ok
 }
 
-// Has reports whether the log directory has the directory of a partition in use.
+// Has reports whether Ref finds the partition.
 func (d *Dir) Has(topic string, partition int32) bool {
 	_, ok := d.Ref(topic, partition)
 	return ok

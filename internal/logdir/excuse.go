@@ -20,50 +20,55 @@ const MidWrite = "a broker is running: it may be writing to the end of the file,
 // watcher lowers findings about logs to the severity info if the apparent damage is only a running
 // broker's unfinished write. If in doubt, it rereads the log for up to a second.
 type watcher struct {
-	fs       *FS
-	free     string // a partition directory without a running broker
-	looked   string // the last log that was read again
-	patience patience
+	fs         *FS
+	noBrokerIn string // a partition directory without a running broker
+	lastReread string // the last log that was read again
+	patience   patience
 }
 
 // Excuse lowers a finding about a log of the partition to info if a running broker
 // explains it, and reports whether it is an info now.
 func (p *Partition) Excuse(f *finding.Finding) bool {
-	in := p.in.or()
+	in := p.in.orNew()
 	in.watch.Lock()
 	defer in.watch.Unlock()
 	in.watcher.excuse(f)
 	return f.Severity == finding.Info
 }
 
-// Await polls the condition is while a broker is running, and reports whether it became true. This
-// is needed because a broker writes related files one after the other. All calls for one listing
-// wait about a second in total.
-func (p *Partition) Await(ctx context.Context, is func() bool) bool {
-	in := p.in.or()
+// Await polls a condition while a broker is running, and reports whether it became true. This is needed because a
+// broker writes related files one after the other. All calls for one listing wait about a second in total.
+func (p *Partition) Await(ctx context.Context, condition func() bool) bool {
+	in := p.in.orNew()
 	in.watch.Lock()
 	defer in.watch.Unlock()
-	return in.watcher.patience.Until(ctx, p.Running, is)
+	return in.watcher.patience.Until(ctx, p.Running, condition)
 }
 
-// excuse lowers a finding if a broker holds the log directory, and the finding is an
+// excuse lowers a finding if a broker is running on the log directory, and the finding is an
 // incomplete end, or zeros up to the end, of the newest segment. It also lowers it
 // if the damage is gone when the log is read again.
 func (w *watcher) excuse(f *finding.Finding) {
-	if f.Severity == finding.Info || f.Detail.Record != nil || f.Code.Class() != finding.BrokenBytes {
+	// An unfinished write can only explain damage to a batch as a whole, not to a record inside it.
+	isBrokenBatch := f.Detail.Record == nil && f.Code.Class() == finding.BrokenBytes
+	if f.Severity == finding.Info || !isBrokenBatch {
 		return
 	}
 	dir, name := filepath.Dir(f.File), ParseName(filepath.Base(f.File))
-	if name.Kind != KindLog || name.Suffix != NoSuffix || !name.HasOffset || dir == w.free && !f.Code.IsTail() {
+	isLogInUse := name.Kind == KindLog && name.Suffix == NoSuffix && name.HasOffset
+	// A log may have thousands of findings, so check for a broker again only if the damage is at its end.
+	knownStopped := dir == w.noBrokerIn && !f.Code.IsTail()
+	if !isLogInUse || knownStopped {
 		return
 	}
 	switch {
-	case w.fs.Packed(f.File) || !w.fs.running(Parent(dir)):
-		w.free = dir
+	case w.fs.Packed(f.File) || !w.fs.running(Parent(dir)): // the file is in an archive, or the broker is stopped
+		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
-		f.Severity, f.Broker = finding.Info, MidWrite
+		f.Severity = finding.Info
+		f.Broker = MidWrite
 	default:
-		w.passed(f)
+		w.excuseIfIntactNow(f)
 	}
 }
 
@@ -73,13 +78,13 @@ func (w *watcher) isNewest(log string) bool {
 	return err == nil && p.Next(ParseName(filepath.Base(log)).BaseOffset) < 0
 }
 
-// passed reports whether the damage was only temporary, and lowers the finding
+// excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding
 // then. It reads each log again at least once.
-func (w *watcher) passed(f *finding.Finding) bool {
-	if w.looked == f.File && w.patience.Spent() {
+func (w *watcher) excuseIfIntactNow(f *finding.Finding) bool {
+	if w.lastReread == f.File && w.patience.Spent() {
 		return false
 	}
-	w.looked = f.File
+	w.lastReread = f.File
 	if !w.patience.Until(context.Background(), always, func() bool { return w.isIntactNow(f) }) {
 		return false
 	}

@@ -30,8 +30,8 @@ type Filter struct {
 	// later.
 	ModifiedSince time.Time
 
-	// notTopics are the patterns in Topic that name a partition, such as orders-3.
-	notTopics []string
+	// partitionPatterns are the patterns in Topic that name a partition, such as orders-3.
+	partitionPatterns []string
 }
 
 // Validate returns an error if the filter is invalid.
@@ -59,14 +59,14 @@ func nameOf(dir PartitionDir) string { return fmt.Sprintf("%s-%d", dir.Topic, di
 // refs has that partition and no topic named orders-3. It returns the patterns that it
 // reinterprets.
 func (f *Filter) ReadTopicsAsPartitions(refs []PartitionRef) []string {
-	f.notTopics = nil
+	f.partitionPatterns = nil
 	for _, name := range typed.Split(f.Topic) {
 		isTopic := slices.ContainsFunc(refs, func(r PartitionRef) bool { return r.Dir.Topic == name })
 		if !isTopic && hasPartition(refs, name) {
-			f.notTopics = append(f.notTopics, name)
+			f.partitionPatterns = append(f.partitionPatterns, name)
 		}
 	}
-	return f.notTopics
+	return f.partitionPatterns
 }
 
 func hasPartition(refs []PartitionRef, name string) bool {
@@ -83,7 +83,7 @@ func (f *Filter) Match(dir PartitionDir) bool {
 	if f.listsPartitions() && !listed {
 		return false
 	}
-	if slices.Contains(f.notTopics, nameOf(dir)) {
+	if slices.Contains(f.partitionPatterns, nameOf(dir)) {
 		return true
 	}
 	return f.Topic == "" || slices.ContainsFunc(typed.Split(f.Topic), func(pattern string) bool { return typed.Match(pattern, dir.Topic) })
@@ -122,7 +122,7 @@ func (f *Filter) Unmatched(refs []PartitionRef) (flags []string) {
 	if f.Topic != "" {
 		_, patterns := typed.Choose(typed.Split(f.Topic), refs, func(r PartitionRef) string { return r.Dir.Topic })
 		for _, pattern := range patterns {
-			if !slices.Contains(f.notTopics, pattern) || !hasPartition(refs, pattern) {
+			if !slices.Contains(f.partitionPatterns, pattern) || !hasPartition(refs, pattern) {
 				flags = append(flags, "--topic "+pattern)
 			}
 		}

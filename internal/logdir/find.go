@@ -12,16 +12,16 @@ import (
 // twice.
 
 const (
-	// deepest is how many levels below a directory are searched for log
+	// maxSearchDepth is how many levels below a directory are searched for log
 	// directories.
-	deepest = 12
-	// mostSearched is the maximum number of directories to read in a search.
-	mostSearched = 50_000
+	maxSearchDepth = 12
+	// maxSearchedDirs is the maximum number of directories to read in a search.
+	maxSearchedDirs = 50_000
 )
 
-// passedOver are directories to skip: they hold copies of their neighbours, or many
+// skippedDirs are directories to skip: they hold copies of their neighbours, or many
 // files that are not from a broker.
-var passedOver = []string{".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+found", "node_modules", RemoteIndexCacheDir}
+var skippedDirs = []string{".git", ".hg", ".svn", ".snapshot", ".zfs", "lost+found", "node_modules", RemoteIndexCacheDir}
 
 // Find returns the paths to read for a path from the user: path itself if Open
 // accepts it, and for a parent directory all log directories below it, by name. It
@@ -36,8 +36,8 @@ func (fsys *FS) Find(path string) ([]string, error) {
 	if err == nil {
 		s.in(path, &l, 0, false, false)
 	}
-	if s.read > mostSearched {
-		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, mostSearched)
+	if s.read > maxSearchedDirs {
+		return nil, fmt.Errorf("%s: more than %d directories are in it: give its log directories one by one", path, maxSearchedDirs)
 	}
 	if len(s.found) == 0 {
 		return []string{path}, nil
@@ -73,11 +73,12 @@ func (fsys *FS) Distinct(paths []string) []string {
 
 // readWithParent reports whether reading the parent directory also reads path.
 func (fsys *FS) readWithParent(path string) bool {
+	// Reading the parent skips archives, and directories that aren't named like a partition.
 	if fsys.isMount(path) || fsys.Foreign(path) {
 		return false
 	}
-	besideSegments := fsys.kindOf(path) == dirIsLogDir && fsys.kindOf(Parent(path)) == dirIsPartition
-	return !besideSegments
+	isLogDirInPartition := fsys.kindOf(path) == dirIsLogDir && fsys.kindOf(Parent(path)) == dirIsPartition
+	return !isLogDirInPartition
 }
 
 func (fsys *FS) kindOf(path string) dirKind {
@@ -113,11 +114,11 @@ type search struct {
 // in searches a directory at some depth below the root. It also descends into a directory that only
 // has partitions or segments, because these may be loose copies next to real log directories. Below
 // a directory with segments, it only looks for log directories.
-func (s *search) in(path string, l *listing, depth int, linked, belowSegments bool) {
+func (s *search) in(path string, l *listing, depth int, followedLink, belowSegments bool) {
 	kind := kindOfDir(path, l)
 	switch {
 	case depth > 0 && slices.ContainsFunc(l.files, func(e Entry) bool { return e.Name == RepairJournal }):
-		return // the files that a repair has replaced
+		return // a repair keeps the files that it has replaced here
 	case kind == dirIsPartition && (depth == 0 || hasBrokerFile(l)):
 		if !belowSegments {
 			s.found = append(s.found, path)
@@ -125,31 +126,36 @@ func (s *search) in(path string, l *listing, depth int, linked, belowSegments bo
 		belowSegments = true
 	case kind == dirIsLogDir:
 		s.found = append(s.found, path)
-		if slices.ContainsFunc(l.files, ofLogDir) {
-			return
+		if slices.ContainsFunc(l.files, onlyInLogDir) {
+			return // a broker's own log directory, not a folder of copied partitions
 		}
 	}
 	for i := range l.dirs {
 		d := &l.dirs[i]
-		_, listed := ParsePartitionDir(d.Name)
-		away := d.Link != ""
-		if depth == deepest || slices.Contains(passedOver, d.Name) || listed && kind == dirIsLogDir || away && (linked || s.meets(d.Path)) {
+		_, hasPartitionName := ParsePartitionDir(d.Name)
+		isLink := d.Link != ""
+		readWithLogDir := hasPartitionName && kind == dirIsLogDir
+		if depth == maxSearchDepth || slices.Contains(skippedDirs, d.Name) || readWithLogDir {
 			continue
 		}
-		if s.read++; s.read > mostSearched {
+		// Follow at most one link on each path, so that links can't form a cycle.
+		if isLink && (followedLink || s.overlapsRoot(d.Path)) {
+			continue
+		}
+		if s.read++; s.read > maxSearchedDirs {
 			return
 		}
 		if inside, err := l.fs.readDir(d.Path); err != nil {
 			s.found = append(s.found, d.Path)
 		} else {
-			s.in(d.Path, &inside, depth+1, linked || away, belowSegments)
+			s.in(d.Path, &inside, depth+1, followedLink || isLink, belowSegments)
 		}
 	}
 }
 
-// meets reports whether a link leads to a directory that the search reaches anyway,
+// overlapsRoot reports whether a link leads to a directory that the search reaches anyway,
 // or to a parent of it.
-func (s *search) meets(link string) bool {
+func (s *search) overlapsRoot(link string) bool {
 	return leadsInside(s.root, link) || leadsInside(link, s.root)
 }
 

@@ -13,8 +13,8 @@ import (
 // it also keeps files open, so that they stay readable if a running broker renames or deletes them.
 type folder struct {
 	fs        *FS
-	partition *Partition // nil unless this is its listing
-	logDir    *Dir       // in which the partition was listed
+	partition *Partition // set if the listed directory is a partition
+	logDir    *Dir       // the log directory in which that partition was found, if known
 
 	meta        memo[Parsed[statefile.MetaProperties]]
 	checkpoints memo[Parsed[Offsets]]
@@ -23,9 +23,9 @@ type folder struct {
 	quorum      memo[Parsed[statefile.QuorumState]]
 
 	mutex   sync.Mutex
-	viewers int
+	viewers int // how many callers are using view
 	view    *View
-	held    map[string]*File
+	held    map[string]*File // the files that view keeps open, by path
 
 	watch   sync.Mutex
 	watcher watcher
@@ -33,9 +33,9 @@ type folder struct {
 
 func newFolder(fsys *FS) *folder { return &folder{fs: fsys, watcher: watcher{fs: fsys}} }
 
-// or returns f. If f is nil, because its owner didn't come from a listing, it returns a new folder
+// orNew returns f. If f is nil, because its owner didn't come from a listing, it returns a new folder
 // that reads directly from the disk.
-func (f *folder) or() *folder {
+func (f *folder) orNew() *folder {
 	if f == nil {
 		return newFolder(nil)
 	}
@@ -43,10 +43,10 @@ func (f *folder) or() *folder {
 }
 
 // heldFiles is the number of files that all views of the process hold open. Beyond
-// mostHeld, a file is opened each time it is read.
+// maxHeldFiles, a file is opened each time it is read.
 var (
-	heldFiles atomic.Int64
-	mostHeld  = min(4096, readonly.MostOpen()/2-32)
+	heldFiles    atomic.Int64
+	maxHeldFiles = min(4096, readonly.MostOpen()/2-32)
 )
 
 func (f *folder) open(path string) (*File, int64, error) {
@@ -56,9 +56,10 @@ func (f *folder) open(path string) (*File, int64, error) {
 		return file, file.size.Load(), nil
 	}
 	file, size, err := f.fs.OpenFile(path)
-	if err == nil && f.viewers > 0 && heldFiles.Load() < mostHeld {
+	if err == nil && f.viewers > 0 && heldFiles.Load() < maxHeldFiles {
 		heldFiles.Add(1)
-		file.held, f.held[path] = true, file
+		file.held = true
+		f.held[path] = file
 	}
 	return file, size, err
 }
@@ -78,6 +79,7 @@ func (f *folder) enter(v *View) *View {
 	return f.view
 }
 
+// leave removes a user from the current view. The last user closes the files that the view kept open.
 func (f *folder) leave() {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
@@ -93,16 +95,16 @@ func (f *folder) leave() {
 
 // Open opens a listed file and returns its size. During a view of its partition, all
 // callers share one open file and its size.
-func (e *Entry) Open() (*File, int64, error) { return e.in.or().open(e.Path) }
+func (e *Entry) Open() (*File, int64, error) { return e.in.orNew().open(e.Path) }
 
 // OpenFile is Entry.Open for the path of a file in the partition.
-func (p *Partition) OpenFile(path string) (*File, int64, error) { return p.in.or().open(path) }
+func (p *Partition) OpenFile(path string) (*File, int64, error) { return p.in.orNew().open(path) }
 
 // FS returns the FS from which the entry comes.
-func (e *Entry) FS() *FS { return e.in.or().fs }
+func (e *Entry) FS() *FS { return e.in.orNew().fs }
 
 // FS returns the FS from which the partition comes.
-func (p *Partition) FS() *FS { return p.in.or().fs }
+func (p *Partition) FS() *FS { return p.in.orNew().fs }
 
 // FS returns the FS from which the log directory comes.
-func (d *Dir) FS() *FS { return d.in.or().fs }
+func (d *Dir) FS() *FS { return d.in.orNew().fs }

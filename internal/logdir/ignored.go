@@ -31,10 +31,11 @@ func (e *Entry) formerLog() (base int64, ok bool) {
 func (p *Partition) mayFillGap(base, first, last int64) bool {
 	for _, log := range p.Logs() {
 		at := log.File.BaseOffset
-		takesItsPlace := at == base && log.Size > 0
-		// A gap may begin inside the file, but only at the log start offset. Then no log precedes it.
+		nameIsTaken := at == base && log.Size > 0
+		// A file whose base offset is below the gap can only fill it if the gap begins at the log start offset. That
+		// isn't the case if another log begins before the gap, or at it.
 		precedesGap := base < first && at != base && at <= first
-		if takesItsPlace || precedesGap {
+		if nameIsTaken || precedesGap {
 			return false
 		}
 	}

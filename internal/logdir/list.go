@@ -46,6 +46,7 @@ func (i Issue) Unwrap() error { return i.Err }
 // a broker is running.
 func unread(issues []Issue, live func() bool) (list []Issue) {
 	for _, issue := range issues {
+		// It is normal for a file to vanish only while a broker is running.
 		if issue.Kind == Unreadable || issue.Kind == Vanished && !live() {
 			list = append(list, issue)
 		}
@@ -81,8 +82,8 @@ const (
 	SecondName
 )
 
-// hidesFile reports whether something has this name, and no content can be read from it.
-func (i Issue) hidesFile() bool { return i.Kind == Unreadable || i.Kind == NotAFile }
+// isUnreadableName reports whether an entry with this name exists, but can't be read as a file.
+func (i Issue) isUnreadableName() bool { return i.Kind == Unreadable || i.Kind == NotAFile }
 
 // listing is the result of reading a directory once.
 type listing struct {
@@ -103,14 +104,14 @@ func (fsys *FS) readDir(dir string) (listing, error) {
 			files++
 		}
 	}
-	l.files = slices.Grow(l.files, files) // a plan keeps the listings of all partitions
+	l.files = slices.Grow(l.files, files) // spare capacity adds up: a repair keeps the listings of all partitions
 	for _, e := range entries {
 		l.add(dir, e)
 	}
-	return l, about(dir, err)
+	return l, withUserPath(dir, err)
 }
 
-// folder returns a new folder, and puts the entries into it.
+// folder creates the state that the files of this listing share (caches and open files), and links each file to it.
 func (l *listing) folder() *folder {
 	in := newFolder(l.fs)
 	for i := range l.files {
@@ -137,9 +138,11 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 		l.issue(entry.Path, Unreadable, withoutPath(err))
 		return
 	}
-	entry.Size, entry.ModTime, entry.Access = info.Size(), info.ModTime(), accessOf(info)
+	entry.Size = info.Size()
+	entry.ModTime = info.ModTime()
+	entry.Access = accessOf(info)
 	if l.fs.Packed(entry.Path) {
-		entry.Access = Access{} // the owner of the unpacked copy is meaningless
+		entry.Access = Access{} // the file is in an archive, and the owner of its temporary copy is meaningless
 	}
 	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)
 	entry.Sparse = entry.Stored < entry.Size

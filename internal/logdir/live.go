@@ -9,7 +9,7 @@ import (
 
 // kafsck may read a log directory while its broker is running. This file detects such a broker by
 // its lock on .lock, so that a file that the broker deletes during the run isn't reported as a
-// fault.
+// fault. No broker can be running on files in an archive, for which FS.Packed is true.
 
 // Running reports whether a process holds the .lock now. If that is unknown, it returns false, so
 // that real damage isn't mistaken for a broker's unfinished write. Code that changes files must
@@ -18,7 +18,7 @@ func (d *Dir) Running() bool { return d != nil && d.Path != "" && d.FS().running
 
 // Running is Dir.Running for the directory that contains the partition.
 func (p *Partition) Running() bool {
-	if d := p.in.or().logDir; d != nil {
+	if d := p.in.orNew().logDir; d != nil {
 		return d.Running()
 	}
 	return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path))
@@ -69,8 +69,8 @@ func (fsys *FS) Listed(path string, err error) error {
 	return err
 }
 
-// Named returns the error for a path that the user named, which must exist: for a
-// GoneError, its cause.
+// Named undoes Listed for a path that the user named on the command line. Such a path must exist, so a GoneError
+// becomes the original "does not exist" error again.
 func Named(err error) error {
 	if gone, ok := errors.AsType[*GoneError](err); ok {
 		return gone.Err
@@ -82,6 +82,6 @@ func Named(err error) error {
 // has deleted it.
 func (p *Partition) Relist() (*Partition, error) {
 	now, err := p.FS().Partition(p.Path)
-	now.Dir, now.HasName, now.Link, now.in.logDir = p.Dir, p.HasName, p.Link, p.in.or().logDir
+	now.Dir, now.HasName, now.Link, now.in.logDir = p.Dir, p.HasName, p.Link, p.in.orNew().logDir
 	return now, p.FS().Listed(p.Path, err)
 }

@@ -7,7 +7,7 @@ import (
 
 // memo caches one value per path, and computes it only once even if several goroutines ask for it.
 type memo[T any] struct {
-	used   atomic.Bool
+	used   atomic.Bool // whether get was ever called; it can be read without the mutex
 	mutex  sync.Mutex
 	values map[string]func() T
 }

@@ -20,8 +20,8 @@ func (e *missingError) Error() string {
 
 func (e *missingError) Unwrap() error { return e.err }
 
-// near returns existing paths that differ from this one only in its first missing
-// element.
+// near returns existing paths that differ from e.path only in its first missing element. For example, for
+// /data/kafak/orders-0 it may return /data/kafka/orders-0.
 func (e *missingError) near() (found []string) {
 	wrong, rest := filepath.Clean(e.path), ""
 	for {

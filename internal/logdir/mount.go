@@ -20,7 +20,7 @@ type mounts struct {
 	compressed memo[string]
 	// replacements lead from a compressed file to the path that listings show in its place.
 	replacements memo[string]
-	replacing    memo[bool] // has the values of replacements
+	replacing    memo[bool] // the set of paths that are values in replacements
 }
 
 // Mount shows the file or directory at actual under another path, such as the path of the archive

@@ -110,20 +110,21 @@ func ParseName(name string) Name {
 		return n
 	}
 	n.Kind = kind
+	// Kafka reads the offset up to the first dot, so it also accepts a name such as 450.old.log.
 	front, _, _ := strings.Cut(stem, ".")
-	exact := len(front) == dot
+	oneExtension := len(front) == dot
 	if kind == KindKRaftCheckpoint {
-		n.checkpoint(front, exact)
+		n.parseCheckpoint(front, oneExtension)
 		return n
 	}
 	if number, id, ok := cutRemote(front); ok {
 		if n.BaseOffset, ok = parseOffset(number); ok {
-			n.HasOffset, n.RemoteID, n.Canonical = true, id, exact
+			n.HasOffset, n.RemoteID, n.Canonical = true, id, oneExtension
 			return n
 		}
 	}
 	n.BaseOffset, n.HasOffset = parseOffset(front)
-	n.Canonical = exact && n.HasOffset && fmt.Sprintf("%020d", n.BaseOffset) == front
+	n.Canonical = oneExtension && n.HasOffset && fmt.Sprintf("%020d", n.BaseOffset) == front
 	return n
 }
 
@@ -172,10 +173,10 @@ func isTimestamp(s string) bool {
 	return err == nil && strings.Trim(s[15:], ".0123456789Z-") == ""
 }
 
-// checkpoint parses OFFSET-EPOCH, followed by -RANDOM in an unfinished one. Kafka
+// parseCheckpoint parses OFFSET-EPOCH, followed by -RANDOM in an unfinished one. Kafka
 // takes the two numbers from fixed positions (Snapshots.parse); names with other
 // widths are accepted here, but not by a broker.
-func (n *Name) checkpoint(front string, exact bool) {
+func (n *Name) parseCheckpoint(front string, oneExtension bool) {
 	parts := strings.Split(front, "-")
 	if len(parts) < 2 || len(parts) > 3 {
 		return
@@ -186,8 +187,10 @@ func (n *Name) checkpoint(front string, exact bool) {
 		return
 	}
 	n.BaseOffset, n.Epoch, n.HasOffset = offset, int32(epoch), true
-	n.Canonical = exact && len(parts[0]) == offsetDigits && len(parts[1]) == epochDigits &&
-		(len(parts) == 2) == (n.Suffix != Part)
+	hasRandomPart := len(parts) == 3
+	isUnfinished := n.Suffix == Part
+	hasKafkaWidths := len(parts[0]) == offsetDigits && len(parts[1]) == epochDigits
+	n.Canonical = oneExtension && hasKafkaWidths && hasRandomPart == isUnfinished
 }
 
 // cutRemote splits OFFSET_ID or OFFSET-ID. The id may contain both separators.

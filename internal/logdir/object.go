@@ -36,7 +36,7 @@ func (fsys *FS) transformed(path string, f io.ReaderAt, size int64) error {
 	if isLFSPointer(f, size) {
 		return errLFSPointer
 	}
-	actual := fsys.Actual(path) // standard input and compressed files have their names there
+	actual := fsys.Actual(path) // for standard input or a .log.gz, only the temporary copy ends in .log
 	stem, ok := strings.CutSuffix(actual, ".log")
 	if !ok {
 		return nil
@@ -47,9 +47,9 @@ func (fsys *FS) transformed(path string, f io.ReaderAt, size int64) error {
 	switch {
 	case redpandaName.MatchString(baseName(actual)), isRedpandaHeader(&head):
 		return errRedpanda
-	case name.HasOffset && string(head[:4]) == "\x28\xb5\x2f\xfd":
+	case name.HasOffset && string(head[:4]) == "\x28\xb5\x2f\xfd": // the magic number of zstd
 		return errCompressed
-	case name.RemoteID == "":
+	case name.RemoteID == "": // only an object of tiered storage can be encrypted
 		return nil
 	}
 	var manifest struct{ Encryption *struct{} } // of Aiven's plugin

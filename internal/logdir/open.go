@@ -43,9 +43,9 @@ func (t *Target) LogDir() *Dir {
 	switch {
 	case t.Partition != nil:
 		return t.Partition.LogDir()
-	case t.File == nil || t.File.FS().isMount(t.Path):
+	case t.File == nil || t.File.FS().isMount(t.Path): // for a compressed file, t.Dir is nil
 		return t.Dir
-	case ofLogDir(*t.File):
+	case onlyInLogDir(*t.File):
 		return t.File.FS().dirAbove(t.Path)
 	}
 	return t.File.Partition().LogDir()
@@ -96,7 +96,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	}
 	switch kindOfDir(path, &l) {
 	case dirIsLogDir:
-		return &Target{Path: path, Dir: fsys.oneDir(path, func() *Dir { return newDir(path, l) })}, nil
+		return &Target{Path: path, Dir: fsys.cachedDir(path, func() *Dir { return newDir(path, l) })}, nil
 	case dirIsPartition:
 		p := newPartition(path, l)
 		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
@@ -131,7 +131,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 	return t, err
 }
 
-// entryOf returns the entry of a file that no listing has.
+// entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	name := baseName(fsys.Actual(path))
 	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
@@ -144,18 +144,18 @@ func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 
 // Adopt returns a target like t whose files are read through this FS.
 func (fsys *FS) Adopt(t *Target) *Target {
-	own := &Target{Path: t.Path}
+	adopted := &Target{Path: t.Path}
 	switch {
 	case t.FS() == fsys:
 		return t
 	case t.File != nil:
-		own.File = new(*t.File)
-		own.File.in = newFolder(fsys)
+		adopted.File = new(*t.File)
+		adopted.File.in = newFolder(fsys)
 	case t.Partition != nil:
 		from := t.Partition
 		p := newPartition(from.Path, listing{fs: fsys, files: from.Files()})
 		p.Dir, p.HasName, p.Link, p.Issues = from.Dir, from.HasName, from.Link, from.Issues
-		own.Partition = p
+		adopted.Partition = p
 	case t.Dir != nil:
 		from := t.Dir
 		d := newDir(from.Path, listing{fs: fsys, files: from.Files()})
@@ -163,9 +163,9 @@ func (fsys *FS) Adopt(t *Target) *Target {
 		for i := range d.Partitions {
 			d.Partitions[i].logDir = d
 		}
-		own.Dir = fsys.oneDir(d.Path, func() *Dir { return d })
+		adopted.Dir = fsys.cachedDir(d.Path, func() *Dir { return d })
 	}
-	return own
+	return adopted
 }
 
 type dirKind uint8
@@ -176,42 +176,43 @@ const (
 	dirIsPartition
 )
 
+// kindOfDir classifies a directory by the rules that FS.Open describes. The strongest evidence is tested first.
 func kindOfDir(path string, l *listing) dirKind {
-	segments := slices.ContainsFunc(l.files, func(e Entry) bool {
+	hasPartitionFiles := slices.ContainsFunc(l.files, func(e Entry) bool {
 		n := &e.File
 		return n.RemoteID == "" && (n.HasOffset || n.Kind == KindLeaderEpochCheckpoint || n.Kind == KindPartitionMetadata)
 	})
-	_, named := ParsePartitionDir(baseName(path))
+	_, hasPartitionName := ParsePartitionDir(baseName(path))
 	switch {
-	case slices.ContainsFunc(l.files, ofLogDir):
+	case slices.ContainsFunc(l.files, onlyInLogDir):
 		return dirIsLogDir
-	case segments && named:
+	case hasPartitionFiles && hasPartitionName:
 		return dirIsPartition
-	case slices.ContainsFunc(l.dirs, l.fs.holdsPartition):
+	case slices.ContainsFunc(l.dirs, l.fs.isPartitionDir): // for example, a folder of copied partitions
 		return dirIsLogDir
-	case segments, named && (l.isEmpty() || hasKafkaFile(l)):
+	case hasPartitionFiles, hasPartitionName && (l.isEmpty() || hasKafkaFile(l)):
 		return dirIsPartition
 	}
 	return dirIsOther
 }
 
-// ofLogDir reports whether a file exists only in log directories. A .lock doesn't
+// onlyInLogDir reports whether a file exists only in log directories. A .lock doesn't
 // count, since other programs write one too.
-func ofLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind != KindLock }
+func onlyInLogDir(e Entry) bool { return e.File.Kind.About().InLogDir && e.File.Kind != KindLock }
 
 // IsLogDirFile reports whether a file with this name exists only in log directories.
-func IsLogDirFile(name string) bool { return ofLogDir(Entry{File: ParseName(name)}) }
+func IsLogDirFile(name string) bool { return onlyInLogDir(Entry{File: ParseName(name)}) }
 
 // namesLogDirFile reports whether IsLogDirFile is true for any entry, even an unreadable one.
 func (l *listing) namesLogDirFile() bool {
-	hidden := func(i Issue) bool { return i.hidesFile() && IsLogDirFile(baseName(i.Path)) }
-	return slices.ContainsFunc(l.files, ofLogDir) || slices.ContainsFunc(l.dirs, ofLogDir) || slices.ContainsFunc(l.issues, hidden)
+	hidden := func(i Issue) bool { return i.isUnreadableName() && IsLogDirFile(baseName(i.Path)) }
+	return slices.ContainsFunc(l.files, onlyInLogDir) || slices.ContainsFunc(l.dirs, onlyInLogDir) || slices.ContainsFunc(l.issues, hidden)
 }
 
-// holdsPartition reports whether a directory is a partition, by its name and its
+// isPartitionDir reports whether a directory is a partition, by its name and its
 // content: log directories often have such a name too. A directory that can't be
 // read may be one; the error is reported when it is opened.
-func (fsys *FS) holdsPartition(d Entry) bool {
+func (fsys *FS) isPartitionDir(d Entry) bool {
 	if _, ok := ParsePartitionDir(d.Name); !ok {
 		return false
 	}
@@ -222,9 +223,9 @@ func (fsys *FS) holdsPartition(d Entry) bool {
 // hasKafkaFile reports whether the listing contains a name that brokers use in
 // partition directories, with or without an offset.
 func hasKafkaFile(l *listing) bool {
-	brokers := func(n Name) bool { return n.Kind != KindUnknown && n.Kind != KindLock }
-	return slices.ContainsFunc(l.files, func(e Entry) bool { return brokers(e.File) }) ||
-		slices.ContainsFunc(l.issues, func(i Issue) bool { return brokers(ParseName(baseName(i.Path))) })
+	isKafkaName := func(n Name) bool { return n.Kind != KindUnknown && n.Kind != KindLock }
+	return slices.ContainsFunc(l.files, func(e Entry) bool { return isKafkaName(e.File) }) ||
+		slices.ContainsFunc(l.issues, func(i Issue) bool { return isKafkaName(ParseName(baseName(i.Path))) })
 }
 
 func (l *listing) isEmpty() bool { return len(l.files)+len(l.dirs)+len(l.issues) == 0 }

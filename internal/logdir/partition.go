@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Segment is the files in use with the same base offset. If Log is nil, there is no
-// segment for a broker: it deletes indexes without a log.
+// Segment groups the files that have the same base offset and no suffix such as .deleted. If Log is nil, the broker
+// doesn't see a segment there, and deletes the indexes.
 type Segment struct {
 	BaseOffset int64
 	Log        *Entry
@@ -73,8 +73,8 @@ type Partition struct {
 
 // Files returns all files of the partition, by name.
 func (p *Partition) Files() []Entry {
-	const ofSegment, small = 4, 3
-	all := make([]Entry, 0, ofSegment*len(p.Segments)+small)
+	const filesPerSegment, smallFiles = 4, 3
+	all := make([]Entry, 0, filesPerSegment*len(p.Segments)+smallFiles)
 	add := func(e *Entry) {
 		if e != nil {
 			all = append(all, *e)
@@ -177,21 +177,21 @@ func (p *Partition) sort(e *Entry, segments map[int64]*Segment) {
 	}
 }
 
-// place puts e into a segment. If two names have the same number, the canonical one
-// is in use.
+// place stores e in a field of a segment. If two names have the same offset, such as 7.log and
+// 00000000000000000007.log, the broker uses the one with 20 digits, and the other is reported as an issue.
 func (p *Partition) place(e *Entry, slot **Entry) {
-	loser := *slot
+	ignored := *slot
 	switch {
-	case loser == nil:
+	case ignored == nil:
 		*slot = e
 		return
 	case e.File.Canonical:
 		*slot = e
 	default:
-		loser = e
+		ignored = e
 	}
-	p.Other = append(p.Other, *loser)
-	p.Issues = append(p.Issues, Issue{Path: loser.Path, Kind: SecondName, Err: fmt.Errorf("means the same as %s, which is in use", (*slot).Name)})
+	p.Other = append(p.Other, *ignored)
+	p.Issues = append(p.Issues, Issue{Path: ignored.Path, Kind: SecondName, Err: fmt.Errorf("means the same as %s, which is in use", (*slot).Name)})
 }
 
 func (p *Partition) attachSnapshots() {

@@ -32,7 +32,7 @@ func (fsys *FS) identity(path string) string {
 		if err != nil || !info.IsDir() || StatOnDisk(info).inode.number == 0 {
 			return at
 		}
-		// The snapshots of some file servers keep the inode.
+		// On some file servers, a snapshot of a directory has the same inode as the original, so add the time.
 		return fmt.Sprint(StatOnDisk(info).inode, info.ModTime().UnixNano())
 	})
 }

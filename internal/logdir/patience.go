@@ -11,31 +11,35 @@ import (
 type patience struct{ spent time.Duration }
 
 const (
-	mostPatience = time.Second
-	lookPause    = 10 * time.Millisecond
-	leastLooks   = 5 // if any patience was left at the start
+	maxRereadTime = time.Second
+	rereadPause   = 10 * time.Millisecond
+	minRereads    = 5 // applies unless earlier calls have used up maxRereadTime
 )
 
-// Until calls look, at least once, until look returns true. It gives up and returns false when the
+// Until calls try, at least once, until it returns true. It gives up and returns false when the
 // time is used up, when ctx ends, or when live reports that no broker is running.
-func (p *patience) Until(ctx context.Context, live, look func() bool) bool {
-	if look() {
+func (p *patience) Until(ctx context.Context, live, try func() bool) bool {
+	if try() {
 		return true
 	}
-	begin, fresh := time.Now(), !p.Spent()
+	begin := time.Now()
+	hadTimeLeft := !p.Spent()
+	mayRetry := func(attempts int) bool {
+		return p.spent+time.Since(begin) < maxRereadTime || hadTimeLeft && attempts < minRereads
+	}
 	defer func() { p.spent += time.Since(begin) }()
-	for looks := 1; live() && (p.spent+time.Since(begin) < mostPatience || fresh && looks < leastLooks); looks++ {
+	for attempts := 1; live() && mayRetry(attempts); attempts++ {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(lookPause):
+		case <-time.After(rereadPause):
 		}
-		if look() {
+		if try() {
 			return true
 		}
 	}
 	return false
 }
 
-// Spent reports whether no patience is left.
-func (p *patience) Spent() bool { return p.spent >= mostPatience }
+// Spent reports whether the time is used up.
+func (p *patience) Spent() bool { return p.spent >= maxRereadTime }

@@ -31,6 +31,7 @@ func (e *Entry) recognise() {
 	segment := e.renamedSegment()
 	base, known := e.offsetInName()
 	inferred := false
+	// The name has lost its offset, so take the offset from the content of the log.
 	if !known && segment.Log != nil {
 		var first int64
 		first, known = segment.Log.FirstOffset()
@@ -63,7 +64,7 @@ func (e *Entry) kindByExtension() Kind {
 	return kindsByName[strings.ToLower(extensionInName.FindStringSubmatch(e.Name)[1])]
 }
 
-// offsetInName returns the offset of a name that still has it, and its extension.
+// offsetInName returns the offset in a name that still contains both the 20 digits and a segment's extension.
 func (e *Entry) offsetInName() (int64, bool) {
 	digits := offsetInName.FindStringSubmatch(e.Name)
 	if digits == nil || !extensionInName.MatchString(e.Name) {
@@ -108,7 +109,7 @@ func (e *Entry) renamedSibling(kind Kind) string {
 
 // renamedSiblingPath returns where the segment's file of another kind is, if it exists. Often
 // only some files are compressed, as in zstd.log.gz beside zstd.index. If both forms exist,
-// the one that is like e counts.
+// it picks the compressed form if e is compressed too, and otherwise the plain one.
 func (e *Entry) renamedSiblingPath(kind Kind) string {
 	fsys := e.FS()
 	plain := filepath.Join(filepath.Dir(e.Path), e.renamedSibling(kind))
@@ -154,8 +155,8 @@ func FirstBatch(head *io.SectionReader) (offset, position int64) {
 	position = -1
 	for b, err := range recordbatch.NewScanner(head, head.Size(), recordbatch.Options{}).Batches() {
 		switch {
-		case err != nil || b.Offset < 0:
-		case position >= 0:
+		case err != nil || b.Offset < 0: // skip damage
+		case position >= 0: // the second intact batch
 			return min(offset, firstOf(b)), position
 		default:
 			offset, position = firstOf(b), b.Position

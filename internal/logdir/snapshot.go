@@ -12,9 +12,11 @@ import (
 // result is therefore a copy in memory, which is retaken for up to a second until it is valid.
 func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err error) {
 	f, size, err = e.Open()
-	if err != nil || size > statefile.MostPictured || !e.Partition().Running() {
+	tooLargeToCopy := size > statefile.MostPictured
+	if err != nil || tooLargeToCopy || !e.Partition().Running() {
 		return f, size, err
 	}
+	// The first attempt copies the file that is already open. Each later attempt opens it again, to get its new size.
 	source := f
 	e.Partition().Await(ctx, func() bool {
 		if source == nil {
@@ -22,11 +24,13 @@ func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err erro
 				return true // deleted: keep the previous content
 			}
 		}
-		picture, n, whole, failed := statefile.PictureSnapshot(source, source.size.Load())
-		f, size, err = &File{r: picture, held: true}, n, errors.Join(failed, source.Close())
+		inMemory, n, valid, readErr := statefile.PictureSnapshot(source, source.size.Load())
+		f = &File{r: inMemory, held: true} // held makes Close do nothing
+		size = n
+		err = errors.Join(readErr, source.Close())
 		f.size.Store(n)
 		source = nil
-		return whole || err != nil
+		return valid || err != nil
 	})
 	return f, size, err
 }

@@ -72,7 +72,7 @@ type Offsets struct {
 
 // Offsets reads the file as one of the Checkpoints.
 func (e *Entry) Offsets() Parsed[Offsets] {
-	return parseOnce(&e.in.or().checkpoints, e, func(r io.ReaderAt, size int64) (Offsets, error) {
+	return parseOnce(&e.in.orNew().checkpoints, e, func(r io.ReaderAt, size int64) (Offsets, error) {
 		c, err := statefile.ReadOffsetCheckpoint(r, size)
 		return Offsets{c.ByPartition(), c.Entries}, err
 	})
@@ -80,22 +80,22 @@ func (e *Entry) Offsets() Parsed[Offsets] {
 
 // Meta reads the file as a meta.properties.
 func (e *Entry) Meta() Parsed[statefile.MetaProperties] {
-	return parseOnce(&e.in.or().meta, e, statefile.ReadMetaProperties)
+	return parseOnce(&e.in.orNew().meta, e, statefile.ReadMetaProperties)
 }
 
 // PartitionMetadata reads the file as a partition.metadata.
 func (e *Entry) PartitionMetadata() Parsed[statefile.PartitionMetadata] {
-	return parseOnce(&e.in.or().metadata, e, statefile.ReadPartitionMetadata)
+	return parseOnce(&e.in.orNew().metadata, e, statefile.ReadPartitionMetadata)
 }
 
 // Epochs reads the file as a leader-epoch-checkpoint.
 func (e *Entry) Epochs() Parsed[statefile.LeaderEpochs] {
-	return parseOnce(&e.in.or().epochs, e, statefile.ReadLeaderEpochs)
+	return parseOnce(&e.in.orNew().epochs, e, statefile.ReadLeaderEpochs)
 }
 
 // Quorum reads the file as a quorum-state.
 func (e *Entry) Quorum() Parsed[statefile.QuorumState] {
-	return parseOnce(&e.in.or().quorum, e, statefile.ReadQuorumState)
+	return parseOnce(&e.in.orNew().quorum, e, statefile.ReadQuorumState)
 }
 
 // parseListed reads a file of a listing. One that could not even be listed, or is no regular file,
@@ -105,7 +105,7 @@ func parseListed[T any](e *Entry, kind Kind, issues []Issue, read func(*Entry) P
 		return read(e)
 	}
 	for _, issue := range issues {
-		if issue.hidesFile() && baseName(issue.Path) == kind.String() {
+		if issue.isUnreadableName() && baseName(issue.Path) == kind.String() {
 			return Parsed[T]{Path: issue.Path, Err: issue}
 		}
 	}
@@ -117,7 +117,7 @@ func (d *Dir) Meta() Parsed[statefile.MetaProperties] {
 	if d == nil {
 		d = new(Dir)
 	}
-	return parseListed(d.inPlaceOf(KindMetaProperties), KindMetaProperties, d.Issues, (*Entry).Meta)
+	return parseListed(d.fileOrDirOfKind(KindMetaProperties), KindMetaProperties, d.Issues, (*Entry).Meta)
 }
 
 // Node returns the id of the node that owns the log directory, −1 if it is unknown.
@@ -134,12 +134,12 @@ func (d *Dir) Checkpoint(kind Kind) Parsed[Offsets] {
 	if d == nil {
 		d = new(Dir)
 	}
-	return parseListed(d.inPlaceOf(kind), kind, d.Issues, (*Entry).Offsets)
+	return parseListed(d.fileOrDirOfKind(kind), kind, d.Issues, (*Entry).Offsets)
 }
 
-// inPlaceOf returns a small file, or the directory that has its name: that is unreadable,
-// not absent.
-func (d *Dir) inPlaceOf(kind Kind) *Entry {
+// fileOrDirOfKind returns the small file of a kind. If a directory has that file's name, it returns the directory, so
+// that the file is reported as unreadable instead of absent.
+func (d *Dir) fileOrDirOfKind(kind Kind) *Entry {
 	if i := slices.IndexFunc(d.UnknownDirs, func(e Entry) bool { return e.Name == kind.String() }); i >= 0 {
 		return &d.UnknownDirs[i]
 	}

@@ -16,17 +16,17 @@ import (
 // (LogLoader.removeTempFilesAndCollectSwapFiles).
 func (p *Partition) completeSwaps() []Entry {
 	var swaps []Entry
-	unfinished := int64(math.MaxInt64)
+	firstCleaned := int64(math.MaxInt64)
 	for _, e := range p.Leftovers {
 		switch n := &e.File; {
 		case !n.HasOffset:
 		case n.Suffix == Cleaned:
-			unfinished = min(unfinished, n.BaseOffset)
+			firstCleaned = min(firstCleaned, n.BaseOffset)
 		case n.Suffix == Swap && (n.Kind == KindLog || n.Kind.IsIndex()):
 			swaps = append(swaps, e)
 		}
 	}
-	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.File.BaseOffset >= unfinished })
+	swaps = slices.DeleteFunc(swaps, func(e Entry) bool { return e.File.BaseOffset >= firstCleaned })
 	slices.SortFunc(swaps, byOffset)
 	return swaps
 }
@@ -48,8 +48,10 @@ func (p *Partition) AfterSwaps() *Partition {
 	after.Segments, after.Snapshots = slices.Clone(p.Segments), slices.Clone(p.Snapshots)
 	for _, log := range p.Swapped() {
 		base, end := log.File.BaseOffset, endOffset(&log)
-		after.Segments = slices.DeleteFunc(after.Segments, func(s Segment) bool { return s.BaseOffset == base || base < s.BaseOffset && s.BaseOffset < end })
-		after.Snapshots = slices.DeleteFunc(after.Snapshots, func(e Entry) bool { return base <= e.File.BaseOffset && e.File.BaseOffset < end })
+		covered := func(offset int64) bool { return base <= offset && offset < end }
+		// Even an empty .swap file replaces the segment with its own base offset.
+		after.Segments = slices.DeleteFunc(after.Segments, func(s Segment) bool { return s.BaseOffset == base || covered(s.BaseOffset) })
+		after.Snapshots = slices.DeleteFunc(after.Snapshots, func(e Entry) bool { return covered(e.File.BaseOffset) })
 	}
 	for i := range swaps {
 		base := swaps[i].File.BaseOffset

@@ -34,9 +34,9 @@ var ErrChanged = errors.New("the partition changed while it was read")
 // Nested calls get the same view, so that several readers see the same moment. Only the outermost
 // reader is called again: see Again.
 func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
-	in := p.in.or()
+	in := p.in.orNew()
 	switch outer := in.enter(nil); {
-	case outer != nil:
+	case outer != nil: // a nested call
 		defer in.leave()
 		if err = read(outer); errors.Is(err, ErrChanged) {
 			outer.changed.Store(true)
@@ -44,10 +44,10 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 	case !p.Running():
 		defer in.leave()
 		err = read(in.enter(newView(ctx, p, false)))
-	default:
+	default: // a broker is running, so retry for up to a second
 		new(patience).Until(ctx, always, func() bool {
 			var v *View
-			if v, err = p.hold(ctx); err == nil {
+			if v, err = p.openStableView(ctx); err == nil {
 				defer v.in.leave()
 				err = read(v)
 			}
@@ -68,8 +68,9 @@ func newView(ctx context.Context, p *Partition, live bool) *View {
 	return v
 }
 
-// hold lists the partition and opens its files, until a second listing has the same names.
-func (p *Partition) hold(ctx context.Context) (v *View, err error) {
+// openStableView lists the partition, opens its files, and lists it again. It repeats that for up to a second until
+// both listings have the same names, which shows that the broker didn't add or remove a file in between.
+func (p *Partition) openStableView(ctx context.Context) (v *View, err error) {
 	now, err := p.Relist()
 	if err != nil {
 		return nil, err
@@ -79,9 +80,9 @@ func (p *Partition) hold(ctx context.Context) (v *View, err error) {
 			v.in.leave()
 		}
 		v = now.in.enter(newView(ctx, now, true))
-		whole := v.openAll()
+		allOpened := v.openAll()
 		now, err = p.Relist()
-		return whole && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
+		return allOpened && err == nil && slices.EqualFunc(v.Files(), now.Files(), func(a, b Entry) bool { return a.Name == b.Name })
 	})
 	if err != nil {
 		v.in.leave()
@@ -97,7 +98,7 @@ func (v *View) openAll() bool {
 	older := max(0, len(logs)-1)
 	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.File.Kind == KindLog && e.File.Suffix == NoSuffix })
 	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
-		if heldFiles.Load() >= mostHeld {
+		if heldFiles.Load() >= maxHeldFiles {
 			break
 		}
 		if f, _, err := e.Open(); err == nil {
@@ -111,7 +112,7 @@ func (v *View) openAll() bool {
 
 // Size returns the size that a listed file has in the view.
 func (v *View) Size(e *Entry) int64 {
-	in := v.in.or()
+	in := v.in.orNew()
 	in.mutex.Lock()
 	defer in.mutex.Unlock()
 	if f := in.held[e.Path]; f != nil {
@@ -149,7 +150,9 @@ func (v *View) Confirm() error {
 		newest = v.Segments[n-1].BaseOffset
 	}
 	same := func(a, b Entry) bool {
-		return a.Name == b.Name && (a.Size == b.Size || a.File.Kind.IsSegment() && a.File.BaseOffset == newest && a.Size < b.Size)
+		// Appending to the active segment doesn't count as a change.
+		wasAppendedTo := a.File.Kind.IsSegment() && a.File.BaseOffset == newest && a.Size < b.Size
+		return a.Name == b.Name && (a.Size == b.Size || wasAppendedTo)
 	}
 	if err != nil || !slices.EqualFunc(v.Files(), now.Files(), same) {
 		return ErrChanged

@@ -12,8 +12,8 @@ import (
 // the directories for which skip reports true.
 func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir string, files []string)) {
 	s := search{root: root}
-	var walk func(dir string, linked bool)
-	walk = func(dir string, linked bool) {
+	var walk func(dir string, followedLink bool)
+	walk = func(dir string, followedLink bool) {
 		if skip(dir) || fsys.ctx.Err() != nil {
 			return
 		}
@@ -22,12 +22,12 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
 			switch {
-			case slices.Contains(passedOver, e.Name()):
+			case slices.Contains(skippedDirs, e.Name()):
 			case e.IsDir():
 				dirs = append(dirs, path)
 			case e.Type()&fs.ModeSymlink == 0 || !fsys.isDir(path):
 				files = append(files, e.Name())
-			case !linked && !s.meets(path):
+			case !followedLink && !s.overlapsRoot(path): // follow at most one link on each path, to avoid cycles
 				links = append(links, path)
 			}
 		}
@@ -36,7 +36,7 @@ func (fsys *FS) Walk(root string, skip func(dir string) bool, visit func(dir str
 		}
 		visit(dir, files)
 		for _, path := range dirs {
-			walk(path, linked)
+			walk(path, followedLink)
 		}
 		for _, path := range links {
 			walk(path, true)

@@ -20,8 +20,8 @@ var ErrHeld = errors.New("a broker holds the .lock of the log directory")
 type Lock struct {
 	info  fs.FileInfo
 	file  *os.File
-	taken bool
-	users int
+	taken bool // false if the lock couldn't be taken, and can only be queried
+	users int  // calls of Hold that haven't been released yet
 	// remove, if not nil, removes the file, which this process created.
 	remove func() error
 }
@@ -52,7 +52,7 @@ func Hold(file fs.FileInfo, open func() (*os.File, error)) (*Lock, error) {
 	defer locks.Unlock()
 	if i := find(file); i >= 0 {
 		l := locks.all[i]
-		err := l.refused()
+		err := l.errIfHeldByBroker()
 		if err == nil {
 			l.users++
 		}
@@ -63,7 +63,7 @@ func Hold(file fs.FileInfo, open func() (*os.File, error)) (*Lock, error) {
 		return nil, err
 	}
 	l := &Lock{info: file, file: f, users: 1}
-	if err = l.refused(); err == nil {
+	if err = l.errIfHeldByBroker(); err == nil {
 		l.taken, err = take(f)
 	}
 	if err != nil {
@@ -73,12 +73,12 @@ func Hold(file fs.FileInfo, open func() (*os.File, error)) (*Lock, error) {
 	return l, nil
 }
 
-// refused returns ErrHeld if a broker holds the lock.
-func (l *Lock) refused() error {
+// errIfHeldByBroker returns ErrHeld if a broker holds the lock.
+func (l *Lock) errIfHeldByBroker() error {
 	if l.taken {
 		return nil
 	}
-	holder, err := ask(l.file)
+	holder, err := queryHolder(l.file)
 	switch {
 	case err != nil:
 		return err
@@ -107,7 +107,7 @@ func (l *Lock) Release() error {
 	}
 	locks.all = slices.Delete(locks.all, find(l.info), find(l.info)+1)
 	var err error
-	if l.remove != nil && l.refused() == nil {
+	if l.remove != nil && l.errIfHeldByBroker() == nil {
 		err = l.remove()
 	}
 	return errors.Join(err, l.file.Close())

@@ -27,7 +27,7 @@ func probe(path string) (Holder, error) {
 		return Holder{}, err
 	}
 	defer func() { _ = f.Close() }()
-	return ask(f)
+	return queryHolder(f)
 }
 
 // wholeFile returns the lock that Java's FileLock takes: a POSIX record lock for
@@ -36,9 +36,9 @@ func wholeFile() *syscall.Flock_t {
 	return &syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}
 }
 
-// ask returns the holder of the lock. It takes no lock, so the file may be open
+// queryHolder returns the holder of the lock. It takes no lock, so the file may be open
 // read-only, or on a read-only mount.
-func ask(f *os.File) (Holder, error) {
+func queryHolder(f *os.File) (Holder, error) {
 	lock := wholeFile()
 	if err := syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, lock); err != nil {
 		return Holder{}, &fs.PathError{Op: "fcntl", Path: f.Name(), Err: err}

@@ -8,19 +8,19 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// probe returns the holder of the lock of a file, unless this process holds it.
+// probe returns the holder of the lock of a file.
 func probe(path string) (Holder, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Holder{}, err
 	}
 	defer func() { _ = f.Close() }()
-	return ask(f)
+	return queryHolder(f)
 }
 
-// ask takes a shared lock for an instant and releases it. It fails if a broker
+// queryHolder takes a shared lock for an instant and releases it. It fails if a broker
 // holds its exclusive lock.
-func ask(f *os.File) (Holder, error) {
+func queryHolder(f *os.File) (Holder, error) {
 	handle, region := windows.Handle(f.Fd()), new(windows.Overlapped)
 	const all = ^uint32(0)
 	err := windows.LockFileEx(handle, windows.LOCKFILE_FAIL_IMMEDIATELY, 0, all, all, region)

@@ -103,7 +103,7 @@ func (a ACL) Bytes() []byte {
 	addNamed(tagNamedUser, a.Users)
 	add(tagGroup, a.Group, noID)
 	addNamed(tagNamedGroup, a.Groups)
-	add(tagMask, cmp.Or(mask, MayEnter), noID) // an empty one would switch the entries off
+	add(tagMask, cmp.Or(mask, MayEnter), noID) // Linux ignores an ACL whose mask is empty
 	add(tagOthers, a.Others, noID)
 	return value
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
+// fileToHold is the environment variable that turns the test binary into the lock holder: init then locks the named
+// file, and waits until standard input is closed.
 const fileToHold = "KAFSCK_LOCKTEST_HOLD"
 
 func init() {
