@@ -28,9 +28,9 @@ func refuse(path, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", path, ErrRefused, fmt.Sprintf(format, args...))
 }
 
-// nearest opens a directory or, if it doesn't exist, its nearest existing parent;
+// openNearestExisting opens a directory or, if it doesn't exist, its nearest existing parent;
 // missing are the names from there on.
-func nearest(path string) (root rooted, missing []string, err error) {
+func openNearestExisting(path string) (root rooted, missing []string, err error) {
 	dir, err := filepath.Abs(path)
 	for err == nil {
 		info, statErr := os.Stat(dir)
@@ -59,55 +59,55 @@ func nearest(path string) (root rooted, missing []string, err error) {
 // there is too little space. It reaches the parent directories by "..", which no
 // symbolic link can redirect.
 //
-// own reports whether this command uses a name in the directory itself: such a name
-// is no sign of a log directory. nil means that it uses none.
+// The function own reports whether this command itself writes a file of a given name there. Such a
+// file, for example a checkpoint, doesn't make the directory a log directory. own may be nil.
 func (r rooted) check(path string, sources []string, needs int64, own func(name string) bool) error {
 	return r.with(func(dir *os.File) error {
-		var around []entry
+		var dirAndParents []entry
 		for up := "."; ; up += "/.." {
-			is, err := entryAt(dir, up)
+			stat, err := entryAt(dir, up)
 			if err != nil {
 				return refuse(path, "its parent directories can't be checked: %v", err)
 			}
-			if len(around) > 0 && same(is, around[len(around)-1]) {
+			if len(dirAndParents) > 0 && same(stat, dirAndParents[len(dirAndParents)-1]) {
 				break // the root directory
 			}
-			around = append(around, is)
+			dirAndParents = append(dirAndParents, stat)
 		}
 		for _, source := range sources {
-			if err := apart(around, path, source); err != nil {
+			if err := refuseInsideSource(dirAndParents, path, source); err != nil {
 				return err
 			}
 		}
-		for i := range around {
-			if err := outside(dir, path, "."+strings.Repeat("/..", i), own); err != nil {
+		for i := range dirAndParents {
+			if err := refuseInsideKafkaDir(dir, path, "."+strings.Repeat("/..", i), own); err != nil {
 				return err
 			}
-			own = nil
+			own = nil // the command writes nothing in the parents
 		}
-		return roomIn(dir, path, needs)
+		return checkFreeSpace(dir, path, needs)
 	})
 }
 
 func spaceAt(path string) (logdir.Space, error) { return logdir.Disk.Space(path) }
 
-// roomIn returns an error if the file system lacks the space.
-func roomIn(dir *os.File, path string, needs int64) error {
+// checkFreeSpace returns an error if the file system lacks the space.
+func checkFreeSpace(dir *os.File, path string, needs int64) error {
 	if space, err := spaceAt(dir.Name()); err != nil || space.Free < needs {
 		return errors.Join(err, refuse(path, "%d MB are needed, and %d MB are free", (needs+999_999)/1_000_000, space.Free/1_000_000))
 	}
 	return nil
 }
 
-// apart refuses a directory that is in a source, in a source's partition, or on a disk that is
-// itself a source: new files could overwrite the data to recover. around has the directory itself,
-// followed by all its parents.
-func apart(around []entry, path, source string) error {
+// refuseInsideSource refuses a directory that is in a source, in a source's partition, or on a disk that is
+// itself a source: new files could overwrite the data to recover. dirAndParents begins with the
+// directory itself.
+func refuseInsideSource(dirAndParents []entry, path, source string) error {
 	real, err := filepath.EvalSymlinks(source)
 	if err != nil {
 		return err
 	}
-	if device, err := entryOf(real); err == nil && onDisk(around[0], device) {
+	if device, err := entryOf(real); err == nil && onDisk(dirAndParents[0], device) {
 		return refuse(path, "is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
 	}
 	what := "is inside the source %s"
@@ -118,20 +118,21 @@ func apart(around []entry, path, source string) error {
 		}
 		what = "is in the directory of the source %s"
 	}
-	is, err := entryOf(real)
-	if err != nil || slices.ContainsFunc(around, func(e entry) bool { return same(e, is) }) {
+	stat, err := entryOf(real)
+	if err != nil || slices.ContainsFunc(dirAndParents, func(e entry) bool { return same(e, stat) }) {
 		return errors.Join(err, refuse(path, what, source))
 	}
 	return nil
 }
 
-// outside refuses path if the directory up, relative to dir, is a log directory or a partition. A
+// refuseInsideKafkaDir refuses path if the directory up, relative to dir, is a log directory or a partition. A
 // broker doesn't start if its log directory contains a directory that isn't named like a
 // partition.
-func outside(dir *os.File, path, up string, own func(name string) bool) error {
+func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) bool) error {
 	for _, kind := range logdir.Kinds() {
-		inPartition := kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
-		if !inPartition && (!kind.About().InLogDir || own != nil && own(kind.String())) {
+		marksPartition := kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
+		marksLogDir := !marksPartition && kind.About().InLogDir && (own == nil || !own(kind.String()))
+		if !marksPartition && !marksLogDir {
 			continue
 		}
 		_, err := entryAt(dir, up+"/"+kind.String())
@@ -145,7 +146,7 @@ func outside(dir *os.File, path, up string, own func(name string) bool) error {
 			return refuse(path, "it is unknown whether %s is a log directory: %v", real, err)
 		case holder.Held:
 			return refuse(path, "is inside the log directory %s, which a broker is using (process %d)", real, holder.PID)
-		case inPartition:
+		case marksPartition:
 			return refuse(path, "is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
 		}
 		return refuse(path, "is inside the log directory %s (it has a %s): a broker would not start with it there", real, kind)

@@ -48,8 +48,8 @@ type Copy struct {
 	Tree Tree
 	// Sources has the content of the files, by the names of their nodes.
 	Sources map[string]Source
-	// Private leaves the copy to this user. It is for file systems that may be
-	// unable to store owners and modes.
+	// Private makes the copy belong to the current user, instead of to the owners in Tree. It is for file systems that
+	// may be unable to store owners and modes.
 	Private bool
 	// BeforeLast, if not nil, is called before the last node is made.
 	BeforeLast func() error
@@ -75,7 +75,7 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 				err = e.do("mkdir", path, func() error { return c.makeDir(r, n) })
 			case n.Mode.IsRegular():
 				err = e.makeFile(ctx, r, c, n, progress)
-			default:
+			default: // a symbolic link
 				err = e.do("symlink", path, func() error { return r.Symlink(n.Target, name) })
 				if err == nil && !c.Private {
 					_ = r.Lchown(name, n.UID, n.GID) // the owner of a link decides nothing
@@ -101,7 +101,7 @@ func (c Copy) makeDir(r rooted, n Node) error {
 		return r.Mkdir(n.In(top))
 	}
 	n.Mode |= 0o700
-	return r.createDir(n.In(top), top, like(n))
+	return r.createDir(n.In(top), top, exactAccess(n))
 }
 
 // finishDir takes back the permissions that makeDir added.
@@ -109,7 +109,7 @@ func (e *Editor) finishDir(dir rooted, c Copy, n Node) error {
 	if c.Private || n.Mode&0o700 == 0o700 {
 		return nil
 	}
-	return e.do("set the mode of", dir.Name(), func() error { return dir.SetAccess(like(n)) })
+	return e.do("set the mode of", dir.Name(), func() error { return dir.SetAccess(exactAccess(n)) })
 }
 
 // setTime gives a file of a copy the time of its node.
@@ -148,19 +148,19 @@ func (r rooted) prepareLink(source string, want Node) error {
 	if dir, err := r.Stat(); err != nil || fileSystem(source, info) != fileSystem(r.Name(), dir) {
 		return errors.Join(err, errors.ErrUnsupported)
 	}
-	is, err := Describe(source, info)
+	current, err := Describe(source, info)
 	if err != nil {
 		return err
 	}
-	sameAttributes := want.Attributes == nil || maps.EqualFunc(is.Attributes, want.Attributes, bytes.Equal)
-	if is.SameOwnerAndMode(want) && sameAttributes {
+	sameAttributes := want.Attributes == nil || maps.EqualFunc(current.Attributes, want.Attributes, bytes.Equal)
+	if current.SameOwnerAndMode(want) && sameAttributes {
 		return nil
 	}
 	f, err := os.Open(source)
 	if err != nil {
 		return err
 	}
-	return errors.Join(like(want).grant(f), f.Close())
+	return errors.Join(exactAccess(want).grant(f), f.Close())
 }
 
 func (e *Editor) makeFile(ctx context.Context, r rooted, c Copy, n Node, progress func(int64)) error {
@@ -174,7 +174,7 @@ func (e *Editor) makeFile(ctx context.Context, r rooted, c Copy, n Node, progres
 		if c.Private {
 			f, err = r.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		} else {
-			f, err = r.create(name, like(n))
+			f, err = r.create(name, exactAccess(n))
 		}
 		return err
 	})

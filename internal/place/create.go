@@ -36,21 +36,21 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 // its access.
 func (r rooted) createDir(name, temp string, access Access) error {
 	const forAll = 0o755 // it is empty, and a broker must be able to delete it
-	born := name
+	createdAt := name
 	if partition := r.anyPartition(); partition != "" && r.Root.Mkdir(filepath.Join(partition, temp), forAll) == nil {
-		born = filepath.Join(partition, temp)
+		createdAt = filepath.Join(partition, temp)
 	} else if err := r.Root.Mkdir(name, forAll); err != nil {
 		return err
 	}
-	dir, err := r.enter(born)
+	dir, err := r.enter(createdAt)
 	if err == nil {
 		err = errors.Join(dir.SetAccess(access), dir.Close())
 	}
-	if err == nil && born != name {
-		err = r.Rename(born, name)
+	if err == nil && createdAt != name {
+		err = r.Rename(createdAt, name)
 	}
 	if err != nil {
-		return errors.Join(err, r.Remove(born))
+		return errors.Join(err, r.Remove(createdAt))
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 // rootWith opens a new directory with these subdirectories.
 func rootWith(t *testing.T, dirs ...string) rooted {
-	root, _, err := nearest(t.TempDir())
+	root, _, err := openNearestExisting(t.TempDir())
 	require(t, err)
 	t.Cleanup(func() { require(t, root.Close()) })
 	for _, dir := range dirs {
@@ -45,7 +45,7 @@ func TestDirectoryIsCreatedEvenIfNoPartitionCanHideIt(t *testing.T) {
 func TestDirectoryThatAnotherRunCreatedKeepsItsMode(t *testing.T) {
 	root := rootWith(t, "out")
 	require(t, root.Chmod("out", 0o750))
-	out, err := root.grow("out", ownAccess(0o600))
+	out, err := root.mkdirAndEnter("out", ownAccess(0o600))
 	require(t, err)
 	info, err := out.Stat()
 	require(t, errors.Join(err, out.Close()))

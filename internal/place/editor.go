@@ -27,24 +27,24 @@ type Editor struct {
 	own     *Dir
 	logDirs []string
 	fault   func(operation, path string) error
-	// made has the log directories that had no .lock, with the one that was made for each.
-	// A disk without a free inode gets none.
-	made map[string]Locks
+	// createdLocks has an entry for each log directory that had no .lock file. The value is the lock on the file that
+	// the editor created, or nil if it couldn't create one, for example because no inode was free.
+	createdLocks map[string]Locks
 }
 
 // OpenEditor locks the log directories, and opens or creates the editor's own
 // directory. If errors.Is(err, ErrRefused) is true, nothing was changed.
 func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) {
-	e := &Editor{logDirs: logDirs, fault: o.Fault, made: make(map[string]Locks)}
-	var others []string
+	e := &Editor{logDirs: logDirs, fault: o.Fault, createdLocks: make(map[string]Locks)}
+	var withLockFile []string
 	for _, logDir := range logDirs {
 		if _, err := os.Stat(filepath.Join(logDir, brokerlock.Name)); errors.Is(err, fs.ErrNotExist) {
-			e.made[logDir] = nil
+			e.createdLocks[logDir] = nil
 		} else {
-			others = append(others, logDir)
+			withLockFile = append(withLockFile, logDir)
 		}
 	}
-	locks, err := LockLogDirs(others...)
+	locks, err := LockLogDirs(withLockFile...)
 	if err != nil {
 		return nil, err
 	}
@@ -64,26 +64,26 @@ func (e *Editor) Close() error { return errors.Join(e.own.Close(), e.releaseMade
 // LockRest locks the log directories that still have no .lock, for example because the disk was
 // full.
 func (e *Editor) LockRest() (err error) {
-	for logDir, locks := range e.made {
+	for logDir, locks := range e.createdLocks {
 		if locks == nil && err == nil {
-			e.made[logDir], err = LockLogDirs(logDir)
+			e.createdLocks[logDir], err = LockLogDirs(logDir)
 		}
 	}
 	return err
 }
 
 // MadeLock reports whether the .lock of a log directory is the editor's own file.
-func (e *Editor) MadeLock(logDir string) bool { return e.made[logDir] != nil }
+func (e *Editor) MadeLock(logDir string) bool { return e.createdLocks[logDir] != nil }
 
 // Unlock releases and removes a .lock that the editor created. LockRest creates it again.
 func (e *Editor) Unlock(logDir string) error {
-	locks := e.made[logDir]
-	e.made[logDir] = nil
+	locks := e.createdLocks[logDir]
+	e.createdLocks[logDir] = nil
 	return locks.Release()
 }
 
 func (e *Editor) releaseMade() (err error) {
-	for logDir := range e.made {
+	for logDir := range e.createdLocks {
 		err = errors.Join(err, e.Unlock(logDir))
 	}
 	return err
@@ -109,7 +109,7 @@ func (e *Editor) in(dir string, change func(rooted) error) error {
 	})
 }
 
-// do performs one write.
+// do calls write, unless a test injects a fault, and adds the operation and the full path to an error.
 func (e *Editor) do(operation, path string, write func() error) (err error) {
 	if e.fault != nil {
 		err = e.fault(operation, path)
@@ -118,7 +118,7 @@ func (e *Editor) do(operation, path string, write func() error) (err error) {
 		err = write()
 	}
 	if inner, ok := errors.AsType[*fs.PathError](err); ok {
-		err = inner.Err // it has only a part of the path
+		err = inner.Err // its path is relative to the open directory
 	}
 	if err != nil {
 		return &fs.PathError{Op: operation, Path: path, Err: err}
@@ -164,7 +164,7 @@ func (e *Editor) RemoveAll(path string) error {
 		return e.do("remove", path, func() error {
 			for _, n := range tree {
 				if n.Mode.IsDir() && n.Mode&0o200 == 0 {
-					_ = r.Chmod(n.In(name), 0o700) // or RemoveAll reports it
+					_ = r.Chmod(n.In(name), 0o700) // if this fails, RemoveAll fails too
 				}
 			}
 			return r.RemoveAll(name)
@@ -172,8 +172,8 @@ func (e *Editor) RemoveAll(path string) error {
 	})
 }
 
-// Record replaces everything from a position on in a file of the editor's own
-// directory. That drops the torn end of an earlier call.
+// Record writes content at a position in a file of the editor's own directory, such as the journal. It first truncates
+// the file there, which removes anything that an interrupted earlier call has left.
 func (e *Editor) Record(name string, position int64, content []byte) error {
 	path := e.own.Path(name)
 	return e.in(e.own.path, func(r rooted) error {
@@ -200,7 +200,7 @@ func (e *Editor) Record(name string, position int64, content []byte) error {
 func (e *Editor) SetAccess(dir string, nodes []Node) error {
 	return e.in(dir, func(r rooted) error {
 		for _, n := range nodes {
-			if err := e.conform(r, n.In("."), n); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := e.applyOwnerAndMode(r, n.In("."), n); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
@@ -208,21 +208,21 @@ func (e *Editor) SetAccess(dir string, nodes []Node) error {
 	})
 }
 
-// conform gives an entry the owner and mode of a node. It only sets what
+// applyOwnerAndMode gives an entry the owner and mode of a node. It only sets what
 // differs, because only the owner may set anything.
-func (e *Editor) conform(r rooted, name string, want Node) error {
+func (e *Editor) applyOwnerAndMode(r rooted, name string, want Node) error {
 	return e.do("set owner and mode of", filepath.Join(r.Name(), name), func() error {
 		info, err := r.Lstat(name)
 		if err != nil {
 			return err
 		}
-		is := NodeOf(info)
-		if is.UID != want.UID || is.GID != want.GID {
+		current := NodeOf(info)
+		if current.UID != want.UID || current.GID != want.GID {
 			if err := r.Lchown(name, want.UID, want.GID); err != nil {
 				return fmt.Errorf("%w; run kafsck as root or as user %d in the group %d", errors.Unwrap(err), want.UID, want.GID)
 			}
 		}
-		if is.Mode != want.Mode && is.Mode.Type() != fs.ModeSymlink {
+		if current.Mode != want.Mode && current.Mode.Type() != fs.ModeSymlink {
 			err = r.Chmod(name, want.Mode)
 		}
 		return err

@@ -14,7 +14,7 @@ import (
 
 // A Set is a group of new files that are committed together. This file has the steps for one of
 // them: write it under a temporary name, sync it, back up the file that it replaces if requested,
-// and rename it to its final name ("place" it). Steps register an undo function with set.did, so
+// and rename it to its final name ("place" it). Steps register an undo function with set.onRollback, so
 // that a failed commit can be rolled back.
 
 // File is a new file of a set. Its content can be read until Close.
@@ -24,7 +24,7 @@ type File struct {
 	name    string
 	temp    string  // its temporary name
 	stream  *stream // nil when the content is durable
-	written bool
+	written bool    // whether Close was called
 	size    int64
 	sum     []byte
 	err     error // from writing or syncing
@@ -75,7 +75,10 @@ func (f *File) Close() error {
 	}
 	err := f.stream.flush()
 	f.stream.release()
-	f.written, f.size, f.sum, f.err = true, f.stream.size, f.stream.sum.Sum(nil), err
+	f.written = true
+	f.size = f.stream.size
+	f.sum = f.stream.sum.Sum(nil)
+	f.err = err
 	f.set.closed(f) // from here on only sync uses f.err
 	return err
 }
@@ -128,9 +131,9 @@ func (d *folder) remove(name string) error {
 	return err
 }
 
-// keepOld gives the old file its backup name, after checking that it is still the
+// backUpOld gives the old file its backup name, after checking that it is still the
 // same file as at the beginning.
-func (f *File) keepOld() error {
+func (f *File) backUpOld() error {
 	if f.old == nil {
 		return nil
 	}
@@ -145,9 +148,10 @@ func (f *File) keepOld() error {
 		return nil
 	}
 	err = fs.ErrExist
+	// If the backup name is taken, try the name for the next second.
 	for at := d.now(); errors.Is(err, fs.ErrExist); at = at.Add(time.Second) {
 		f.backup = logdir.BackupName(f.name, at)
-		if err = d.fs.Link(f.name, f.backup); noLinks(err) {
+		if err = d.fs.Link(f.name, f.backup); linksUnsupported(err) {
 			err = f.copyOld()
 		}
 	}
@@ -155,7 +159,7 @@ func (f *File) keepOld() error {
 		f.backup = ""
 		return err
 	}
-	f.set.did(f, func() error {
+	f.set.onRollback(f, func() error {
 		if f.placed {
 			return nil // there is no other copy of the old content
 		}
@@ -166,8 +170,8 @@ func (f *File) keepOld() error {
 	return nil
 }
 
-// noLinks reports whether the file system doesn't support hard links.
-func noLinks(err error) bool {
+// linksUnsupported reports whether the file system doesn't support hard links.
+func linksUnsupported(err error) bool {
 	return errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EMLINK)
 }
 
@@ -205,26 +209,26 @@ func (f *File) copyOld() error {
 // replace one created meanwhile.
 func (f *File) place() error {
 	if f.in.name != "" {
-		return nil // it has its name
+		return nil // a file in a new subdirectory has its final name already; the subdirectory is renamed instead
 	}
 	if f.old == nil {
-		if err := f.set.dir.absent(f.name); err != nil {
+		if err := f.set.dir.checkAbsent(f.name); err != nil {
 			return err
 		}
 	}
-	own := f.in.fs
-	if err := own.Rename(f.temp, f.name); err != nil {
+	dirFS := f.in.fs
+	if err := dirFS.Rename(f.temp, f.name); err != nil {
 		return err
 	}
 	f.placed = true
-	f.set.did(f, func() (err error) {
+	f.set.onRollback(f, func() (err error) {
 		switch {
 		case f.backup != "":
-			err = own.Rename(f.backup, f.name)
+			err = dirFS.Rename(f.backup, f.name)
 		case f.old == nil:
-			err = own.Rename(f.name, f.temp)
+			err = dirFS.Rename(f.name, f.temp)
 		default:
-			return nil // keep it
+			return nil // the old file was replaced without a backup, so the new one has to stay
 		}
 		f.placed = err != nil
 		return err

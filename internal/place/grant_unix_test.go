@@ -45,7 +45,7 @@ func TestAttributesThatBelongToOneFile(t *testing.T) {
 		"user.backup":      false,
 		xattr.AccessACL:    false,
 	} {
-		if got := ofOneFile(name); got != want {
+		if got := isFileSpecific(name); got != want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

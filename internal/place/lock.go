@@ -99,15 +99,15 @@ func (r rooted) holdLock() (*brokerlock.Lock, error) {
 // createLock creates .lock in a log directory, and reports whether it did. A killed
 // run leaves the file, so it only gets its name once the broker can open it.
 func (r rooted) createLock() bool {
-	model, ok := r.brokersFile()
-	if !ok || runtime.GOOS == "windows" { // no lock is taken there
+	model, ok := r.findBrokerFile()
+	if !ok || runtime.GOOS == "windows" { // kafsck takes no lock on Windows
 		return false
 	}
 	model.Mode |= 0o600
 	create := func(name string) error {
-		f, err := r.create(name, like(model))
+		f, err := r.create(name, exactAccess(model))
 		if errors.Is(err, ErrRefused) {
-			f, err = r.create(name, ownAccess(0o666)) // it stays empty
+			f, err = r.create(name, ownAccess(0o666)) // everybody may open it, which is harmless for an empty file
 		}
 		if err != nil {
 			return err
@@ -120,16 +120,16 @@ func (r rooted) createLock() bool {
 	}
 	defer func() { _ = r.Remove(temp) }()
 	err := r.Link(temp, brokerlock.Name)
-	if noLinks(err) {
+	if linksUnsupported(err) {
 		err = create(brokerlock.Name)
 	}
 	return err == nil
 }
 
-// brokersFile describes a file that a broker wrote in its log directory, or reports
+// findBrokerFile describes a file that a broker wrote in its log directory, or reports
 // false for any other directory. The checkpoints come first: the directory and its
 // meta.properties often belong to root.
-func (r rooted) brokersFile() (Node, bool) {
+func (r rooted) findBrokerFile() (Node, bool) {
 	for _, kind := range logdir.Kinds() {
 		if !kind.About().InLogDir || kind == logdir.KindBootstrapCheckpoint {
 			continue

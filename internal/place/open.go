@@ -27,8 +27,8 @@ type Options struct {
 	Sources []string
 	// Needs is the minimum number of bytes to be written.
 	Needs int64
-	// Own reports whether this command uses a name in the directory; nil means that
-	// it uses none.
+	// Own reports whether a name is one that this command writes in the directory. Only such files may be replaced or
+	// removed. nil means that there are none.
 	Own func(name string) bool
 	// Resume allows files from an earlier run in the directory: complete files and
 	// directories are kept, incomplete ones removed.
@@ -49,7 +49,7 @@ type Dir struct {
 	lock    *os.File
 	logDirs []rooted // log directories that no broker may use meanwhile
 	locks   Locks
-	own     func(name string) bool
+	own     func(name string) bool // see Options.Own
 	resumed bool
 	now     func() time.Time
 }
@@ -60,13 +60,13 @@ func Open(path string, o Options) (*Dir, error) {
 	if o.Own == nil {
 		o.Own = func(string) bool { return false }
 	}
-	root, missing, err := nearest(path)
+	root, missing, err := openNearestExisting(path)
 	if err != nil {
 		return nil, err
 	}
 	own := o.Own
 	if len(missing) > 0 {
-		own = nil
+		own = nil // root is only a parent of the new directory, and the command writes no files there
 	}
 	err = root.check(path, o.Sources, o.Needs, own)
 	access := ownAccess(0o600)
@@ -76,7 +76,7 @@ func Open(path string, o Options) (*Dir, error) {
 	for _, name := range missing {
 		if err == nil {
 			outer := root
-			root, err = outer.grow(name, access)
+			root, err = outer.mkdirAndEnter(name, access)
 			err = errors.Join(err, outer.Close())
 		}
 	}
@@ -87,8 +87,8 @@ func Open(path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = d.accept(); err == nil {
-		err = d.sweep()
+	if err = d.checkExistingFiles(); err == nil {
+		err = d.removeUnfinished()
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -114,9 +114,9 @@ func newDir(path string, root rooted, o Options) (_ *Dir, err error) {
 	return d, nil
 }
 
-// accept returns an error unless the directory is empty, or holds only files of a run that is
+// checkExistingFiles returns an error unless the directory is empty, or holds only files of a run that is
 // resumed.
-func (d *Dir) accept() error {
+func (d *Dir) checkExistingFiles() error {
 	names, err := d.fs.Names()
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (d *Dir) accept() error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch {
-		case !d.own(finished(name)):
+		case !d.own(finalName(name)):
 			return refuse(d.path, "is not empty: it holds %q", name)
 		case !d.resumed:
 			return refuse(d.path, "is not empty: it holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
@@ -133,22 +133,22 @@ func (d *Dir) accept() error {
 	return nil
 }
 
-// finished returns the final name for a temporary one.
-func finished(name string) string {
+// finalName returns the final name for a temporary one.
+func finalName(name string) string {
 	name, _ = logdir.CutTemp(name)
 	return strings.TrimSuffix(name, partial)
 }
 
-// sweep removes unfinished files of a killed run. The lock on the directory proves
+// removeUnfinished removes unfinished files of a killed run. The lock on the directory proves
 // that no such run is active.
-func (d *Dir) sweep() error {
+func (d *Dir) removeUnfinished() error {
 	names, err := d.fs.Names()
 	if err != nil {
 		return err
 	}
-	swept := false
+	foundUnfinished := false
 	for _, name := range names {
-		if finished(name) == name || !d.own(finished(name)) {
+		if finalName(name) == name || !d.own(finalName(name)) {
 			continue
 		}
 		info, err := d.fs.Lstat(name)
@@ -162,9 +162,9 @@ func (d *Dir) sweep() error {
 		if err != nil {
 			return fmt.Errorf("%s: remove the unfinished %s: %w", d.path, name, err)
 		}
-		swept = true
+		foundUnfinished = true
 	}
-	if !swept {
+	if !foundUnfinished {
 		return nil
 	}
 	return d.fs.Sync()
@@ -209,7 +209,7 @@ func (d *Dir) Close() error {
 
 // Room returns an error if the file system has no space for so many bytes. Use it
 // if the size isn't known before Open.
-func (d *Dir) Room(needs int64) error { return roomIn(d.lock, d.path, needs) }
+func (d *Dir) Room(needs int64) error { return checkFreeSpace(d.lock, d.path, needs) }
 
 // Path returns the path of an entry, starting with the path that the user gave.
 func (d *Dir) Path(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
@@ -240,10 +240,10 @@ func (d *Dir) Drop(name string) error {
 	return d.fs.Remove(name)
 }
 
-// absent returns an error if the name exists.
-func (d *Dir) absent(name string) error {
-	there, err := d.Has(name)
-	if there {
+// checkAbsent returns an error if the name exists.
+func (d *Dir) checkAbsent(name string) error {
+	exists, err := d.Has(name)
+	if exists {
 		err = fmt.Errorf("%s: %w", d.Path(name), fs.ErrExist)
 	}
 	return err

@@ -28,10 +28,10 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	if d.logDirs, err = logDirsOf(root, path); err == nil {
-		err = d.keepOut()
+		err = d.lockOutBrokers()
 	}
 	if err == nil {
-		err = d.sweep()
+		err = d.removeUnfinished()
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -42,7 +42,7 @@ func OpenPartition(path string, o Options) (*Dir, error) {
 // logDirsOf opens the log directory that contains a partition and, if path is a
 // symbolic link, also the one that contains the link.
 func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
-	is, err := partition.Stat()
+	info, err := partition.Stat()
 	if err != nil {
 		return nil, err
 	}
@@ -61,12 +61,12 @@ func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
 		}
 		dirs = append(dirs, rooted{parent})
 	}
-	return dirs, dirs[0].isNamed(filepath.Base(real), is)
+	return dirs, dirs[0].checkSameEntry(filepath.Base(real), info)
 }
 
-// keepOut takes the locks of the log directories, including locks that were created
+// lockOutBrokers takes the locks of the log directories, including locks that were created
 // since the last call.
-func (d *Dir) keepOut() error {
+func (d *Dir) lockOutBrokers() error {
 	for _, dir := range d.logDirs {
 		l, err := dir.holdLock()
 		if err != nil {
@@ -85,23 +85,25 @@ func (d *Dir) keepOut() error {
 // Options.Own accepts. A symbolic link is followed to a file in the same directory, unless a broker
 // uses that too.
 func (s *Set) Replace(name string) (*File, error) {
-	own := s.dir.fs
+	dirFS := s.dir.fs
 	if !s.dir.own(name) {
 		return nil, refuse(s.Path(name), "is not a kind of file that this command replaces")
 	}
-	old, err := own.Lstat(name)
+	old, err := dirFS.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		access := s.access
-		access.exact = true
+		access.exact = true // the broker must be able to use the file
 		return s.create(&File{in: s.folders[0], name: name}, access)
 	}
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {
-		to, readErr := own.Readlink(name)
-		if readErr != nil || checkName(to) != nil || filepath.Ext(to) != filepath.Ext(name) || logdir.ParseName(to).HasOffset {
+		to, readErr := dirFS.Readlink(name)
+		inSameDir := checkName(to) == nil
+		usedByBroker := logdir.ParseName(to).HasOffset
+		if readErr != nil || !inSameDir || filepath.Ext(to) != filepath.Ext(name) || usedByBroker {
 			return nil, errors.Join(readErr, fmt.Errorf("%s: %w to %s", s.Path(name), ErrLink, to))
 		}
 		name = to
-		old, err = own.Lstat(name)
+		old, err = dirFS.Lstat(name)
 	}
 	if err != nil {
 		return nil, err
@@ -118,5 +120,5 @@ func (s *Set) createLike(f *File, name string, info fs.FileInfo) (_ *File, err e
 	if model.Attributes, err = s.dir.fs.Attributes(name); err != nil {
 		return nil, err
 	}
-	return s.create(f, like(model))
+	return s.create(f, exactAccess(model))
 }

@@ -59,7 +59,7 @@ func (pathDisk) CreateTemp(dir, pattern string) (PathTempFile, error) {
 	return handle{f}, err
 }
 
-func (h handle) SetLike(other fs.FileInfo) error { return like(NodeOf(other)).grant(h.File) }
+func (h handle) SetLike(other fs.FileInfo) error { return exactAccess(NodeOf(other)).grant(h.File) }
 
 func (pathDisk) Names(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
@@ -94,6 +94,7 @@ func (t through) SameFile(a, b fs.FileInfo) bool         { return t.paths.SameFi
 func (t through) Names() ([]string, error)               { return t.paths.Names(t.Name()) }
 func (t through) Sync() error                            { return t.paths.SyncDir(t.Name()) }
 
+// Create makes the file under a random name and then links it to name, because PathFS can only create temporary files.
 func (t through) Create(name string, access Access) (Handle, error) {
 	f, err := t.paths.CreateTemp(t.Name(), name+"*")
 	if err != nil {

@@ -162,9 +162,9 @@ func TestScratchChecksTheFreeSpaceOnlyEvery64MiB(t *testing.T) {
 	s, err := NewScratch()
 	require(t, err)
 	require(t, s.Close()) // from here on, each check fails
-	require(t, s.room(64<<20-1))
-	if s.room(1) == nil {
+	require(t, s.checkSpaceAfter(64<<20-1))
+	if s.checkSpaceAfter(1) == nil {
 		t.Error("the free space wasn't checked")
 	}
-	require(t, s.room(1))
+	require(t, s.checkSpaceAfter(1))
 }

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// spared is how much space a scratch directory leaves free.
-	spared = 1 << 30
+	// minFreeBytes is how much space a scratch directory leaves free.
+	minFreeBytes = 1 << 30
 	// block is the size of the blocks that become holes if they are zero.
 	block = 4096
 )
@@ -19,9 +19,9 @@ const (
 // Scratch is a private directory below the system's directory for temporary files.
 // Close removes it.
 type Scratch struct {
-	root    rooted
-	path    string
-	unasked int64 // bytes written since the free space was checked
+	root           rooted
+	path           string
+	uncheckedBytes int64 // bytes written since the free space was checked
 }
 
 // NewScratch creates a directory that no other user can read.
@@ -105,6 +105,7 @@ func (f *ScratchFile) Append(p []byte) (stored int64, err error) {
 	for len(p) > 0 {
 		n := min(len(p), block-int(f.size%block))
 		if !IsZero(p[:n]) {
+			// Write consecutive blocks that aren't zero with one call.
 			for n < len(p) && !IsZero(p[n:min(len(p), n+block)]) {
 				n = min(len(p), n+block)
 			}
@@ -116,7 +117,7 @@ func (f *ScratchFile) Append(p []byte) (stored int64, err error) {
 		p = p[n:]
 		f.size += int64(n)
 	}
-	return stored, f.s.room(stored)
+	return stored, f.s.checkSpaceAfter(stored)
 }
 
 // Close closes the file and sets its modification time, unless written is the zero time.
@@ -133,12 +134,12 @@ var zeros [block]byte
 // IsZero reports whether p, which has at most 4096 bytes, contains only zeros.
 func IsZero(p []byte) bool { return bytes.Equal(p, zeros[:len(p)]) }
 
-// room checks the free space from time to time.
-func (s *Scratch) room(n int64) error {
-	const often = 64 << 20
-	if s.unasked += n; s.unasked < often {
+// checkSpaceAfter counts n written bytes. After every 64 MiB, it returns an error if less than minFreeBytes are free.
+func (s *Scratch) checkSpaceAfter(n int64) error {
+	const checkInterval = 64 << 20
+	if s.uncheckedBytes += n; s.uncheckedBytes < checkInterval {
 		return nil
 	}
-	s.unasked = 0
-	return s.root.with(func(dir *os.File) error { return roomIn(dir, s.path, spared) })
+	s.uncheckedBytes = 0
+	return s.root.with(func(dir *os.File) error { return checkFreeSpace(dir, s.path, minFreeBytes) })
 }

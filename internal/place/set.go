@@ -27,15 +27,15 @@ type Set struct {
 	written  []*File // closed but not durable yet
 	unsynced int64   // their bytes
 	syncing  sync.WaitGroup
-	alone    bool // whether dir is closed with the set
+	ownsDir  bool // whether dir is closed with the set
 	done     bool
 }
 
 // folder is an open directory: the set's output directory, or a new subdirectory of it.
 type folder struct {
 	fs     System
-	name   string // "" for the set's own
-	placed bool
+	name   string // "" for the output directory
+	placed bool   // whether the subdirectory has been renamed to its final name
 }
 
 // step is an operation for one file or for all, with a function to undo it.
@@ -89,15 +89,15 @@ func (s *Set) WriteFile(name string, content []byte) error {
 }
 
 func (s *Set) mkdir(name string) error {
-	if err := errors.Join(checkName(name), s.dir.absent(name)); err != nil {
+	if err := errors.Join(checkName(name), s.dir.checkAbsent(name)); err != nil {
 		return err
 	}
-	own := s.dir.fs
-	if err := own.Mkdir(name + partial); err != nil {
+	dirFS := s.dir.fs
+	if err := dirFS.Mkdir(name + partial); err != nil {
 		return err
 	}
-	s.did(nil, func() error { return own.Remove(name + partial) })
-	inner, err := own.Enter(name + partial)
+	s.onRollback(nil, func() error { return dirFS.Remove(name + partial) })
+	inner, err := dirFS.Enter(name + partial)
 	if err == nil {
 		s.folders = append(s.folders, &folder{fs: inner, name: name})
 	}
@@ -117,7 +117,7 @@ func (s *Set) create(f *File, access Access) (*File, error) {
 	if f.in.name == "" {
 		f.temp = logdir.TempName(f.name, rand.Uint32())
 		if f.old == nil {
-			if err := s.dir.absent(f.name); err != nil {
+			if err := s.dir.checkAbsent(f.name); err != nil {
 				return nil, err
 			}
 		}
@@ -128,12 +128,12 @@ func (s *Set) create(f *File, access Access) (*File, error) {
 	}
 	f.stream = newStream(file)
 	s.files = append(s.files, f)
-	s.did(f, f.remove)
+	s.onRollback(f, f.remove)
 	return f, nil
 }
 
-// did records how to undo a step. f is nil for a step that belongs to no single file.
-func (s *Set) did(f *File, undo func() error) { s.steps = append(s.steps, step{f, undo}) }
+// onRollback records how to undo a step. f is nil for a step that belongs to no single file.
+func (s *Set) onRollback(f *File, undo func() error) { s.steps = append(s.steps, step{f, undo}) }
 
 // undo undoes all steps for a file or, if f is nil, all steps.
 func (s *Set) undo(f *File) (err error) {
@@ -147,8 +147,8 @@ func (s *Set) undo(f *File) (err error) {
 
 // forget drops the steps of a file, so that it stays as it is.
 func (s *Set) forget(f *File) {
-	is := func(g *File) bool { return f == g }
-	s.files, s.written = slices.DeleteFunc(s.files, is), slices.DeleteFunc(s.written, is)
+	isSame := func(g *File) bool { return f == g }
+	s.files, s.written = slices.DeleteFunc(s.files, isSame), slices.DeleteFunc(s.written, isSame)
 	s.steps = slices.DeleteFunc(s.steps, func(step step) bool { return f == step.file })
 }
 
@@ -206,21 +206,21 @@ func (s *Set) sync() (err error) {
 	return err
 }
 
-// Commit makes all files durable and gives them their names. still, if not nil, is
+// Commit makes all files durable and gives them their names. finalCheck, if not nil, is
 // called when everything is written, before any name changes; its error cancels the
 // commit. After an error everything is as it was before the set, unless restoring
 // it failed too.
-func (s *Set) Commit(still func() error) error {
+func (s *Set) Commit(finalCheck func() error) error {
 	if s.done {
 		return fs.ErrClosed
 	}
-	if err := s.commit(still); err != nil {
+	if err := s.commit(finalCheck); err != nil {
 		return errors.Join(err, s.Discard())
 	}
 	return s.close()
 }
 
-func (s *Set) commit(still func() error) error {
+func (s *Set) commit(finalCheck func() error) error {
 	if err := s.sync(); err != nil {
 		return err
 	}
@@ -229,24 +229,24 @@ func (s *Set) commit(still func() error) error {
 			return fmt.Errorf("%s: %w", s.Path(d.name), err)
 		}
 	}
-	if still != nil {
-		if err := still(); err != nil {
+	if finalCheck != nil {
+		if err := finalCheck(); err != nil {
 			return err
 		}
 	}
-	if err := s.dir.keepOut(); err != nil {
+	if err := s.dir.lockOutBrokers(); err != nil {
 		return err
 	}
 	// The backup names of old files must be durable before the first file is
 	// replaced.
-	kept := false
+	hasBackups := false
 	for _, f := range s.files {
-		if err := f.keepOld(); err != nil {
+		if err := f.backUpOld(); err != nil {
 			return fmt.Errorf("%s: keep the old file: %w", s.Path(f.name), err)
 		}
-		kept = kept || f.backup != ""
+		hasBackups = hasBackups || f.backup != ""
 	}
-	if kept {
+	if hasBackups {
 		if err := s.dir.fs.Sync(); err != nil {
 			return err
 		}
@@ -267,23 +267,23 @@ func (s *Set) commit(still func() error) error {
 // place gives a new directory its final name, after checking that its temporary
 // name still refers to it.
 func (s *Set) place(d *folder) error {
-	own := s.dir.fs
-	is, err := d.fs.Stat()
+	dirFS := s.dir.fs
+	opened, err := d.fs.Stat()
 	if err != nil {
 		return err
 	}
-	if named, err := own.Lstat(d.name + partial); err != nil || !own.SameFile(is, named) {
+	if named, err := dirFS.Lstat(d.name + partial); err != nil || !dirFS.SameFile(opened, named) {
 		return errors.Join(err, errSwapped)
 	}
-	if err := s.dir.absent(d.name); err != nil {
+	if err := s.dir.checkAbsent(d.name); err != nil {
 		return err
 	}
-	if err := own.Rename(d.name+partial, d.name); err != nil {
+	if err := dirFS.Rename(d.name+partial, d.name); err != nil {
 		return err
 	}
 	d.placed = true
-	s.did(nil, func() error {
-		err := own.Rename(d.name, d.name+partial)
+	s.onRollback(nil, func() error {
+		err := dirFS.Rename(d.name, d.name+partial)
 		d.placed = err != nil
 		return err
 	})
@@ -304,7 +304,7 @@ func (s *Set) close() (err error) {
 	for _, d := range s.folders[1:] {
 		err = errors.Join(err, d.fs.Close())
 	}
-	if s.alone {
+	if s.ownsDir {
 		err = errors.Join(err, s.dir.Close())
 	}
 	return err

@@ -26,7 +26,7 @@ var ErrThere = fmt.Errorf("%w: it already exists", ErrRefused)
 // partition, or inside a log directory. Until Commit, no existing file is changed.
 func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	name, parent := filepath.Base(path), filepath.Dir(path)
-	root, missing, err := nearest(parent)
+	root, missing, err := openNearestExisting(parent)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -39,7 +39,7 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	access, accessErr := AccessOf(o.Sources...)
 	access.file.UID = -1 // it belongs to the user who asked for it
 	s := (&Dir{path: parent, fs: root}).begin(access)
-	s.alone = true
+	s.ownsDir = true // closing the set also closes the directory
 	var f *File
 	if err = errors.Join(err, accessErr, checkName(name)); err == nil {
 		f, err = s.single(name, o.Replace)
@@ -50,6 +50,8 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 	return s, f, nil
 }
 
+// single creates the only file of the set. It refuses an existing file of that name, unless replace allows replacing
+// it.
 func (s *Set) single(name string, replace bool) (*File, error) {
 	old, err := s.dir.fs.Lstat(name)
 	switch {

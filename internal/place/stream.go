@@ -17,13 +17,14 @@ const (
 
 // stream appends to a file. Hashing and writing run in the background.
 type stream struct {
-	to           Handle
-	size         int64
-	sum          hash.Hash
-	chunk, other []byte // being filled; being written
-	writing      sync.WaitGroup
-	writeErr     error
-	flushed      int64 // size at the last request to write to disk
+	to       Handle
+	size     int64
+	sum      hash.Hash
+	chunk    []byte // the buffer that append is filling
+	inFlight []byte // the buffer that is being written and hashed
+	writing  sync.WaitGroup
+	writeErr error
+	flushed  int64 // size at the last request to write to disk
 }
 
 // chunks are buffers of streams that ended.
@@ -40,7 +41,7 @@ func (s *stream) append(p []byte) error {
 		s.chunk, p = append(s.chunk, p[:n]...), p[n:]
 		s.size += int64(n)
 		if len(s.chunk) == chunkBytes {
-			if err := s.pass(); err != nil {
+			if err := s.writeInBackground(); err != nil {
 				return err
 			}
 		}
@@ -48,14 +49,16 @@ func (s *stream) append(p []byte) error {
 	return nil
 }
 
-// pass passes a full chunk on to the background.
-func (s *stream) pass() error {
+// writeInBackground waits for the previous chunk, and then starts to write and hash the full one.
+func (s *stream) writeInBackground() error {
 	s.writing.Wait()
 	if s.writeErr != nil {
 		return s.writeErr
 	}
-	chunk, from, size := s.chunk, s.flushed, s.size-s.flushed
-	s.chunk, s.other = s.other[:0], chunk
+	chunk := s.chunk
+	from := s.flushed
+	size := s.size - s.flushed
+	s.chunk, s.inFlight = s.inFlight[:0], chunk
 	if size >= flushBytes {
 		s.flushed = s.size
 	}
@@ -82,12 +85,12 @@ func (s *stream) flush() error {
 // release ends the writing, and frees the memory.
 func (s *stream) release() {
 	s.writing.Wait()
-	for _, chunk := range [][]byte{s.chunk, s.other} {
+	for _, chunk := range [][]byte{s.chunk, s.inFlight} {
 		if chunk != nil {
 			chunks.Put((*[chunkBytes]byte)(chunk[:chunkBytes]))
 		}
 	}
-	s.chunk, s.other = nil, nil
+	s.chunk, s.inFlight = nil, nil
 }
 
 // close makes everything durable.

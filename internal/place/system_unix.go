@@ -61,24 +61,24 @@ func onDisk(e, disk entry) bool {
 	if disk.Mode&unix.S_IFMT != unix.S_IFBLK {
 		return false
 	}
-	of := func(device uint64) string {
+	sysfsPath := func(device uint64) string {
 		return fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(device), unix.Minor(device))
 	}
 	device, target := uint64(e.Dev), uint64(disk.Rdev) //nolint:unconvert // their type differs between systems
-	whole, err := filepath.EvalSymlinks(of(target))
-	return device == target || err == nil && builtOn(of(device), whole, 8)
+	wholeDisk, err := filepath.EvalSymlinks(sysfsPath(target))
+	return device == target || err == nil && builtOn(sysfsPath(device), wholeDisk, 8)
 }
 
-// builtOn reports whether a block device is whole itself, one of its partitions, or
-// made of these.
-func builtOn(device, whole string, depth int) bool {
+// builtOn reports whether a block device is wholeDisk, is one of its partitions, or is a volume that uses one of
+// these. Both are paths in /sys, where a partition is a subdirectory of its disk.
+func builtOn(device, wholeDisk string, depth int) bool {
 	path, err := filepath.EvalSymlinks(device)
 	if err != nil || depth == 0 {
 		return false
 	}
 	parts, _ := filepath.Glob(path + "/slaves/*")
-	return path == whole || filepath.Dir(path) == whole ||
-		slices.ContainsFunc(parts, func(part string) bool { return builtOn(part, whole, depth-1) })
+	return path == wholeDisk || filepath.Dir(path) == wholeDisk ||
+		slices.ContainsFunc(parts, func(part string) bool { return builtOn(part, wholeDisk, depth-1) })
 }
 
 // fileSystem identifies the file system of a file.
