@@ -83,16 +83,16 @@ func (o PartitionOffsets) Sorted() []CheckpointEntry {
 // accepts, are malformed here.
 func ReadOffsetCheckpoint(r io.ReaderAt, size int64) (OffsetCheckpoint, error) {
 	var c OffsetCheckpoint
-	err := readCheckpoint(r, size, 3, func(l line, f []string) *Error {
-		partition, err := strconv.ParseInt(f[1], 10, 32)
+	err := readCheckpoint(r, size, 3, func(l line, fields []string) *Error {
+		partition, err := strconv.ParseInt(fields[1], 10, 32)
 		if err != nil {
-			return badNumber(l, f[1], "partition")
+			return badNumber(l, fields[1], "partition")
 		}
-		offset, err := strconv.ParseInt(f[2], 10, 64)
+		offset, err := strconv.ParseInt(fields[2], 10, 64)
 		if err != nil {
-			return badNumber(l, f[2], "offset")
+			return badNumber(l, fields[2], "offset")
 		}
-		c.Entries = append(c.Entries, CheckpointEntry{Topic: f[0], Partition: int32(partition), Offset: offset, Line: l.number})
+		c.Entries = append(c.Entries, CheckpointEntry{Topic: fields[0], Partition: int32(partition), Offset: offset, Line: l.number})
 		return nil
 	})
 	return c, err
@@ -143,20 +143,20 @@ func (e LeaderEpochs) OutOfOrder() int {
 // 2.7; earlier releases don't check for them.
 func ReadLeaderEpochs(r io.ReaderAt, size int64) (LeaderEpochs, error) {
 	var c LeaderEpochs
-	err := readCheckpoint(r, size, 2, func(l line, f []string) *Error {
-		epoch, err := strconv.ParseInt(f[0], 10, 32)
+	err := readCheckpoint(r, size, 2, func(l line, fields []string) *Error {
+		epoch, err := strconv.ParseInt(fields[0], 10, 32)
 		if err != nil {
-			return badNumber(l, f[0], "epoch")
+			return badNumber(l, fields[0], "epoch")
 		}
-		start, err := strconv.ParseInt(f[1], 10, 64)
+		start, err := strconv.ParseInt(fields[1], 10, 64)
 		if err != nil {
-			return badNumber(l, f[1], "start offset")
+			return badNumber(l, fields[1], "start offset")
 		}
 		c.Entries = append(c.Entries, EpochEntry{Epoch: int32(epoch), StartOffset: start, Line: l.number, Position: l.position})
 		return nil
 	})
 	if err == nil {
-		err = c.negative()
+		err = c.checkNotNegative()
 	}
 	return c, err
 }
@@ -164,15 +164,15 @@ func ReadLeaderEpochs(r io.ReaderAt, size int64) (LeaderEpochs, error) {
 // ErrNegativeEpoch means that a number in a leader-epoch-checkpoint is below 0.
 var ErrNegativeEpoch = errors.New("epochs and start offsets must not be negative")
 
-// negative returns the fault of the first entry with a number below 0. A broker
+// checkNotNegative returns the fault of the first entry with a number below 0. A broker
 // checks this only after it has read all entries (LeaderEpochFileCache.assign).
-func (e LeaderEpochs) negative() error {
+func (e LeaderEpochs) checkNotNegative() error {
 	for i := range e.Entries {
 		if e := &e.Entries[i]; e.Epoch < 0 || e.StartOffset < 0 {
 			return &Error{
 				Line: e.Line, Position: e.Position, Kind: ErrMalformed,
 				Cause: fmt.Errorf("epoch %d from offset %d on: %w", e.Epoch, e.StartOffset, ErrNegativeEpoch),
-				broker: thrown("IllegalArgumentException", fmt.Sprintf(
+				broker: javaException("IllegalArgumentException", fmt.Sprintf(
 					"Received invalid partition leader epoch entry EpochEntry[epoch=%d, startOffset=%d]", e.Epoch, e.StartOffset)),
 			}
 		}
@@ -196,47 +196,47 @@ func readCheckpoint(r io.ReaderAt, size int64, tokens int, entry func(line, []st
 	if err != nil {
 		return err
 	}
-	first := checkUTF8(data)
-	note := func(fault *Error) {
-		if first == nil {
-			first = fault
+	firstFault := checkUTF8(data)
+	recordFault := func(fault *Error) {
+		if firstFault == nil {
+			firstFault = fault
 		}
 	}
-	if promised, entries, ok := checkpointHead(splitLines(data), note); ok {
+	if declared, entries, ok := checkpointHead(splitLines(data), recordFault); ok {
 		for _, l := range entries {
-			f := strings.FieldsFunc(l.text, isJavaSpace)
+			fields := strings.FieldsFunc(l.text, isJavaSpace)
 			if l.text != "" && isJavaSpace(rune(l.text[0])) {
-				f = slices.Insert(f, 0, "")
+				fields = slices.Insert(fields, 0, "")
 			}
-			if len(f) != tokens {
-				note(malformedLine(l, fmt.Errorf("not %d tokens: %s", tokens, quoted(l.text))))
-			} else if fault := entry(l, f); fault != nil {
-				note(fault)
+			if len(fields) != tokens {
+				recordFault(malformedLine(l, fmt.Errorf("not %d tokens: %s", tokens, quoted(l.text))))
+			} else if fault := entry(l, fields); fault != nil {
+				recordFault(fault)
 			}
 		}
-		if int64(len(entries)) != promised {
-			note(wrongCount(promised, len(entries), int64(len(data))))
+		if int64(len(entries)) != declared {
+			recordFault(wrongCount(declared, len(entries), int64(len(data))))
 		}
 	}
-	if first == nil {
+	if firstFault == nil {
 		return nil
 	}
-	return first
+	return firstFault
 }
 
 // checkpointHead reads the version and the count, and returns the lines after them
 // as entries. ok is false if there is nothing more to read.
-func checkpointHead(lines []line, note func(*Error)) (promised int64, entries []line, ok bool) {
+func checkpointHead(lines []line, recordFault func(*Error)) (declared int64, entries []line, ok bool) {
 	if len(lines) == 0 {
 		return 0, nil, false
 	}
 	version, err := strconv.ParseInt(lines[0].text, 10, 32)
 	if err != nil {
-		note(malformedLine(lines[0], fmt.Errorf("version %s is not a number", quoted(lines[0].text))))
+		recordFault(malformedLine(lines[0], fmt.Errorf("version %s is not a number", quoted(lines[0].text))))
 		return 0, nil, false
 	}
 	if version != checkpointVersion {
-		note(&Error{
+		recordFault(&Error{
 			Line: 1, Position: 0, Kind: ErrVersion,
 			Cause:  fmt.Errorf("%d, not %d", version, checkpointVersion),
 			broker: ioException("Unrecognised version:%d, expected version: %d in checkpoint file at: %s", version, checkpointVersion, pathArg),
@@ -247,18 +247,18 @@ func checkpointHead(lines []line, note func(*Error)) (promised int64, entries []
 		return 0, nil, false
 	}
 	l := lines[1]
-	promised, err = strconv.ParseInt(l.text, 10, 32)
+	declared, err = strconv.ParseInt(l.text, 10, 32)
 	switch {
 	case err != nil:
-		note(malformedLine(l, fmt.Errorf("number of entries %s is not a number", quoted(l.text))))
-	case promised < 0:
-		note(&Error{
+		recordFault(malformedLine(l, fmt.Errorf("number of entries %s is not a number", quoted(l.text))))
+	case declared < 0:
+		recordFault(&Error{
 			Line: l.number, Position: l.position, Kind: ErrMalformed,
-			Cause:  fmt.Errorf("number of entries is negative: %d", promised),
-			broker: thrown("IllegalArgumentException", fmt.Sprintf("Illegal Capacity: %d", promised)),
+			Cause:  fmt.Errorf("number of entries is negative: %d", declared),
+			broker: javaException("IllegalArgumentException", fmt.Sprintf("Illegal Capacity: %d", declared)),
 		})
 	}
-	return promised, lines[2:], true
+	return declared, lines[2:], true
 }
 
 func malformedLine(l line, cause error) *Error {
@@ -268,11 +268,11 @@ func malformedLine(l line, cause error) *Error {
 	}
 }
 
-func wrongCount(promised int64, found int, end int64) *Error {
+func wrongCount(declared int64, found int, end int64) *Error {
 	return &Error{
 		Line: 2, Position: end, Kind: ErrCount,
-		Cause:  fmt.Errorf("%d promised, %d found", promised, found),
-		broker: ioException("Expected [%d] entries in checkpoint file [%s], but found only [%d]", promised, pathArg, found),
+		Cause:  fmt.Errorf("%d promised, %d found", declared, found),
+		broker: ioException("Expected [%d] entries in checkpoint file [%s], but found only [%d]", declared, pathArg, found),
 	}
 }
 

@@ -68,6 +68,7 @@ type Error struct {
 	// Cause describes the fault, or is the underlying error.
 	Cause error
 
+	// broker builds the exception that a broker throws for this fault. It is nil if a broker doesn't fail.
 	broker func(path string) BrokerFailure
 }
 
@@ -122,7 +123,8 @@ func Damage(err error) *Error {
 	return fault
 }
 
-// ioException returns a failure whose message has the path at %s.
+// ioException returns a function that builds an IOException. In its message, each pathArg among args is replaced by
+// the file's path on the broker.
 func ioException(format string, args ...any) func(string) BrokerFailure {
 	return func(path string) BrokerFailure {
 		resolved := make([]any, len(args))
@@ -141,12 +143,12 @@ type pathMark struct{}
 
 var pathArg = pathMark{}
 
-// thrown returns a failure whose message does not contain the path.
-func thrown(class, message string) func(string) BrokerFailure {
+// javaException returns a function that builds an exception whose message doesn't contain the file's path.
+func javaException(class, message string) func(string) BrokerFailure {
 	return func(string) BrokerFailure { return BrokerFailure{Class: class, Message: message} }
 }
 
 // numberFormat returns the failure of Integer.parseInt and Long.parseLong.
 func numberFormat(text string) func(string) BrokerFailure {
-	return thrown("NumberFormatException", `For input string: "`+text+`"`)
+	return javaException("NumberFormatException", `For input string: "`+text+`"`)
 }

@@ -34,16 +34,19 @@ func (m *MetaProperties) ID() int32 {
 	return -1
 }
 
-// Conflict returns why two log directories can't belong to one broker
-// (MetaPropertiesEnsemble.verify), or "" if they can, or if they belong to two
-// brokers by their ids.
+// Conflict checks whether a broker would refuse to use two log directories together (MetaPropertiesEnsemble.verify).
+// It returns a description of the conflict, or "" if there is none. Directories of different brokers only conflict if
+// they have the same directory id.
 func (m *MetaProperties) Conflict(o *MetaProperties) string {
 	switch {
 	case m.DirectoryID != nil && o.DirectoryID != nil && *m.DirectoryID == *o.DirectoryID:
 		return fmt.Sprintf("directory.id %s is already used", m.DirectoryID)
-	case m.ID() < 0 || m.ID() != o.ID():
-	case m.ClusterID != nil && o.ClusterID != nil && *m.ClusterID != *o.ClusterID,
-		m.Version != o.Version && (m.DirectoryID == nil || o.DirectoryID == nil): // a migrated broker may get a new disk
+	case m.ID() < 0 || m.ID() != o.ID(): // the directories aren't known to belong to the same broker
+	case m.ClusterID != nil && o.ClusterID != nil && *m.ClusterID != *o.ClusterID:
+		return m.String()
+	case m.Version != o.Version && (m.DirectoryID == nil || o.DirectoryID == nil):
+		// Different versions are fine if both have a directory id: a broker that was migrated from
+		// ZooKeeper keeps its version 0 files, and may get a new disk with version 1.
 		return m.String()
 	}
 	return ""
@@ -70,7 +73,7 @@ func ReadMetaProperties(r io.ReaderAt, size int64) (MetaProperties, error) {
 	}
 	properties, err := ParseProperties(data)
 	b := metaBuilder{byKey: map[string]Property{}}
-	errors.As(err, &b.first)
+	errors.As(err, &b.firstFault)
 	for _, p := range properties {
 		b.byKey[p.Key] = p
 	}
@@ -78,16 +81,16 @@ func ReadMetaProperties(r io.ReaderAt, size int64) (MetaProperties, error) {
 	for key, p := range b.byKey {
 		m.Other[key] = p.Value
 	}
-	if b.first != nil {
-		return m, b.first
+	if b.firstFault != nil {
+		return m, b.firstFault
 	}
 	return m, nil
 }
 
 // metaBuilder removes the known keys from byKey and keeps the first fault.
 type metaBuilder struct {
-	byKey map[string]Property
-	first *Error
+	byKey      map[string]Property
+	firstFault *Error
 }
 
 func (b *metaBuilder) take(key string) (Property, bool) {
@@ -96,9 +99,10 @@ func (b *metaBuilder) take(key string) (Property, bool) {
 	return p, ok
 }
 
+// fault records a fault unless there is an earlier one. message is the text of the broker's exception.
 func (b *metaBuilder) fault(p Property, kind, cause error, message string) {
-	if b.first == nil {
-		b.first = &Error{Line: p.Line, Position: -1, Kind: kind, Cause: cause, broker: thrown("RuntimeException", message)}
+	if b.firstFault == nil {
+		b.firstFault = &Error{Line: p.Line, Position: -1, Kind: kind, Cause: cause, broker: javaException("RuntimeException", message)}
 	}
 }
 

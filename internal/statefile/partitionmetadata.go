@@ -66,7 +66,7 @@ func (m *PartitionMetadata) parse(lines []line, end int64) *Error {
 	if m.TopicID, err = ParseUUID(value); err != nil {
 		return &Error{
 			Line: l.number, Position: l.position, Kind: ErrMalformed, Cause: err,
-			broker: thrown("IllegalArgumentException", ""),
+			broker: javaException("IllegalArgumentException", ""),
 		}
 	}
 	if m.TopicID == ZeroUUID {
@@ -84,7 +84,7 @@ func metadataValue(lines []line, i int, end int64) (string, *Error) {
 		missing := [...]string{"version", "topic id"}[i]
 		return "", &Error{
 			Line: i + 1, Position: end, Kind: ErrMalformed, Cause: fmt.Errorf("the file ends before its %s", missing),
-			broker: thrown("NullPointerException", `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`),
+			broker: javaException("NullPointerException", `Cannot invoke "java.lang.CharSequence.length()" because "this.text" is null`),
 		}
 	}
 	tokens := metadataSeparator.Split(lines[i].text, -1)

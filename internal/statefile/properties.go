@@ -24,7 +24,7 @@ type Property struct {
 // properties after it are still read.
 func ParseProperties(data []byte) ([]Property, error) {
 	var properties []Property
-	var first *Error
+	var firstFault *Error
 	s := propertyScanner{data: data, number: 1}
 	for {
 		text, number, position, ok := s.next()
@@ -35,18 +35,18 @@ func ParseProperties(data []byte) ([]Property, error) {
 		k, errKey := unescape(key)
 		v, errValue := unescape(value)
 		if err := errors.Join(errKey, errValue); err != nil {
-			if first == nil {
-				first = &Error{
+			if firstFault == nil {
+				firstFault = &Error{
 					Line: number, Position: int64(position), Kind: ErrMalformed, Cause: errBadEscape,
-					broker: thrown("IllegalArgumentException", `Malformed \uxxxx encoding.`),
+					broker: javaException("IllegalArgumentException", `Malformed \uxxxx encoding.`),
 				}
 			}
 			continue
 		}
 		properties = append(properties, Property{Key: k, Value: v, Line: number})
 	}
-	if first != nil {
-		return properties, first
+	if firstFault != nil {
+		return properties, firstFault
 	}
 	return properties, nil
 }
@@ -57,8 +57,8 @@ var errBadEscape = errors.New(`a \u escape without four hex digits`)
 // lines, line ends and leading white space.
 type propertyScanner struct {
 	data   []byte
-	at     int
-	number int
+	at     int // the position in data
+	number int // the current line number, from 1
 }
 
 // next returns a logical line with its escapes, and where it begins.
@@ -69,23 +69,23 @@ func (s *propertyScanner) next() (text []byte, number, position int, ok bool) {
 			continue
 		}
 		number, position = s.number, s.at
-		text = s.natural(text)
-		for endsOpen(text) {
+		text = s.appendRestOfLine(text)
+		for continuesOnNextLine(text) {
 			text = text[:len(text)-1]
 			if s.at+1 >= len(s.data) {
 				// At the end of the text Java creates a property even if nothing is
 				// left, with an empty key.
-				s.lineEnd()
+				s.skipLineEnd()
 				return text, number, position, true
 			}
-			s.lineEnd()
+			s.skipLineEnd()
 			s.skipSpace(false)
 			if len(text) == 0 {
 				// The line is still empty, so the next text is treated like its
 				// beginning.
 				break
 			}
-			text = s.natural(text)
+			text = s.appendRestOfLine(text)
 		}
 		if len(text) > 0 {
 			return text, number, position, true
@@ -94,8 +94,8 @@ func (s *propertyScanner) next() (text []byte, number, position int, ok bool) {
 	return nil, 0, 0, false
 }
 
-// natural appends the bytes up to the line end.
-func (s *propertyScanner) natural(text []byte) []byte {
+// appendRestOfLine appends the bytes up to the line end.
+func (s *propertyScanner) appendRestOfLine(text []byte) []byte {
 	start := s.at
 	for s.at < len(s.data) && s.data[s.at] != '\n' && s.data[s.at] != '\r' {
 		s.at++
@@ -103,8 +103,8 @@ func (s *propertyScanner) natural(text []byte) []byte {
 	return append(text, s.data[start:s.at]...)
 }
 
-// lineEnd skips \n, \r or \r\n.
-func (s *propertyScanner) lineEnd() {
+// skipLineEnd skips \n, \r or \r\n.
+func (s *propertyScanner) skipLineEnd() {
 	if s.at >= len(s.data) {
 		return
 	}
@@ -125,7 +125,7 @@ func (s *propertyScanner) skipSpace(lines bool) {
 			if !lines {
 				return
 			}
-			s.lineEnd()
+			s.skipLineEnd()
 		default:
 			return
 		}
@@ -138,8 +138,8 @@ func (s *propertyScanner) skipComment() {
 	}
 }
 
-// endsOpen reports whether text ends with an odd number of backslashes.
-func endsOpen(text []byte) bool {
+// continuesOnNextLine reports whether text ends with an odd number of backslashes.
+func continuesOnNextLine(text []byte) bool {
 	n := 0
 	for n < len(text) && text[len(text)-1-n] == '\\' {
 		n++

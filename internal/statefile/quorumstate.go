@@ -65,12 +65,12 @@ func (q *QuorumState) parse(data []byte) *Error {
 	if len(lines) == 0 {
 		return &Error{
 			Position: 0, Kind: ErrMalformed, Cause: errors.New("the file is empty"),
-			broker: thrown("EOFException", "File ended prematurely."),
+			broker: javaException("EOFException", "File ended prematurely."),
 		}
 	}
 	object, position, err := decodeObject([]byte(lines[0].text))
 	if err != nil {
-		return &Error{Line: 1, Position: position, Kind: ErrMalformed, Cause: err, broker: thrown("IOException", "")}
+		return &Error{Line: 1, Position: position, Kind: ErrMalformed, Cause: err, broker: javaException("IOException", "")}
 	}
 	raw, ok := object["data_version"]
 	if !ok {
@@ -141,7 +141,7 @@ func (q *QuorumState) fieldsV0(o quorumObject) *Error {
 	for _, raw := range voters {
 		var voter Voter
 		var object map[string]json.RawMessage
-		// Anything but an object has no such field either.
+		// If the voter isn't a JSON object, the map stays empty, and voterId is reported as missing.
 		_ = json.Unmarshal(raw, &object)
 		if fault := (quorumObject{object, o.version}).int32("Voter", "voterId", &voter.VoterID); fault != nil {
 			return fault
@@ -157,11 +157,11 @@ type quorumObject struct {
 	version int16
 }
 
-func (o quorumObject) required(owner, name string) (json.RawMessage, *Error) {
+func (o quorumObject) required(javaClass, name string) (json.RawMessage, *Error) {
 	raw, ok := o.object[name]
 	if !ok {
 		return nil, quorumFault(ErrMalformed, fmt.Errorf("%s is missing", name), "RuntimeException",
-			fmt.Sprintf("%s: unable to locate field '%s', which is mandatory in version %d", owner, name, o.version))
+			fmt.Sprintf("%s: unable to locate field '%s', which is mandatory in version %d", javaClass, name, o.version))
 	}
 	return raw, nil
 }
@@ -178,8 +178,8 @@ func (o quorumObject) text(name string) (string, *Error) {
 	return s, nil
 }
 
-func (o quorumObject) int32(owner, name string, to *int32) *Error {
-	raw, fault := o.required(owner, name)
+func (o quorumObject) int32(javaClass, name string, to *int32) *Error {
+	raw, fault := o.required(javaClass, name)
 	if fault != nil {
 		return fault
 	}
@@ -208,5 +208,5 @@ func badQuorumNumber(name string, raw json.RawMessage) *Error {
 }
 
 func quorumFault(kind, cause error, class, message string) *Error {
-	return &Error{Line: 1, Position: 0, Kind: kind, Cause: cause, broker: thrown(class, message)}
+	return &Error{Line: 1, Position: 0, Kind: kind, Cause: cause, broker: javaException(class, message)}
 }

@@ -13,8 +13,8 @@ import (
 // MaxTextSize is the maximum size of a text file to read.
 var MaxTextSize = limit.TextFile.Bytes()
 
-// mostWords limits the words and lines of a text file. Each takes memory, even an empty one.
-const mostWords = 1 << 21
+// maxWords limits the words and lines of a text file. Each takes memory, even an empty one.
+const maxWords = 1 << 21
 
 // readText reads a whole text file. Its buffer grows with the data read.
 func readText(r io.ReaderAt, size int64) ([]byte, error) {
@@ -29,8 +29,8 @@ func readText(r io.ReaderAt, size int64) ([]byte, error) {
 	for _, separator := range []byte(" \t\n\v\f\r,") {
 		words += bytes.Count(data, []byte{separator})
 	}
-	if words > mostWords {
-		return nil, tooLarge(fmt.Errorf("exceeds kafsck's limit of %d words and lines", mostWords))
+	if words > maxWords {
+		return nil, tooLarge(fmt.Errorf("exceeds kafsck's limit of %d words and lines", maxWords))
 	}
 	return data, nil
 }
@@ -89,7 +89,7 @@ func checkUTF8(data []byte) *Error {
 	return &Error{
 		Line: number, Position: int64(position), Kind: ErrMalformed,
 		Cause:  fmt.Errorf("byte 0x%02x is not valid UTF-8", data[position]),
-		broker: thrown("MalformedInputException", ""),
+		broker: javaException("MalformedInputException", ""),
 	}
 }
 

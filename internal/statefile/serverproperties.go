@@ -56,7 +56,8 @@ func (s *ServerProperties) Migrates() bool {
 	return strings.EqualFold(s.Settings["zookeeper.metadata.migration.enable"], "true")
 }
 
-// LacksTiering reports whether this is the whole configuration of a broker without tiered storage.
+// LacksTiering reports whether the file shows that the broker has no tiered storage. It is false for the file of a
+// controller, or for a fragment that doesn't show that the node is a broker.
 func (s *ServerProperties) LacksTiering() bool {
 	enabled := s.Settings["remote.log.storage.system.enable"]
 	return (slices.Contains(s.Roles(), "broker") || s.UsesZooKeeper()) && (enabled == "" || strings.EqualFold(enabled, "false"))
@@ -79,11 +80,11 @@ func Provided(value string) bool { return strings.Contains(value, "${") }
 
 // NamesID reports whether the file sets the node's id, even if by a config provider.
 func (s *ServerProperties) NamesID() bool {
-	return s.NodeID >= 0 || Provided(s.first("node.id", "broker.id"))
+	return s.NodeID >= 0 || Provided(s.firstSet("node.id", "broker.id"))
 }
 
-// first returns the first value of these keys that isn't empty.
-func (s *ServerProperties) first(keys ...string) string {
+// firstSet returns the first value of these keys that isn't empty.
+func (s *ServerProperties) firstSet(keys ...string) string {
 	for _, key := range keys {
 		if value := s.Settings[key]; value != "" {
 			return value
@@ -111,25 +112,29 @@ func ReadServerProperties(r io.ReaderAt, size int64) (ServerProperties, error) {
 	properties, err := ParseProperties(data)
 	lines := map[string]int{}
 	for _, p := range properties {
-		s.Settings[p.Key], lines[p.Key] = strings.TrimSpace(p.Value), p.Line
+		s.Settings[p.Key] = strings.TrimSpace(p.Value)
+		lines[p.Key] = p.Line
 	}
 	s.readDirs()
-	if id := s.first("node.id", "broker.id"); id != "" && !Provided(id) && err == nil {
-		n, wrong := strconv.ParseInt(id, 10, 32)
-		if s.NodeID = int32(n); wrong != nil {
-			s.NodeID, err = -1, &Error{Line: max(lines["node.id"], lines["broker.id"]), Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
+	if id := s.firstSet("node.id", "broker.id"); id != "" && !Provided(id) && err == nil {
+		n, parseErr := strconv.ParseInt(id, 10, 32)
+		s.NodeID = int32(n)
+		if parseErr != nil {
+			s.NodeID = -1
+			err = &Error{Line: max(lines["node.id"], lines["broker.id"]), Position: -1, Kind: ErrMalformed, Cause: fmt.Errorf("the id %s is not a number", quoted(id))}
 		}
 	}
 	return s, err
 }
 
 func (s *ServerProperties) readDirs() {
-	logDirs, metadata := s.first("log.dirs", "log.dir"), s.first("metadata.log.dir")
+	logDirs, metadata := s.firstSet("log.dirs", "log.dir"), s.firstSet("metadata.log.dir")
 	if Provided(logDirs) || Provided(metadata) {
 		return
 	}
 	for dir := range strings.SplitSeq(logDirs, ",") {
-		if dir = strings.TrimSpace(dir); slices.Contains(s.LogDirs, dir) {
+		dir = strings.TrimSpace(dir)
+		if slices.Contains(s.LogDirs, dir) {
 			s.Repeated = append(s.Repeated, dir)
 		} else if dir != "" {
 			s.LogDirs = append(s.LogDirs, dir)

@@ -88,10 +88,11 @@ func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 		return s, tooLarge(err)
 	}
 	info, err := ScanProducerSnapshot(r, size, func(e ProducerEntry) error {
-		if n := int64(len(s.Entries)); n == int64(cap(s.Entries)) { // in few steps, and not beyond the file
-			// slices.Grow would clear the new part in one go, and the garbage collector spins meanwhile.
-			room := max(1, min(8*n, size/snapshotEntrySize))
-			s.Entries = append(make([]ProducerEntry, 0, room), s.Entries...)
+		if n := int64(len(s.Entries)); n == int64(cap(s.Entries)) {
+			// Grow in few steps, but not beyond the number of entries that fit in the file. slices.Grow
+			// would clear the new part in one go, and the garbage collector would spin meanwhile.
+			capacity := max(1, min(8*n, size/snapshotEntrySize))
+			s.Entries = append(make([]ProducerEntry, 0, capacity), s.Entries...)
 		}
 		s.Entries = append(s.Entries, e)
 		return nil
@@ -100,22 +101,22 @@ func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 	return s, err
 }
 
-// MostPictured is the size of the largest snapshot that PictureSnapshot reads: that
-// of 800,000 producers.
+// MostPictured is the largest number of bytes that PictureSnapshot copies into memory. That is enough for more than a
+// million producers.
 const MostPictured = 64 << 20
 
 // PictureSnapshot reads size bytes of a producer snapshot into memory, at most
 // MostPictured, and reports whether they are valid. A broker writes the file in
 // place, so only a copy in memory keeps the entries for which the checksum was
 // verified. The error is a read error.
-func PictureSnapshot(r io.ReaderAt, size int64) (picture *bytes.Reader, n int64, whole bool, err error) {
+func PictureSnapshot(r io.ReaderAt, size int64) (content *bytes.Reader, n int64, valid bool, err error) {
 	data, err := io.ReadAll(io.NewSectionReader(r, 0, min(size, MostPictured)))
 	if err != nil {
 		return nil, 0, false, err
 	}
-	picture, n = bytes.NewReader(data), int64(len(data))
-	_, wrong := ScanProducerSnapshot(picture, n, func(ProducerEntry) error { return nil })
-	return picture, n, wrong == nil, nil
+	content, n = bytes.NewReader(data), int64(len(data))
+	_, fault := ScanProducerSnapshot(content, n, func(ProducerEntry) error { return nil })
+	return content, n, fault == nil, nil
 }
 
 // ScanProducerSnapshot reads a producer snapshot of size bytes in one pass
@@ -139,7 +140,8 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 		return info, err
 	}
 	if n >= 2 {
-		if info.Version = int16(binary.BigEndian.Uint16(head[:])); info.Version != snapshotVersion {
+		info.Version = int16(binary.BigEndian.Uint16(head[:]))
+		if info.Version != snapshotVersion {
 			return info, snapshotFault(0, ErrSnapshotVersion, fmt.Errorf("%d, not %d", info.Version, snapshotVersion),
 				fmt.Sprintf("Snapshot failed schema validation: Snapshot contained an unknown file version %d", info.Version))
 		}
@@ -151,7 +153,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	info.Count = int32(binary.BigEndian.Uint32(head[snapshotCRCStart:]))
 	in.crc = crc32.Update(0, castagnoli, head[snapshotCRCStart:])
 
-	whole, err := in.entries(info.Count, visit)
+	entriesRead, err := in.entries(info.Count, visit)
 	if err != nil {
 		return info, err
 	}
@@ -160,8 +162,8 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 		return info, err
 	}
 	info.ComputedCRC = in.crc
-	end := snapshotHeaderSize + int64(whole)*snapshotEntrySize
-	if whole < info.Count || info.Count < 0 {
+	end := snapshotHeaderSize + int64(entriesRead)*snapshotEntrySize
+	if entriesRead < info.Count || info.Count < 0 {
 		return info, shortSnapshot(info.Count, in.position)
 	}
 	info.TrailingBytes = in.position - end
@@ -171,7 +173,8 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	cause := fmt.Errorf("the stored checksum is %d, but the data has %d", info.StoredCRC, info.ComputedCRC)
 	if info.TrailingBytes > 0 {
 		cause = fmt.Errorf("%w, %d extra bytes after the last entry", cause, info.TrailingBytes)
-		if info.StaleTail = info.StoredCRC == crcOfEntries; info.StaleTail {
+		info.StaleTail = info.StoredCRC == crcOfEntries
+		if info.StaleTail {
 			cause = fmt.Errorf("%w (the checksum matches without them)", cause)
 		}
 	}
@@ -181,6 +184,8 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
+// bufferUnderflow is the broker's message for a snapshot that ends too early. It ends in "null" because Java's
+// BufferUnderflowException has no message.
 const bufferUnderflow = "Snapshot failed schema validation: null"
 
 // shortSnapshot returns the fault of a file that ends, at position end, before its
@@ -199,7 +204,7 @@ func shortSnapshot(count int32, end int64) *Error {
 }
 
 func snapshotFault(position int64, kind, cause error, message string) *Error {
-	return &Error{Position: position, Kind: kind, Cause: cause, broker: thrown("CorruptSnapshotException", message)}
+	return &Error{Position: position, Kind: kind, Cause: cause, broker: javaException("CorruptSnapshotException", message)}
 }
 
 // snapshotReader reads sequentially and maintains the position and the checksum.
@@ -220,20 +225,20 @@ func (s *snapshotReader) read(p []byte) (int, error) {
 }
 
 // entries decodes up to count entries and returns how many were complete.
-func (s *snapshotReader) entries(count int32, visit func(ProducerEntry) error) (whole int32, err error) {
+func (s *snapshotReader) entries(count int32, visit func(ProducerEntry) error) (entriesRead int32, err error) {
 	var b [snapshotEntrySize]byte
-	for whole < count {
+	for entriesRead < count {
 		n, err := s.read(b[:])
 		s.crc = crc32.Update(s.crc, castagnoli, b[:n])
 		if err != nil || n < len(b) {
-			return whole, err
+			return entriesRead, err
 		}
-		whole++
+		entriesRead++
 		if err := visit(decodeProducer(b[:])); err != nil {
-			return whole, err
+			return entriesRead, err
 		}
 	}
-	return whole, nil
+	return entriesRead, nil
 }
 
 // drain adds the rest of the file to the checksum.

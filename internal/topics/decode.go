@@ -27,9 +27,9 @@ type Decoded struct {
 	// or ErrNoKey.
 	Err error
 
-	reason  string             // the text of Kafka's tool for Err
-	printed *message.Message   // the value that it prints: Value, or one of an unknown version
-	buffers *[2]message.Buffer // for the key and the value
+	kafkaError string             // what kafka-dump-log.sh prints instead of Err
+	printed    *message.Message   // what kafka-dump-log.sh prints: Value, or a message of an unknown version
+	buffers    *[2]message.Buffer // for the key and the value
 }
 
 // Error describes which part of a record is damaged, and how.
@@ -60,7 +60,7 @@ var errNoValue = errors.New("the record has no value")
 var errShort = errors.New("shorter than a version")
 
 // Decode decodes one record. offset is only used in texts; nil means null. The
-// result aliases key and value. None leaves them raw.
+// result aliases key and value. The topic None decodes nothing.
 func (t Topic) Decode(offset int64, key, value []byte) *Decoded {
 	return new(Decoder).decode(t, offset, key, value)
 }
@@ -71,27 +71,29 @@ type Decoder struct {
 	buffers [2]message.Buffer
 }
 
-func (c *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
-	d := &c.decoded
-	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &c.buffers}
+func (dec *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
+	d := &dec.decoded
+	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &dec.buffers}
 	switch t {
 	case None:
 	case ClusterMetadata, RemoteLogMetadata:
-		d.framed()
+		d.decodeFramed()
 	default:
-		d.keyed()
+		d.decodeKeyed()
 	}
 	return d
 }
 
-func (d *Decoded) fail(part string, cause error, reason string, args ...any) {
-	d.Err, d.reason = &Error{part, cause}, fmt.Sprintf(reason, args...)
+// fail records that a part of the record is damaged, both in kafsck's words (cause) and in those of Kafka's dump tool.
+func (d *Decoded) fail(part string, cause error, kafkaFormat string, args ...any) {
+	d.Err = &Error{part, cause}
+	d.kafkaError = fmt.Sprintf(kafkaFormat, args...)
 }
 
-// keyed decodes a coordinator's record: the key is an i16 type and a message of
+// decodeKeyed decodes a coordinator's record: the key is an i16 type and a message of
 // version 0, the value an i16 version and a message (CoordinatorRecordSerde). Bytes
 // left over after either are ignored.
-func (d *Decoded) keyed() {
+func (d *Decoded) decodeKeyed() {
 	if d.RawKey == nil {
 		d.Err = ErrNoKey
 		return
@@ -128,7 +130,7 @@ func (d *Decoded) keyedValue(t recordType) {
 	d.Version = version
 	if !t.value.Valid.Has(version) {
 		d.Err = &message.UnknownVersionError{Type: t.name, Version: version}
-		d.reason = fmt.Sprintf("Found an unknown record version %d for %d type", version, t.id)
+		d.kafkaError = fmt.Sprintf("Found an unknown record version %d for %d type", version, t.id)
 		return
 	}
 	m := &d.buffers[1]

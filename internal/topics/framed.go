@@ -9,12 +9,12 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// framed decodes a record without a key, whose value is uvarint 1 (the version of
+// decodeFramed decodes a record without a key, whose value is uvarint 1 (the version of
 // this frame), uvarint type, uvarint version and the message
 // (AbstractApiMessageSerde).
-func (d *Decoded) framed() {
+func (d *Decoded) decodeFramed() {
 	if d.RawValue == nil {
-		d.fail("value", errNoValue, "%s", d.noValue())
+		d.fail("value", errNoValue, "%s", d.nullValueError())
 		return
 	}
 	rest := d.RawValue
@@ -30,7 +30,7 @@ func (d *Decoded) framed() {
 			return
 		}
 		frame[i], rest = int16(n), rest[size:]
-		if i == 0 && !d.knownFrame(frame[0]) {
+		if i == 0 && !d.checkFrameVersion(frame[0]) {
 			return
 		}
 	}
@@ -38,7 +38,7 @@ func (d *Decoded) framed() {
 	t, ok := types[d.Topic][d.TypeID]
 	if !ok {
 		d.Err = &UnknownTypeError{d.TypeID}
-		d.reason = fmt.Sprintf("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d", d.TypeID)
+		d.kafkaError = fmt.Sprintf("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id %d", d.TypeID)
 		return
 	}
 	d.Type = t.name
@@ -63,7 +63,7 @@ func (d *Decoded) framedValue(t recordType, rest []byte) {
 	case left > 0:
 		d.fail("value", fmt.Errorf("%d bytes are left over", left), "Found %d byte(s) of garbage after %d", left, d.TypeID)
 	default:
-		d.printed = m
+		d.printed = m // Kafka's dump tool prints a message that it can read, even if its version is unknown
 	}
 	switch {
 	case !t.value.Valid.Has(d.Version):
@@ -73,7 +73,7 @@ func (d *Decoded) framedValue(t recordType, rest []byte) {
 	}
 }
 
-func (d *Decoded) knownFrame(version int16) bool {
+func (d *Decoded) checkFrameVersion(version int16) bool {
 	cause := fmt.Errorf("frame version %d is not known", version)
 	switch version {
 	case 1:
@@ -87,8 +87,8 @@ func (d *Decoded) knownFrame(version int16) bool {
 	return false
 }
 
-// noValue returns the text of Kafka's tool for null.
-func (d *Decoded) noValue() string {
+// nullValueError returns the error that Kafka's dump tool prints for a record whose value is null.
+func (d *Decoded) nullValueError() string {
 	if d.Topic == ClusterMetadata {
 		return "Error while reading frame version"
 	}

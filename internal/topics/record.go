@@ -14,8 +14,8 @@ func (t Topic) DecodeRecord(r *recordbatch.Record) *Decoded {
 }
 
 // Decode is DecodeRecord, but its result is only valid until the next call.
-func (c *Decoder) Decode(t Topic, r *recordbatch.Record) *Decoded {
-	return c.decode(t, r.Offset, present(r.HasKey, r.Key), present(r.HasValue, r.Value))
+func (dec *Decoder) Decode(t Topic, r *recordbatch.Record) *Decoded {
+	return dec.decode(t, r.Offset, present(r.HasKey, r.Key), present(r.HasValue, r.Value))
 }
 
 // present distinguishes an empty key or value from a missing one.

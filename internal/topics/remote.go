@@ -19,15 +19,15 @@ var (
 // appendRemote appends a record about tiered storage like toString of Kafka's class
 // for it, or the reason why Kafka can't create an object of that class.
 func (d *Decoded) appendRemote(dst []byte) []byte {
-	reason := d.reason
+	kafkaError := d.kafkaError
 	if d.printed != nil {
-		reason = refused(d.Type, d.printed)
+		kafkaError = constructorError(d.Type, d.printed)
 	}
-	if reason != "" {
+	if kafkaError != "" {
 		dst = append(dst, "Error at offset "...)
 		dst = strconv.AppendInt(dst, d.Offset, 10)
 		dst = append(dst, ", skipping. "...)
-		return append(dst, reason...)
+		return append(dst, kafkaError...)
 	}
 	w := remoteWriter{dst, d.printed}
 	switch d.Type {
@@ -58,9 +58,9 @@ func (d *Decoded) appendRemote(dst []byte) []byte {
 	return w.dst
 }
 
-// refused returns the text of the exception from the class's constructor, "" if it
-// throws none.
-func refused(kind string, m *message.Message) string {
+// constructorError returns the message of the exception that Kafka throws when it builds its object from the record,
+// or "" if it throws none.
+func constructorError(kind string, m *message.Message) string {
 	const noState, noEpochs = "state can not be null", "segmentLeaderEpochs can not be null or empty"
 	switch kind {
 	case "REMOTE_LOG_SEGMENT_METADATA_RECORD":
@@ -72,20 +72,20 @@ func refused(kind string, m *message.Message) string {
 			return "Unexpected end offset = " + decimal(end) + ". EndOffset for a remote segment cannot be less than startOffset = " + decimal(start)
 		case len(m.Get("segmentLeaderEpochs").Items) == 0:
 			return noEpochs
-		case !known(m.Get("remoteLogSegmentState"), segmentStates[:]):
+		case !isKnownState(m.Get("remoteLogSegmentState"), segmentStates[:]):
 			return noState
 		}
 	case "REMOTE_LOG_SEGMENT_METADATA_UPDATE_RECORD":
-		if !known(m.Get("remoteLogSegmentState"), segmentStates[:]) {
+		if !isKnownState(m.Get("remoteLogSegmentState"), segmentStates[:]) {
 			return noState
 		}
 	case "REMOTE_PARTITION_DELETE_METADATA_RECORD":
-		if !known(m.Get("remotePartitionDeleteState"), deleteStates[:]) {
+		if !isKnownState(m.Get("remotePartitionDeleteState"), deleteStates[:]) {
 			return "null"
 		}
 	case "REMOTE_LOG_SEGMENT_METADATA_SNAPSHOT_RECORD":
 		switch {
-		case !known(m.Get("remoteLogSegmentState"), segmentStates[:]):
+		case !isKnownState(m.Get("remoteLogSegmentState"), segmentStates[:]):
 			return noState
 		case len(m.Get("segmentLeaderEpochs").Items) == 0:
 			return noEpochs
@@ -96,9 +96,11 @@ func refused(kind string, m *message.Message) string {
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
-func known(v *message.Value, states []string) bool { return v.Int >= 0 && v.Int < int64(len(states)) }
+func isKnownState(v *message.Value, states []string) bool {
+	return v.Int >= 0 && v.Int < int64(len(states))
+}
 
-// remoteWriter writes parts of such a text.
+// remoteWriter writes the fields of a tiered storage record as Kafka's toString methods do.
 type remoteWriter struct {
 	dst []byte
 	m   *message.Message

@@ -70,5 +70,5 @@ func (d *Decoded) appendError(dst []byte, start string) []byte {
 	dst = append(dst, start...)
 	dst = strconv.AppendInt(dst, d.Offset, 10)
 	dst = append(dst, ", skipping. "...)
-	return append(dst, d.reason...)
+	return append(dst, d.kafkaError...)
 }

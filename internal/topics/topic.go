@@ -57,14 +57,16 @@ type recordType struct {
 }
 
 var types = [...]map[int16]recordType{
-	ConsumerOffsets:   keyed(message.Offsets()),
-	TransactionState:  keyed(message.Transactions()),
-	ShareGroupState:   keyed(message.Shares()),
-	ClusterMetadata:   framed(message.Metadata()),
-	RemoteLogMetadata: framed(message.Tiers()),
+	ConsumerOffsets:   keyedTypes(message.Offsets()),
+	TransactionState:  keyedTypes(message.Transactions()),
+	ShareGroupState:   keyedTypes(message.Shares()),
+	ClusterMetadata:   framedTypes(message.Metadata()),
+	RemoteLogMetadata: framedTypes(message.Tiers()),
 }
 
-func keyed(table []message.Schema) map[int16]recordType {
+// keyedTypes returns the record types of a coordinator's topic, in which each type has a schema for its key and
+// another for its value.
+func keyedTypes(table []message.Schema) map[int16]recordType {
 	m := map[int16]recordType{}
 	for i := range table {
 		s := &table[i]
@@ -80,7 +82,8 @@ func keyed(table []message.Schema) map[int16]recordType {
 	return m
 }
 
-func framed(table []message.Schema) map[int16]recordType {
+// framedTypes returns the record types of a topic without keys, in which the value begins with its type.
+func framedTypes(table []message.Schema) map[int16]recordType {
 	m := map[int16]recordType{}
 	for i := range table {
 		s := &table[i]

@@ -21,14 +21,16 @@ type Cluster struct {
 	Saved time.Time
 	// HasSummaries means that some topic has the line with its id and its settings.
 	HasSummaries bool
-	// Cut means that the output ends within a row, which is left out, or that the tool failed
-	// after some rows.
+	// Cut means that the output is incomplete: it ends within a row, which is left out, or
+	// the tool failed after some rows.
 	Cut bool
-	// UncleanUnsetSomewhere means that the summary of some topic lacks unclean.leader.election.enable.
+	// UncleanUnsetSomewhere means that the summary of some topic lacks unclean.leader.election.enable. The setting
+	// then isn't a broker default, so the topics that show it have set it themselves.
 	UncleanUnsetSomewhere bool
 }
 
-// Topic is a topic of which the output has the summary, or at least one partition.
+// Topic is a topic for which the output has at least one partition, or the summary. The summary is the line with the
+// topic's id, partition count and configs.
 type Topic struct {
 	Name string
 	// ID is zero before Kafka 2.8, and if the output has no summary of the topic.

@@ -31,9 +31,9 @@ type Member struct {
 	DirectoryID statefile.UUID
 }
 
-// recent is the maximum age, in milliseconds, of a running member's last fetch. An idle member
+// maxFetchAgeMs is the maximum age, in milliseconds, of a running member's last fetch. An idle member
 // fetches twice a second, and the leader only notes that it has caught up at the following fetch.
-const recent = 3000
+const maxFetchAgeMs = 3000
 
 // CaughtUp returns the voters that had the leader's whole log just before the output.
 func (q *Quorum) CaughtUp() (nodes []int32) {
@@ -50,7 +50,9 @@ func (q *Quorum) Runs(node int32) bool {
 	return slices.ContainsFunc(slices.Concat(q.Voters, q.Observers), func(m Member) bool { return m.Node == node && q.isRecent(m.LastFetch) })
 }
 
-func (q *Quorum) isRecent(time int64) bool { return time >= 0 && q.Leader.LastFetch-time <= recent }
+func (q *Quorum) isRecent(time int64) bool {
+	return time >= 0 && q.Leader.LastFetch-time <= maxFetchAgeMs
+}
 
 // ErrNoLeader is an error of ReadQuorum.
 var ErrNoLeader = errors.New("no leader is described; expected the output of kafka-metadata-quorum.sh describe --replication. " +
@@ -63,7 +65,7 @@ func ReadQuorum(r io.Reader) (*Quorum, error) {
 	var table quorumTable
 	err := eachLine(r, limit.Quorum, func(l line) error {
 		if err := table.addLine(l.text); err != nil {
-			return l.blame(err)
+			return l.withLineNumber(err)
 		}
 		return nil
 	})
@@ -80,7 +82,7 @@ func ReadQuorum(r io.Reader) (*Quorum, error) {
 type quorumTable struct {
 	Quorum
 	header []string
-	// prefix is what the header's line has before the header.
+	// prefix is the text before the header on its line, such as "kafka-2 | " from docker compose.
 	prefix string
 }
 
@@ -102,6 +104,8 @@ func (t *quorumTable) addLine(s string) error {
 	if hasOtherPrefix {
 		cells = cells[len(cells)-len(t.header):]
 	}
+	// A row begins with a node id and ends with a status. A line with only one of the two is a damaged row, which add
+	// refuses. Any other line, such as a prompt, is skipped.
 	beginsRow := strings.Trim(cells[0], "0123456789") == "" && !isLogged(s)
 	if !beginsRow && !quorumStatus.MatchString(s) {
 		return nil
@@ -114,7 +118,7 @@ func (t *quorumTable) begin(prefix string, header []string) error {
 		return errors.New("a second table begins; save only the newest output")
 	}
 	if !slices.Contains(header, "Status") {
-		return errors.New("the header is wrapped or cut short; " + redirect)
+		return errors.New("the header is wrapped or cut short; " + redirectAdvice)
 	}
 	t.prefix = strings.TrimRight(prefix, " \t")
 	t.header = header
@@ -123,18 +127,18 @@ func (t *quorumTable) begin(prefix string, header []string) error {
 
 func (q *Quorum) add(header, cells []string) error {
 	if len(cells) != len(header) {
-		return errors.New("the row is wrapped or cut short, or was printed with --human-readable; " + redirect)
+		return errors.New("the row is wrapped or cut short, or was printed with --human-readable; " + redirectAdvice)
 	}
-	var failed error
+	var parseErr error
 	number := func(column string, bits int) int64 {
 		i := slices.Index(header, column)
 		if i < 0 {
-			failed = fmt.Errorf("the column %s is missing", column)
+			parseErr = fmt.Errorf("the column %s is missing", column)
 			return 0
 		}
 		n, err := strconv.ParseInt(cells[i], 10, bits)
 		if err != nil {
-			failed = fmt.Errorf("%s is not a number", column)
+			parseErr = fmt.Errorf("%s is not a number", column)
 		}
 		return n
 	}
@@ -144,24 +148,25 @@ func (q *Quorum) add(header, cells []string) error {
 		LastFetch:    number("LastFetchTimestamp", 64),
 		LastCaughtUp: number("LastCaughtUpTimestamp", 64),
 	}
-	if i := slices.Index(header, "DirectoryId"); i >= 0 && failed == nil {
-		if m.DirectoryID, failed = statefile.ParseUUID(cells[i]); failed != nil {
-			failed = errors.New("DirectoryId is not a valid id")
+	if i := slices.Index(header, "DirectoryId"); i >= 0 && parseErr == nil {
+		if m.DirectoryID, parseErr = statefile.ParseUUID(cells[i]); parseErr != nil {
+			parseErr = errors.New("DirectoryId is not a valid id")
 		}
 	}
 	switch status := cells[len(cells)-1]; {
-	case failed != nil:
-		return failed
-	case status == "Observer": // a voter with a new disk is one too
+	case parseErr != nil:
+		return parseErr
+	case status == "Observer": // includes a voter whose disk was replaced, so its id may appear twice
 		q.Observers = append(q.Observers, m)
 	case slices.ContainsFunc(q.Voters, func(o Member) bool { return o.Node == m.Node }):
 		return fmt.Errorf("voter %d is listed twice", m.Node)
 	case status == "Leader":
-		q.Leader, q.Voters = m, append(q.Voters, m)
+		q.Leader = m
+		q.Voters = append(q.Voters, m)
 	case status == "Follower":
 		q.Voters = append(q.Voters, m)
 	default:
-		return errors.New("the status is none of Leader, Follower and Observer, as if the row was wrapped or cut; " + redirect)
+		return errors.New("the status is none of Leader, Follower and Observer, as if the row was wrapped or cut; " + redirectAdvice)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ const HeadSize = 64 << 10
 // ErrNoPartitions is an error of Read.
 var ErrNoPartitions = errors.New("no partition is described; expected the output of kafka-topics.sh --describe")
 
-var errCutShort = errors.New("the line is cut short or wrapped; " + redirect)
+var errCutShort = errors.New("the line is cut short or wrapped; " + redirectAdvice)
 
 // Is reports whether the first bytes of a file, up to HeadSize, describe a topic or a partition.
 func Is(head []byte) bool {
@@ -29,7 +29,7 @@ func Is(head []byte) bool {
 		return false // a segment whose records hold such output
 	}
 	describes := func(r row) bool { return r.isSummary() || r.isPartition() }
-	for s := range strings.Lines(plain(string(decoded))) {
+	for s := range strings.Lines(stripFormatting(string(decoded))) {
 		if start := rowStart(s); start >= 0 && slices.ContainsFunc(rows(s[start:]), describes) {
 			return true
 		}
@@ -41,7 +41,7 @@ func Is(head []byte) bool {
 type reader struct {
 	*Cluster
 	unwrapper unwrapper
-	// lists has each combination of lists once. A million partitions have few of them.
+	// lists lets partitions with the same replicas, ISR and so on share one Lists, which saves memory.
 	lists map[listsKey]*Lists
 	// printsELR means that a row has had the column Elr.
 	printsELR bool
@@ -73,28 +73,30 @@ func Read(input io.Reader) (*Cluster, error) {
 	case failure != "":
 		return nil, fmt.Errorf("%w, which failed: %q", ErrNoPartitions, failure)
 	case c.Cut:
-		return nil, errors.New("the only row has no line break at its end, so it may be cut short; " + redirect)
+		return nil, errors.New("the only row has no line break at its end, so it may be cut short; " + redirectAdvice)
 	}
 	return nil, ErrNoPartitions
 }
 
 func (c *reader) addLine(l line) error {
 	found := rows(l.text)
-	if l.open {
+	// The last line has no line break, so its end may be missing. Drop its last field, and drop the whole row if that
+	// leaves it without an ISR.
+	if l.unterminated {
 		last := len(found) - 1
-		found[last] = found[last].withoutOpenField()
+		found[last] = found[last].withoutCutField()
 		if !found[last].has(labelISR) {
 			c.Cut = true
 			found = found[:last]
 		}
 	}
 	for _, r := range found {
-		err := c.add(r, l.open)
+		err := c.add(r, l.unterminated)
 		if err != nil && c.unwrapper.wrapped && !errors.Is(err, errCutShort) {
-			err = fmt.Errorf("%w; the lines are wrapped: %s", err, redirect)
+			err = fmt.Errorf("%w; the lines are wrapped: %s", err, redirectAdvice)
 		}
 		if err != nil {
-			return l.blame(err)
+			return l.withLineNumber(err)
 		}
 	}
 	return nil
@@ -109,14 +111,16 @@ func (c *Cluster) hasPartitions() bool {
 	return false
 }
 
-func (c *reader) add(r row, open bool) error {
-	switch describes := r.isSummary() || r.isPartition(); {
-	case r.repeats(), r.has(labelISR) && !r.isPartition(), r.isSummary() && r.has(labelISR):
+func (c *reader) add(r row, unterminated bool) error {
+	// Only a partition's row has an ISR. In any other row, it shows that parts of two rows were joined.
+	misplacedISR := r.has(labelISR) && (!r.isPartition() || r.isSummary())
+	switch {
+	case r.hasRepeatedLabel(), misplacedISR:
 		return errCutShort
-	case !describes:
+	case !r.isSummary() && !r.isPartition():
 		return nil
 	}
-	name := strings.Clone(r.word(labelTopic)) // so that the line isn't kept
+	name := strings.Clone(r.word(labelTopic)) // a substring would keep the whole line in memory
 	t := c.Topics[name]
 	if t == nil {
 		if len(name) > longestTopicName || !topicName.MatchString(name) {
@@ -127,7 +131,7 @@ func (c *reader) add(r row, open bool) error {
 	}
 	t.MarkedForDeletion = t.MarkedForDeletion || r.word(labelMarkedForDeletion) == "true"
 	if r.isPartition() {
-		return c.addPartition(t, r, open)
+		return c.addPartition(t, r, unterminated)
 	}
 	c.HasSummaries = true
 	return t.summarize(r)
@@ -157,12 +161,12 @@ func (t *Topic) summarize(r row) (err error) {
 	return nil
 }
 
-func (c *reader) addPartition(t *Topic, r row, open bool) (err error) {
+func (c *reader) addPartition(t *Topic, r row, unterminated bool) (err error) {
 	p := &Partition{Topic: t.Name}
 	if p.Number, err = r.number(labelPartition); err != nil {
 		return err
 	}
-	if err := c.fill(p, r, open); err != nil {
+	if err := c.fill(p, r, unterminated); err != nil {
 		return fmt.Errorf("%s-%d: %w", t.Name, p.Number, err)
 	}
 	if earlier := t.Partitions[p.Number]; earlier != nil && !reflect.DeepEqual(earlier, p) {
@@ -172,14 +176,15 @@ func (c *reader) addPartition(t *Topic, r row, open bool) (err error) {
 	return nil
 }
 
-func (c *reader) fill(p *Partition, r row, open bool) (err error) {
+func (c *reader) fill(p *Partition, r row, unterminated bool) (err error) {
 	// The ISR comes after the leader and the replicas, so its label shows that they are complete.
 	if !r.has(labelLeader) || !r.has(labelReplicas) || !r.has(labelISR) {
 		return errCutShort
 	}
-	// One tool prints both lists in all rows or in none.
+	// The tool prints Elr and LastKnownElr in all rows or in none. So if a row of wrapped output lacks
+	// LastKnownElr although Elr was seen, the end of that row was lost.
 	c.printsELR = c.printsELR || r.has(labelELR)
-	if c.printsELR && c.unwrapper.wrapped && !open && !r.has(labelLastKnownELR) {
+	if c.printsELR && c.unwrapper.wrapped && !unterminated && !r.has(labelLastKnownELR) {
 		return errCutShort
 	}
 	if p.Leader, err = r.leader(); err != nil {
@@ -188,7 +193,7 @@ func (c *reader) fill(p *Partition, r row, open bool) (err error) {
 	if p.Lists, err = c.listsOf(r); err != nil {
 		return err
 	}
-	p.ELRUnknown = !r.lists(labelELR) || !r.lists(labelLastKnownELR)
+	p.ELRUnknown = !r.hasBrokerList(labelELR) || !r.hasBrokerList(labelLastKnownELR)
 	if p.Leader != NoLeader && !slices.Contains(p.Replicas, p.Leader) {
 		return fmt.Errorf("the leader %d isn't one of the replicas", p.Leader)
 	}

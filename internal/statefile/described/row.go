@@ -46,7 +46,8 @@ type field struct {
 	start int
 }
 
-// row is the summary of a topic or the state of a partition.
+// row is one row of kafka-topics.sh --describe: a topic's summary (its id, partition count and configs), or the state
+// of one partition.
 type row []field
 
 var topicName = regexp.MustCompile(`^[\w.-]+$`)
@@ -105,6 +106,7 @@ func labelOf(word string) label {
 // rowStart returns where the first row of a line begins, or −1.
 func rowStart(s string) int {
 	for from := 0; ; {
+		// Leave out the first letter, so that this finds both "Topic:" and "topic:".
 		i := strings.Index(s[from:], "opic:")
 		if i < 0 {
 			return -1
@@ -150,8 +152,8 @@ func (r row) value(l label) string {
 	return ""
 }
 
-// repeats reports whether the row has one of Kafka's labels twice, and so parts of two rows.
-func (r row) repeats() bool {
+// hasRepeatedLabel reports whether the row has one of Kafka's labels twice, and so parts of two rows.
+func (r row) hasRepeatedLabel() bool {
 	for i, f := range r {
 		if slices.Contains(labels, f.label) && r.index(f.label) < i {
 			return true
@@ -160,12 +162,12 @@ func (r row) repeats() bool {
 	return false
 }
 
-// withoutOpenField returns the row of a line that may be cut short, without the field in which
+// withoutCutField returns the row of a line that may be cut short, without the field in which
 // the cut may be: "Isr: 2,3" may have been "Isr: 2,3,1".
-func (r row) withoutOpenField() row {
+func (r row) withoutCutField() row {
 	last := r[len(r)-1]
-	ended := strings.ContainsAny(strings.TrimLeft(last.value, " \t"), " \t")
-	if ended {
+	endsBeforeCut := strings.ContainsAny(strings.TrimLeft(last.value, " \t"), " \t")
+	if endsBeforeCut {
 		return r
 	}
 	return r[:len(r)-1]
@@ -212,8 +214,8 @@ func (r row) brokers(l label) (ids []int32, err error) {
 	return slices.Clip(ids), nil
 }
 
-// lists reports whether the row has a list of brokers, which may be empty.
-func (r row) lists(l label) bool { return r.has(l) && r.word(l) != "N/A" }
+// hasBrokerList reports whether the row has a list of brokers, which may be empty.
+func (r row) hasBrokerList(l label) bool { return r.has(l) && r.word(l) != "N/A" }
 
 // configs returns the settings. Commas separate them, but also the items of one value, as
 // in "cleanup.policy=compact,delete,segment.bytes=1024".

@@ -23,9 +23,9 @@ const uncleanKey = "unclean.leader.election.enable"
 
 // UncleanElections returns the unclean.leader.election.enable of a topic in the output.
 func (c *Cluster) UncleanElections(topic string) Switch {
-	value, named := c.Topics[topic].Configs[uncleanKey]
+	value, isSet := c.Topics[topic].Configs[uncleanKey]
 	switch {
-	case !named:
+	case !isSet:
 		return Unset
 	case !strings.EqualFold(strings.TrimSpace(value), "false"):
 		return On
@@ -38,7 +38,7 @@ func (c *Cluster) UncleanElections(topic string) Switch {
 // compareSettings notes what only the summaries of all topics together show.
 func (c *Cluster) compareSettings() {
 	for _, t := range c.Topics {
-		if _, named := t.Configs[uncleanKey]; !named && !t.LacksSettings() {
+		if _, isSet := t.Configs[uncleanKey]; !isSet && !t.LacksSettings() {
 			c.UncleanUnsetSomewhere = true
 		}
 	}

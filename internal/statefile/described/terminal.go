@@ -19,12 +19,12 @@ import (
 type line struct {
 	number int
 	text   string
-	// open means that no line break follows, so the line may be cut short.
-	open bool
+	// unterminated means that no line break follows, so the line may be cut short.
+	unterminated bool
 }
 
-// redirect is the advice for output that a terminal or a person has changed.
-const redirect = "redirect the whole output to a file instead of copying it from a terminal"
+// redirectAdvice is the advice for output that a terminal or a person has changed.
+const redirectAdvice = "redirect the whole output to a file instead of copying it from a terminal"
 
 var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
@@ -45,19 +45,19 @@ func isLogged(s string) bool {
 }
 
 // eachLine calls visit for each line that isn't blank. The text may be UTF-8 or UTF-16.
-func eachLine(r io.Reader, most limit.Limit, visit func(line) error) error {
-	input := &failing{Reader: text.Decode(most.Reader(r))}
+func eachLine(r io.Reader, sizeLimit limit.Limit, visit func(line) error) error {
+	input := &errorTracker{Reader: text.Decode(sizeLimit.Reader(r))}
 	lines := bufio.NewScanner(input)
 	lines.Buffer(nil, int(limit.AnswerLine.Bytes()))
 	lines.Split(afterLineBreak)
 	for number := 1; lines.Scan() && input.err == nil; number++ {
-		content, ended := strings.CutSuffix(lines.Text(), "\n")
-		content, returned := strings.CutSuffix(content, "\r")
-		content = plain(content)
+		content, hasLF := strings.CutSuffix(lines.Text(), "\n")
+		content, hasCR := strings.CutSuffix(content, "\r")
+		content = stripFormatting(content)
 		if strings.TrimSpace(content) == "" {
 			continue
 		}
-		if err := visit(line{number: number, text: content, open: !ended && !returned}); err != nil {
+		if err := visit(line{number: number, text: content, unterminated: !hasLF && !hasCR}); err != nil {
 			return err
 		}
 	}
@@ -67,13 +67,13 @@ func eachLine(r io.Reader, most limit.Limit, visit func(line) error) error {
 	return lines.Err()
 }
 
-// failing remembers a read error, so that the line which it interrupts isn't blamed.
-type failing struct {
+// errorTracker remembers a read error, so that the line that the error cut short isn't reported as malformed.
+type errorTracker struct {
 	io.Reader
 	err error
 }
 
-func (f *failing) Read(p []byte) (int, error) {
+func (f *errorTracker) Read(p []byte) (int, error) {
 	n, err := f.Reader.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		f.err = err
@@ -92,8 +92,8 @@ func afterLineBreak(data []byte, atEOF bool) (advance int, token []byte, err err
 	return 0, nil, nil
 }
 
-// plain removes the colours that grep adds, and the no-break spaces that web pages make of tabs.
-func plain(s string) string {
+// stripFormatting removes the colours that grep adds, and the no-break spaces that web pages make of tabs.
+func stripFormatting(s string) string {
 	if strings.Contains(s, "\x1b") {
 		s = colour.ReplaceAllString(s, "")
 	}
@@ -119,4 +119,4 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
 
-func (l line) blame(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }
+func (l line) withLineNumber(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }

@@ -29,8 +29,9 @@ var (
 	restOfRow = regexp.MustCompile(`^[\s\d,NA/]*(?:Adding|Removing)?(?:[A-Za-z]*(?: Replicas)?:(?:[\s\d,]|N/A|true|false)*)*(?:[A-Za-z/]{0,17}|(?:Adding|Removing) [A-Za-z]*)$`)
 )
 
-var errStrayPart = errors.New("a part of a row has no beginning, as if the output was wrapped or cut; " + redirect)
+var errStrayPart = errors.New("a part of a row has no beginning, as if the output was wrapped or cut; " + redirectAdvice)
 
+// add takes the next line, which may begin a new row, continue the current row, or be unrelated text.
 func (u *unwrapper) add(l line) error {
 	if start := rowStart(l.text); start >= 0 {
 		err := u.flush()
@@ -50,15 +51,15 @@ func (u *unwrapper) add(l line) error {
 	switch {
 	case strings.TrimSpace(rest) == "":
 		return nil
-	case u.first.number == 0 && hasLists:
-		return l.blame(errStrayPart)
-	case u.first.number == 0:
+	case u.first.number == 0 && hasLists: // the end of a row whose beginning is missing
+		return l.withLineNumber(errStrayPart)
+	case u.first.number == 0: // a prompt or other text between rows
 		return nil
-	case !u.needsMore && !hasLists && !continuesLists(rest):
+	case !u.needsMore && !hasLists && !continuesLists(rest): // the row was complete, and other text follows
 		return u.flush()
 	}
 	u.wrapped = true
-	u.first.open = l.open
+	u.first.unterminated = l.unterminated
 	before := u.joined.String()
 	if !strings.HasSuffix(before, " ") && startsWithLabel(rest) && !splitsLabel(before, rest) {
 		u.joined.WriteByte(' ')
@@ -71,8 +72,8 @@ func (u *unwrapper) append(part string) {
 	isFirst := u.joined.Len() == 0
 	u.joined.WriteString(part)
 	joined := u.joined.String()
-	recent := joined[max(0, len(joined)-len(part)-len("Isr")):]
-	hasISR := strings.Contains(recent, "Isr:") || strings.Contains(recent, "isr:")
+	newText := joined[max(0, len(joined)-len(part)-len("Isr")):]
+	hasISR := strings.Contains(newText, "Isr:") || strings.Contains(newText, "isr:")
 	u.needsMore = (isFirst || u.needsMore) && !hasISR
 }
 
@@ -98,7 +99,8 @@ func continuesLists(s string) bool {
 	return strings.ContainsAny(s, "0123456789,:/") || slices.ContainsFunc(labels, isPart)
 }
 
-// startsWithLabel reports whether a line begins with a label. The space before it is then lost.
+// startsWithLabel reports whether a line begins with a label such as "Isr:". The line break has then replaced the
+// space before the label.
 func startsWithLabel(s string) bool {
 	if strings.HasPrefix(s, "Adding") || strings.HasPrefix(s, "Removing") {
 		return true

@@ -79,8 +79,8 @@ func (im *Image) registerBroker(v *message.Value) error {
 
 var securityProtocols = map[int64]string{0: "PLAINTEXT", 1: "SSL", 2: "SASL_PLAINTEXT", 3: "SASL_SSL"}
 
-// named returns the name of a number, or the number itself if it has none.
-func named(names map[int64]string, n int64) string {
+// nameOrNumber returns the name of a number, or the number itself if it has none.
+func nameOrNumber(names map[int64]string, n int64) string {
 	if name, ok := names[n]; ok {
 		return name
 	}
@@ -93,7 +93,7 @@ func endpoints(v *message.Value) []Endpoint {
 		e := &v.Items[i]
 		list[i] = Endpoint{Name: e.Get("name").Text(), Host: e.Get("host").Text(), Port: uint16(e.Get("port").Int)}
 		if p := e.Find("securityProtocol"); p != nil {
-			list[i].SecurityProtocol = named(securityProtocols, p.Int)
+			list[i].SecurityProtocol = nameOrNumber(securityProtocols, p.Int)
 		}
 	}
 	return list
@@ -139,6 +139,7 @@ func (im *Image) changeBroker(v *message.Value) error {
 	if err != nil {
 		return err
 	}
+	// In a change record, 1 sets the flag, -1 clears it, and 0 leaves it unchanged.
 	switch v.Get("fenced").Int {
 	case 1:
 		b.Fenced = true

@@ -25,7 +25,7 @@ var (
 )
 
 func (im *Image) config(v *message.Value) error {
-	r := Resource{named(configTypes, v.Get("resourceType").Int), v.Get("resourceName").Text()}
+	r := Resource{nameOrNumber(configTypes, v.Get("resourceType").Int), v.Get("resourceName").Text()}
 	name := v.Get("name").Text()
 	if value := v.Get("value").TextOrNil(); value == nil {
 		delete(im.Configs[r], name)
@@ -58,9 +58,9 @@ func Sensitive(r Resource, name string) bool {
 
 func (im *Image) acl(v *message.Value) error {
 	a := ACL{
-		ID: v.Get("id").UUID(), ResourceType: named(resourceTypes, v.Get("resourceType").Int), ResourceName: v.Get("resourceName").Text(),
-		PatternType: named(patternTypes, v.Get("patternType").Int), Principal: v.Get("principal").Text(), Host: v.Get("host").Text(),
-		Op: named(operations, v.Get("operation").Int), Perm: named(permissions, v.Get("permissionType").Int),
+		ID: v.Get("id").UUID(), ResourceType: nameOrNumber(resourceTypes, v.Get("resourceType").Int), ResourceName: v.Get("resourceName").Text(),
+		PatternType: nameOrNumber(patternTypes, v.Get("patternType").Int), Principal: v.Get("principal").Text(), Host: v.Get("host").Text(),
+		Op: nameOrNumber(operations, v.Get("operation").Int), Perm: nameOrNumber(permissions, v.Get("permissionType").Int),
 	}
 	im.ACLs[a.ID] = a
 	return nil
@@ -91,7 +91,8 @@ func (im *Image) quota(v *message.Value) error {
 	} else {
 		q.Values[key] = v.Get("value").Float()
 	}
-	if im.Quotas[name] = q; len(q.Values) == 0 {
+	im.Quotas[name] = q
+	if len(q.Values) == 0 {
 		delete(im.Quotas, name)
 	}
 	return nil
@@ -111,7 +112,7 @@ func (q *Quota) name() string {
 }
 
 func scramKey(v *message.Value) ScramKey {
-	return ScramKey{v.Get("name").Text(), named(scramMechanisms, v.Get("mechanism").Int)}
+	return ScramKey{v.Get("name").Text(), nameOrNumber(scramMechanisms, v.Get("mechanism").Int)}
 }
 
 // scram only keeps the number of iterations.

@@ -55,7 +55,7 @@ func (im *Image) partition(v *message.Value) error {
 		Directories: uuids(v.Get("directories")), Recovering: v.Get("leaderRecoveryState").Int == 1,
 	}
 	t.Partitions[int32(v.Get("partitionId").Int)] = p
-	im.mayHaveELR(t.ID, p)
+	im.trackELR(t.ID, p)
 	return nil
 }
 
@@ -72,7 +72,8 @@ func (im *Image) changePartition(v *message.Value) error {
 	if p == nil {
 		return fmt.Errorf("topic %q has no partition %d", t.Name, number)
 	}
-	none := len(p.ELR)+len(p.LastKnownELR) == 0
+	hadNoELR := len(p.ELR)+len(p.LastKnownELR) == 0
+	// A change record uses these values for a field that it leaves unchanged.
 	const sameLeader, sameState = -2, -1
 	if leader := v.Get("leader").Int; leader != sameLeader {
 		p.Leader = int32(leader)
@@ -95,8 +96,8 @@ func (im *Image) changePartition(v *message.Value) error {
 			*change.to = list.Ints()
 		}
 	}
-	if none && len(p.ELR)+len(p.LastKnownELR) > 0 {
-		im.mayHaveELR(t.ID, p)
+	if hadNoELR && len(p.ELR)+len(p.LastKnownELR) > 0 {
+		im.trackELR(t.ID, p)
 	}
 	if state := v.Get("leaderRecoveryState").Int; state != sameState {
 		p.Recovering = state == 1
@@ -129,13 +130,13 @@ func (im *Image) clearELR(v *message.Value) error {
 	if _, ok := im.topicIDs[name]; name != "" && !ok {
 		return fmt.Errorf("there is no topic %q", name)
 	}
-	cleared := im.eligible
+	cleared := im.withELR
 	if name != "" {
 		id := im.topicIDs[name]
-		cleared = map[UUID][]*Partition{id: im.eligible[id]}
-		delete(im.eligible, id)
+		cleared = map[UUID][]*Partition{id: im.withELR[id]}
+		delete(im.withELR, id)
 	} else {
-		im.eligible = nil
+		im.withELR = nil
 	}
 	for _, partitions := range cleared {
 		for _, p := range partitions {
@@ -145,9 +146,11 @@ func (im *Image) clearELR(v *message.Value) error {
 	return nil
 }
 
-func (im *Image) mayHaveELR(topic UUID, p *Partition) {
-	if im.eligible == nil {
-		im.eligible = make(map[UUID][]*Partition)
+// trackELR remembers a partition that may have eligible leader replicas, so that clearELR needn't visit all
+// partitions.
+func (im *Image) trackELR(topic UUID, p *Partition) {
+	if im.withELR == nil {
+		im.withELR = make(map[UUID][]*Partition)
 	}
-	im.eligible[topic] = append(im.eligible[topic], p)
+	im.withELR[topic] = append(im.withELR[topic], p)
 }

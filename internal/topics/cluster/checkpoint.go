@@ -26,7 +26,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	if entry.File.Kind == logdir.KindKRaftCheckpoint {
 		c.EndOffset = entry.File.BaseOffset
 	}
-	complain := func(f finding.Finding) {
+	reportDamage := func(f finding.Finding) {
 		c.intact = false
 		l.finding(f)
 	}
@@ -37,36 +37,36 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		}
 		f := finding.At(finding.KRaftCheckpointMalformed, entry.Path)
 		f.Position, f.Message = position, fmt.Sprintf(format, args...)
-		complain(f)
+		reportDamage(f)
 	}
 	next, footers, headers := int64(0), 0, 0
-	seen := func(b *recordbatch.Batch, offset int64, header, footer bool) {
+	checkPosition := func(b *recordbatch.Batch, offset int64, isHeader, isFooter bool) {
 		switch {
 		case offset != next:
 			malformed(b.Position, "offset %d where %d should be", offset, next)
 		case footers > 0:
 			malformed(b.Position, "a record after the footer")
-		case header != (offset == 0):
+		case isHeader != (offset == 0):
 			malformed(b.Position, "the header is not the first record")
 		}
 		next = offset + 1
-		headers, footers = headers+number(header), footers+number(footer)
+		headers, footers = headers+oneIf(isHeader), footers+oneIf(isFooter)
 	}
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All, Visitor: topiclog.Visitor{
-		Finding: complain,
+		Finding: reportDamage,
 		Batch: func(b *recordbatch.Batch) {
 			if c.Epoch >= 0 && b.PartitionLeaderEpoch != c.Epoch {
 				malformed(b.Position, "epoch %d, the name says %d", b.PartitionLeaderEpoch, c.Epoch)
 			}
 		},
 		Record: func(r *topiclog.Record) {
-			seen(r.Batch, r.Offset, false, false)
+			checkPosition(r.Batch, r.Offset, false, false)
 			if err := c.state.record(r); err != nil {
-				complain(reference(entry.Path, r.Batch, r.Offset, err))
+				reportDamage(missingReferenceFinding(entry.Path, r.Batch, r.Offset, err))
 			}
 		},
 		Control: func(b *recordbatch.Batch, r *recordbatch.Record, k recordbatch.Control) {
-			seen(b, r.Offset, k.Type == recordbatch.ControlSnapshotHeader, k.Type == recordbatch.ControlSnapshotFooter)
+			checkPosition(b, r.Offset, k.Type == recordbatch.ControlSnapshotHeader, k.Type == recordbatch.ControlSnapshotFooter)
 			if t := c.state.control(k, r.Value); t >= 0 {
 				c.Timestamp = t
 			}
@@ -82,7 +82,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	return c, err
 }
 
-func number(b bool) int {
+func oneIf(b bool) int {
 	if b {
 		return 1
 	}

@@ -60,7 +60,7 @@ func Read(ctx context.Context, target *logdir.Target, last int64, finding func(f
 // Newest is like Read, but reads only what a starting node replays: the newest intact
 // checkpoint and the log after it. Older damage is not found.
 func Newest(ctx context.Context, p *logdir.Partition, finding func(finding.Finding)) (*Result, error) {
-	return (&loader{last: topiclog.All, finding: finding, brief: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
+	return (&loader{last: topiclog.All, finding: finding, startupOnly: true}).read(ctx, &logdir.Target{Path: p.Path, Partition: p})
 }
 
 func (l *loader) read(ctx context.Context, target *logdir.Target) (*Result, error) {
@@ -107,19 +107,20 @@ func stateFile[T any](l *loader, code finding.Code, file logdir.Parsed[T]) error
 
 // loader reads a metadata log.
 type loader struct {
-	last    int64
-	finding func(finding.Finding)
-	result  *Result
-	view    *logdir.View
-	brief   bool // see Newest
+	last        int64 // the last offset to replay
+	finding     func(finding.Finding)
+	result      *Result
+	view        *logdir.View
+	startupOnly bool // read only what a starting node replays, and skip older checkpoints and batches
 }
 
+// load starts from the newest intact checkpoint that has nothing after l.last, and replays the log from there.
 func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	var errs []error
 	var intact []Checkpoint
 	var newest *checkpoint // the newest intact one; no other image is needed
 	for _, entry := range slices.Backward(source.Checkpoints) {
-		if l.brief && newest != nil {
+		if l.startupOnly && newest != nil {
 			break
 		}
 		c, err := l.checkpoint(ctx, entry)
@@ -129,15 +130,21 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 		if err != nil {
 			errs = append(errs, err)
 		} else if c.intact && c.EndOffset-1 <= l.last {
-			intact, newest = append(intact, c.Checkpoint), cmp.Or(newest, &c)
+			intact = append(intact, c.Checkpoint)
+			newest = cmp.Or(newest, &c)
 		}
 	}
 	log := logReplay{loader: l, state: replay{image: l.result.Image}}
 	if begin := newest; begin != nil {
-		l.result.Checkpoint, l.result.Image = &begin.Checkpoint, begin.state.image
-		l.result.Records, l.result.Skipped = begin.state.records, begin.state.skipped
-		l.result.LastOffset, l.result.LastEpoch, l.result.LastTimestamp = begin.EndOffset-1, begin.Epoch, begin.Timestamp
-		log.state.image, log.from = begin.state.image, begin.EndOffset
+		l.result.Checkpoint = &begin.Checkpoint
+		l.result.Image = begin.state.image
+		l.result.Records = begin.state.records
+		l.result.Skipped = begin.state.skipped
+		l.result.LastOffset = begin.EndOffset - 1
+		l.result.LastEpoch = begin.Epoch
+		l.result.LastTimestamp = begin.Timestamp
+		log.state.image = begin.state.image
+		log.from = begin.EndOffset
 		l.result.IntactOffset = begin.EndOffset - 1
 		l.result.BrokerConfigs = make(map[Resource]map[string]string)
 		for resource, values := range l.result.Configs {
@@ -146,12 +153,12 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 			}
 		}
 	}
-	if l.brief {
-		errs = append(errs, log.election(ctx, source.Logs))
+	if l.startupOnly {
+		errs = append(errs, log.applyLastElection(ctx, source.Logs))
 	}
 	if len(source.Logs) > 0 {
 		errs = append(errs, log.run(ctx, source.Logs))
-		log.compare(intact)
+		log.checkCheckpointEpochs(intact)
 	}
 	return errors.Join(errs...)
 }

@@ -20,7 +20,7 @@ type logReplay struct {
 	file    string
 	segment int64 // base offset of the file
 	damaged bool  // whether there was damage since the last batch
-	broken  bool  // whether offsets after from are missing
+	sawGap  bool  // whether offsets after from are missing
 	first   int64 // base offset of the first batch, −1 before that
 	next    int64 // offset after the last batch
 	epoch   int32
@@ -47,20 +47,20 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 			}
 			p.result.LastOffset, p.result.LastTimestamp = r.Offset, r.Timestamp
 			if err := p.state.record(r); err != nil {
-				p.finding(reference(p.file, r.Batch, r.Offset, err))
+				p.finding(missingReferenceFinding(p.file, r.Batch, r.Offset, err))
 			}
 		},
 		Control: p.control,
 	}}
-	if p.brief {
+	if p.startupOnly {
 		reader.From = p.from
 	}
 	err := reader.Read(ctx, p.view, logs)
 	switch {
-	case p.first < 0 && p.from == 0 && logs[0].File.BaseOffset > 0:
-		p.gap(logs[0].Path, 0, 0, logs[0].File.BaseOffset)
-	case p.first > p.from:
-		p.gap(logs[0].Path, 0, p.from, p.first)
+	case p.first < 0 && p.from == 0 && logs[0].File.BaseOffset > 0: // no checkpoint, and an empty log that begins later
+		p.reportGap(logs[0].Path, 0, 0, logs[0].File.BaseOffset)
+	case p.first > p.from: // the log begins after the offset from which it is needed
+		p.reportGap(logs[0].Path, 0, p.from, p.first)
 	}
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped
@@ -74,9 +74,9 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	return err
 }
 
-// election applies the last election before the skipped part of the log ends: checkpoints
-// don't say who led, nor who the voters of a static quorum are.
-func (p *logReplay) election(ctx context.Context, logs []logdir.Entry) error {
+// applyLastElection applies the newest leader election if it is before p.from, in the part of the log that is skipped.
+// Checkpoints don't say who the leader was, nor who the voters of a static quorum are.
+func (p *logReplay) applyLastElection(ctx context.Context, logs []logdir.Entry) error {
 	epochs := p.view.ValidEpochs()
 	if len(epochs) == 0 || epochs[len(epochs)-1].StartOffset >= p.from {
 		return nil
@@ -109,15 +109,15 @@ func (p *logReplay) batch(b *recordbatch.Batch) {
 		p.finding(f)
 	case p.first < 0: // there is no previous batch
 	case base > p.next && !p.damaged: // gaps explained by damage aren't reported again
-		p.gap(p.file, b.Position, p.next, base)
+		p.reportGap(p.file, b.Position, p.next, base)
 	case base < p.next:
 		f := p.at(finding.OffsetNotIncreasing, b)
 		f.Message = fmt.Sprintf("base offset %d follows offset %d", base, p.next-1)
 		p.finding(f)
 	}
 	if b.LastOffset() >= p.from {
-		p.broken = p.broken || b.BaseOffset() > max(p.next, p.from)
-		if !p.broken {
+		p.sawGap = p.sawGap || b.BaseOffset() > max(p.next, p.from)
+		if !p.sawGap {
 			p.result.IntactOffset = min(b.LastOffset(), p.last)
 		}
 	}
@@ -147,16 +147,16 @@ func (p *logReplay) at(code finding.Code, b *recordbatch.Batch) finding.Finding 
 	return f
 }
 
-func (p *logReplay) gap(file string, position, from, to int64) {
+func (p *logReplay) reportGap(file string, position, from, to int64) {
 	f := finding.At(finding.MetadataGap, file)
 	f.Position, f.Offset, f.LastOffset = position, from, to-1
 	f.Message = fmt.Sprintf("offsets %d to %d are missing", from, to-1)
 	p.finding(f)
 }
 
-// compare checks the epochs of checkpoints against the log: the epoch of a
+// checkCheckpointEpochs checks the epochs of checkpoints against the log: the epoch of a
 // checkpoint is the epoch of the last offset it includes.
-func (p *logReplay) compare(checkpoints []Checkpoint) {
+func (p *logReplay) checkCheckpointEpochs(checkpoints []Checkpoint) {
 	for _, c := range checkpoints {
 		at := c.EndOffset - 1
 		if p.first < 0 || at < p.first || at >= p.next {

@@ -36,11 +36,11 @@ type Image struct {
 
 	highest  map[string]int16 // the highest level that each feature had
 	topicIDs map[string]UUID
-	// eligible lists the partitions of each topic that may have eligible leader
+	// withELR lists the partitions of each topic that may have eligible leader
 	// replicas, so that clearing them costs no more than setting them. It may
 	// contain duplicates.
-	eligible map[UUID][]*Partition
-	retired  map[Replica]bool
+	withELR map[UUID][]*Partition
+	retired map[Replica]bool // replicas that were deleted with their topic, or reassigned
 }
 
 // Broker is a registered broker.

@@ -22,7 +22,7 @@ func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding
 	switch {
 	case errors.Is(err, topiclog.ErrNoPartition) && dir.Meta().Value.BrokerID != nil:
 		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk. To list the topics in this log dir, run \"kafsck usage\" on it", target.Path)
-	case at.Time == typed.Newest.Time:
+	case at.Time == typed.Newest.Time: // no time was given, so at.Offset applies
 	case err != nil:
 		return nil, err
 	default:
@@ -38,7 +38,8 @@ func offsetAt(ctx context.Context, source *topiclog.Source, time int64) (last in
 	last, passed := -1, false
 	_, err = topiclog.Replay(ctx, []topiclog.Log{{Topic: topics.ClusterMetadata, Source: *source}}, topiclog.All, topiclog.Visitor{
 		Batch: func(b *recordbatch.Batch) {
-			if passed = passed || b.MaxTimestamp > time; !passed {
+			passed = passed || b.MaxTimestamp > time
+			if !passed {
 				last = b.LastOffset()
 			}
 		},

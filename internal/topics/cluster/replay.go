@@ -25,6 +25,7 @@ type replay struct {
 	records int64
 	skipped int64
 
+	// open means that a metadata transaction has begun; name and pending are its name and its records.
 	open    bool
 	name    *string
 	pending []pendingRecord
@@ -35,9 +36,9 @@ type pendingRecord struct {
 	value  []byte
 }
 
-// errOpen means that a transaction begins inside another, or that none is open at
+// errUnmatchedTransaction means that a transaction begins inside another, or that none is open at
 // an end.
-var errOpen = errors.New("transactions of metadata records don't match")
+var errUnmatchedTransaction = errors.New("transactions of metadata records don't match")
 
 // record applies r or holds it back. The error is about a missing reference in the
 // record.
@@ -52,7 +53,7 @@ func (p *replay) record(r *topiclog.Record) error {
 		wasOpen := p.open
 		p.open, p.name, p.pending = true, r.Value.Get("name").TextOrNil(), nil
 		if wasOpen {
-			return errOpen
+			return errUnmatchedTransaction
 		}
 	case endTransaction, abortTransaction:
 		return p.end(r.Type == endTransaction)
@@ -66,12 +67,13 @@ func (p *replay) record(r *topiclog.Record) error {
 	return nil
 }
 
+// end ends the open transaction, and applies or discards its records.
 func (p *replay) end(apply bool) error {
 	pending := p.pending
 	wasOpen := p.open
 	p.open, p.name, p.pending = false, nil, nil
 	if !wasOpen {
-		return errOpen
+		return errUnmatchedTransaction
 	}
 	var errs []error
 	for _, r := range pending {
@@ -119,9 +121,9 @@ func voters(v *message.Value) []Voter {
 	return list
 }
 
-// reference returns the finding for a record that refers to something that doesn't
+// missingReferenceFinding returns the finding for a record that refers to something that doesn't
 // exist.
-func reference(file string, b *recordbatch.Batch, offset int64, err error) finding.Finding {
+func missingReferenceFinding(file string, b *recordbatch.Batch, offset int64, err error) finding.Finding {
 	f := finding.At(finding.MetadataReference, file)
 	f.Position, f.EndPosition = b.Position, b.EndPosition()
 	f.Offset, f.LastOffset = offset, offset

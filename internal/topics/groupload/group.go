@@ -12,9 +12,9 @@ type group struct {
 	groupType
 	// simple means a classic group without a protocol. A group of a newer type may replace it.
 	simple        bool
-	members       map[string]assignment
-	targets       map[string]bool
-	targetDeleted bool
+	members       map[string]assignment // the current assignments, by member id
+	targets       map[string]bool       // the ids of the members that have a target assignment
+	targetDeleted bool                  // whether the epoch of the group's target assignment has a tombstone
 	// owned has the epoch of the member that owns each partition of a consumer group.
 	owned map[partition]int64
 }
@@ -88,7 +88,9 @@ func (g *group) assign(id string, a assignment) error {
 	return nil
 }
 
-// remove applies a tombstone.
+// remove applies a tombstone for the part p of the group. It returns an error if an earlier tombstone is missing. The
+// coordinator expects a member's assignments to be deleted first, then the member, the target assignment, and finally
+// the group's metadata.
 func (g *group) remove(p part, id string) error {
 	m, isMember := g.members[id]
 	switch {

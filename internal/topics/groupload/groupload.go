@@ -26,7 +26,7 @@ const (
 type part uint8
 
 const (
-	other part = iota // it only needs a group of its type
+	other part = iota // a record whose only requirement is that the group has the right type
 	metadata
 	member
 	targetEpoch
@@ -75,7 +75,7 @@ func (l *Loader) Replay(r *topiclog.Record) error {
 	switch {
 	case g == nil && tombstone:
 		return nil
-	case g == nil, g.simple && t.group != share:
+	case g == nil, g.simple && t.group != share: // a new group, or one that replaces a classic group that only had offsets
 		g = newGroup(t.group)
 		l.groups[name] = g
 	case g.groupType != t.group:

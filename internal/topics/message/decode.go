@@ -26,7 +26,7 @@ func (s *Schema) ReadInto(to *Buffer, b []byte, version int16) (int, error) {
 }
 
 func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested []Nested) (int, error) {
-	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), last: int16(s.Valid.End - 1), items: items, nested: nested}
+	d := decoder{reader: reader{buf: b}, version: version, flexible: s.Flexible.Has(version), lastVersion: int16(s.Valid.End - 1), items: items, nested: nested}
 	m.Schema, m.Version = s, version
 	d.object(&m.Value, s.Fields)
 	if d.err != nil {
@@ -39,18 +39,18 @@ func (s *Schema) read(m *Message, b []byte, version int16, items []Value, nested
 // can nest further.
 type decoder struct {
 	reader
-	version  int16
-	flexible bool
-	last     int16 // the last version that the schema knows
-	values   int   // number read so far
+	version     int16
+	flexible    bool
+	lastVersion int16 // the last version that the schema knows
+	values      int   // number read so far
 
 	// Buffers for objects and their fields, allocated in blocks.
 	items  []Value
 	nested []Nested
 }
 
-// room returns an empty object.
-func (d *decoder) room(fields []Field) *Nested {
+// newNested returns an empty object.
+func (d *decoder) newNested(fields []Field) *Nested {
 	if len(d.nested) == 0 {
 		d.nested = make([]Nested, min(4+d.values/2, 512))
 	}
@@ -63,10 +63,11 @@ func (d *decoder) room(fields []Field) *Nested {
 	return n
 }
 
-// object reads into v, as field and value do: a Value is too large to return.
+// object reads an Object into v. Like the methods field and value, it fills v because a Value is too large to return
+// cheaply.
 func (d *decoder) object(v *Value, fields []Field) {
 	*v = Value{Kind: Object}
-	v.Nested = d.room(fields)
+	v.Nested = d.newNested(fields)
 	for i := range fields {
 		f := &fields[i]
 		if d.err == nil && f.In.Has(d.version) && !f.Tagged.Has(d.version) {
@@ -135,7 +136,7 @@ func (d *decoder) isNull(tagged bool) bool {
 }
 
 func (d *decoder) array(f *Field) Value {
-	v := Value{Kind: f.Kind, Array: true, Nested: d.room(nil)}
+	v := Value{Kind: f.Kind, Array: true, Nested: d.newNested(nil)}
 	v.Fields = f.Fields
 	n := d.length(d.int32)
 	switch {
@@ -143,7 +144,7 @@ func (d *decoder) array(f *Field) Value {
 		return v
 	case n < 0:
 		v.Null = true
-		d.nullable(f, "")
+		d.checkNullAllowed(f, "")
 		return v
 	case int64(n) > int64(d.remaining()):
 		d.fail("Tried to allocate a collection of size %d, but there are only %d bytes remaining.", n, d.remaining())
@@ -162,7 +163,8 @@ func (d *decoder) array(f *Field) Value {
 	return v
 }
 
-// value reads one value: a field or an element of it.
+// value reads a field, or one element of an array. For an element, the parameter element is " element", which Kafka's
+// error messages add to the field's name.
 func (d *decoder) value(v *Value, f *Field, element string) {
 	*v = Value{}
 	v.Kind = f.Kind
@@ -195,7 +197,7 @@ func (d *decoder) value(v *Value, f *Field, element string) {
 		v.Null = n < 0
 		switch {
 		case n < 0:
-			d.nullable(f, element)
+			d.checkNullAllowed(f, element)
 		case n > maxString:
 			d.fail("string field %s%s had invalid length %d", f.Name, element, n)
 		default:
@@ -204,20 +206,21 @@ func (d *decoder) value(v *Value, f *Field, element string) {
 	case Bytes:
 		n := d.length(d.int32)
 		if v.Null = n < 0; v.Null {
-			d.nullable(f, element)
+			d.checkNullAllowed(f, element)
 		} else {
 			v.Bytes = d.bytes(n)
 		}
 	case Object:
-		if f.Closed != "" && d.version > d.last {
+		// Kafka refuses to read some nested types in a version that it doesn't know. Closed is then the type's name.
+		if f.Closed != "" && d.version > d.lastVersion {
 			d.fail("Can't read version %d of %s", d.version, f.Closed)
 		}
 		d.object(v, f.Fields)
 	}
 }
 
-// length reads a length: either compact, which is the length plus one as a varint,
-// or with fixed. A negative length means null.
+// length reads a length. A flexible version stores the length plus one as a varint; in other versions, the function
+// fixed reads it. A negative length means null.
 func (d *decoder) length(fixed func() int32) int32 {
 	if d.flexible {
 		return d.uvarint() - 1
@@ -225,8 +228,8 @@ func (d *decoder) length(fixed func() int32) int32 {
 	return fixed()
 }
 
-// nullable reports an error for a null that isn't allowed.
-func (d *decoder) nullable(f *Field, element string) {
+// checkNullAllowed reports an error for a null that isn't allowed.
+func (d *decoder) checkNullAllowed(f *Field, element string) {
 	if element != "" || !f.Nullable.Has(d.version) {
 		d.fail("non-nullable field %s%s was serialized as null", f.Name, element)
 	}

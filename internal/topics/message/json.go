@@ -31,7 +31,8 @@ func (w *jsonWriter) object(dst []byte, v *Value) []byte {
 	comma := false
 	for i := range v.Fields {
 		f, item := &v.Fields[i], &v.Items[i]
-		if !f.In.Has(w.version) || f.Tagged.Has(w.version) && item.isDefault(f) {
+		inThisVersion := f.In.Has(w.version)
+		if !inThisVersion || f.Tagged.Has(w.version) && item.isDefault(f) {
 			continue
 		}
 		if comma {

@@ -51,14 +51,16 @@ type Reader struct {
 // be read; damage is reported as findings. In both cases the following data is
 // still read, except for the other records of a batch whose checksum is wrong.
 func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) error {
-	if logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.File.BaseOffset > r.Last }); len(logs) == 0 {
+	logs = slices.DeleteFunc(slices.Clone(logs), func(e logdir.Entry) bool { return e.File.BaseOffset > r.Last })
+	if len(logs) == 0 {
 		return nil
 	}
 	r.decoder.Within(ctx)
 	var errs []error
 	var file string
 	begin := func(log *logdir.Entry) {
-		if file = log.Path; r.File != nil {
+		file = log.Path
+		if r.File != nil {
 			r.File(*log)
 		}
 	}

@@ -16,17 +16,17 @@ import (
 // replicas it takes the one that is furthest ahead. A log dir may have none of them,
 // as long as another target has.
 func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic) ([]Log, error) {
-	if err := oneCluster(targets); err != nil {
+	if err := checkSameCluster(targets); err != nil {
 		return nil, err
 	}
 	var logs []Log
-	var errs, without []error
+	var errs, emptyLogDirErrs []error
 	for _, t := range targets {
-		var misses []error
+		var notFoundErrs []error
 		for _, topic := range wanted {
 			sources, _, err := Sources(t, topic)
 			if _, other := errors.AsType[*OtherTopicError](err); other || errors.Is(err, ErrNoPartition) {
-				misses = append(misses, err)
+				notFoundErrs = append(notFoundErrs, err)
 				continue
 			}
 			errs = append(errs, err)
@@ -35,15 +35,15 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 			}
 		}
 		switch {
-		case len(misses) < len(wanted):
-		case t.Dir != nil:
-			without = append(without, misses[0])
-		default:
-			errs = append(errs, misses[0])
+		case len(notFoundErrs) < len(wanted): // the target has at least one of the topics
+		case t.Dir != nil: // only an error if no other target has a partition either
+			emptyLogDirErrs = append(emptyLogDirErrs, notFoundErrs[0])
+		default: // the user named a partition or a file of another topic
+			errs = append(errs, notFoundErrs[0])
 		}
 	}
 	if len(logs) == 0 {
-		errs = append(errs, without...)
+		errs = append(errs, emptyLogDirErrs...)
 	}
 	slices.SortStableFunc(logs, func(a, b Log) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Source.Partition, b.Source.Partition))
@@ -51,7 +51,7 @@ func Logs(ctx context.Context, targets []*logdir.Target, wanted ...topics.Topic)
 	return logs, errors.Join(errs...)
 }
 
-func oneCluster(targets []*logdir.Target) error {
+func checkSameCluster(targets []*logdir.Target) error {
 	var first, cluster string
 	for _, t := range targets {
 		switch id := t.LogDir().Meta().Value.ClusterID; {
@@ -65,13 +65,14 @@ func oneCluster(targets []*logdir.Target) error {
 	return nil
 }
 
+// add adds a log to the list. If the list already has its partition, add keeps the replica that is further ahead.
 func add(ctx context.Context, logs []Log, log Log) []Log {
 	i := slices.IndexFunc(logs, func(l Log) bool { return l.Source.Name == log.Source.Name })
 	if i < 0 {
 		return append(logs, log)
 	}
 	switch old, s := &logs[i].Source, &log.Source; {
-	case old.single && s.single && old.partition.Path == s.partition.Path: // as from *.log
+	case old.isSingleFile && s.isSingleFile && old.partition.Path == s.partition.Path: // segments of one replica, as from the pattern *.log
 		at := sort.Search(len(old.Logs), func(i int) bool { return old.Logs[i].File.BaseOffset > s.Logs[0].File.BaseOffset })
 		old.Logs = slices.Insert(old.Logs, at, s.Logs...)
 	case EndOf(ctx, s.partition).After(EndOf(ctx, old.partition)):

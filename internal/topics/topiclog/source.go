@@ -21,9 +21,9 @@ type Source struct {
 	Checkpoints []logdir.Entry // KRaft checkpoints, by offset and epoch
 	QuorumState *logdir.Entry
 
-	partition *logdir.Partition
-	single    bool // only one file of the partition was given
-	listed    bool // whether it was found in a log directory, rather than named
+	partition     *logdir.Partition
+	isSingleFile  bool // only one file of the partition was given
+	foundInLogDir bool // whether it was found in a log directory, rather than named
 }
 
 // View calls read with the files of the source as they are now, even if a broker compacts
@@ -31,17 +31,17 @@ type Source struct {
 // is a logdir.GoneError if the partition was deleted.
 func (s *Source) View(ctx context.Context, read func(*logdir.View) error) error {
 	if s.partition == nil {
-		return nil // of another topic, which Sources has reported
+		return nil // the path belongs to another topic, and Sources has already reported that
 	}
 	err := s.partition.View(ctx, func(v *logdir.View) error {
-		if !s.single {
+		if !s.isSingleFile {
 			s.list(v.Partition)
 			s.Logs = v.Logs()
 		}
 		return read(v)
 	})
-	if !s.listed {
-		return logdir.Named(err)
+	if !s.foundInLogDir {
+		return logdir.Named(err) // the user named this path, so its deletion is an ordinary error
 	}
 	return err
 }
@@ -91,7 +91,7 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 			continue
 		}
 		s, err := partitionSource(p, topic)
-		s.listed = true
+		s.foundInLogDir = true
 		sources, errs = append(sources, s), append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil || len(sources) > 0 {
@@ -113,7 +113,7 @@ func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
 }
 
 func fileSource(e logdir.Entry, topic topics.Topic) (Source, error) {
-	s := Source{Name: nameOf(filepath.Dir(e.Path)), Path: e.Path, Partition: -1, partition: e.Partition(), single: true}
+	s := Source{Name: nameOf(filepath.Dir(e.Path)), Path: e.Path, Partition: -1, partition: e.Partition(), isSingleFile: true}
 	if dir, ok := logdir.ParsePartitionDir(s.Name); ok {
 		s.Partition = dir.Partition
 	}

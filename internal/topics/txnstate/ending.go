@@ -19,7 +19,8 @@ type ending struct {
 	committed bool
 }
 
-// ReadEndings replays the coordinators' logs. What can't be read proves nothing.
+// ReadEndings replays the coordinators' logs. It ignores errors: the outcome of a transaction whose records can't be
+// read is simply unknown.
 func ReadEndings(ctx context.Context, targets []*logdir.Target) Endings {
 	logs, _ := topiclog.Logs(ctx, targets, topics.TransactionState)
 	all, ongoing := Endings{}, map[int64]int16{}
@@ -30,7 +31,8 @@ func ReadEndings(ctx context.Context, targets []*logdir.Target) Endings {
 		producer, epoch := r.Value.Get("producerId").Int, int16(r.Value.Get("producerEpoch").Int)
 		switch state := stateName(r.Value.Get("transactionStatus").Int); state {
 		case "Ongoing":
-			if delete(ongoing, producer); r.Value.Get("clientTransactionVersion").Int >= 2 {
+			delete(ongoing, producer)
+			if r.Value.Get("clientTransactionVersion").Int >= 2 {
 				ongoing[producer] = epoch
 			}
 		case "CompleteCommit", "CompleteAbort":

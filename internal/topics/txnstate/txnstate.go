@@ -75,10 +75,10 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 		Finding: finding,
 		Record: func(r *topiclog.Record) {
 			switch {
-			case r.Timestamp > at.Time:
+			case r.Timestamp > at.Time: // after the requested time
 			case r.Err != nil:
 				result.Skipped++
-			case r.Value == nil:
+			case r.Value == nil: // a tombstone
 				delete(states, r.Key.Get("transactionalId").Text())
 			default:
 				s := stateOf(r)

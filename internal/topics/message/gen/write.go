@@ -98,7 +98,8 @@ func (w *writer) field(f field) error {
 }
 
 // object writes the fields of a struct type, which are in the field itself or among
-// the common structs. Kafka's readers check the version only of the former.
+// the common structs. Kafka's readers only check the version of a struct that is defined in
+// the field, so only such a struct gets a value for Closed.
 func (w *writer) object(f field, name string) error {
 	fields := f.Fields
 	if len(fields) > 0 {
