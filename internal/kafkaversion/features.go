@@ -13,7 +13,7 @@ const (
 	KRaftVersion    = "kraft.version"
 )
 
-// step is the release from which on a feature may have a level, or any lower one.
+// step says that a feature's levels up to this one are supported from this release on.
 type step struct {
 	release Version
 	level   int16
@@ -68,12 +68,12 @@ func Features(levels map[string]int16) (features []Feature) {
 // String returns for example "metadata.version 21".
 func (f Feature) String() string { return fmt.Sprintf("%s %d", f.Name, f.Level) }
 
-// Readers returns the releases that start with the feature. For a name or a level that no
-// known release has, these are all releases after Latest.
+// Readers returns the releases that can run with this level of the feature. For a name or a level
+// that no known release has, these are all releases after Latest.
 func (f Feature) Readers() Range {
 	steps := featureSteps[f.Name]
 	if f.Name == MetadataVersion && f.Level < steps[0].level {
-		return Until(4)
+		return Until(4) // Kafka 4.0 dropped support for the levels before that of 3.3
 	}
 	for _, s := range steps {
 		if f.Level <= s.level {

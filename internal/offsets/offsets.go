@@ -29,7 +29,7 @@ func (s Span) Overlaps(o Span) bool { return s.First <= o.Last && o.First <= s.L
 // Count returns the number of offsets.
 func (s Span) Count() int64 { return s.Last - s.First + 1 }
 
-// Spans is a set of offsets: rising spans that don't touch.
+// Spans is a set of offsets. Its spans are in ascending order, with a gap between any two of them.
 type Spans []Span
 
 // Between returns the offsets from one up to, but not including, another.
@@ -48,8 +48,8 @@ func Union(spans ...Span) (set Spans) {
 	}
 	for _, s := range spans {
 		switch last := len(set) - 1; {
-		case s.Last < s.First:
-		case last >= 0 && s.First-1 <= set[last].Last:
+		case s.Last < s.First: // an empty span
+		case last >= 0 && s.First-1 <= set[last].Last: // it overlaps the previous span, or directly follows it
 			set[last].Last = max(set[last].Last, s.Last)
 		default:
 			set = append(set, s)

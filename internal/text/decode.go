@@ -12,13 +12,14 @@ import (
 // if it is in UTF-16, as Windows PowerShell writes it. Other bytes stay as they are.
 func Decode(r io.Reader) io.Reader {
 	in := bufio.NewReader(r)
-	var unmarked transform.Transformer = transform.Nop
+	var withoutBOM transform.Transformer = transform.Nop
+	// Without a byte order mark, UTF-16 shows in the zero byte of the first character, which is usually ASCII.
 	switch head, _ := in.Peek(2); {
 	case len(head) < 2:
 	case head[0] != 0 && head[1] == 0:
-		unmarked = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
+		withoutBOM = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
 	case head[0] == 0 && head[1] != 0:
-		unmarked = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
+		withoutBOM = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
 	}
-	return transform.NewReader(in, unicode.BOMOverride(unmarked))
+	return transform.NewReader(in, unicode.BOMOverride(withoutBOM))
 }

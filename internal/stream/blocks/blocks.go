@@ -35,9 +35,9 @@ type Block struct {
 type Reader struct {
 	r       io.ReaderAt
 	at, end int64
-	small   bool          // all fits into one small buffer
-	room    *atomic.Int64 // for future blocks
-	ahead   chan Block
+	small   bool          // the whole range fits into one small buffer
+	room    *atomic.Int64 // how many bytes to keep free before each future block
+	ahead   chan Block    // nil if the range is too short for reading ahead
 	done    chan struct{}
 }
 
@@ -104,8 +104,8 @@ func (b *Reader) read(position int64) Block {
 // farAhead is the largest gap that is read and dropped instead of skipped.
 const farAhead = 4 * Size
 
-// leap starts again at a position far ahead, such as after zeros or garbage.
-func (b *Reader) leap(position int64) {
+// skipIfFarAhead starts again at a position far ahead, such as after zeros or garbage.
+func (b *Reader) skipIfFarAhead(position int64) {
 	if b.ahead == nil || position-b.at < farAhead {
 		return
 	}
@@ -125,16 +125,16 @@ func (b *Reader) Stop() {
 	}
 }
 
-// Next returns the bytes from position on: carry, which the caller already has, and
-// at least one byte more. If there is a carry, the result has at least need bytes,
-// or all that the file has; without one it may be shorter, and the caller passes it
-// back as carry. Positions never go back; bytes in between are dropped. carry may
-// be released when Next returns.
+// Next returns the bytes from position on. carry is the first of these bytes, which the caller has left over from the
+// previous block, such as the start of a batch. The result begins with a copy of carry, so the caller may release that
+// block afterwards, and has at least one more byte. With a carry, the result has at least need bytes, unless the file
+// ends first. Without one it may be shorter, and the caller then passes it back as carry. Positions must never
+// decrease, and skipped bytes are dropped.
 func (b *Reader) Next(carry []byte, position, need int64) (Block, error) {
 	want := position + int64(len(carry))
-	b.leap(want)
+	b.skipIfFarAhead(want)
 	for {
-		next, err := b.following(want)
+		next, err := b.nextBlock(want)
 		if err != nil {
 			return Block{}, err
 		}
@@ -149,6 +149,7 @@ func (b *Reader) Next(carry []byte, position, need int64) (Block, error) {
 			return next, nil
 		}
 		room := int(next.Buffer.room)
+		// In the usual case, carry fits into the free space before the block, so the block needn't be copied.
 		if len(carry) <= room && int64(len(carry)+len(next.Data)) >= need {
 			first := room - len(carry)
 			copy(next.Buffer.bytes[first:], carry)
@@ -160,7 +161,7 @@ func (b *Reader) Next(carry []byte, position, need int64) (Block, error) {
 	}
 }
 
-func (b *Reader) following(want int64) (Block, error) {
+func (b *Reader) nextBlock(want int64) (Block, error) {
 	if b.ahead == nil {
 		if want >= b.end {
 			return Block{}, io.ErrUnexpectedEOF
@@ -193,7 +194,7 @@ func (b *Reader) join(carry []byte, next Block, position, need int64) (Block, er
 			return Block{Position: position, Data: joined.bytes, Buffer: joined}, nil
 		}
 		var err error
-		if next, err = b.following(b.at); err != nil {
+		if next, err = b.nextBlock(b.at); err != nil {
 			return Block{}, err
 		}
 		b.at = next.Position + int64(len(next.Data))

@@ -10,20 +10,19 @@ import (
 // after the last user has released it.
 type Buffer struct {
 	bytes []byte
-	room  int64 // free bytes before the block
-	home  *sync.Pool
+	room  int64 // free bytes before the block, for the start of a batch that began in the previous block
+	pool  *sync.Pool
 	users atomic.Int32
 }
 
 var (
-	// rooms pool the buffers of blocks by their room: 128 KiB, and so on up to 2
-	// MiB.
-	rooms [5]sync.Pool
-	// smalls pool the buffers for a whole small file by size: 4 to 512 KiB. With the
+	// blockPools have the buffers of blocks, by their room: 128 KiB, and so on up to 2 MiB.
+	blockPools [5]sync.Pool
+	// smallPools have the buffers for a whole small file by size: 4 to 512 KiB. With the
 	// buffers of blocks, a reader that holds the batches of 200 tiny logs would need 200 MiB.
-	smalls [8]sync.Pool
-	// sizes pool the buffers for joined blocks by size: 4 to 32 MiB.
-	sizes [4]sync.Pool
+	smallPools [8]sync.Pool
+	// joinedPools have the buffers in which several blocks are joined for one large batch, by size: 4 to 32 MiB.
+	joinedPools [4]sync.Pool
 )
 
 const (
@@ -42,10 +41,10 @@ func roomFor(size int64) int64 {
 }
 
 func newBuffer(room int64) *Buffer {
-	home := &rooms[bits.Len64(uint64(room/minRoom))-1]
-	b, ok := home.Get().(*Buffer)
+	pool := &blockPools[bits.Len64(uint64(room/minRoom))-1]
+	b, ok := pool.Get().(*Buffer)
 	if !ok {
-		b = &Buffer{bytes: make([]byte, room+max(Size, room)), room: room, home: home}
+		b = &Buffer{bytes: make([]byte, room+max(Size, room)), room: room, pool: pool}
 	}
 	b.users.Store(1)
 	return b
@@ -54,9 +53,9 @@ func newBuffer(room int64) *Buffer {
 // newSmall returns a buffer without room for up to maxSmall bytes.
 func newSmall(size int64) *Buffer {
 	class := bits.Len64(uint64((max(size, 1) - 1) / minSmall))
-	b, ok := smalls[class].Get().(*Buffer)
+	b, ok := smallPools[class].Get().(*Buffer)
 	if !ok {
-		b = &Buffer{bytes: make([]byte, minSmall<<class), home: &smalls[class]}
+		b = &Buffer{bytes: make([]byte, minSmall<<class), pool: &smallPools[class]}
 	}
 	b.users.Store(1)
 	return b
@@ -65,17 +64,17 @@ func newSmall(size int64) *Buffer {
 // newJoined returns an empty buffer for so many bytes.
 func newJoined(size int) *Buffer {
 	class := bits.Len64(uint64((max(size, 1) - 1) / minJoined))
-	var home *sync.Pool
-	if class < len(sizes) {
-		home = &sizes[class]
-		if b, ok := home.Get().(*Buffer); ok {
+	var pool *sync.Pool
+	if class < len(joinedPools) {
+		pool = &joinedPools[class]
+		if b, ok := pool.Get().(*Buffer); ok {
 			b.bytes = b.bytes[:0]
 			b.users.Store(1)
 			return b
 		}
 		size = minJoined << class
 	}
-	b := &Buffer{bytes: make([]byte, 0, size), home: home}
+	b := &Buffer{bytes: make([]byte, 0, size), pool: pool}
 	b.users.Store(1)
 	return b
 }
@@ -88,7 +87,7 @@ func (b *Buffer) Retain() *Buffer {
 
 // Release gives up the caller's use of the memory.
 func (b *Buffer) Release() {
-	if b != nil && b.users.Add(-1) == 0 && b.home != nil {
-		b.home.Put(b)
+	if b != nil && b.users.Add(-1) == 0 && b.pool != nil {
+		b.pool.Put(b)
 	}
 }

@@ -17,8 +17,8 @@ import (
 
 // Limits of a run, in bytes.
 type Limits struct {
-	// Shared is how much memory all waiting units together may hold before their
-	// turn.
+	// Shared is how much memory all units together may hold. A unit that would exceed it must wait until all previous
+	// units are done.
 	Shared int64
 	// Unit is how much memory a unit may hold, including the units that contain it.
 	Unit int64
@@ -58,8 +58,8 @@ type Share struct {
 	parent *Share // the unit that contains this one
 
 	// Guarded by run.mu.
-	due  bool // all previous units are done
-	held int64
+	hasTurn bool // all previous units are done
+	held    int64
 }
 
 type key struct{}
@@ -71,7 +71,7 @@ func With(ctx context.Context, limits Limits) context.Context {
 		return ctx
 	}
 	r := &run{done: ctx.Done(), limits: limits, spare: limits.Spare}
-	return context.WithValue(ctx, key{}, &Share{run: r, due: true})
+	return context.WithValue(ctx, key{}, &Share{run: r, hasTurn: true})
 }
 
 // Of returns the share in ctx, or one with a new budget.
@@ -86,13 +86,13 @@ func Unit(ctx context.Context) (unit context.Context, turn func()) {
 	s := &Share{run: parent.run, parent: parent}
 	return context.WithValue(ctx, key{}, s), func() {
 		s.run.mu.Lock()
-		s.due = true
+		s.hasTurn = true
 		s.run.wake()
 		s.run.mu.Unlock()
 	}
 }
 
-// Hand returns ctx with the share of unit.
+// Hand returns a context that has the cancellation and the values of ctx, but uses the Share of unit.
 func Hand(ctx, unit context.Context) context.Context {
 	return context.WithValue(ctx, key{}, Of(unit))
 }
@@ -116,10 +116,10 @@ func (s *Share) Hold(n int64) error {
 	r := s.run
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.whole()+n > r.limits.Unit {
+	if s.heldWithParents()+n > r.limits.Unit {
 		return ErrSpent
 	}
-	for r.held+n > r.limits.Shared && !s.isDue() {
+	for r.held+n > r.limits.Shared && !s.mayProceed() {
 		if !r.wait() {
 			return ErrStopped
 		}
@@ -152,14 +152,14 @@ func (s *Share) Proportionate(compressed int) int64 {
 	return s.run.limits.Ratio * int64(compressed)
 }
 
-// Unfold takes up to n bytes from the budget for data that decompresses out of
-// proportion, and returns how many are granted. The error is ErrSpent or
-// ErrStopped.
+// Unfold asks for permission to decompress n more bytes than Proportionate allows, and returns how many are granted.
+// They come from Limits.Spare, which the whole run shares. Unfold waits until all previous units are done, so that the
+// result doesn't depend on scheduling. The error is ErrSpent or ErrStopped.
 func (s *Share) Unfold(n int64) (int64, error) {
 	r := s.run
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for !s.isDue() {
+	for !s.mayProceed() {
 		if !r.wait() {
 			return 0, ErrStopped
 		}
@@ -172,17 +172,18 @@ func (s *Share) Unfold(n int64) (int64, error) {
 	return n, nil
 }
 
-// whole returns how much the unit holds, including the units that contain it.
-func (s *Share) whole() (n int64) {
+// heldWithParents returns how much the unit holds, including the units that contain it.
+func (s *Share) heldWithParents() (n int64) {
 	for ; s != nil; s = s.parent {
 		n += s.held
 	}
 	return n
 }
 
-func (s *Share) isDue() bool {
+// mayProceed reports whether it is the turn of this unit, and of all units that contain it.
+func (s *Share) mayProceed() bool {
 	for ; s != nil; s = s.parent {
-		if !s.due {
+		if !s.hasTurn {
 			return false
 		}
 	}

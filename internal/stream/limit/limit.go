@@ -77,8 +77,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Drain reads all of r into memory, and returns a reader of that, which frees what it has passed.
-// It refuses a pipe with too much before a slow parser has seen any of it.
+// Drain reads all of r into memory, so that input above the limit is refused before a slow parser has spent time on
+// it. The returned reader frees each piece of that memory once it has been read.
 func (l Limit) Drain(r io.Reader) (io.Reader, error) {
 	const pieceSize = 1 << 20
 	limited := l.Reader(r)
@@ -119,7 +119,7 @@ func (l Lines) Err() error {
 }
 
 // Open opens a file or a pipe that the user named. A file that is too large is refused at
-// once, a pipe when that much has come.
+// once. For a pipe, reading fails when it exceeds the limit.
 func (l Limit) Open(path string) (io.ReadCloser, error) {
 	if info, err := os.Stat(path); err == nil && l.Check(info.Size()) != nil {
 		return nil, fmt.Errorf("%s: %w", path, Error{l})

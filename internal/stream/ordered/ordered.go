@@ -89,11 +89,11 @@ func stream[T, R any](ctx context.Context, workers, ahead int, in iter.Seq2[T, e
 				continue
 			}
 			for result := range j.results {
-				if !out.take(result) {
+				if !out.deliver(result) {
 					cancel()
 				}
 			}
-			out.check() // work may have stopped halfway
+			out.failIfCancelled() // work may have stopped halfway
 		}
 		cancel()
 		running.Wait()
@@ -145,9 +145,10 @@ type consumer[R any] struct {
 	stopped bool
 }
 
-// take reports whether more results are wanted.
-func (c *consumer[R]) take(result R) bool {
-	if c.check(); c.stopped {
+// deliver yields a result, or drops it if the sequence has ended. It reports whether more results are wanted.
+func (c *consumer[R]) deliver(result R) bool {
+	c.failIfCancelled()
+	if c.stopped {
 		c.drop(result)
 		return false
 	}
@@ -155,8 +156,8 @@ func (c *consumer[R]) take(result R) bool {
 	return !c.stopped
 }
 
-// check yields an error if ctx has ended.
-func (c *consumer[R]) check() {
+// failIfCancelled yields an error if ctx has ended.
+func (c *consumer[R]) failIfCancelled() {
 	if err := c.ctx.Err(); err != nil {
 		c.fail(err)
 	}
@@ -170,6 +171,7 @@ func (c *consumer[R]) fail(err error) {
 	}
 }
 
+// inline is stream for a single worker, without any goroutines.
 func inline[T, R any](ctx context.Context, in iter.Seq2[T, error], work func(context.Context, int, T, func(R) bool), drop func(R)) iter.Seq2[R, error] {
 	return func(yield func(R, error) bool) {
 		out := consumer[R]{ctx: ctx, yield: yield, drop: drop}
@@ -179,7 +181,7 @@ func inline[T, R any](ctx context.Context, in iter.Seq2[T, error], work func(con
 				return
 			}
 			// work owns the value, so it is called even if ctx has ended
-			work(ctx, 0, value, out.take)
+			work(ctx, 0, value, out.deliver)
 			if out.stopped {
 				return
 			}

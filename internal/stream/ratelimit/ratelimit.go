@@ -95,6 +95,7 @@ func (r *reader) ReadAt(p []byte, position int64) (n int, err error) {
 		}
 		m, err := r.r.ReadAt(piece, position+int64(n))
 		n += m
+		// A ReaderAt may return io.EOF together with a full piece. Pass that on only for the last piece.
 		if err != nil && (m < len(piece) || n == len(p)) {
 			return n, err
 		}
@@ -118,15 +119,15 @@ func (f Reading) Of(r io.ReaderAt) io.ReaderAt {
 
 // Until returns a reader for r that fails once ctx ends. A scanner may read
 // gigabytes of zeros between two batches, and its caller can't stop it meanwhile.
-func Until(ctx context.Context, r io.ReaderAt) io.ReaderAt { return endsWith{ctx, r} }
+func Until(ctx context.Context, r io.ReaderAt) io.ReaderAt { return cancellableReader{ctx, r} }
 
-type endsWith struct {
+type cancellableReader struct {
 	ctx context.Context
 	r   io.ReaderAt
 }
 
 // ReadAt implements io.ReaderAt.
-func (e endsWith) ReadAt(p []byte, position int64) (int, error) {
+func (e cancellableReader) ReadAt(p []byte, position int64) (int, error) {
 	if err := e.ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -134,7 +135,7 @@ func (e endsWith) ReadAt(p []byte, position int64) (int, error) {
 }
 
 // NextData skips holes, as readonly.File does. It reads nothing.
-func (e endsWith) NextData(position int64) (int64, error) {
+func (e cancellableReader) NextData(position int64) (int64, error) {
 	if err := e.ctx.Err(); err != nil {
 		return position, err
 	}
@@ -143,5 +144,5 @@ func (e endsWith) NextData(position int64) (int64, error) {
 
 // NextData skips holes without waiting.
 func (r *reader) NextData(position int64) (int64, error) {
-	return endsWith{r.ctx, r.r}.NextData(position)
+	return cancellableReader{r.ctx, r.r}.NextData(position)
 }

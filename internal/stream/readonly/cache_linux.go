@@ -17,11 +17,10 @@ const (
 	// block is the unit in which the cache is dropped: if a part of it was cached,
 	// all of it is kept.
 	block = 1 << 20
-	// stretch is the size of one query to the cache.
+	// stretch is the size of the file range that one query covers. Stretches are numbered from 0.
 	stretch = 8 << 20
-	// lookAhead is how far before a read the cache is queried. The kernel reads
-	// ahead, and its pages can't be distinguished from those that were cached
-	// before. So this is twice the read-ahead of a fast disk.
+	// lookAhead is how far past the end of a read the cache is queried. The kernel reads ahead, and afterwards its
+	// pages can't be distinguished from those that were cached before. So this is twice the read-ahead of a fast disk.
 	lookAhead = 64 << 20
 	// keepBehind is how much of the data just read stays cached for a second look,
 	// such as for checking damage.
@@ -31,19 +30,19 @@ const (
 	allowance = 256 << 20
 )
 
-// left is how much the process has left in the cache so far.
-var left atomic.Int64
+// leftInCache is how much the process has left in the cache so far.
+var leftInCache atomic.Int64
 
 // guard tracks which blocks of a file this process brings into the cache.
 type guard struct {
 	file *os.File
 	size int64
 
-	mu    sync.Mutex
-	off   bool            // the kernel doesn't support the query
-	ours  map[int64]uint8 // by stretch: a bit for each block that wasn't cached before
-	asked int64           // all stretches below this were queried
-	freed int64           // all stretches below this were dropped
+	mu              sync.Mutex
+	disabled        bool            // the kernel doesn't support the query
+	notCachedBefore map[int64]uint8 // by stretch: a bit for each block that wasn't cached before
+	queriedEnd      int64           // all stretches below this were queried
+	droppedEnd      int64           // all stretches below this were dropped
 }
 
 func newGuard(f *os.File, size int64) *guard {
@@ -62,25 +61,26 @@ func (g *guard) before(position int64, n int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	first := position / stretch
-	if g.off || (position+int64(n)+lookAhead/2 <= g.asked*stretch && first >= g.freed) {
+	// Nothing needs to be queried if the known range extends far enough past this read.
+	if g.disabled || (position+int64(n)+lookAhead/2 <= g.queriedEnd*stretch && first >= g.droppedEnd) {
 		return
 	}
-	if g.ours == nil {
-		g.ours = make(map[int64]uint8)
+	if g.notCachedBefore == nil {
+		g.notCachedBefore = make(map[int64]uint8)
 		_ = g.advise(0, 0, unix.FADV_SEQUENTIAL)
 	}
-	if first < g.freed || first > g.asked {
+	if first < g.droppedEnd || first > g.queriedEnd {
 		// The read is outside of the scan so far.
-		g.drop(g.asked)
-		g.asked, g.freed = first, first
+		g.drop(g.queriedEnd)
+		g.queriedEnd, g.droppedEnd = first, first
 	}
 	to := min(position+int64(n)+lookAhead, g.size)
-	for ; g.asked*stretch < to; g.asked++ {
-		if blocks, ok := g.uncached(g.asked); !ok {
-			g.off = true
+	for ; g.queriedEnd*stretch < to; g.queriedEnd++ {
+		if blocks, ok := g.uncached(g.queriedEnd); !ok {
+			g.disabled = true
 			return
 		} else if blocks != 0 {
-			g.ours[g.asked] = blocks
+			g.notCachedBefore[g.queriedEnd] = blocks
 		}
 	}
 }
@@ -102,37 +102,37 @@ func (g *guard) end() {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.drop(g.asked)
-	g.off = true
+	g.drop(g.queriedEnd)
+	g.disabled = true
 }
 
 // drop drops the blocks that this process brought into the cache, in the stretches
 // below the given one.
 func (g *guard) drop(before int64) {
-	for ; g.freed < min(before, g.asked); g.freed++ {
-		blocks, mine := g.ours[g.freed]
+	for ; g.droppedEnd < min(before, g.queriedEnd); g.droppedEnd++ {
+		blocks, mine := g.notCachedBefore[g.droppedEnd]
 		if !mine {
 			continue
 		}
-		delete(g.ours, g.freed)
+		delete(g.notCachedBefore, g.droppedEnd)
 		// Drop adjacent blocks together, because the kernel keeps a large folio if
 		// only a part of it is named.
 		for blocks != 0 {
 			first := bits.TrailingZeros8(blocks)
 			n := bits.TrailingZeros8(^(blocks >> first))
 			blocks &^= (1<<n - 1) << first
-			g.forget(g.freed*stretch+int64(first)*block, int64(n)*block)
+			g.forget(g.droppedEnd*stretch+int64(first)*block, int64(n)*block)
 		}
 	}
 }
 
-// forget drops n bytes from the cache, or counts them as left there.
+// forget drops n bytes from the cache, unless they still fit into the allowance.
 func (g *guard) forget(position, n int64) {
 	n = min(n, g.size-position)
-	if left.Add(n) <= allowance {
+	if leftInCache.Add(n) <= allowance {
 		return
 	}
-	left.Add(-n)
+	leftInCache.Add(-n)
 	// Pages that others have written or mapped meanwhile stay in any case.
 	_ = g.advise(position, n, unix.FADV_DONTNEED)
 }

@@ -75,8 +75,8 @@ func bytesCached(g *guard, from, to int64) int64 {
 
 // usedUp simulates a process that has used up its allowance.
 func usedUp(t *testing.T) {
-	before := left.Swap(allowance)
-	t.Cleanup(func() { left.Store(before) })
+	before := leftInCache.Swap(allowance)
+	t.Cleanup(func() { leftInCache.Store(before) })
 }
 
 const scanned = 120 << 20
@@ -115,14 +115,14 @@ func TestScanLeavesCacheAsItWas(t *testing.T) {
 }
 
 func TestSmallFilesMayStay(t *testing.T) {
-	before := left.Swap(0)
-	defer left.Store(before)
+	before := leftInCache.Swap(0)
+	defer leftInCache.Store(before)
 	path, ask := cold(t, 24<<20)
 	scan(t, path)
 	if n := bytesCached(ask, 0, 24<<20); n < 24<<20 {
 		t.Errorf("%d bytes are cached", n)
 	}
-	if n := left.Load(); n != 24<<20 {
+	if n := leftInCache.Load(); n != 24<<20 {
 		t.Errorf("%d bytes were counted", n)
 	}
 }

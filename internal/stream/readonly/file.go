@@ -19,9 +19,9 @@ const largeRead = 64 << 10
 // several goroutines at once.
 type File struct {
 	file   *os.File
-	sparse bool // whether less space is allocated than the size
-	guard  *guard
-	size   int64 // when the file was opened
+	sparse bool   // whether less space is allocated than the size
+	guard  *guard // drops the pages that large reads bring into the page cache; may be nil
+	size   int64  // when the file was opened
 
 	bytes, reads *atomic.Int64 // may be nil
 }
@@ -59,9 +59,9 @@ func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, rea
 // Pad completes a read that reached the end of the file after n bytes. It adds
 // zeros up to size, which the file had before.
 func Pad(p []byte, n int, position, size int64) (int, error) {
-	if held := max(0, min(int64(len(p)), size-position)); held > int64(n) {
-		clear(p[n:held])
-		n = int(held)
+	if available := max(0, min(int64(len(p)), size-position)); available > int64(n) {
+		clear(p[n:available])
+		n = int(available)
 	}
 	if n < len(p) {
 		return n, io.EOF
@@ -128,11 +128,11 @@ func (f *File) NextData(position int64) (int64, error) {
 	if !f.sparse || position < 0 {
 		return position, nil
 	}
-	next, ended, known := seekData(f.file, position)
+	next, onlyHoleFollows, known := seekData(f.file, position)
 	switch {
 	case !known:
 		return position, nil
-	case ended:
+	case onlyHoleFollows:
 		info, err := f.file.Stat()
 		if err != nil {
 			return position, err

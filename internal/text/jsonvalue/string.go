@@ -14,27 +14,27 @@ func AppendString(dst, b []byte) []byte {
 	if len(b) <= 32 && verbatim(b) {
 		return append(append(append(dst, '"'), b...), '"')
 	}
-	with, ascii := AppendEscaped(append(dst, '"'), b)
+	out, ascii := AppendEscaped(append(dst, '"'), b)
 	if !ascii && !utf8.Valid(b) {
-		with, _ = AppendEscaped(with[:len(dst)+1], []byte(string([]rune(string(b)))))
+		out, _ = AppendEscaped(out[:len(dst)+1], []byte(string([]rune(string(b)))))
 	}
-	return append(with, '"')
+	return append(out, '"')
 }
 
-// verbatim reports whether b needs no change. For a short text it is faster than plain.
+// verbatim reports whether b can be written without any change. For a short text, this is faster than AppendEscaped.
 func verbatim(b []byte) bool {
-	all := byte(0)
+	orOfBytes := byte(0)
 	for _, c := range b {
-		if all |= c; c < ' ' || c == '"' || c == '\\' || c == 0x7f {
+		if orOfBytes |= c; c < ' ' || c == '"' || c == '\\' || c == 0x7f {
 			return false
 		}
 	}
-	return all < utf8.RuneSelf || utf8.Valid(b)
+	return orOfBytes < utf8.RuneSelf || utf8.Valid(b)
 }
 
 // AppendEscaped appends b as it is written inside a JSON string, and reports
 // whether all of it is ASCII.
-func AppendEscaped(dst, b []byte) (with []byte, ascii bool) {
+func AppendEscaped(dst, b []byte) (out []byte, ascii bool) {
 	if len(b) < 8 {
 		return appendEscapes(dst, b)
 	}
@@ -55,13 +55,14 @@ func AppendEscaped(dst, b []byte) (with []byte, ascii bool) {
 const (
 	// escapedAtOnce is how many bytes are escaped at a time, each to at most six.
 	escapedAtOnce = 80
-	// escapedRoom is a power of two that holds them, so that a mask replaces checks of bounds.
+	// escapedRoom is a power of two that is large enough for the result, so that an index modulo escapedRoom needs no
+	// bounds check.
 	escapedRoom = 512
 )
 
 // appendEscapes is AppendEscaped for bytes of which some may need escaping.
-func appendEscapes(dst, b []byte) (with []byte, ascii bool) {
-	all := byte(0)
+func appendEscapes(dst, b []byte) (out []byte, ascii bool) {
+	orOfBytes := byte(0)
 	for len(b) > 0 {
 		dst = slices.Grow(dst, escapedRoom+8)
 		to, n := (*[escapedRoom + 8]byte)(dst[len(dst):cap(dst)]), uint64(0)
@@ -80,12 +81,12 @@ func appendEscapes(dst, b []byte) (with []byte, ascii bool) {
 				text := escapes[c]
 				binary.LittleEndian.PutUint64(to[n%escapedRoom:], text)
 				n += text >> 56
-				all |= c
+				orOfBytes |= c
 			}
 		}
 		dst = dst[:len(dst)+int(n)]
 	}
-	return dst, all < utf8.RuneSelf
+	return dst, orOfBytes < utf8.RuneSelf
 }
 
 const highBits = 0x8080808080808080
@@ -103,13 +104,13 @@ func notPlain(b []byte) uint64 {
 
 // escapes has the text of each byte inside a JSON string, from the lowest byte on, and the
 // length of that text in the highest byte.
-var escapes = func() (all [256]uint64) {
-	for c := range all {
+var escapes = func() (table [256]uint64) {
+	for c := range table {
 		var word [8]byte
 		word[7] = byte(copy(word[:], escape(byte(c))))
-		all[c] = binary.LittleEndian.Uint64(word[:])
+		table[c] = binary.LittleEndian.Uint64(word[:])
 	}
-	return all
+	return table
 }()
 
 // escape returns c as it is written inside a JSON string.

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// To returns at most three names that are similar to name, the likeliest first. A
-// part of a name counts as much as a typing error.
+// To returns at most three names that are similar to name, the likeliest first. A name
+// that contains the typed text counts as similar, however long it is.
 func To(name string, names []string) []string {
 	name = strings.ToLower(strings.TrimSpace(name))
 	if name == "" || len(name) > 100 {
@@ -36,8 +36,8 @@ func To(name string, names []string) []string {
 	return found
 }
 
-// Question returns a hint to append to a message: "; did you mean a, b or c?", or
-// otherwise if nothing is similar.
+// Question returns a hint to append to a message: "; did you mean a, b or c?". If found is empty,
+// it returns the text in the parameter otherwise.
 func Question[S ~string](found []S, otherwise string) string {
 	if len(found) == 0 {
 		return otherwise

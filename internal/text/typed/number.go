@@ -29,7 +29,7 @@ func Number(s string) (int64, error) {
 	s, base := strings.TrimSpace(s), 10
 	switch {
 	case strings.ContainsAny(s, "xXoObB"):
-		base = 0
+		base = 0 // let ParseInt interpret the prefix 0x, 0o or 0b
 	case thousands.MatchString(s), !strings.Contains(s, ",") && strings.Trim(s, "_") == s:
 		s = separators.Replace(s)
 	}
@@ -70,7 +70,9 @@ func Size(s string) (bytes int64, note string, err error) {
 	if m == nil {
 		return 0, "", errForm
 	}
-	number, prefix, binary, bare := m[1], m[2], m[3] != "", m[3]+m[4] == ""
+	number, prefix := m[1], m[2]
+	binary := m[3] != ""          // as in 64Mi or 64MiB
+	letterOnly := m[3]+m[4] == "" // as in 50G
 	if thousands.MatchString(number) {
 		number = separators.Replace(number)
 	}
@@ -78,17 +80,17 @@ func Size(s string) (bytes int64, note string, err error) {
 	if prefix != "" {
 		number = strings.Replace(number, ",", ".", 1) // df prints 1,5G in many languages
 		base := 1000.0
-		if binary || bare {
+		if binary || letterOnly {
 			base = 1024
 		}
 		unit = math.Pow(base, float64(1+strings.Index("kmgtp", prefix)))
 	} else if _, fraction, _ := strings.Cut(number, "."); !strings.Contains(fraction, "e") && fraction != "" && fraction != "0" {
-		return 0, "", errForm // 4.096 is no fraction of a byte
+		return 0, "", errForm // 4.096 probably means 4096, so don't round it down to 4 bytes
 	}
 	if bytes, err = scaled(number, int64(unit)); err != nil && !errors.Is(err, errTooLarge) {
 		return 0, "", errForm
 	}
-	if prefix != "" && bare {
+	if prefix != "" && letterOnly {
 		note = fmt.Sprintf("taken as %s, as df counts; %s%sB counts in thousands", text.Count(bytes, "byte"), number, strings.ToUpper(prefix))
 	}
 	return bytes, note, err

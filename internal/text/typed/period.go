@@ -66,11 +66,12 @@ func periodWithUnits(s string) (d time.Duration, err error) {
 			return 0, errors.New("months differ in length: give days, as in 180d, or minutes, as in 6m")
 		}
 		if len(name) > len("day") {
-			name = strings.TrimSuffix(name, "s")
+			name = strings.TrimSuffix(name, "s") // a plural such as "days", but not "ms"
 		}
 		unit, known := periodUnits[name]
 		n, err := scaled(separators.Replace(m[1]), int64(unit))
-		if d += time.Duration(n); !known || err != nil || d < 0 {
+		d += time.Duration(n)
+		if !known || err != nil || d < 0 {
 			return 0, errPeriod
 		}
 		s = s[len(m[0]):]

@@ -19,9 +19,9 @@ var (
 	errTime = errors.New("expected a time: epoch milliseconds, 2026-01-31T09:00:00Z, 2026-01-31 09:00 +01:00, 2026-01-31, or 2h for two hours ago")
 )
 
-// wordyLayouts are those of date, Java and kubectl describe. Other names of zones are
-// refused: CST alone has three meanings.
-var wordyLayouts = []string{"Mon Jan _2 15:04:05 UTC 2006", "Mon Jan _2 15:04:05 GMT 2006", time.RFC1123Z, "Mon, 02 Jan 2006 15:04:05 GMT"}
+// namedMonthLayouts are the formats that the date command, Java and kubectl describe print. Zone names other than UTC
+// and GMT are refused, because they are ambiguous: CST alone has three meanings.
+var namedMonthLayouts = []string{"Mon Jan _2 15:04:05 UTC 2006", "Mon Jan _2 15:04:05 GMT 2006", time.RFC1123Z, "Mon, 02 Jan 2006 15:04:05 GMT"}
 
 // Time parses a time and returns epoch milliseconds. A number alone is always
 // milliseconds, because a record may carry any timestamp; it gets a note if it looks
@@ -55,11 +55,12 @@ func Time(s string, now time.Time) (ms int64, note string, err error) {
 		}
 		return t.UnixMilli(), note, nil
 	}
-	for _, layout := range wordyLayouts {
+	for _, layout := range namedMonthLayouts {
 		if t, err := time.Parse(layout, s); err == nil {
 			return t.UnixMilli(), "", nil
 		}
 	}
+	// What remains is a time relative to now, such as "2h", "2h ago", "now-2h" or "now".
 	ago, err := periodWithUnits(strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(s, "now"), "-"), " ago"))
 	if err != nil && s != "now" || strings.Contains(s, "+") {
 		return 0, "", errTime
