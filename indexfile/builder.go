@@ -103,7 +103,7 @@ func (b *TimeBuilder) MaybeAppend(timestamp, offset int64, skipFullCheck bool) (
 	case timestamp <= b.last.Timestamp:
 		return false, nil
 	case n >= b.capacity: // skipFullCheck, and the reserved slot is used
-		return false, &AppendError{Kind: Time, Entries: n, Err: ErrFull, hard: true}
+		return false, &AppendError{Kind: Time, Entries: n, Err: ErrFull, bufferOverflow: true}
 	}
 	e, err := NewTimeEntry(b.base, timestamp, offset)
 	if err != nil && b.Wrap {

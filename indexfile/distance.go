@@ -48,9 +48,9 @@ func distances[E any](entries iter.Seq2[E, error], expect, limit int, value func
 	steps := make([]int64, 0, max(0, min(expect-1, limit)))
 	var last int64
 	first, stride := true, 1
-	for e, failed := range entries {
-		if failed != nil {
-			err = failed
+	for e, readErr := range entries {
+		if readErr != nil {
+			err = readErr
 			break
 		}
 		v, used := value(e)
@@ -83,7 +83,7 @@ func distances[E any](entries iter.Seq2[E, error], expect, limit int, value func
 		d.Count++
 	}
 	if len(steps) > 0 {
-		d.Median = smallest(steps, (len(steps)-1)/2, d.Min, d.Max)
+		d.Median = kthSmallest(steps, (len(steps)-1)/2, d.Min, d.Max)
 	}
 	return d, err
 }
@@ -100,10 +100,10 @@ func difference(a, b int64) int64 {
 	return d
 }
 
-// smallest returns the value that would be at index k if values were sorted.
-// All of them are from lo to hi. It counts digits, the highest first: no input
-// needs more than six passes, and usual distances need two.
-func smallest(values []int64, k int, lo, hi int64) int64 {
+// kthSmallest returns the value that would be at index k if values were sorted.
+// All of them are from lo to hi. It is a radix select, which finds 12 bits of the
+// answer in each pass over values. No input needs more than six passes, and usual distances need two.
+func kthSmallest(values []int64, k int, lo, hi int64) int64 {
 	const digit = 12 // bits
 	span := uint64(hi) - uint64(lo)
 	known := uint64(0) // the digits of the answer found so far, relative to lo

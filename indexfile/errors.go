@@ -82,7 +82,7 @@ type AppendError struct {
 	Last    int64  // the last value appended; for an overflow, the base offset
 	Err     error
 
-	hard bool // the mapped buffer itself is full, including the reserved slot
+	bufferOverflow bool // the mapped buffer itself is full, including the reserved slot
 }
 
 func (e *AppendError) Error() string {
@@ -102,7 +102,7 @@ func (e *AppendError) Unwrap() error { return e.Err }
 // TimeIndex.maybeAppend, TransactionIndex.append, AbstractIndex.relativeOffset.
 func (e *AppendError) Kafka(path string) *KafkaError {
 	switch {
-	case e.hard:
+	case e.bufferOverflow:
 		return &KafkaError{Class: classBufferOverflow}
 	case errors.Is(e.Err, ErrFull) && e.Kind == Time:
 		return &KafkaError{classIllegalArgument, fmt.Sprintf("Attempt to append to a full time index (size = %d).", e.Entries)}

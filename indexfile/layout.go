@@ -71,6 +71,7 @@ func (r *Reader[E]) Layout() (Layout, error) {
 			}
 			l.scan(piece, width)
 		}
+		// The slots read last were zeros, so a hole of a sparse file may follow, which needn't be read.
 		if p.more() && l.Slots > l.Entries {
 			p.from = r.afterHole(p.from)
 			l.Slots = p.from

@@ -211,7 +211,7 @@ func TestDistancesMedian(t *testing.T) {
 		}
 		sorted := slices.Sorted(slices.Values(values))
 		for k, want := range sorted {
-			if got := smallest(values, k, sorted[0], sorted[len(sorted)-1]); got != want {
+			if got := kthSmallest(values, k, sorted[0], sorted[len(sorted)-1]); got != want {
 				t.Fatalf("index %d of %v: %d, want %d", k, sorted, got, want)
 			}
 		}

@@ -62,12 +62,14 @@ func (r *Reader[E]) search(target int64, entries int, want bound, key func(b []b
 		return 0
 	}
 
+	// Kafka first tries the warm section: the last 8 KiB of entries, which are likely to be in the page cache.
 	lo, hi := r.WarmFirstSlot(entries), entries-1
 	c := compare(lo)
 	if err != nil {
 		return s, err
 	}
-	if s.Warm = c < 0; !s.Warm {
+	s.Warm = c < 0
+	if !s.Warm {
 		lo, hi = 0, lo
 		c = compare(0)
 		if err != nil {
@@ -106,10 +108,10 @@ func (r *Reader[E]) search(target int64, entries int, want bound, key func(b []b
 	return s, nil
 }
 
-// finish sets s.Entry to the entry of the slot found, or to none if there is no
+// finish sets s.Entry to the entry of the slot found, or to fallback if there is no
 // slot.
-func (r *Reader[E]) finish(s Search[E], none E, err error) (Search[E], error) {
-	s.Entry = none
+func (r *Reader[E]) finish(s Search[E], fallback E, err error) (Search[E], error) {
+	s.Entry = fallback
 	if err == nil && s.Slot >= 0 {
 		s.Entry, err = r.Entry(s.Slot)
 	}

@@ -58,9 +58,9 @@ const (
 	// keeps for the next payload: one lz4 block of the largest kind. More than
 	// that counts against the budget.
 	keptScratch = 4 << 20
-	// unfoldStep is how many uncompressed bytes are requested from the budget at a
+	// extraBytesStep is how many uncompressed bytes are requested from the budget at a
 	// time, once a payload has expanded unusually far.
-	unfoldStep = 64 << 10
+	extraBytesStep = 64 << 10
 )
 
 // Decompressor decompresses one payload after another: the records of a v2
@@ -89,11 +89,11 @@ type Decompressor struct {
 	magic    int8
 	src      []byte // the payload
 	pos      int    // first byte of src not consumed yet
-	plain    []byte // decoded but not handed out; part of buf or src
+	pending  []byte // decoded but not yet returned by Read; part of buf or src
 	buf      []byte // scratch for decoded blocks
-	left     int64  // uncompressed bytes that the budget has granted so far
+	left     int64  // uncompressed bytes that may still be produced without asking the budget for more
 	produced int64  // bytes handed out
-	err      error  // what follows plain, once known
+	err      error  // what Read returns after pending, once known
 	probe    [1]byte
 
 	gzip   gzipReader
@@ -109,7 +109,7 @@ type Decompressor struct {
 // the payload.
 func (d *Decompressor) Reset(c Codec, magic int8, src []byte) error {
 	d.codec, d.magic, d.src = c, magic, src
-	d.pos, d.plain, d.produced, d.err = 0, nil, 0, nil
+	d.pos, d.pending, d.produced, d.err = 0, nil, 0, nil
 	d.release()
 	d.left = d.budget().Proportionate(len(src))
 	d.gzip.reset()
@@ -146,9 +146,9 @@ func (d *Decompressor) Read(p []byte) (int, error) {
 		p = p[:d.left]
 	}
 	for {
-		if len(d.plain) > 0 {
-			n := copy(p, d.plain)
-			d.plain = d.plain[n:]
+		if len(d.pending) > 0 {
+			n := copy(p, d.pending)
+			d.pending = d.pending[n:]
 			d.produced += int64(n)
 			d.left -= int64(n)
 			return n, nil
@@ -168,13 +168,13 @@ func (d *Decompressor) Read(p []byte) (int, error) {
 // one more byte. If it goes on, the error wraps cause, the reason for the
 // limit.
 func (d *Decompressor) endAtLimit(cause error) error {
-	for d.err == nil && len(d.plain) == 0 {
+	for d.err == nil && len(d.pending) == 0 {
 		if d.next(d.probe[:]) > 0 {
 			d.err = d.overLimit(cause)
 		}
 	}
-	if len(d.plain) > 0 {
-		d.plain = nil
+	if len(d.pending) > 0 {
+		d.pending = nil
 		d.err = d.overLimit(cause)
 	}
 	return d.err
@@ -190,7 +190,7 @@ func (d *Decompressor) budget() *budget.Share {
 // allow asks the budget for n more uncompressed bytes.
 func (d *Decompressor) allow(n int64) error {
 	for d.left < n {
-		more, err := d.budget().Unfold(max(n-d.left, unfoldStep))
+		more, err := d.budget().Unfold(max(n-d.left, extraBytesStep))
 		if err != nil {
 			return err
 		}
@@ -221,7 +221,7 @@ func (d *Decompressor) release() {
 }
 
 // next decodes one more step: it either puts n > 0 bytes into p, or sets
-// d.plain, d.err or both, or only consumes input (an empty block).
+// d.pending, d.err or both, or only consumes input (an empty block).
 func (d *Decompressor) next(p []byte) (n int) {
 	switch d.codec {
 	case CodecGzip:
@@ -233,7 +233,7 @@ func (d *Decompressor) next(p []byte) (n int) {
 	case CodecZstd:
 		n, d.err = d.nextZstd(p)
 	default:
-		d.plain, d.pos, d.err = d.src[d.pos:], len(d.src), io.EOF
+		d.pending, d.pos, d.err = d.src[d.pos:], len(d.src), io.EOF
 	}
 	return n
 }

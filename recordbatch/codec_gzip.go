@@ -15,13 +15,13 @@ import (
 // both little-endian). Bytes after a trailer that do not begin another member
 // are ignored.
 type gzipReader struct {
-	in      bytes.Reader
-	deflate io.ReadCloser // also a flate.Resetter
-	member  bool          // inside a member's deflate data
-	members int           // complete members
-	crc     uint32
-	probe   [1]byte
-	size    uint32 // modulo 2^32, as in the trailer
+	in       bytes.Reader
+	deflate  io.ReadCloser // also a flate.Resetter
+	inMember bool          // inside a member's deflate data
+	members  int           // complete members
+	crc      uint32
+	probe    [1]byte
+	size     uint32 // modulo 2^32, as in the trailer
 }
 
 const (
@@ -33,14 +33,14 @@ const (
 	gzipMinRest = 10 + gzipTrailerSize + 1
 )
 
-// gzipForget is an empty deflate block with its own codes. When a block uses
+// gzipResetBlock is an empty deflate block with its own codes. When a block uses
 // distance codes without defining any, the decoder uses the codes of an earlier
-// block, even one of another payload. Decoding gzipForget before each member
+// block, even one of another payload. Decoding this block before each member
 // makes the result depend on that member alone.
-var gzipForget = []byte("\x05\xc0\x81\x00\x00\x00\x00\x00\x90\xff\x6b\x00")
+var gzipResetBlock = []byte("\x05\xc0\x81\x00\x00\x00\x00\x00\x90\xff\x6b\x00")
 
 func (g *gzipReader) reset() {
-	g.member, g.members = false, 0
+	g.inMember, g.members = false, 0
 }
 
 // begin points the decoder at the deflate data of a member.
@@ -51,7 +51,7 @@ func (g *gzipReader) begin(deflate []byte) error {
 	r := g.deflate.(flate.Resetter)
 	// A single block that is stored, or has the fixed codes, needs no tables.
 	if len(deflate) == 0 || deflate[0]&0b101 != 0b001 {
-		g.in.Reset(gzipForget)
+		g.in.Reset(gzipResetBlock)
 		if err := r.Reset(&g.in, nil); err != nil {
 			return err
 		}
@@ -60,14 +60,15 @@ func (g *gzipReader) begin(deflate []byte) error {
 		}
 	}
 	g.in.Reset(deflate)
-	g.member, g.crc, g.size = true, 0, 0
+	g.inMember, g.crc, g.size = true, 0, 0
 	return r.Reset(&g.in, nil)
 }
 
 func (d *Decompressor) nextGzip(p []byte) (int, error) {
 	g := &d.gzip
-	if !g.member {
+	if !g.inMember {
 		rest := d.src[d.pos:]
+		// Like Java, ignore anything after a complete member that doesn't look like another one.
 		if g.members > 0 && (len(rest) < gzipMinRest || rest[0] != 0x1f || rest[1] != 0x8b) {
 			return 0, io.EOF
 		}
@@ -116,7 +117,7 @@ func (d *Decompressor) gzipTrailer() error {
 		return d.corrupt(d.pos+4, "the member's length is %d, but it decompressed to %d", size, g.size)
 	}
 	d.pos += gzipTrailerSize
-	g.member = false
+	g.inMember = false
 	g.members++
 	return nil
 }

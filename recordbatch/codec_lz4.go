@@ -83,7 +83,7 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 		}
 	}
 	if word&lz4Stored != 0 {
-		d.plain = block
+		d.pending = block
 		return 0, nil
 	}
 	return d.lz4Block(p, at, block)
@@ -94,8 +94,8 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 // buffer of the frame's maximal size.
 func (d *Decompressor) lz4Block(p []byte, at int, block []byte) (int, error) {
 	most := min(d.lz4.maxBlock, 255*len(block))
-	direct := most <= len(p)
-	if !direct {
+	decodeIntoP := most <= len(p)
+	if !decodeIntoP {
 		var err error
 		if p, err = d.scratch(most); err != nil {
 			return 0, err
@@ -105,10 +105,10 @@ func (d *Decompressor) lz4Block(p []byte, at int, block []byte) (int, error) {
 	if err != nil {
 		return 0, d.corrupt(at, "a block of %d bytes is corrupt", len(block))
 	}
-	if direct {
+	if decodeIntoP {
 		return n, nil
 	}
-	d.plain = p[:n]
+	d.pending = p[:n]
 	return 0, nil
 }
 

@@ -97,8 +97,8 @@ func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) 
 		return 0, d.overLimit(err)
 	}
 	size := int(declared)
-	direct := size <= len(p)
-	if !direct {
+	decodeIntoP := size <= len(p)
+	if !decodeIntoP {
 		var err error
 		if p, err = d.scratch(size); err != nil {
 			return 0, err
@@ -107,9 +107,9 @@ func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) 
 	if _, err := snappy.Decode(p[:size:size], block); err != nil {
 		return 0, d.corrupt(at, "a block of %d bytes is corrupt", len(block))
 	}
-	if direct {
+	if decodeIntoP {
 		return size, nil
 	}
-	d.plain = p
+	d.pending = p
 	return 0, nil
 }

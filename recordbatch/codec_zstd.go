@@ -107,7 +107,7 @@ func (d *Decompressor) zstdFrameAt() error {
 		}
 	}
 	z.in = zstdSource{head: head, body: d.src[blocks:f.end]}
-	if !f.whole && !f.ended {
+	if !f.whole && !f.ended { // the frame's last block is missing or incomplete
 		z.in.tail = zstdLastBlock
 	}
 	if err := z.stream.Reset(&z.in); err != nil {
@@ -141,9 +141,9 @@ func (d *Decompressor) zstdStream(p []byte) (int, error) {
 	case err == nil:
 		return n, nil
 	case errors.Is(err, io.EOF) && !f.whole:
-		// Return the part of a plain block that is present.
+		// The payload ends inside the frame. If it ends in an uncompressed block, return that part.
 		if f.rawTail >= 0 {
-			d.plain = d.src[f.rawTail:]
+			d.pending = d.src[f.rawTail:]
 		}
 		z.streaming = false
 		return n, d.zstdCut()

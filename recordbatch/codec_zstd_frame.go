@@ -97,7 +97,7 @@ func (d *Decompressor) zstdHeader(f *zstdFrame) (int, error) {
 func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
 	most := min(f.window, zstdMaxBlock)
 	f.end, f.rawTail = pos, -1
-	damaged := func() { f.end, f.whole = len(d.src), true } // and not cut
+	damaged := func() { f.end, f.whole = len(d.src), true } // so that the decoder reports corruption, not an early end
 	for {
 		if len(d.src)-pos < 3 {
 			return
@@ -111,16 +111,16 @@ func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
 		}
 		stored := size
 		switch kind {
-		case 0:
+		case 0: // uncompressed
 			f.bound += uint64(size)
-		case 1:
+		case 1: // one repeated byte
 			stored = 1
 			if most == 0 {
 				damaged()
 				return
 			}
 			f.bound += uint64(size)
-		case 2:
+		case 2: // compressed
 			f.bound += most
 		default:
 			damaged()

@@ -220,8 +220,8 @@ func smallestLength(magic int8) int64 {
 	return minLengthV2
 }
 
-// isFormat reports whether the format is known and the length is legal for it.
-func (b *Batch) isFormat() bool {
+// hasValidFormat reports whether the format is known and the length is legal for it.
+func (b *Batch) hasValidFormat() bool {
 	return b.Magic >= 0 && b.Magic <= 2 && b.Size-LogOverhead >= smallestLength(b.Magic)
 }
 
@@ -289,7 +289,7 @@ func Intact(data []byte) bool {
 	}
 	var b Batch
 	parseHeader(&b, data, 0)
-	return b.isFormat() && b.Size == int64(len(data)) && b.CRC == checksum(b.Magic, data)
+	return b.hasValidFormat() && b.Size == int64(len(data)) && b.CRC == checksum(b.Magic, data)
 }
 
 // LikelyHeader parses the start of an entry like ParseHeader, from any number

@@ -113,10 +113,10 @@ func (w *headerWindow) at(position int64) ([]byte, error) {
 func (s *Scanner) Headers() iter.Seq2[*Batch, error] {
 	return func(yield func(*Batch, error) bool) {
 		for from := s.options.From; from < s.end; {
-			lost := int64(-1)
+			damageAt := int64(-1)
 			for b, err := range Headers(s.r, s.end, from) {
 				if e, ok := errors.AsType[*CorruptError](err); ok {
-					lost = e.Position
+					damageAt = e.Position
 					break
 				}
 				if err != nil {
@@ -127,10 +127,10 @@ func (s *Scanner) Headers() iter.Seq2[*Batch, error] {
 					return
 				}
 			}
-			if lost < 0 {
+			if damageAt < 0 {
 				return
 			}
-			next, ok := s.resync(lost, yield)
+			next, ok := s.resync(damageAt, yield)
 			if !ok {
 				return
 			}
@@ -154,7 +154,8 @@ func (s *Scanner) resync(position int64, yield func(*Batch, error) bool) (int64,
 		}
 		item.Err.File = s.options.File
 		var b *Batch
-		if position = item.Err.EndPosition; item.IsBatch() {
+		position = item.Err.EndPosition
+		if item.IsBatch() {
 			b = &item.Batch
 			position = b.EndPosition()
 		}

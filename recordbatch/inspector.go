@@ -13,101 +13,103 @@ import (
 type inspector struct {
 	r     io.ReaderAt
 	end   int64
-	base  int64
-	image bool
+	base  int64 // the base offset of the segment, or 0 if it is unknown
+	image bool  // the file is a disk image, in which another file may begin at any sector
 
 	// The last search: the first intact batch from intactFrom on is at intactAt
 	// (−1: none). Remembering it keeps the whole scan linear.
 	intactFrom, intactAt int64
 	// A chain of plausible headers was already followed up to here.
-	chained int64
-	chains  []brokenChain // see leadsOn
-	// The same for batches of the log itself, see nextOwn.
-	ownFrom, ownAt int64
-	enclosed       enclosed
-	walk           walk
+	trustedUpTo int64
+	chains      []brokenChain // see lengthsTrustedFrom
+	// Like intactFrom and intactAt, but for the last search that ignored batches inside the value of a record; see
+	// nextLogBatch.
+	logBatchFrom, logBatchAt int64
+	enclosed                 enclosed
+	walk                     walk
 	// The position classified last. Nothing before it is read again.
 	position int64
-	// How many bytes were read to compute checksums, see directCredit; and how
-	// many to check a position again, see intactNow.
-	direct, again int64
-	ranges        ranges
-	buffer        []byte // for computing checksums
-	window        []byte // of a search; separate, because a search may compute checksums
+	// The bytes read to compute checksums (limited by directCredit), and the bytes read to check whether a running
+	// broker has completed a batch (limited by rereadCredit).
+	checksumBytesRead, bytesReread int64
+	ranges                         ranges
+	buffer                         []byte // for computing checksums
+	window                         []byte // of a search; separate, because a search may compute checksums
 }
 
 // forget drops everything remembered about the file, after its bytes have
 // changed.
-func (j *inspector) forget() {
-	j.intactFrom, j.intactAt, j.ownFrom, j.ownAt = -1, 0, -1, 0
-	j.chained, j.chains, j.enclosed, j.walk = 0, nil, enclosed{}, walk{}
-	j.ranges = ranges{}
+func (insp *inspector) forget() {
+	insp.intactFrom, insp.intactAt, insp.logBatchFrom, insp.logBatchAt = -1, 0, -1, 0
+	insp.trustedUpTo, insp.chains, insp.enclosed, insp.walk = 0, nil, enclosed{}, walk{}
+	insp.ranges = ranges{}
 }
 
 // classify finds out what is wrong at position. If the extent of a damaged batch can be trusted, the
 // item's batch is set, without Data.
-func (j *inspector) classify(position int64) (Item, error) {
-	j.position = position
+func (insp *inspector) classify(position int64) (Item, error) {
+	insp.position = position
 	var header [maxHeader]byte
-	left := j.end - position
+	left := insp.end - position
 	head := header[:min(left, maxHeader)]
-	if err := blocks.ReadFull(j.r, head, position); err != nil {
+	if err := blocks.ReadFull(insp.r, head, position); err != nil {
 		return Item{}, err
 	}
 	if zeros(head[:min(len(head), minHeader)]) == min(len(head), minHeader) {
-		return j.zeroRun(position)
+		return insp.zeroRun(position)
 	}
 	if left < LogOverhead+minMessageV0 {
-		return region(position, j.end, ErrTornTail, "only %d bytes are left, too few for a batch header", left), nil
+		return region(position, insp.end, ErrTornTail, "only %d bytes are left, too few for a batch header", left), nil
 	}
 	var b Batch
 	parseHeader(&b, head, position)
 	switch {
 	case b.Size-LogOverhead < smallestLength(b.Magic):
-		return j.lostFraming(&b, head)
+		return insp.lostFraming(&b, head)
 	case b.Size > left:
-		return j.pastEnd(&b, head)
+		return insp.pastEnd(&b, head)
 	}
-	return j.badFrame(&b, head)
+	return insp.badFrame(&b, head)
 }
 
 // zeroRun classifies zero bytes at position.
-func (j *inspector) zeroRun(position int64) (Item, error) {
-	from, err := j.firstNonZero(position)
+func (insp *inspector) zeroRun(position int64) (Item, error) {
+	from, err := insp.firstNonZero(position)
 	if err != nil {
 		return Item{}, err
 	}
-	if from == j.end {
-		return region(position, j.end, ErrZeroTail, "%d bytes", j.end-position), nil
+	if from == insp.end {
+		return region(position, insp.end, ErrZeroTail, "%d bytes", insp.end-position), nil
 	}
 	// A batch may itself begin with zeros, at most eleven: the high bytes of a small
 	// base offset and length.
-	intact, err := j.nextOwn(max(position+1, from-11))
+	intact, err := insp.nextLogBatch(max(position+1, from-11))
 	if err != nil {
 		return Item{}, err
 	}
 	switch {
-	case intact < 0:
-		return region(position, j.end, ErrGarbage, "%d zero bytes, then no batch to the end of the file", from-position), nil
-	case intact <= from:
+	case intact < 0: // no intact batch follows
+		return region(position, insp.end, ErrGarbage, "%d zero bytes, then no batch to the end of the file", from-position), nil
+	case intact <= from: // the zeros lead directly to an intact batch
 		return region(position, intact, ErrZeroHole, "%d bytes", intact-position), nil
 	}
+	// Other damage follows the zeros, and is classified separately.
 	return region(position, from, ErrZeroHole, "%d bytes", from-position), nil
 }
 
 // lostFraming classifies a header whose length can't be right.
-func (j *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
+func (insp *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
 	if !looksLikeHeader(b, head) {
-		end, _, err := j.goesOn(b.Position + 1)
+		end, _, err := insp.endOfDamage(b.Position + 1)
 		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), err
 	}
-	return j.wrongLength(b, fmt.Sprintf("length %d is below the minimum of %d", length, smallestLength(b.Magic)))
+	return insp.wrongLength(b, fmt.Sprintf("length %d is below the minimum of %d", length, smallestLength(b.Magic)))
 }
 
 // pastEnd classifies a batch that claims to end past the end of the file.
-func (j *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
-	end, found, err := j.goesOn(b.Position + 1)
+func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
+	end, found, err := insp.endOfDamage(b.Position + 1)
 	if err != nil {
 		return Item{}, err
 	}
@@ -123,21 +125,21 @@ func (j *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 	if !looksLikeHeader(b, head) {
 		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), nil
 	}
-	return j.wrongLength(b, fmt.Sprintf("length %d points past the end of the file", length))
+	return insp.wrongLength(b, fmt.Sprintf("length %d points past the end of the file", length))
 }
 
 // badFrame classifies a batch whose length fits into the file, but whose checksum
 // or magic is wrong.
-func (j *inspector) badFrame(b *Batch, head []byte) (Item, error) {
-	if err := j.compute(b, b.Magic); err != nil {
+func (insp *inspector) badFrame(b *Batch, head []byte) (Item, error) {
+	if err := insp.computeChecksum(b, b.Magic); err != nil {
 		return Item{}, err
 	}
-	if b.isFormat() && b.CRC == b.ComputedCRC {
+	if b.hasValidFormat() && b.CRC == b.ComputedCRC {
 		return Item{Batch: *b}, nil // intact, but too large to be loaded
 	}
 	// The checksum of a v2 batch doesn't cover the magic: if the checksum is
 	// right, only the magic is wrong.
-	if proved, err := j.provesV2(b, head); err != nil || proved {
+	if proved, err := insp.checksumMatchesAsV2(b, head); err != nil || proved {
 		if err != nil {
 			return Item{}, err
 		}
@@ -152,20 +154,21 @@ func (j *inspector) badFrame(b *Batch, head []byte) (Item, error) {
 		}
 		return Item{Batch: *b, Err: batchError(b, ErrBadMagic, "the magic is %d, but the checksum is right for magic 2", magic)}, nil
 	}
-	if !b.isFormat() {
-		return j.lostFraming(b, head)
+	if !b.hasValidFormat() {
+		return insp.lostFraming(b, head)
 	}
-	return j.badChecksum(b, head)
+	return insp.badChecksum(b, head)
 }
 
-// compute sets the checksum of b's bytes, computed by the rule of magic.
-func (j *inspector) compute(b *Batch, magic int8) (err error) {
-	p, start := covering(magic)
-	b.ComputedCRC, err = j.checksum(p, b.Position+start, b.EndPosition())
+// computeChecksum sets the checksum of b's bytes, computed by the rule of magic.
+func (insp *inspector) computeChecksum(b *Batch, magic int8) (err error) {
+	p, start := checksumRuleOf(magic)
+	b.ComputedCRC, err = insp.checksum(p, b.Position+start, b.EndPosition())
 	b.Checked = true
 	return err
 }
 
+// region returns an Item for damaged bytes that aren't treated as a batch.
 func region(from, to int64, cause error, detail string, args ...any) Item {
 	return Item{Err: regionError(from, to, cause, detail, args...)}
 }

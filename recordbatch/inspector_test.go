@@ -139,7 +139,7 @@ func TestSearchSkipsBatchesOfOtherSegments(t *testing.T) {
 		{"the base offset is unknown", joined(junk(30), batch100(1<<32)), "garbage:30 4294967296"},
 		{"a small message at the end", joined(junk(30), messageV0(1)), "garbage:30 1"},
 		{"an impossible header", joined(junk(30), patched(batch100(1), batchtest.PosLeaderEpoch, 0x80)), "garbage:130"},
-		{"at the end of the first read", joined(junk(firstLook-maxHeader+1), batch100(1)), "garbage:4036 1"},
+		{"at the end of the first read", joined(junk(firstReadSize-maxHeader+1), batch100(1)), "garbage:4036 1"},
 	})
 }
 

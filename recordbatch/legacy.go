@@ -12,9 +12,9 @@ import "encoding/binary"
 // only after all messages were read: a wrapper is walked twice. Source:
 // AbstractLegacyRecordBatch.DeepRecordsIterator.
 type legacyState struct {
-	single  bool // the message itself was not returned yet
-	base    int64
-	rebased bool
+	single  bool  // the message itself was not returned yet
+	base    int64 // what to add to the inner offsets of a v1 wrapper
+	rebased bool  // whether base applies
 }
 
 func (d *Decoder) resetLegacy() {

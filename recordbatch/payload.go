@@ -16,48 +16,49 @@ import (
 // batches.
 const maxPayload = 16 << 20
 
-// nextOwn returns the position of the first intact batch from position from on
+// nextLogBatch returns the position of the first intact batch from position from on
 // that belongs to the log and isn't part of a record, or −1. The caller knows
 // that no intact batch of the log begins at the byte before from.
-func (j *inspector) nextOwn(from int64) (int64, error) {
-	if j.ownFrom >= 0 && from >= j.ownFrom && (j.ownAt < 0 || from <= j.ownAt) {
-		return j.ownAt, nil
+func (insp *inspector) nextLogBatch(from int64) (int64, error) {
+	if insp.logBatchFrom >= 0 && from >= insp.logBatchFrom && (insp.logBatchAt < 0 || from <= insp.logBatchAt) {
+		return insp.logBatchAt, nil
 	}
-	found, err := j.nextIntact(from)
+	found, err := insp.nextIntact(from)
 	for err == nil && found >= 0 {
 		var end int64
-		if end, err = j.around(from-1, found); end < 0 || err != nil {
+		if end, err = insp.endIfInsideRecord(from-1, found); end < 0 || err != nil {
 			break
 		}
-		found, err = j.nextIntact(end)
+		found, err = insp.nextIntact(end)
 	}
 	if err == nil {
-		j.ownFrom, j.ownAt = from, found
+		insp.logBatchFrom, insp.logBatchAt = from, found
 	}
 	return found, err
 }
 
-// around returns where the intact batches at position found end, or the end of
-// the record that contains them. It returns −1 if they are batches of the log.
-func (j *inspector) around(from, found int64) (int64, error) {
-	after, err := j.seriesEnd(found)
+// endIfInsideRecord decides whether the intact batches at position found are only the value of a record in the damaged
+// bytes that begin at from. If so, it returns the position at which to continue the search. It returns −1 if they are
+// batches of the log. It tries four kinds of evidence, because the damage may have destroyed any part of the record.
+func (insp *inspector) endIfInsideRecord(from, found int64) (int64, error) {
+	after, err := insp.seriesEnd(found)
 	if err != nil || after < 0 {
 		return -1, err
 	}
-	// Return after, not end: batches after the damage may begin before the end
-	// that the record claims.
-	if end, err := j.leadsInto(from, found); err != nil || end >= after {
+	// Continue after the inner batches, not at the record's end: if bytes are missing, batches of
+	// the log may begin before the end that the record declares.
+	if end, err := insp.endOfRecordByWalk(from, found); err != nil || end >= after {
 		return after, err
 	}
-	if end, err := j.enclosing(from, found); err != nil || end >= after {
+	if end, err := insp.endOfRecordBySearch(from, found); err != nil || end >= after {
 		return after, err
 	}
-	if end, err := j.measured(from, found, after); err != nil || end >= 0 {
+	if end, err := insp.endOfValueByLength(from, found, after); err != nil || end >= 0 {
 		return end, err
 	}
 	// The damage may include everything before the value. The value is then
 	// followed by one byte, the header count 0, and the next record or batch.
-	if ok, err := j.closes(after, false); err != nil || !ok {
+	if ok, err := insp.valueEndsAt(after, false); err != nil || !ok {
 		return -1, err
 	}
 	return after, nil
@@ -65,7 +66,7 @@ func (j *inspector) around(from, found int64) (int64, error) {
 
 // seriesEnd returns the end of the series of intact batches at position, or −1
 // if it is too long to be part of a record.
-func (j *inspector) seriesEnd(position int64) (int64, error) {
+func (insp *inspector) seriesEnd(position int64) (int64, error) {
 	var ahead []byte // the bytes from end on that were read
 	var b Batch
 	for end := position; end-position < maxPayload; end = b.EndPosition() {
@@ -74,17 +75,17 @@ func (j *inspector) seriesEnd(position int64) (int64, error) {
 		}
 		if len(ahead) < maxHeader || b.Size > int64(len(ahead)) {
 			// Read ahead in proportion to the series, so that a short one stays cheap.
-			ahead = j.look(min(j.end-end, maxHeader+3*(end-position), blocks.Size))
-			if err := blocks.ReadFull(j.r, ahead, end); err != nil || len(ahead) < minHeader {
+			ahead = insp.searchWindow(min(insp.end-end, maxHeader+3*(end-position), blocks.Size))
+			if err := blocks.ReadFull(insp.r, ahead, end); err != nil || len(ahead) < minHeader {
 				return end, err
 			}
 			parseHeader(&b, ahead, end)
 		}
 		switch {
-		case !j.fits(&b):
+		case !insp.validLength(&b):
 			return end, nil
 		case b.Size > int64(len(ahead)):
-			if intact, err := j.proves(&b); err != nil || !intact {
+			if intact, err := insp.checksumMatches(&b); err != nil || !intact {
 				return end, err
 			}
 			ahead = nil
@@ -97,28 +98,29 @@ func (j *inspector) seriesEnd(position int64) (int64, error) {
 	return -1, nil
 }
 
-// measured reads the bytes before found as the length of a value that begins
+// endOfValueByLength reads the bytes before found as the length of a value that begins
 // there, and returns the end of that value, or −1 if no value can end there.
 // The intact batches end at position after; the value may end with part of
 // another batch.
-func (j *inspector) measured(from, found, after int64) (int64, error) {
-	last, err := j.nextIntact(after)
+func (insp *inspector) endOfValueByLength(from, found, after int64) (int64, error) {
+	nextBatchAt, err := insp.nextIntact(after)
 	if err != nil {
 		return 0, err
 	}
-	if last < 0 {
-		last = j.end
+	if nextBatchAt < 0 {
+		nextBatchAt = insp.end
 	}
 	var buffer [5]byte
 	n := min(found-from, int64(len(buffer)))
-	b, err := j.peek(buffer[:n], found-n)
+	b, err := insp.peek(buffer[:n], found-n)
 	if err != nil {
 		return 0, err
 	}
+	// In a v2 record the length is a varint, which ends just before found. Try each possible start.
 	for i := len(b) - 1; i >= 0 && (i == len(b)-1 || b[i] >= 0x80); i-- {
 		size, next := varint(b, i)
-		if end := found + int64(size); next == len(b) && end >= after && end <= last {
-			if ok, err := j.closes(end, true); err != nil || ok {
+		if end := found + int64(size); next == len(b) && end >= after && end <= nextBatchAt {
+			if ok, err := insp.valueEndsAt(end, true); err != nil || ok {
 				return end, err
 			}
 		}
@@ -126,12 +128,12 @@ func (j *inspector) measured(from, found, after int64) (int64, error) {
 	if len(b) < 4 {
 		return -1, nil
 	}
-	// A v0 or v1 message ends with its value.
+	// In a v0 or v1 message the length has four bytes, and the message ends with its value.
 	end := found + int64(int32(binary.BigEndian.Uint32(b[len(b)-4:])))
-	if end < after || end > last {
+	if end < after || end > nextBatchAt {
 		return -1, nil
 	}
-	if ok, err := j.continues(end, true); err != nil || !ok {
+	if ok, err := insp.recordOrBatchBeginsAt(end, true); err != nil || !ok {
 		return -1, err
 	}
 	return end, nil
@@ -142,19 +144,19 @@ func (j *inspector) measured(from, found, after int64) (int64, error) {
 // from start to end.
 type enclosed struct{ from, to, start, end int64 }
 
-// enclosing returns the end of an intact record that begins between from and
+// endOfRecordBySearch returns the end of an intact record that begins between from and
 // found and contains found, or −1 if there is none. It reads each byte only
 // once, however often it is asked about the same damage.
-func (j *inspector) enclosing(from, found int64) (int64, error) {
-	e := &j.enclosed
+func (insp *inspector) endOfRecordBySearch(from, found int64) (int64, error) {
+	e := &insp.enclosed
 	from = max(from, found-maxPayload)
 	if from < e.from || from > e.to {
 		*e = enclosed{from: from, to: from}
 	}
 	for e.to < found {
 		n := min(found-e.to, inspectorBuffer)
-		part := j.look(min(n+maxRecordHead, j.end-e.to))
-		if err := blocks.ReadFull(j.r, part, e.to); err != nil {
+		part := insp.searchWindow(min(n+maxRecordHead, insp.end-e.to))
+		if err := blocks.ReadFull(insp.r, part, e.to); err != nil {
 			return 0, err
 		}
 		for i := range part[:n] {
@@ -164,7 +166,7 @@ func (j *inspector) enclosing(from, found int64) (int64, error) {
 			if !ok || end <= max(found, e.end) {
 				continue
 			}
-			whole, err := j.addsUp(start, &head)
+			whole, err := insp.recordLengthsAddUp(start, &head)
 			if err != nil {
 				return 0, err
 			}
@@ -174,7 +176,7 @@ func (j *inspector) enclosing(from, found int64) (int64, error) {
 		}
 		e.to += n
 		if zeros(part) == len(part) { // no record begins with a zero
-			next, err := j.afterHole(e.to)
+			next, err := insp.afterHole(e.to)
 			if err != nil {
 				return 0, err
 			}
@@ -198,9 +200,9 @@ const minRecord = 6
 
 // recordHead is the start of a v2 record.
 type recordHead struct {
-	size    int64 // of the record, with its length
-	value   int64 // position of the value's length within the record
-	ordinal int32 // the offset delta
+	size        int64 // of the record, with its length
+	value       int64 // position of the value's length within the record
+	offsetDelta int32 // the offset delta
 }
 
 // parseRecordHead parses the start of a v2 record, up to its key. ok is false
@@ -212,21 +214,21 @@ func parseRecordHead(b []byte) (h recordHead, ok bool) {
 	}
 	h.size = int64(at) + int64(length)
 	_, at = varlong(b, at+1)
-	h.ordinal, at = varint(b, at)
+	h.offsetDelta, at = varint(b, at)
 	key, at := varint(b, at)
-	if at > len(b) || h.ordinal < 0 || key < -1 {
+	if at > len(b) || h.offsetDelta < 0 || key < -1 {
 		return h, false
 	}
 	h.value = int64(at) + int64(max(key, 0))
 	return h, h.value+2 <= h.size
 }
 
-// addsUp reports whether the lengths inside the record at position add up to
+// recordLengthsAddUp reports whether the lengths inside the record at position add up to
 // its size. If the record has headers, it must also be followed by another
 // record, a batch or the end of the file.
-func (j *inspector) addsUp(position int64, h *recordHead) (bool, error) {
+func (insp *inspector) recordLengthsAddUp(position int64, h *recordHead) (bool, error) {
 	var buffer [5]byte
-	b, err := j.peek(buffer[:], position+h.value)
+	b, err := insp.peek(buffer[:], position+h.value)
 	if err != nil {
 		return false, err
 	}
@@ -235,26 +237,26 @@ func (j *inspector) addsUp(position int64, h *recordHead) (bool, error) {
 	if n > len(b) || size < -1 || end >= position+h.size {
 		return false, nil
 	}
-	if end+1 == position+h.size && !j.image { // in a disk image, other files may follow
+	if end+1 == position+h.size && !insp.image { // in a disk image, other files may follow
 		return true, nil
 	}
-	if end, err = j.headersEnd(end); err != nil || end != position+h.size {
+	if end, err = insp.headersEnd(end); err != nil || end != position+h.size {
 		return false, err
 	}
-	return j.continues(end, true)
+	return insp.recordOrBatchBeginsAt(end, true)
 }
 
 // sector is the smallest unit, in bytes, in which a file system stores files.
 const sector = 512
 
-// closes reports whether a value ends at position: headers must follow, then
-// another record or batch or, if last is true, the end of the file.
-func (j *inspector) closes(position int64, last bool) (bool, error) {
-	end, err := j.headersEnd(position)
-	if err != nil || end < 0 || j.image && end%sector == 0 {
+// valueEndsAt reports whether a value ends at position: headers must follow, then
+// another record or batch or, with allowEOF, the end of the file.
+func (insp *inspector) valueEndsAt(position int64, allowEOF bool) (bool, error) {
+	end, err := insp.headersEnd(position)
+	if err != nil || end < 0 || insp.image && end%sector == 0 {
 		return false, err
 	}
-	return j.continues(end, last)
+	return insp.recordOrBatchBeginsAt(end, allowEOF)
 }
 
 // maxHeaders is how many bytes of a record's headers are read.
@@ -262,16 +264,16 @@ const maxHeaders = 4 << 10
 
 // headersEnd returns the end of the headers whose count is at position, or −1
 // if there are none.
-func (j *inspector) headersEnd(position int64) (int64, error) {
+func (insp *inspector) headersEnd(position int64) (int64, error) {
 	var buffer [maxHeaders]byte
-	b, err := j.peek(buffer[:1], position)
+	b, err := insp.peek(buffer[:1], position)
 	if err != nil || len(b) == 0 {
 		return -1, err
 	}
 	if b[0] == 0 {
 		return position + 1, nil
 	}
-	if b, err = j.peek(buffer[:], position); err != nil {
+	if b, err = insp.peek(buffer[:], position); err != nil {
 		return -1, err
 	}
 	count, at := varint(b, 0)
@@ -287,27 +289,27 @@ func (j *inspector) headersEnd(position int64) (int64, error) {
 	return position + int64(at), nil
 }
 
-// continues reports whether position is the start of a batch, or of a record
-// that isn't the first of its batch, or, if last is true, the end of the file.
-func (j *inspector) continues(position int64, last bool) (bool, error) {
+// recordOrBatchBeginsAt reports whether position is the start of a batch, or of a record
+// that isn't the first of its batch, or, with allowEOF, the end of the file.
+func (insp *inspector) recordOrBatchBeginsAt(position int64, allowEOF bool) (bool, error) {
 	var header [maxHeader]byte
-	head, err := j.peek(header[:], position)
+	head, err := insp.peek(header[:], position)
 	if err != nil || len(head) == 0 {
-		return last && position == j.end, err
+		return allowEOF && position == insp.end, err
 	}
-	if h, ok := parseRecordHead(head); ok && h.ordinal > 0 && position+h.size <= j.end {
+	if h, ok := parseRecordHead(head); ok && h.offsetDelta > 0 && position+h.size <= insp.end {
 		return true, nil
 	}
-	b, err := j.likely(position)
+	b, err := insp.plausibleHeaderAt(position)
 	return b.Size > 0, err
 }
 
-// likely returns the header at position if a broker could have written it and
+// plausibleHeaderAt returns the header at position if a broker could have written it and
 // the file has room for the batch; otherwise its Size is 0.
-func (j *inspector) likely(position int64) (b Batch, err error) {
+func (insp *inspector) plausibleHeaderAt(position int64) (b Batch, err error) {
 	var header [maxHeader]byte
-	head, err := j.peek(header[:], position)
-	if err != nil || !LikelyHeader(&b, head, position) || !j.fits(&b) {
+	head, err := insp.peek(header[:], position)
+	if err != nil || !LikelyHeader(&b, head, position) || !insp.validLength(&b) {
 		return Batch{}, err
 	}
 	if !b.IsLegacy() {
@@ -316,7 +318,7 @@ func (j *inspector) likely(position int64) (b Batch, err error) {
 	// The header doesn't include the value length, which follows the key.
 	key := 18 + 8*int64(b.Magic)
 	value := key + 4 + int64(max(0, int32(binary.BigEndian.Uint32(head[key:]))))
-	if head, err = j.peek(header[:4], position+value); err != nil || len(head) < 4 {
+	if head, err = insp.peek(header[:4], position+value); err != nil || len(head) < 4 {
 		return Batch{}, err
 	}
 	if value+4+int64(max(0, int32(binary.BigEndian.Uint32(head)))) != b.Size {
@@ -327,10 +329,10 @@ func (j *inspector) likely(position int64) (b Batch, err error) {
 
 // peek returns the bytes at position, up to the size of its buffer or the end
 // of the file. They are valid until the next read.
-func (j *inspector) peek(buffer []byte, position int64) ([]byte, error) {
-	want := int(max(0, min(int64(len(buffer)), j.end-position)))
+func (insp *inspector) peek(buffer []byte, position int64) ([]byte, error) {
+	want := int(max(0, min(int64(len(buffer)), insp.end-position)))
 	for n := 0; n < want; {
-		data, err := j.page(position + int64(n))
+		data, err := insp.page(position + int64(n))
 		if err != nil {
 			return nil, err
 		}

@@ -105,8 +105,8 @@ func TestRecordsLeadOnlyThroughAnUncompressedBatch(t *testing.T) {
 		{"longer than the batch", patched(batch, second, 0x0e), second + 1, -1},
 	} {
 		j := scannerOf(c.log, Options{}).inspector
-		_, _ = j.leadsInto(0, end) // an earlier question must not change the answer
-		if got, err := j.leadsInto(0, c.position); got != c.want || err != nil {
+		_, _ = j.endOfRecordByWalk(0, end) // an earlier question must not change the answer
+		if got, err := j.endOfRecordByWalk(0, c.position); got != c.want || err != nil {
 			t.Errorf("%s: %d, %v; want %d", c.name, got, err, c.want)
 		}
 	}
@@ -134,7 +134,7 @@ func TestEnclosingRecord(t *testing.T) {
 		{"at its start", 0, 10, -1},
 		{"at its end", 0, end, -1},
 	} {
-		if got, err := j.enclosing(c.from, c.position); got != c.want || err != nil {
+		if got, err := j.endOfRecordBySearch(c.from, c.position); got != c.want || err != nil {
 			t.Errorf("%s: %d, %v; want %d", c.name, got, err, c.want)
 		}
 	}
@@ -143,7 +143,7 @@ func TestEnclosingRecord(t *testing.T) {
 func TestLengthsOfARecordAddUp(t *testing.T) {
 	for record, want := range map[string]bool{"0c 00 00 00 01 01 00": true, "0c 00 00 00 01 01": true, "0c 00 00 00 01 03 00": false, "0c 00 00 00 01 02 00": false} {
 		head, _ := parseRecordHead(unhex(t, record))
-		if got, err := scannerOf(unhex(t, record), Options{}).inspector.addsUp(0, &head); got != want || err != nil {
+		if got, err := scannerOf(unhex(t, record), Options{}).inspector.recordLengthsAddUp(0, &head); got != want || err != nil {
 			t.Errorf("%s: %v, %v", record, got, err)
 		}
 	}
@@ -163,7 +163,7 @@ func TestWhatMayFollowARecord(t *testing.T) {
 		"a wrong length after it":   {patched(message, 82, 0, 0, 0, 1), false},
 		"an impossible record":      {unhex(t, "0c 00 00 02 03 01 00"), false},
 	} {
-		if got, err := scannerOf(joined(junk(position), c.data), Options{}).inspector.continues(position, true); got != c.want || err != nil {
+		if got, err := scannerOf(joined(junk(position), c.data), Options{}).inspector.recordOrBatchBeginsAt(position, true); got != c.want || err != nil {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}
@@ -197,7 +197,7 @@ func TestLengthBeforeAValue(t *testing.T) {
 	} {
 		j := scannerOf(joined(c.before, inner, c.after), Options{}).inspector
 		found := int64(len(c.before))
-		if end, err := j.measured(0, found, found+100); (end >= 0) != c.isValue || err != nil {
+		if end, err := j.endOfValueByLength(0, found, found+100); (end >= 0) != c.isValue || err != nil {
 			t.Errorf("%s: %d, %v", name, end, err)
 		}
 	}

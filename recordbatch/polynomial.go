@@ -44,9 +44,9 @@ func newPolynomial(table *crc32.Table, reversed uint32) *polynomial {
 	return p
 }
 
-// covering returns the polynomial that the format uses, and the first byte of
+// checksumRuleOf returns the polynomial that the format uses, and the first byte of
 // an entry that the checksum covers.
-func covering(magic int8) (p *polynomial, start int64) {
+func checksumRuleOf(magic int8) (p *polynomial, start int64) {
 	if magic < 2 {
 		return crc32IEEE, legacyCRCStart
 	}

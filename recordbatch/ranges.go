@@ -10,14 +10,16 @@ const (
 	// directCredit and directPerByte limit how many bytes a scan reads just to
 	// compute checksums that turn out wrong: directCredit bytes at first, and
 	// directPerByte more for each byte of the file before the position. Past
-	// that limit, checksums are computed from sums, in a time that doesn't
+	// that limit, checksums are derived from prefixes, in a time that doesn't
 	// depend on the number of bytes. Only a deliberately crafted log reaches
 	// the limit.
 	directCredit  = 16 << 20
 	directPerByte = 4
 
+	// The distance between two stored prefix checksums is at least smallestStep bytes. It is doubled for a large file,
+	// to keep their number near maxSums.
 	smallestStep = 1 << 10
-	mostSums     = 1 << 18
+	maxSums      = 1 << 18
 
 	pageSize = 4 << 10
 	// pageCount is a little more than the pages of the largest batch that a
@@ -50,52 +52,52 @@ type sums struct {
 
 func (s *sums) end() int64 { return s.start + s.step*int64(len(s.sums)-1) }
 
-// affords reports whether the read budget allows reading n bytes from position
+// withinReadBudget reports whether the read budget allows reading n bytes from position
 // on for their checksum.
-func (j *inspector) affords(position, n int64) bool {
-	return j.direct+n <= directCredit+directPerByte*position
+func (insp *inspector) withinReadBudget(position, n int64) bool {
+	return insp.checksumBytesRead+n <= directCredit+directPerByte*position
 }
 
 // checksum returns the checksum of the bytes from position from up to to.
-func (j *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
+func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 	if to <= from {
 		return 0, nil
 	}
-	if j.affords(from, to-from) {
-		j.direct += to - from
-		return j.through(p, from, to)
+	if insp.withinReadBudget(from, to-from) {
+		insp.checksumBytesRead += to - from
+		return insp.checksumByReading(p, from, to)
 	}
-	s := &j.ranges.sums[0]
+	s := &insp.ranges.sums[0]
 	if p == crc32IEEE {
-		s = &j.ranges.sums[1]
+		s = &insp.ranges.sums[1]
 	}
-	if len(s.sums) == 0 || j.position > s.end() {
+	if len(s.sums) == 0 || insp.position > s.end() {
 		// Later requests only concern bytes after this position.
-		s.start, s.sums = j.position, append(s.sums[:0], 0)
-		for s.step = smallestStep; s.step < inspectorBuffer && (j.end-s.start)/s.step > mostSums; {
+		s.start, s.sums = insp.position, append(s.sums[:0], 0)
+		for s.step = smallestStep; s.step < inspectorBuffer && (insp.end-s.start)/s.step > maxSums; {
 			s.step *= 2
 		}
 	}
 	if from < s.start {
-		return j.through(p, from, to)
+		return insp.checksumByReading(p, from, to)
 	}
-	if err := j.cover(p, s, to); err != nil {
+	if err := insp.extendSums(p, s, to); err != nil {
 		return 0, err
 	}
-	before, err := j.upTo(p, s, from)
+	upToStart, err := insp.prefixChecksum(p, s, from)
 	if err != nil {
 		return 0, err
 	}
-	both, err := j.upTo(p, s, to)
-	return both ^ p.shift(before, to-from), err
+	upToEnd, err := insp.prefixChecksum(p, s, to)
+	return upToEnd ^ p.shift(upToStart, to-from), err
 }
 
-// through computes a checksum by reading all bytes that it covers.
-func (j *inspector) through(p *polynomial, from, to int64) (crc uint32, err error) {
-	j.allocate()
+// checksumByReading computes a checksum by reading all bytes that it covers.
+func (insp *inspector) checksumByReading(p *polynomial, from, to int64) (crc uint32, err error) {
+	insp.allocate()
 	for from < to {
-		part := j.buffer[:min(to-from, int64(len(j.buffer)))]
-		if err := blocks.ReadFull(j.r, part, from); err != nil {
+		part := insp.buffer[:min(to-from, int64(len(insp.buffer)))]
+		if err := blocks.ReadFull(insp.r, part, from); err != nil {
 			return 0, err
 		}
 		crc = crc32.Update(crc, p.table, part)
@@ -104,13 +106,13 @@ func (j *inspector) through(p *polynomial, from, to int64) (crc uint32, err erro
 	return crc, nil
 }
 
-// cover extends the sums until their end is less than a step before to.
-func (j *inspector) cover(p *polynomial, s *sums, to int64) error {
-	j.allocate()
+// extendSums extends the sums until their end is less than a step before to.
+func (insp *inspector) extendSums(p *polynomial, s *sums, to int64) error {
+	insp.allocate()
 	for at := s.end(); at+s.step <= to; at = s.end() {
-		whole := (j.end - at) / s.step * s.step
-		part := j.buffer[:min(whole, int64(len(j.buffer))/s.step*s.step)]
-		if err := blocks.ReadFull(j.r, part, at); err != nil {
+		whole := (insp.end - at) / s.step * s.step
+		part := insp.buffer[:min(whole, int64(len(insp.buffer))/s.step*s.step)]
+		if err := blocks.ReadFull(insp.r, part, at); err != nil {
 			return err
 		}
 		crc := s.sums[len(s.sums)-1]
@@ -122,7 +124,7 @@ func (j *inspector) cover(p *polynomial, s *sums, to int64) error {
 		if !hole {
 			continue
 		}
-		after, err := j.afterHole(s.end())
+		after, err := insp.afterHole(s.end())
 		if err != nil {
 			return err
 		}
@@ -134,13 +136,13 @@ func (j *inspector) cover(p *polynomial, s *sums, to int64) error {
 	return nil
 }
 
-// upTo returns the checksum of the bytes from the start of the sums up to
+// prefixChecksum returns the checksum of the bytes from the start of the sums up to
 // position.
-func (j *inspector) upTo(p *polynomial, s *sums, position int64) (uint32, error) {
+func (insp *inspector) prefixChecksum(p *polynomial, s *sums, position int64) (uint32, error) {
 	i := (position - s.start) / s.step
 	crc := s.sums[i]
 	for at := s.start + i*s.step; at < position; {
-		data, err := j.page(at)
+		data, err := insp.page(at)
 		if err != nil {
 			return 0, err
 		}
@@ -152,20 +154,20 @@ func (j *inspector) upTo(p *polynomial, s *sums, position int64) (uint32, error)
 }
 
 // page returns the rest of a cached page, from position on.
-func (j *inspector) page(position int64) ([]byte, error) {
-	if j.ranges.pages == nil {
-		j.ranges.pages = make([]page, pageCount)
+func (insp *inspector) page(position int64) ([]byte, error) {
+	if insp.ranges.pages == nil {
+		insp.ranges.pages = make([]page, pageCount)
 	}
 	number, in := position/pageSize+1, position%pageSize
-	p := &j.ranges.pages[number%pageCount]
+	p := &insp.ranges.pages[number%pageCount]
 	if p.number != number {
 		if p.bytes == nil {
 			p.bytes = make([]byte, pageSize)
 		}
 		p.number = 0
 		first := position - in
-		p.bytes = p.bytes[:min(pageSize, j.end-first)]
-		if err := blocks.ReadFull(j.r, p.bytes, first); err != nil {
+		p.bytes = p.bytes[:min(pageSize, insp.end-first)]
+		if err := blocks.ReadFull(insp.r, p.bytes, first); err != nil {
 			return nil, err
 		}
 		p.number = number
@@ -175,6 +177,6 @@ func (j *inspector) page(position int64) ([]byte, error) {
 
 // overReadBudget reports whether the read budget is spent, so that b must be verified
 // before it is loaded.
-func (j *inspector) overReadBudget(b *Batch) bool {
-	return b.Size >= pageSize && !j.affords(b.Position, b.Size)
+func (insp *inspector) overReadBudget(b *Batch) bool {
+	return b.Size >= pageSize && !insp.withinReadBudget(b.Position, b.Size)
 }

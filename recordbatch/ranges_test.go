@@ -23,11 +23,11 @@ const (
 
 // verdicts lists all results of a scan that starts with the given part of the
 // read budget spent.
-func verdicts(t testing.TB, data []byte, direct int64, options Options) []string {
+func verdicts(t testing.TB, data []byte, bytesRead int64, options Options) []string {
 	t.Helper()
 	var items []string
 	scanner := NewScanner(bytes.NewReader(data), int64(len(data)), options)
-	scanner.inspector.direct = direct
+	scanner.inspector.checksumBytesRead = bytesRead
 	for b, err := range scanner.Batches() {
 		var corrupt *CorruptError
 		if err != nil && !errors.As(err, &corrupt) {
@@ -140,7 +140,7 @@ func FuzzRangeChecksum(f *testing.F) {
 			clear(data[hole.from:hole.to])
 			r = hole
 		}
-		j := inspector{r: r, end: size, direct: spent}
+		j := inspector{r: r, end: size, checksumBytesRead: spent}
 		positions := []int64{int64(a) % (size + 1), int64(b) % (size + 1), int64(c) % (size + 1), int64(d) % (size + 1)}
 		j.position = slices.Min(positions[:3])
 		for _, from := range positions {
@@ -163,7 +163,7 @@ func FuzzRangeChecksum(f *testing.F) {
 // may have changed.
 func TestSumsFollowTheScan(t *testing.T) {
 	data := batchtest.Noise(3, 3<<20)
-	j := inspector{r: bytes.NewReader(data), end: int64(len(data)), direct: spent}
+	j := inspector{r: bytes.NewReader(data), end: int64(len(data)), checksumBytesRead: spent}
 	check := func(from, to int64) {
 		t.Helper()
 		got, err := j.checksum(crc32C, from, to)

@@ -145,7 +145,7 @@ func parseRecordHeader(h *Header, b []byte, at int) (next int) {
 func parseRecord(r *Record, body []byte, b *Batch) error {
 	timestampDelta, at := varlong(body, 1) // the attributes of a record are unused
 	offsetDelta, at := varint(body, at)
-	r.place(b, timestampDelta, offsetDelta)
+	r.setOffsetAndTime(b, timestampDelta, offsetDelta)
 	r.Key, r.HasKey, at = varBytes(body, at)
 	r.Value, r.HasValue, at = varBytes(body, at)
 	count, at := varint(body, at)
@@ -193,18 +193,19 @@ func measureShortRecord(b []byte) shortRecord {
 		return shortRecord{}
 	}
 	word := binary.LittleEndian.Uint64(b)
-	length, n := short(word)
-	timestampDelta, m := short(word >> ((8*n + 8) & 63))
-	offsetDelta, o := short(word >> ((8*(n+m) + 8) & 63))
+	length, n := shortVarint(word)
+	timestampDelta, m := shortVarint(word >> ((8*n + 8) & 63))
+	offsetDelta, o := shortVarint(word >> ((8*(n+m) + 8) & 63))
 	at := n + 1 + m + o
-	keySize, k := short(uint64(binary.LittleEndian.Uint16(b[at:])))
+	keySize, k := shortVarint(uint64(binary.LittleEndian.Uint16(b[at:])))
 	keyAt := at + k
 	at = keyAt + max(0, int(keySize))
 	size := n + int(length)
+	// n, m, o and k are the widths of the four varints. A width of 0 means more than two bytes.
 	if n == 0 || m == 0 || o == 0 || k == 0 || size > len(b) || at+2 > size {
 		return shortRecord{}
 	}
-	valueSize, v := short(uint64(binary.LittleEndian.Uint16(b[at:])))
+	valueSize, v := shortVarint(uint64(binary.LittleEndian.Uint16(b[at:])))
 	headersAt := at + v + max(0, int(valueSize))
 	if v == 0 || headersAt != size-1 || b[headersAt] != 0 {
 		return shortRecord{}
@@ -229,13 +230,14 @@ func parseShortRecord(r *Record, b []byte, batch *Batch) (size int) {
 		end := s.size - 1
 		r.Value = b[end-int(s.content.valueSize) : end : end]
 	}
-	r.place(batch, int64(s.timestampDelta), s.offsetDelta)
+	r.setOffsetAndTime(batch, int64(s.timestampDelta), s.offsetDelta)
 	r.HeaderCount, r.headers = 0, nil
 	return s.size
 }
 
-// place sets what a v2 record has relative to its batch.
-func (r *Record) place(b *Batch, timestampDelta int64, offsetDelta int32) {
+// setOffsetAndTime computes the offset, the timestamp and the sequence number of a v2 record from its deltas and the
+// header of its batch.
+func (r *Record) setOffsetAndTime(b *Batch, timestampDelta int64, offsetDelta int32) {
 	r.Offset = b.Offset + int64(offsetDelta)
 	r.Timestamp = b.BaseTimestamp + timestampDelta
 	if b.Attributes&logAppendTimeBit != 0 {

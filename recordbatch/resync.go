@@ -12,9 +12,9 @@ import (
 
 const (
 	inspectorBuffer = 256 << 10
-	// firstLook is how many bytes a search reads first: usually the result is
+	// firstReadSize is how many bytes a search reads first: usually the result is
 	// near. Each further piece is twice as large, up to the buffer's size.
-	firstLook = 4 << 10
+	firstReadSize = 4 << 10
 	// lengthEnd is where the length field of an entry ends. That field is never
 	// zero, so an entry begins with fewer zeros than this.
 	lengthEnd = LogOverhead
@@ -22,9 +22,9 @@ const (
 
 // allocate makes the buffer for reading through a file, no larger than the
 // file.
-func (j *inspector) allocate() {
-	if j.buffer == nil {
-		j.buffer = make([]byte, min(inspectorBuffer, j.end))
+func (insp *inspector) allocate() {
+	if insp.buffer == nil {
+		insp.buffer = make([]byte, min(inspectorBuffer, insp.end))
 	}
 }
 
@@ -44,53 +44,53 @@ func zeros(b []byte) int {
 
 // firstNonZero returns the position of the first nonzero byte from position on,
 // or the end.
-func (j *inspector) firstNonZero(position int64) (int64, error) {
-	j.allocate()
-	look := int64(firstLook)
-	for at := position; at < j.end; {
-		part := j.buffer[:min(j.end-at, look, int64(len(j.buffer)))]
-		look = min(2*look, inspectorBuffer)
-		if err := blocks.ReadFull(j.r, part, at); err != nil {
+func (insp *inspector) firstNonZero(position int64) (int64, error) {
+	insp.allocate()
+	readSize := int64(firstReadSize)
+	for at := position; at < insp.end; {
+		part := insp.buffer[:min(insp.end-at, readSize, int64(len(insp.buffer)))]
+		readSize = min(2*readSize, inspectorBuffer)
+		if err := blocks.ReadFull(insp.r, part, at); err != nil {
 			return 0, err
 		}
 		if n := zeros(part); n < len(part) {
 			return at + int64(n), nil
 		}
 		var err error
-		if at, err = j.afterHole(at + int64(len(part))); err != nil {
+		if at, err = insp.afterHole(at + int64(len(part))); err != nil {
 			return 0, err
 		}
 	}
-	return j.end, nil
+	return insp.end, nil
 }
 
 // afterHole returns the position after the file's hole at position, or
 // position itself if there is none. The result is always before the last byte,
 // so that a later read notices if the file became shorter.
-func (j *inspector) afterHole(position int64) (int64, error) {
-	file, ok := j.r.(interface {
+func (insp *inspector) afterHole(position int64) (int64, error) {
+	file, ok := insp.r.(interface {
 		NextData(position int64) (int64, error)
 	})
-	if !ok || position >= j.end {
+	if !ok || position >= insp.end {
 		return position, nil
 	}
 	next, err := file.NextData(position)
 	if err != nil {
 		return 0, fmt.Errorf("look for data at position %d: %w", position, err)
 	}
-	return max(position, min(next, j.end-1)), nil
+	return max(position, min(next, insp.end-1)), nil
 }
 
 // header reads the header at position.
-func (j *inspector) header(position int64) (Batch, error) {
+func (insp *inspector) header(position int64) (Batch, error) {
 	var header [maxHeader]byte
 	var b Batch
-	head := header[:max(0, min(j.end-position, maxHeader))]
+	head := header[:max(0, min(insp.end-position, maxHeader))]
 	if len(head) < minHeader {
 		b.Magic = -1
 		return b, nil
 	}
-	if err := blocks.ReadFull(j.r, head, position); err != nil {
+	if err := blocks.ReadFull(insp.r, head, position); err != nil {
 		return b, err
 	}
 	parseHeader(&b, head, position)
@@ -98,67 +98,68 @@ func (j *inspector) header(position int64) (Batch, error) {
 }
 
 // intactAtPosition reports whether a batch with a right checksum is at position.
-func (j *inspector) intactAtPosition(position int64) (bool, error) {
-	if position >= j.end {
+func (insp *inspector) intactAtPosition(position int64) (bool, error) {
+	if position >= insp.end {
 		return false, nil
 	}
-	b, err := j.header(position)
-	if err != nil || !j.fits(&b) {
+	b, err := insp.header(position)
+	if err != nil || !insp.validLength(&b) {
 		return false, err
 	}
-	return j.proves(&b)
+	return insp.checksumMatches(&b)
 }
 
-// fits reports whether an entry has a known format, and a length that the
+// validLength reports whether an entry has a known format, and a length that the
 // format allows and the file holds.
-func (j *inspector) fits(b *Batch) bool {
-	return b.isFormat() && b.Size <= j.end-b.Position
+func (insp *inspector) validLength(b *Batch) bool {
+	return b.hasValidFormat() && b.Size <= insp.end-b.Position
 }
 
 // nextIntact returns the first position from from on at which a plausible header
 // has a matching checksum, or −1. The batch may be inside a record, see
-// nextOwn.
-func (j *inspector) nextIntact(from int64) (int64, error) {
-	if j.intactFrom >= 0 && from >= j.intactFrom && (j.intactAt < 0 || from <= j.intactAt) {
-		return j.intactAt, nil
+// nextLogBatch.
+func (insp *inspector) nextIntact(from int64) (int64, error) {
+	if insp.intactFrom >= 0 && from >= insp.intactFrom && (insp.intactAt < 0 || from <= insp.intactAt) {
+		return insp.intactAt, nil
 	}
-	found, err := j.search(from)
+	found, err := insp.search(from)
 	if err != nil {
 		return 0, err
 	}
-	j.intactFrom, j.intactAt = from, found
+	insp.intactFrom, insp.intactAt = from, found
 	return found, nil
 }
 
-// goesOn returns the next intact batch of the log from from on, or the end of
-// the file if none is found.
-func (j *inspector) goesOn(from int64) (end int64, found bool, err error) {
-	intact, err := j.nextOwn(from)
+// endOfDamage returns the position of the log's next intact batch, at or after from. If there is none, it returns the
+// end of the file, and found is false.
+func (insp *inspector) endOfDamage(from int64) (end int64, found bool, err error) {
+	intact, err := insp.nextLogBatch(from)
 	if intact < 0 {
-		return j.end, false, err
+		return insp.end, false, err
 	}
 	return intact, true, err
 }
 
-// look returns a search window of n bytes.
-func (j *inspector) look(n int64) []byte {
-	if int64(len(j.window)) < n {
-		j.window = make([]byte, n)
+// searchWindow returns a search window of n bytes.
+func (insp *inspector) searchWindow(n int64) []byte {
+	if int64(len(insp.window)) < n {
+		insp.window = make([]byte, n)
 	}
-	return j.window[:n]
+	return insp.window[:n]
 }
 
-func (j *inspector) search(from int64) (int64, error) {
+// search does the work of nextIntact, without its cache.
+func (insp *inspector) search(from int64) (int64, error) {
 	const overlap = maxHeader
-	look := int64(firstLook)
-	for at := from; at < j.end; {
-		part := j.look(min(j.end-at, look))
-		look = min(2*look, inspectorBuffer)
-		if err := blocks.ReadFull(j.r, part, at); err != nil {
+	readSize := int64(firstReadSize)
+	for at := from; at < insp.end; {
+		part := insp.searchWindow(min(insp.end-at, readSize))
+		readSize = min(2*readSize, inspectorBuffer)
+		if err := blocks.ReadFull(insp.r, part, at); err != nil {
 			return 0, err
 		}
 		last := len(part) - overlap // candidates up to here have their header in the window
-		if at+int64(len(part)) == j.end {
+		if at+int64(len(part)) == insp.end {
 			last = len(part) - minHeader
 		}
 		for i := 0; i <= last; i++ {
@@ -176,22 +177,22 @@ func (j *inspector) search(from int64) (int64, error) {
 			head := part[i:min(i+maxHeader, len(part))]
 			var b Batch
 			parseHeader(&b, head, at+int64(i))
-			if b.Size > j.end-b.Position || !plausible(&b, head) || !j.inSegment(&b) {
+			if b.Size > insp.end-b.Position || !plausible(&b, head) || !insp.inSegment(&b) {
 				continue
 			}
-			if intact, err := j.proves(&b); err != nil || intact {
+			if intact, err := insp.checksumMatches(&b); err != nil || intact {
 				return b.Position, err
 			}
 		}
 		partEnd := at + int64(len(part))
-		if partEnd == j.end {
+		if partEnd == insp.end {
 			break
 		}
 		at += int64(last) + 1
 		// Skip zeros like a hole: no batch begins in them, except in their last
 		// bytes, see above.
 		if zeros(part[last:]) == len(part)-last {
-			after, err := j.afterHole(partEnd)
+			after, err := insp.afterHole(partEnd)
 			if err != nil {
 				return 0, err
 			}
@@ -205,6 +206,6 @@ func (j *inspector) search(from int64) (int64, error) {
 
 // inSegment reports whether the offset of b is possible in this segment:
 // relative offsets have 31 bits.
-func (j *inspector) inSegment(b *Batch) bool {
-	return j.base == 0 || (b.Offset >= j.base && b.Offset-j.base < 1<<31)
+func (insp *inspector) inSegment(b *Batch) bool {
+	return insp.base == 0 || (b.Offset >= insp.base && b.Offset-insp.base < 1<<31)
 }

@@ -11,10 +11,10 @@ import (
 // enough.
 const classifyTries = 4
 
-// againCredit is how many bytes a scan may always read again, to make sure that
+// rereadCredit is how many bytes a scan may always read again, to make sure that
 // what looked like damage wasn't a batch being written. The limit grows with
 // the position, as for directCredit.
-const againCredit = 64 << 20
+const rereadCredit = 64 << 20
 
 // classifyWithRetries is classify, but takes into account that a broker may be
 // appending to the file: into the zeros of a preallocated segment, or to the
@@ -22,45 +22,46 @@ const againCredit = 64 << 20
 // be a whole batch a moment later. Batches are written in order
 // (FileRecords.append): the bytes after position have not changed unless those
 // at position have.
-func (j *inspector) classifyWithRetries(position int64) (Item, error) {
+func (insp *inspector) classifyWithRetries(position int64) (Item, error) {
 	var before, after [maxHeader]byte
-	n := min(j.end-position, maxHeader)
+	n := min(insp.end-position, maxHeader)
 	for try := 1; ; try++ {
-		if err := blocks.ReadFull(j.r, before[:n], position); err != nil {
+		if err := blocks.ReadFull(insp.r, before[:n], position); err != nil {
 			return Item{}, err
 		}
-		item, err := j.classify(position)
+		item, err := insp.classify(position)
 		if err != nil || item.Err == nil || try == classifyTries {
 			return item, err
 		}
-		if err := blocks.ReadFull(j.r, after[:n], position); err != nil {
+		if err := blocks.ReadFull(insp.r, after[:n], position); err != nil {
 			return Item{}, err
 		}
+		// Even if the header is unchanged, the broker may have written the rest of the batch meanwhile.
 		if bytes.Equal(before[:n], after[:n]) {
-			intact, err := j.intactNow(after[:n], position)
+			intact, err := insp.intactNow(after[:n], position)
 			if err != nil || !intact {
 				return item, err
 			}
 		}
 		// The file changed after it was searched.
-		j.forget()
+		insp.forget()
 	}
 }
 
 // intactNow reads the entry with this header again and reports whether it is
 // intact now. It returns false if the read budget is spent: a log with so much
 // apparent damage isn't just being written to.
-func (j *inspector) intactNow(head []byte, position int64) (bool, error) {
+func (insp *inspector) intactNow(head []byte, position int64) (bool, error) {
 	if len(head) < minHeader {
 		return false, nil
 	}
 	var b Batch
 	parseHeader(&b, head, position)
-	if !j.fits(&b) || j.again+b.Size > againCredit+directPerByte*position {
+	if !insp.validLength(&b) || insp.bytesReread+b.Size > rereadCredit+directPerByte*position {
 		return false, nil
 	}
-	j.again += b.Size
-	p, start := covering(b.Magic)
-	crc, err := j.through(p, position+start, b.EndPosition())
+	insp.bytesReread += b.Size
+	p, start := checksumRuleOf(b.Magic)
+	crc, err := insp.checksumByReading(p, position+start, b.EndPosition())
 	return crc == b.CRC, err
 }

@@ -57,7 +57,7 @@ func NewScanner(r io.ReaderAt, size int64, options Options) *Scanner {
 	}
 	return &Scanner{
 		r: r, options: options, end: end,
-		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: -1, ownFrom: -1},
+		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: -1, logBatchFrom: -1},
 	}
 }
 
@@ -235,9 +235,9 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 		}
 		step := item.Batch.Size
 		switch {
-		case !item.IsBatch():
+		case !item.IsBatch(): // damaged bytes, which are skipped
 			step = item.Err.EndPosition - position
-		case step <= int64(len(data)):
+		case step <= int64(len(data)): // a batch that is completely in memory
 			item.Batch.Data = data[:step:step]
 			if item.Err == nil && checksum(item.Batch.Magic, item.Batch.Data) != item.Batch.CRC {
 				// The batch was written since data was read.
@@ -246,10 +246,10 @@ func (s *Scanner) frame(chunk *Chunk, data []byte, position int64) (next int64, 
 					return position, nil, 0, err
 				}
 			}
-		case step <= maxLoaded:
+		case step <= maxLoaded: // ask for the rest of the batch, and classify it again
 			chunk.Items = chunk.Items[:n]
 			return position, data, step, nil
-		default:
+		default: // too large to load, so a Decoder reads it from the file
 			item.Batch.source = s.r
 		}
 		position += step
@@ -268,7 +268,9 @@ func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact boo
 		return false, 0
 	}
 	parseHeader(b, data[:min(len(data), maxHeader)], position)
-	if !s.inspector.fits(b) || b.Size > maxLoaded || (s.inspector.overReadBudget(b) && !s.looksValid(b, data)) {
+	// Leave an impossible or very large batch to the inspector. After many wrong checksums have used up the read
+	// budget, also avoid loading a batch unless a cheaper test suggests that it is valid.
+	if !s.inspector.validLength(b) || b.Size > maxLoaded || (s.inspector.overReadBudget(b) && !s.looksValid(b, data)) {
 		return false, 0
 	}
 	if b.Size > int64(len(data)) {
@@ -286,7 +288,7 @@ func (s *Scanner) parseIntact(b *Batch, data []byte, position int64) (intact boo
 	}
 	b.ComputedCRC, b.Checked = checksum(b.Magic, b.Data), true
 	if b.CRC != b.ComputedCRC {
-		s.inspector.direct += b.Size
+		s.inspector.checksumBytesRead += b.Size
 		return false, 0
 	}
 	return true, 0

@@ -85,7 +85,7 @@ func TestOverReadBudget(t *testing.T) {
 		spent, size int64
 		want        bool
 	}{{directCredit - pageSize, pageSize, false}, {directCredit, pageSize, true}, {directCredit, pageSize - 1, false}} {
-		if j := (inspector{direct: c.spent}); j.overReadBudget(&Batch{Size: c.size}) != c.want {
+		if j := (inspector{checksumBytesRead: c.spent}); j.overReadBudget(&Batch{Size: c.size}) != c.want {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -133,7 +133,7 @@ func countingInspector(log []byte) (*inspector, *countingReader) {
 
 // A scan stays linear only if no range is searched twice.
 func TestSearchesAreRemembered(t *testing.T) {
-	for name, search := range map[string]func(*inspector, int64) (int64, error){"intact": (*inspector).nextIntact, "own": (*inspector).nextOwn} {
+	for name, search := range map[string]func(*inspector, int64) (int64, error){"intact": (*inspector).nextIntact, "own": (*inspector).nextLogBatch} {
 		j, r := countingInspector(joined(junk(30), batch100(1), junk(30)))
 		for _, c := range []struct {
 			from, want int64
@@ -164,7 +164,7 @@ func TestChainsOfHeaders(t *testing.T) {
 		{"that batch again", end + 100, true, true},
 	} {
 		r.calls = 0
-		if got, err := j.leadsOn(c.position); got != c.want || err != nil || c.remembered != (r.calls == 0) {
+		if got, err := j.lengthsTrustedFrom(c.position); got != c.want || err != nil || c.remembered != (r.calls == 0) {
 			t.Errorf("%s: %v, %v after %d reads", c.name, got, err, r.calls)
 		}
 	}

@@ -12,24 +12,27 @@ import (
 // checksum is wrong. A damaged length may by chance lead to the start of
 // another batch, and a damaged batch may have intact ones in the values of its
 // records.
-func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
+func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
-	right, err := j.rightEnd(b)
+	// If the checksum matches for another length, only the length is damaged.
+	trueEnd, err := insp.endByChecksum(b)
 	if err != nil {
 		return Item{}, err
 	}
-	if right >= 0 {
-		return region(b.Position, right, ErrBadSize, "length %d; the checksum is right for length %d", length, right-b.Position-LogOverhead), nil
+	if trueEnd >= 0 {
+		return region(b.Position, trueEnd, ErrBadSize, "length %d; the checksum is right for length %d", length, trueEnd-b.Position-LogOverhead), nil
 	}
 	mismatch := fmt.Sprintf("the stored checksum is %d, but the data has %d", b.CRC, b.ComputedCRC)
-	whole := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
+	damagedBatch := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
+	// The usual case: the next batch begins where the length says, so the damage is inside this batch.
 	if plausible(b, head) {
-		if followed, err := j.followed(b); err != nil || followed {
-			return whole, err
+		if followed, err := insp.logContinuesAfter(b); err != nil || followed {
+			return damagedBatch, err
 		}
 	}
+	// Otherwise search for the next intact batch, and compare its position with the length.
 	garbage := !looksLikeHeader(b, head)
-	end, found, err := j.goesOn(b.Position + 1)
+	end, found, err := insp.endOfDamage(b.Position + 1)
 	if err != nil {
 		return Item{}, err
 	}
@@ -38,18 +41,20 @@ func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	}
 	// An intact batch at the end of b that isn't the next batch of the log is
 	// inside a record.
-	inRecord, err := j.intactAtPosition(b.EndPosition())
-	if inRecord = inRecord && end > b.EndPosition(); err != nil {
+	inRecord, err := insp.intactAtPosition(b.EndPosition())
+	if err != nil {
 		return Item{}, err
 	}
+	inRecord = inRecord && end > b.EndPosition()
+	// The length may still be right if the following batches are damaged too, but their headers line up.
 	if !inRecord && (!found || end >= b.EndPosition()) {
-		if trusted, err := j.leadsOn(b.EndPosition()); err != nil || trusted {
-			return whole, err
+		if trusted, err := insp.lengthsTrustedFrom(b.EndPosition()); err != nil || trusted {
+			return damagedBatch, err
 		}
 	}
 	switch {
-	case !found && !inRecord && plausible(b, head):
-		return whole, nil
+	case !found && !inRecord && plausible(b, head): // no intact batch follows that could contradict the length
+		return damagedBatch, nil
 	case !found:
 		return region(b.Position, end, ErrGarbage, "%d bytes to the end of the file", end-b.Position), nil
 	case garbage:
@@ -60,79 +65,80 @@ func (j *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	return item, nil
 }
 
-// followed reports whether the log continues where b ends: with a likely header
+// logContinuesAfter reports whether the log continues where b ends: with a likely header
 // whose offset is larger and possible in this segment, or with the end of the
 // file.
-func (j *inspector) followed(b *Batch) (bool, error) {
-	if b.EndPosition() == j.end {
+func (insp *inspector) logContinuesAfter(b *Batch) (bool, error) {
+	if b.EndPosition() == insp.end {
 		return true, nil
 	}
-	next, err := j.likely(b.EndPosition())
-	// In an image, half a batch may lead anywhere.
-	if seamless := next.Size > 0 && next.Offset == b.LastOffset()+1; seamless || j.image {
-		return seamless, err
+	next, err := insp.plausibleHeaderAt(b.EndPosition())
+	// In a disk image, the rest of a batch may have been overwritten by another file. Only the very next
+	// offset shows that the log continues there.
+	if hasNextOffset := next.Size > 0 && next.Offset == b.LastOffset()+1; hasNextOffset || insp.image {
+		return hasNextOffset, err
 	}
 	if err != nil || next.Size == 0 || next.Offset <= b.Offset || next.Offset-b.Offset >= 1<<31 {
 		return false, err
 	}
 	// If bytes are missing, a batch inside a record may be here by chance.
-	end, err := j.around(b.Position, b.EndPosition())
+	end, err := insp.endIfInsideRecord(b.Position, b.EndPosition())
 	return end < 0, err
 }
 
 // wrongLength classifies a batch whose length can't be right.
-func (j *inspector) wrongLength(b *Batch, detail string) (Item, error) {
-	end, err := j.rightEnd(b)
+func (insp *inspector) wrongLength(b *Batch, detail string) (Item, error) {
+	end, err := insp.endByChecksum(b)
 	switch {
 	case err != nil:
 		return Item{}, err
 	case end >= 0:
 		detail += fmt.Sprintf("; the checksum is right for length %d", end-b.Position-LogOverhead)
 	default:
-		if end, _, err = j.goesOn(b.Position + 1); err != nil {
+		if end, _, err = insp.endOfDamage(b.Position + 1); err != nil {
 			return Item{}, err
 		}
 	}
 	return region(b.Position, end, ErrBadSize, "%s", detail), nil
 }
 
-// rightEnd returns where b ends if only its length is wrong: the checksum must
+// endByChecksum returns where b ends if only its length is wrong: the checksum must
 // match for another length, which differs in one bit or leads to the next
 // intact batch. It returns −1 if there is none.
-func (j *inspector) rightEnd(b *Batch) (int64, error) {
+func (insp *inspector) endByChecksum(b *Batch) (int64, error) {
 	length := uint32(b.Size - LogOverhead)
 	for bit := range 32 {
 		probe := *b
 		probe.Size = LogOverhead + int64(int32(length^1<<bit))
-		if !j.fits(&probe) {
+		if !insp.validLength(&probe) {
 			continue
 		}
 		// Computing the checksum is expensive; usually it is clear that no
 		// batch ends there.
-		ends, err := j.mayEnd(probe.EndPosition())
+		ends, err := insp.batchMayEndAt(probe.EndPosition())
 		if err == nil && ends {
-			ends, err = j.proves(&probe)
+			ends, err = insp.checksumMatches(&probe)
 		}
 		if err != nil || ends {
 			return probe.EndPosition(), err
 		}
 	}
-	end, err := j.nextIntact(b.Position + 1)
+	end, err := insp.nextIntact(b.Position + 1)
 	probe := *b
 	probe.Size = end - b.Position
-	if err != nil || end < 0 || probe.Size == b.Size || probe.Size > maxLoaded || !probe.isFormat() {
+	if err != nil || end < 0 || probe.Size == b.Size || probe.Size > maxLoaded || !probe.hasValidFormat() {
 		return -1, err
 	}
-	if right, err := j.proves(&probe); err != nil || right {
+	if matches, err := insp.checksumMatches(&probe); err != nil || matches {
 		return end, err
 	}
 	return -1, nil
 }
 
-// mayEnd reports whether the bytes at position could follow a batch.
-func (j *inspector) mayEnd(position int64) (bool, error) {
+// batchMayEndAt reports whether the bytes at position could follow a batch.
+func (insp *inspector) batchMayEndAt(position int64) (bool, error) {
 	var header [maxHeader]byte
-	head, err := j.peek(header[:], position)
+	head, err := insp.peek(header[:], position)
 	if err != nil || zeros(head) == len(head) || len(head) < minHeader {
 		return true, err
 	}
@@ -141,9 +147,9 @@ func (j *inspector) mayEnd(position int64) (bool, error) {
 	return looksLikeHeader(&next, head), nil
 }
 
-// proves reports whether the checksum of b is right for its size.
-func (j *inspector) proves(b *Batch) (bool, error) {
-	err := j.compute(b, b.Magic)
+// checksumMatches reports whether the checksum of b is right for its size.
+func (insp *inspector) checksumMatches(b *Batch) (bool, error) {
+	err := insp.computeChecksum(b, b.Magic)
 	return b.CRC == b.ComputedCRC, err
 }
 
@@ -158,14 +164,14 @@ func looksLikeHeader(b *Batch, head []byte) bool {
 		b.Attributes&^(codecMask|logAppendTimeBit) == 0 && b.Codec() <= CodecLZ4 && b.Offset < 1<<56
 }
 
-// provesV2 reports whether the entry has the checksum of a v2 batch.
-func (j *inspector) provesV2(b *Batch, head []byte) (bool, error) {
+// checksumMatchesAsV2 reports whether the entry has the checksum of a v2 batch.
+func (insp *inspector) checksumMatchesAsV2(b *Batch, head []byte) (bool, error) {
 	if b.Size < HeaderSize || len(head) < HeaderSize || b.Magic == 2 {
 		return false, nil
 	}
 	probe := *b
 	probe.CRC = uint32(head[17])<<24 | uint32(head[18])<<16 | uint32(head[19])<<8 | uint32(head[20])
-	if err := j.compute(&probe, 2); err != nil {
+	if err := insp.computeChecksum(&probe, 2); err != nil {
 		return false, err
 	}
 	if probe.CRC != probe.ComputedCRC {

@@ -4,11 +4,11 @@ package recordbatch
 // of them to dst, followed by a separator. That works if the batch is uncompressed, and all its
 // records are small, intact, without headers, and have rising offsets within the batch's range.
 // For any other batch it returns dst and false, and the caller must use a Decoder.
-func (b *Batch) AppendValues(dst []byte, separator string) (with []byte, ok bool) {
+func (b *Batch) AppendValues(dst []byte, separator string) (out []byte, ok bool) {
 	if b.Magic != 2 || b.Codec() != CodecNone || len(b.Data) <= HeaderSize || b.LastOffset() < b.Offset {
 		return dst, false
 	}
-	with = dst
+	out = dst
 	records, previous := b.Data[HeaderSize:], int32(-1)
 	for range b.Count {
 		s := measureShortRecord(records)
@@ -16,11 +16,11 @@ func (b *Batch) AppendValues(dst []byte, separator string) (with []byte, ok bool
 			return dst, false
 		}
 		end := s.size - 1 // before the count of headers
-		with = append(with, records[end-max(0, int(s.content.valueSize)):end]...)
-		if len(separator) == 1 { // a longer one needs a call
-			with = append(with, separator[0])
+		out = append(out, records[end-max(0, int(s.content.valueSize)):end]...)
+		if len(separator) == 1 { // appending one byte avoids a call to memmove
+			out = append(out, separator[0])
 		} else {
-			with = append(with, separator...)
+			out = append(out, separator...)
 		}
 		records = records[s.size:]
 		previous = s.offsetDelta
@@ -28,5 +28,5 @@ func (b *Batch) AppendValues(dst []byte, separator string) (with []byte, ok bool
 	if len(records) > 0 || previous > b.LastOffsetDelta {
 		return dst, false
 	}
-	return with, true
+	return out, true
 }

@@ -55,9 +55,9 @@ func base128(b []byte, at, most int) (u uint64, next int) {
 	return 0, tooLong
 }
 
-// short decodes the number of one or two bytes at the start of a little-endian word. n is
+// shortVarint decodes the number of one or two bytes at the start of a little-endian word. n is
 // 0 if there are more.
-func short(word uint64) (value int32, n int) {
+func shortVarint(word uint64) (value int32, n int) {
 	if word&0x80 == 0 {
 		return int32(word&0x7f>>1) ^ -int32(word&1), 1
 	}

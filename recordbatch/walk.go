@@ -6,46 +6,47 @@ package recordbatch
 
 // walk follows the records of a damaged batch, one after the other.
 type walk struct {
-	batch   int64 // its position
-	end     int64 // of the batch, as its length says
-	at      int64 // of the next record
-	broken  bool  // that record can't be read
-	ordinal int32 // offset delta of the previous record
+	batch       int64 // the position of the batch
+	end         int64 // of the batch, as its length says
+	at          int64 // of the next record
+	broken      bool  // the next record can't be read
+	offsetDelta int32 // offset delta of the previous record
 }
 
-// leadsInto follows the records of an uncompressed batch whose header is at
+// endOfRecordByWalk follows the records of an uncompressed batch whose header is at
 // position from. It returns the end of the record that contains position found,
 // or −1 if the records don't lead there. Bytes after found may be damaged or
 // missing.
-func (j *inspector) leadsInto(from, found int64) (int64, error) {
-	w := &j.walk
+func (insp *inspector) endOfRecordByWalk(from, found int64) (int64, error) {
+	w := &insp.walk
+	// Continue the previous walk if it was in the same batch and hasn't passed found. Otherwise start over.
 	if w.batch != from || found < w.at || w.end == 0 {
 		var header [maxHeader]byte
-		head, err := j.peek(header[:], from)
+		head, err := insp.peek(header[:], from)
 		if err != nil {
 			return -1, err
 		}
 		var b Batch
 		likely := LikelyHeader(&b, head, from) && !b.IsLegacy() && b.Codec() == CodecNone
-		*w = walk{batch: from, end: max(b.EndPosition(), 1), at: from + HeaderSize, broken: !likely, ordinal: -1}
+		*w = walk{batch: from, end: max(b.EndPosition(), 1), at: from + HeaderSize, broken: !likely, offsetDelta: -1}
 	}
 	for !w.broken && w.at < found {
 		var buffer [maxRecordHead]byte
-		head, err := j.peek(buffer[:], w.at)
+		head, err := insp.peek(buffer[:], w.at)
 		if err != nil {
 			return -1, err
 		}
 		record, ok := parseRecordHead(head)
 		end := w.at + record.size
 		switch {
-		case !ok || record.ordinal <= w.ordinal || end > w.end:
+		case !ok || record.offsetDelta <= w.offsetDelta || end > w.end: // not a possible next record of this batch
 			w.broken = true
-		case found < end && j.image: // another file may continue in the next sector
-			return j.beginsValue(w.at, end, record.value, found)
+		case found < end && insp.image: // another file may continue in the next sector
+			return insp.beginsValue(w.at, end, record.value, found)
 		case found < end:
-			return min(end, j.end), nil
+			return min(end, insp.end), nil
 		default:
-			w.at, w.ordinal = end, record.ordinal
+			w.at, w.offsetDelta = end, record.offsetDelta
 		}
 	}
 	return -1, nil
@@ -53,11 +54,11 @@ func (j *inspector) leadsInto(from, found int64) (int64, error) {
 
 // beginsValue returns end if the value of the record at position begins at
 // found, or −1.
-func (j *inspector) beginsValue(position, end, value, found int64) (int64, error) {
+func (insp *inspector) beginsValue(position, end, value, found int64) (int64, error) {
 	var buffer [5]byte
-	length, err := j.peek(buffer[:], position+value)
+	length, err := insp.peek(buffer[:], position+value)
 	if _, n := varint(length, 0); err != nil || position+value+int64(n) != found {
 		return -1, err
 	}
-	return min(end, j.end), nil
+	return min(end, insp.end), nil
 }

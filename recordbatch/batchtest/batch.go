@@ -145,7 +145,7 @@ func (b Batch) Append(dst []byte) []byte {
 	dst = append64(dst, b.BaseOffset)
 	dst = append32(dst, int32(0)) // length, set below
 	dst = append32(dst, b.LeaderEpoch)
-	dst = append(dst, byte(or(b.Magic, 2)))
+	dst = append(dst, byte(overrideOr(b.Magic, 2)))
 	dst = append32(dst, uint32(0)) // CRC, set below
 	dst = append16(dst, b.Attributes)
 	dst = append32(dst, b.LastOffsetDelta)
@@ -154,12 +154,12 @@ func (b Batch) Append(dst []byte) []byte {
 	dst = append64(dst, b.ProducerID)
 	dst = append16(dst, b.ProducerEpoch)
 	dst = append32(dst, b.BaseSequence)
-	dst = append32(dst, or(b.Count, int32(len(b.Records))))
+	dst = append32(dst, overrideOr(b.Count, int32(len(b.Records))))
 	dst = b.appendPayload(dst)
 
 	batch := dst[start:]
-	be.PutUint32(batch[PosLength:], uint32(or(b.Length, int32(len(batch)-logOverhead))))
-	be.PutUint32(batch[PosCRC:], or(b.CRC, crc32.Checksum(batch[posCRCStart:], castagnoli)))
+	be.PutUint32(batch[PosLength:], uint32(overrideOr(b.Length, int32(len(batch)-logOverhead))))
+	be.PutUint32(batch[PosCRC:], overrideOr(b.CRC, crc32.Checksum(batch[posCRCStart:], castagnoli)))
 	return dst
 }
 
@@ -186,7 +186,7 @@ func (b Batch) appendRecords(dst []byte) []byte {
 // Encode returns the encoded batch.
 func (b Batch) Encode() []byte { return b.Append(nil) }
 
-func or[T any](override *T, computed T) T {
+func overrideOr[T any](override *T, computed T) T {
 	if override != nil {
 		return *override
 	}

@@ -2,8 +2,9 @@ package batchtest
 
 import "bytes"
 
-// ClaimLogs holds, by name, logs that are made to be slow to read: nearly every
-// header claims a large batch, and every claim is false.
+// ClaimLogs holds, by name, functions that build logs of about size bytes that are made to be slow to read. Nearly
+// every header in them declares a batch of about claim bytes that isn't there. Below, such a false length is called a
+// claim.
 var ClaimLogs = map[string]func(size, claim int) []byte{
 	// Only false headers, and a batch at the end.
 	"alone": func(size, claim int) []byte {

@@ -83,12 +83,12 @@ func (r Raw) Content() (Content, bool) { return Content{}, false }
 // records and payloads is unknown here; Records describes the fields only.
 func (b Batch) Content() (Content, bool) {
 	c := Content{
-		Magic: or(b.Magic, 2), BaseOffset: b.BaseOffset, LastOffset: b.LastOffset(),
+		Magic: overrideOr(b.Magic, 2), BaseOffset: b.BaseOffset, LastOffset: b.LastOffset(),
 		LeaderEpoch: b.LeaderEpoch, Attributes: b.Attributes,
 		BaseTimestamp: b.BaseTimestamp, MaxTimestamp: b.MaxTimestamp,
 		ProducerID: b.ProducerID, ProducerEpoch: b.ProducerEpoch,
 		BaseSequence: b.BaseSequence, LastSequence: addSequence(b.BaseSequence, b.LastOffsetDelta),
-		Count: or(b.Count, int32(len(b.Records))),
+		Count: overrideOr(b.Count, int32(len(b.Records))),
 	}
 	for _, r := range b.Records {
 		record := ContentRecord{

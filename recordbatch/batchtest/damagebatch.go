@@ -83,7 +83,7 @@ func cutAt(name string, which Which, into func(size int) int, codes ...string) D
 	})
 }
 
-// append adds bytes at the end of the log.
+// appended adds bytes at the end of the log.
 func appended(name string, bytes []byte, codes ...string) Damage {
 	return logDamage(name, codes, func(data []byte, _ *Layout) edit {
 		return edit{position: int64(len(data)), inserted: bytes}

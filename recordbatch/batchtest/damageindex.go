@@ -5,7 +5,7 @@ import "math"
 // The tables below are for indexes of at least eight entries, as a rebuild with
 // interval 0 writes them for [Plain]. They damage slot 3 unless they name
 // another.
-const hitSlot = 3
+const damagedSlot = 3
 
 // indexKind describes how entries of an index are read and written.
 type indexKind[E any] struct {
@@ -70,9 +70,9 @@ func (k indexKind[E]) bytes(name string, change func(data []byte, l *Layout) ([]
 	}}
 }
 
-// one returns a damage of the entry in one slot; a negative slot counts from
+// oneEntry returns a damage of the entry in one slot; a negative slot counts from
 // the end.
-func (k indexKind[E]) one(name string, slot int, change func(e []E, i int), codes ...string) Damage {
+func (k indexKind[E]) oneEntry(name string, slot int, change func(e []E, i int), codes ...string) Damage {
 	return k.entries(name, func(e []E, _ *Layout) ([]E, int, int) {
 		i := slot
 		if i < 0 {
@@ -83,12 +83,12 @@ func (k indexKind[E]) one(name string, slot int, change func(e []E, i int), code
 	}, codes...)
 }
 
-// shape returns the damages that fit every kind of index.
-func (k indexKind[E]) shape(size, order []string) []Damage {
+// commonDamages returns the damages that fit every kind of index.
+func (k indexKind[E]) commonDamages(size, order []string) []Damage {
 	return []Damage{
 		k.entries("entries swapped", func(e []E, _ *Layout) ([]E, int, int) {
-			e[hitSlot], e[hitSlot+1] = e[hitSlot+1], e[hitSlot]
-			return e, hitSlot, hitSlot + 1
+			e[damagedSlot], e[damagedSlot+1] = e[damagedSlot+1], e[damagedSlot]
+			return e, damagedSlot, damagedSlot + 1
 		}, order...),
 		k.bytes("three bytes too many", func(b []byte, _ *Layout) ([]byte, int, int) {
 			return append(b, 1, 2, 3), len(b) / k.size, len(b) / k.size
@@ -99,12 +99,12 @@ func (k indexKind[E]) shape(size, order []string) []Damage {
 	}
 }
 
-// mapped returns the damages of the two indexes that a broker maps into memory.
-func (k indexKind[E]) mapped(hole, preallocated []string) []Damage {
+// preallocationDamages returns the damages of the two indexes that a broker maps into memory.
+func (k indexKind[E]) preallocationDamages(hole, preallocated []string) []Damage {
 	return []Damage{
 		k.bytes("zero hole", func(b []byte, _ *Layout) ([]byte, int, int) {
-			clear(b[hitSlot*k.size : (hitSlot+2)*k.size])
-			return b, hitSlot, hitSlot + 1
+			clear(b[damagedSlot*k.size : (damagedSlot+2)*k.size])
+			return b, damagedSlot, damagedSlot + 1
 		}, hole...),
 		k.bytes("zeros in front", func(b []byte, _ *Layout) ([]byte, int, int) {
 			clear(b[:2*k.size])
@@ -125,22 +125,22 @@ func (k indexKind[E]) mapped(hole, preallocated []string) []Damage {
 func IndexDamages() []Damage {
 	const notABatch, mismatch, order = "index-position-not-a-batch", "index-offset-mismatch", "index-not-increasing"
 	pastEnd := []string{"index-position-out-of-range", "index-beyond-log"}
-	one := offsetKind.one
+	oneEntry := offsetKind.oneEntry
 	return concat(
-		offsetKind.shape([]string{"index-size"}, []string{order}),
-		offsetKind.mapped([]string{"index-zero-hole", order}, []string{"index-preallocated"}),
+		offsetKind.commonDamages([]string{"index-size"}, []string{order}),
+		offsetKind.preallocationDamages([]string{"index-zero-hole", order}, []string{"index-preallocated"}),
 		[]Damage{
-			one("position inside a batch", hitSlot, func(e []IndexEntry, i int) { e[i].Position += 7 }, notABatch),
-			one("position past the end", -1, func(e []IndexEntry, i int) { e[i].Position = 0x7ffffff0 }, pastEnd...),
-			one("position negative", hitSlot, func(e []IndexEntry, i int) { e[i].Position = -8 }, "index-position-out-of-range", order),
-			one("position of the entry before", hitSlot, func(e []IndexEntry, i int) { e[i].Position = e[i-1].Position }, order, mismatch),
-			one("entry twice", hitSlot, func(e []IndexEntry, i int) { e[i] = e[i-1] }, order),
-			one("offset overflowed to below the base", hitSlot, func(e []IndexEntry, i int) { e[i].Offset = e[0].Offset - math.MaxInt32 },
+			oneEntry("position inside a batch", damagedSlot, func(e []IndexEntry, i int) { e[i].Position += 7 }, notABatch),
+			oneEntry("position past the end", -1, func(e []IndexEntry, i int) { e[i].Position = 0x7ffffff0 }, pastEnd...),
+			oneEntry("position negative", damagedSlot, func(e []IndexEntry, i int) { e[i].Position = -8 }, "index-position-out-of-range", order),
+			oneEntry("position of the entry before", damagedSlot, func(e []IndexEntry, i int) { e[i].Position = e[i-1].Position }, order, mismatch),
+			oneEntry("entry twice", damagedSlot, func(e []IndexEntry, i int) { e[i] = e[i-1] }, order),
+			oneEntry("offset overflowed to below the base", damagedSlot, func(e []IndexEntry, i int) { e[i].Offset = e[0].Offset - math.MaxInt32 },
 				"index-offset-out-of-range", order),
-			one("offset past the log", -1, func(e []IndexEntry, i int) { e[i].Offset += 1 << 20 }, "index-offset-out-of-range", "index-beyond-log", mismatch),
+			oneEntry("offset past the log", -1, func(e []IndexEntry, i int) { e[i].Offset += 1 << 20 }, "index-offset-out-of-range", "index-beyond-log", mismatch),
 			offsetKind.entries("position of the batch before", func(e []IndexEntry, l *Layout) ([]IndexEntry, int, int) {
-				e[hitSlot].Position = l.Batches[l.Covering(e[hitSlot].Position)-1].Position
-				return e, hitSlot, hitSlot
+				e[damagedSlot].Position = l.Batches[l.Covering(e[damagedSlot].Position)-1].Position
+				return e, damagedSlot, damagedSlot
 			}, mismatch, order),
 			offsetKind.entries("entries of a log that was longer", func(e []IndexEntry, l *Layout) ([]IndexEntry, int, int) {
 				n := len(e)
@@ -171,17 +171,17 @@ func staleIndexTail(b []byte, l *Layout) ([]byte, int, int) {
 // TimeIndexDamages returns damages of a .timeindex.
 func TimeIndexDamages() []Damage {
 	const mismatch, order, rangeCode = "timeindex-mismatch", "timeindex-not-increasing", "timeindex-offset-out-of-range"
-	one := timeKind.one
+	oneEntry := timeKind.oneEntry
 	return concat(
-		timeKind.shape([]string{"timeindex-size"}, []string{order}),
-		timeKind.mapped([]string{"timeindex-zero-hole", order}, []string{"timeindex-preallocated"}),
+		timeKind.commonDamages([]string{"timeindex-size"}, []string{order}),
+		timeKind.preallocationDamages([]string{"timeindex-zero-hole", order}, []string{"timeindex-preallocated"}),
 		[]Damage{
-			one("timestamp goes back", hitSlot, func(e []TimeEntry, i int) { e[i].Timestamp -= 1e12 }, order, mismatch),
-			one("timestamp a millisecond late", hitSlot, func(e []TimeEntry, i int) { e[i].Timestamp++ }, mismatch, order),
-			one("entry twice", hitSlot, func(e []TimeEntry, i int) { e[i] = e[i-1] }, order),
-			one("offset past the log", -1, func(e []TimeEntry, i int) { e[i].Offset += 1 << 30 }, rangeCode, mismatch),
-			one("offset below the base", 0, func(e []TimeEntry, i int) { e[i].Offset -= math.MaxInt32 }, rangeCode, mismatch),
-			one("offset of the batch before", hitSlot, func(e []TimeEntry, i int) { e[i].Offset = e[i-1].Offset }, mismatch),
+			oneEntry("timestamp goes back", damagedSlot, func(e []TimeEntry, i int) { e[i].Timestamp -= 1e12 }, order, mismatch),
+			oneEntry("timestamp a millisecond late", damagedSlot, func(e []TimeEntry, i int) { e[i].Timestamp++ }, mismatch, order),
+			oneEntry("entry twice", damagedSlot, func(e []TimeEntry, i int) { e[i] = e[i-1] }, order),
+			oneEntry("offset past the log", -1, func(e []TimeEntry, i int) { e[i].Offset += 1 << 30 }, rangeCode, mismatch),
+			oneEntry("offset below the base", 0, func(e []TimeEntry, i int) { e[i].Offset -= math.MaxInt32 }, rangeCode, mismatch),
+			oneEntry("offset of the batch before", damagedSlot, func(e []TimeEntry, i int) { e[i].Offset = e[i-1].Offset }, mismatch),
 			timeKind.entries("all a millisecond late", func(e []TimeEntry, _ *Layout) ([]TimeEntry, int, int) {
 				for i := range e {
 					e[i].Timestamp++
@@ -197,19 +197,19 @@ func TimeIndexDamages() []Damage {
 // TxnIndexDamages returns damages of a .txnindex of at least five entries.
 func TxnIndexDamages() []Damage {
 	const mismatch, missing = "txnindex-mismatch", "txnindex-entry-missing"
-	one := txnKind.one
+	oneEntry := txnKind.oneEntry
 	return concat(
-		txnKind.shape([]string{"txnindex-size"}, []string{"txnindex-not-increasing"}),
+		txnKind.commonDamages([]string{"txnindex-size"}, []string{"txnindex-not-increasing"}),
 		[]Damage{
 			txnKind.entries("entry missing", func(e []AbortedTxn, _ *Layout) ([]AbortedTxn, int, int) {
-				return append(e[:hitSlot:hitSlot], e[hitSlot+1:]...), -1, -1
+				return append(e[:damagedSlot:damagedSlot], e[damagedSlot+1:]...), -1, -1
 			}, missing),
 			txnKind.entries("emptied", func([]AbortedTxn, *Layout) ([]AbortedTxn, int, int) { return nil, -1, -1 }, missing),
-			one("another producer", hitSlot, func(e []AbortedTxn, i int) { e[i].ProducerID += 77 }, mismatch, missing),
-			one("first offset changed", hitSlot, func(e []AbortedTxn, i int) { e[i].FirstOffset++ }, mismatch),
-			one("last offset names no marker", hitSlot, func(e []AbortedTxn, i int) { e[i].LastOffset-- }, mismatch, missing, "txnindex-not-increasing"),
-			one("stable offset past the marker", hitSlot, func(e []AbortedTxn, i int) { e[i].LastStableOffset = e[i].LastOffset + 9 }, mismatch),
-			one("unknown version", hitSlot, func(e []AbortedTxn, i int) { e[i].Version = 0x0300 }, "txnindex-version"),
-			one("entry twice", hitSlot, func(e []AbortedTxn, i int) { e[i] = e[i-1] }, "txnindex-not-increasing"),
+			oneEntry("another producer", damagedSlot, func(e []AbortedTxn, i int) { e[i].ProducerID += 77 }, mismatch, missing),
+			oneEntry("first offset changed", damagedSlot, func(e []AbortedTxn, i int) { e[i].FirstOffset++ }, mismatch),
+			oneEntry("last offset names no marker", damagedSlot, func(e []AbortedTxn, i int) { e[i].LastOffset-- }, mismatch, missing, "txnindex-not-increasing"),
+			oneEntry("stable offset past the marker", damagedSlot, func(e []AbortedTxn, i int) { e[i].LastStableOffset = e[i].LastOffset + 9 }, mismatch),
+			oneEntry("unknown version", damagedSlot, func(e []AbortedTxn, i int) { e[i].Version = 0x0300 }, "txnindex-version"),
+			oneEntry("entry twice", damagedSlot, func(e []AbortedTxn, i int) { e[i] = e[i-1] }, "txnindex-not-increasing"),
 		})
 }

@@ -56,8 +56,8 @@ type producer struct {
 	open     bool // has an open transaction
 }
 
-// bump raises the producer epoch, which restarts the sequence at 0.
-func (p *producer) bump() {
+// bumpEpoch raises the producer epoch, which restarts the sequence at 0.
+func (p *producer) bumpEpoch() {
 	if p.epoch < math.MaxInt16-1 {
 		p.epoch++
 		p.sequence = 0
@@ -94,7 +94,7 @@ func (g *generator) addProducers() {
 
 // step adds one or two batches and advances the time.
 func (g *generator) step() {
-	g.pass()
+	g.advance()
 	if magic := pick(g.r, g.p.Magics); magic < 2 {
 		g.legacy(magic)
 		return
@@ -112,8 +112,8 @@ func (g *generator) step() {
 	}
 }
 
-// pass advances the clock, the leader epoch, and in a compacted log the offset.
-func (g *generator) pass() {
+// advance advances the clock, the leader epoch, and in a compacted log the offset.
+func (g *generator) advance() {
 	g.now += g.r.Int64N(5000) - 500
 	if g.p.Odd && chance(g.r, 40) {
 		g.now += pick(g.r, []int64{-30 * 86_400_000, 365 * 86_400_000})
@@ -139,7 +139,7 @@ func (g *generator) count() int {
 // transact makes a producer write in a transaction, or end one.
 func (g *generator) transact(p *producer) {
 	if !p.open && chance(g.r, 5) { // a new producer session, or an empty transaction
-		p.bump()
+		p.bumpEpoch()
 	}
 	if p.open && chance(g.r, 3) {
 		g.end(p)
@@ -153,7 +153,7 @@ func (g *generator) transact(p *producer) {
 func (g *generator) end(p *producer) {
 	p.open = false
 	if chance(g.r, 3) {
-		p.bump()
+		p.bumpEpoch()
 	}
 	if chance(g.r, 10) {
 		g.coordinator++

@@ -29,10 +29,10 @@ func (g *generator) batch(n int) Batch {
 	return b.WithCodec(pick(g.r, g.p.Codecs), g.compression())
 }
 
-func (g *generator) record(of int) Record {
+func (g *generator) record(batchSize int) Record {
 	r := Record{Key: g.bytes(20), Value: g.bytes(g.p.MaxValue), TimestampDelta: g.r.Int64N(50)}
 	switch {
-	case of > 1000:
+	case batchSize > 1000:
 		r.Value = g.bytes(10) // many tiny ones
 	case g.p.Huge > 0 && chance(g.r, 300):
 		r.Value = text(g.r, g.p.Huge)
@@ -112,7 +112,8 @@ func (g *generator) compact(b Batch) Batch {
 	return b
 }
 
-// emptied keeps timestamp type, transactional bit, offsets, sequences.
+// emptied returns the batch without any records. It keeps the timestamp type, the transactional bit, the offsets and
+// the sequences.
 func (g *generator) emptied(b Batch) Batch {
 	e := EmptyBatch(b.BaseOffset, b.LastOffsetDelta, b.MaxTimestamp).
 		WithEpoch(b.LeaderEpoch).WithProducer(b.ProducerID, b.ProducerEpoch, b.BaseSequence)
@@ -144,10 +145,10 @@ func (g *generator) compacted(b Batch) Batch {
 // legacy adds a v0 or v1 message or wrapper.
 func (g *generator) legacy(magic int8) {
 	codec := pick(g.r, g.p.Codecs)
-	stamp := magic == 1 && g.p.LogAppendTime && chance(g.r, 4)
+	logAppendTime := magic == 1 && g.p.LogAppendTime && chance(g.r, 4)
 	if codec == None || codec == Zstd {
 		m := g.message(magic)
-		if stamp {
+		if logAppendTime {
 			m.Attributes |= AttrLogAppendTime
 		}
 		g.seg.Add(m)
@@ -161,7 +162,7 @@ func (g *generator) legacy(magic int8) {
 		inner = append(inner, g.message(magic))
 	}
 	w := NewWrapper(magic, codec, g.compression(), inner...)
-	if stamp {
+	if logAppendTime {
 		w = w.LogAppendTime(g.now + g.r.Int64N(1000))
 	}
 	g.seg.Add(w)

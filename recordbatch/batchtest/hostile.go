@@ -86,14 +86,14 @@ func BombDamages(n int64) []Damage {
 		if codec == Snappy {
 			size = min(n, 64<<20) // it does not compress to less than a twentieth
 		}
-		damages = append(damages, ReplaceBatch(codec.String()+" bomb", third, func(b *Content) Entry {
+		damages = append(damages, ReplaceBatch(codec.String()+" bomb", targetBatch, func(b *Content) Entry {
 			return Bomb(codec, b.BaseOffset, size)
 		}, codes...))
 	}
 	return append(damages,
-		ReplaceBatch("gzip wrapper bomb", third, func(b *Content) Entry { return WrapperBomb(1, Gzip, b.LastOffset, n) }, codes...),
-		ReplaceBatch("snappy claims 4 GiB", third, func(b *Content) Entry { return SnappyClaim(b.BaseOffset, math.MaxUint32) }, codes...),
-		ReplaceBatch("wrappers nested a thousand times", third, func(b *Content) Entry { return NestedWrappers(b.LastOffset, 1000) },
+		ReplaceBatch("gzip wrapper bomb", targetBatch, func(b *Content) Entry { return WrapperBomb(1, Gzip, b.LastOffset, n) }, codes...),
+		ReplaceBatch("snappy claims 4 GiB", targetBatch, func(b *Content) Entry { return SnappyClaim(b.BaseOffset, math.MaxUint32) }, codes...),
+		ReplaceBatch("wrappers nested a thousand times", targetBatch, func(b *Content) Entry { return NestedWrappers(b.LastOffset, 1000) },
 			"record-malformed", "batch-decompress-failed", "batch-bad-codec"),
 	)
 }
@@ -101,7 +101,7 @@ func BombDamages(n int64) []Damage {
 // hostile replaces a batch with one at the same offset that has one record at
 // first.
 func hostile(name string, change func(Batch) Batch, codes ...string) Damage {
-	return ReplaceBatch(name, third, func(c *Content) Entry {
+	return ReplaceBatch(name, targetBatch, func(c *Content) Entry {
 		return change(NewBatch(c.BaseOffset, c.BaseTimestamp, Record{}).WithEpoch(c.LeaderEpoch))
 	}, codes...)
 }

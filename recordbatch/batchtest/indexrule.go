@@ -16,8 +16,8 @@ func newIndexer(baseOffset int64) *indexer {
 	return &indexer{largest: TimeEntry{-1, baseOffset}}
 }
 
-// see updates the largest timestamp; of equal ones the first is kept.
-func (x *indexer) see(b *Content) {
+// trackMaxTimestamp updates the largest timestamp; of equal ones the first is kept.
+func (x *indexer) trackMaxTimestamp(b *Content) {
 	if b.MaxTimestamp > x.largest.Timestamp {
 		x.largest = TimeEntry{b.MaxTimestamp, b.LastOffset}
 	}
@@ -51,7 +51,7 @@ func rebuild(baseOffset int64, batches iter.Seq[*Content], interval int64) ([]In
 	x := newIndexer(baseOffset)
 	lastIndexed := int64(0)
 	for b := range batches {
-		x.see(b)
+		x.trackMaxTimestamp(b)
 		if b.Position-lastIndexed > interval {
 			x.add(b.LastOffset, b.Position)
 			lastIndexed = b.Position
@@ -75,7 +75,7 @@ func (l *Layout) LiveIndexes(interval int64, sessions ...[]int) ([]IndexEntry, [
 			batches := rest[:n]
 			rest = rest[n:]
 			for i := range batches {
-				x.see(&batches[i])
+				x.trackMaxTimestamp(&batches[i])
 			}
 			last := &batches[n-1]
 			if since > interval {

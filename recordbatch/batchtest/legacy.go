@@ -43,8 +43,8 @@ func (m Message) Append(dst []byte) []byte {
 	dst = appendBytes32(appendBytes32(dst, m.Key), m.Value)
 
 	entry := dst[start:]
-	be.PutUint32(entry[8:], uint32(or(m.Size, int32(len(entry)-logOverhead))))
-	be.PutUint32(entry[12:], or(m.CRC, crc32.ChecksumIEEE(entry[16:])))
+	be.PutUint32(entry[8:], uint32(overrideOr(m.Size, int32(len(entry)-logOverhead))))
+	be.PutUint32(entry[12:], overrideOr(m.CRC, crc32.ChecksumIEEE(entry[16:])))
 	return dst
 }
 

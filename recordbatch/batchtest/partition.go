@@ -64,9 +64,9 @@ func (p *Partition) Build() map[string][]byte {
 	return replaceFiles(files, p.Files)
 }
 
-// replaceFiles adds the files in with to those in over; nil removes a file.
-func replaceFiles(files, with map[string][]byte) map[string][]byte {
-	for name, data := range with {
+// replaceFiles adds the overrides to files. A nil value removes the file.
+func replaceFiles(files, overrides map[string][]byte) map[string][]byte {
+	for name, data := range overrides {
 		files[name] = data
 		if data == nil {
 			delete(files, name)

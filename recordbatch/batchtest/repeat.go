@@ -14,12 +14,12 @@ import (
 // can be read at any position, so a test can look things up in 10 GB without
 // storing them. Several goroutines may read it.
 type Repeat struct {
-	template *Segment
-	step     int64 // added to timestamps each round
-	stride   int64 // added to offsets each round
-	rounds   int64 // whole ones
-	extra    int   // batches of the last, partial round
-	shifts   []crcShift
+	template   *Segment
+	timeStep   int64 // added to timestamps each round
+	offsetStep int64 // added to offsets each round
+	rounds     int64 // whole ones
+	extra      int   // batches of the last, partial round
+	shifts     []crcShift
 }
 
 // NewRepeat returns a log of as many whole batches of the template as fit into
@@ -28,7 +28,7 @@ type Repeat struct {
 // timestampStep each round; the checksums are updated.
 func NewRepeat(template *Segment, size, timestampStep int64) *Repeat {
 	l := &template.Layout
-	r := &Repeat{template: template, step: timestampStep, stride: l.NextOffset() - l.BaseOffset, rounds: size / l.Size}
+	r := &Repeat{template: template, timeStep: timestampStep, offsetStep: l.NextOffset() - l.BaseOffset, rounds: size / l.Size}
 	for position := int64(0); r.extra < len(l.Batches); r.extra++ {
 		b := &l.Batches[r.extra]
 		if b.Position != position {
@@ -104,7 +104,7 @@ func (r *Repeat) Batch(i int64) Content {
 	}
 	time := c.MaxTimestamp - r.template.Layout.Batches[n].MaxTimestamp
 	for _, record := range r.template.Layout.Batches[n].Records {
-		record.Offset += round * r.stride
+		record.Offset += round * r.offsetStep
 		record.Timestamp += time
 		c.Records = append(c.Records, record)
 	}
@@ -119,11 +119,11 @@ func (r *Repeat) header(i int64) (c Content, round int64, n int) {
 	c = l.Batches[n]
 	c.Records = nil
 	c.Position += round * l.Size
-	c.BaseOffset += round * r.stride
-	c.LastOffset += round * r.stride
+	c.BaseOffset += round * r.offsetStep
+	c.LastOffset += round * r.offsetStep
 	if c.Magic == 2 {
-		c.BaseTimestamp += round * r.step
-		c.MaxTimestamp += round * r.step
+		c.BaseTimestamp += round * r.timeStep
+		c.MaxTimestamp += round * r.timeStep
 	}
 	return c, round, n
 }
@@ -150,10 +150,10 @@ func (r *Repeat) RebuiltIndexes(interval int64) ([]IndexEntry, []TimeEntry) {
 func (r *Repeat) head(dst []byte, round int64, batch int) int {
 	c := &r.template.Layout.Batches[batch]
 	n := copy(dst[:min(PosRecords, c.Size)], r.template.Data[c.Position:])
-	be.PutUint64(dst, be.Uint64(dst)+uint64(round*r.stride))
-	if c.Magic == 2 && r.step != 0 && round != 0 {
+	be.PutUint64(dst, be.Uint64(dst)+uint64(round*r.offsetStep))
+	if c.Magic == 2 && r.timeStep != 0 && round != 0 {
 		for _, field := range []int{PosBaseTimestamp, PosMaxTimestamp} {
-			be.PutUint64(dst[field:], be.Uint64(dst[field:])+uint64(round*r.step))
+			be.PutUint64(dst[field:], be.Uint64(dst[field:])+uint64(round*r.timeStep))
 		}
 		before := crc32.Checksum(r.template.Data[c.Position+posCRCStart:][:PosRecords-posCRCStart], castagnoli)
 		after := crc32.Checksum(dst[posCRCStart:PosRecords], castagnoli)
