@@ -6,10 +6,11 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file decides whether each seam is a loss. A seam is a gap without visible damage in one
-// replica, where another replica, the holder, has records. Records that are the latest of their
-// keys suggest a loss, unless they were deleted by tombstones that the holder missed and that have
-// expired since.
+// This file decides whether records that are missing from a replica of a compacted topic were lost.
+// It looks at each seam: a place without visible damage where one replica lacks records that another
+// replica, the holder, still has. Compaction never removes the latest value of a key, so if such a
+// value is missing, that suggests a loss. The exception is a key that was deleted by a tombstone
+// which the holder never fetched, and which has since expired in the other replicas.
 
 // seamCause says why a replica lacks the records of a seam. Higher values are stronger evidence of
 // a loss.
@@ -24,8 +25,8 @@ const (
 	deleted
 	// likelyDeleted: like deleted, but a loss would look the same, so a merge keeps the records.
 	likelyDeleted
-	// mayHaveExpired: the records are tombstones, and it is unknown which cleaner has processed
-	// them.
+	// mayHaveExpired: the missing records are tombstones, which may have expired. It is unknown which
+	// broker's cleaner has processed them.
 	mayHaveExpired
 	// likelyLost: compaction can't have removed the records, unless tombstones for them have
 	// expired.
@@ -40,24 +41,25 @@ func (v seamCause) meansDeleted() bool { return v == deleted || v == likelyDelet
 type seamCauses struct {
 	*survey
 	bySeam map[seamID]seamCause
-	// cutOut counts, for each holder, the seams inside other replicas' files where it has values
-	// that may have been deleted. missedTombstones are the holders for which that is convincing.
-	cutOut           map[int]int
+	// seamsInsideFiles counts, for each holder, the seams inside other replicas' files at which the
+	// holder has values that may have been deleted.
+	seamsInsideFiles map[int]int
+	// missedTombstones are the holders that have evidently missed tombstones, judging by those seams.
 	missedTombstones replicaSet
-	// outlivedSeams counts, for each replica, the seams with records whose replacements no cleaner
-	// has reached.
-	outlivedSeams map[int]int
+	// removedEarlySeams counts, for each replica, the seams whose records were removed too early: they
+	// are only replaced by records that no cleaner has reached yet.
+	removedEarlySeams map[int]int
 }
 
 // classifySeams determines the cause of each seam in a survey. It reads no log.
 func classifySeams(s *survey) *seamCauses {
-	v := &seamCauses{survey: s, bySeam: map[seamID]seamCause{}, cutOut: map[int]int{}, outlivedSeams: map[int]int{}}
+	v := &seamCauses{survey: s, bySeam: map[seamID]seamCause{}, seamsInsideFiles: map[int]int{}, removedEarlySeams: map[int]int{}}
 	for _, at := range s.seams {
-		if slices.ContainsFunc(at.byHolder, func(c needCount) bool { return c.outlived > 0 }) {
-			v.outlivedSeams[at.id.replica]++
+		if slices.ContainsFunc(at.byHolder, func(c needCount) bool { return c.removedEarly > 0 }) {
+			v.removedEarlySeams[at.id.replica]++
 		}
 		for holder := range at.byHolder {
-			v.noteCutOut(at, holder)
+			v.noteMissedTombstones(at, holder)
 		}
 	}
 	for id, at := range s.seams {
@@ -73,24 +75,29 @@ func classifySeams(s *survey) *seamCauses {
 
 // causeAccordingTo returns the cause of a seam, judging only by the records of one holder.
 func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
-	replica, count := at.id.replica, &at.byHolder[holder]
-	missing := count.values + v.outlived(at, count)
-	tombstonesCount := v.cleanerKnown(at)
-	if tombstonesCount {
+	replica := at.id.replica
+	count := &at.byHolder[holder]
+	missing := count.values + v.removedEarly(at, count)
+	// If another broker's cleaner may have processed the seam, its tombstones may simply have expired.
+	tombstonesProveLoss := v.cleanerKnown(at)
+	if tombstonesProveLoss {
 		missing += count.tombstones
 	}
 	reach := v.partition.Replicas[replica].Compaction.Reach()
+	// Each later offset that the holder can't show may have had a record that replaced one missing key.
 	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, reach-v.end)
+	mayBeReplaced := missing <= unseen
+	onlyTombstonesUnexplained := mayBeReplaced && missing+count.tombstones > unseen
 	switch {
-	case missing <= unseen && missing+count.tombstones > unseen && !tombstonesCount:
+	case onlyTombstonesUnexplained && !tombstonesProveLoss:
 		return mayHaveExpired
 	case missing == 0:
 		return cleaned
-	case missing <= unseen && v.ends[holder] < reach:
-		return cleaned // the holder only lags
-	case missing <= unseen && v.withDamage.has(holder) && v.pastOwnCleaner(at):
+	case mayBeReplaced && v.ends[holder] < reach:
+		return cleaned // the holder lags, so it hasn't fetched the replacements yet
+	case mayBeReplaced && v.withDamage.has(holder) && v.pastOwnCleaner(at):
 		return likelyLost // otherwise a repair would replace the holder's intact values by this gap
-	case missing <= unseen || v.catchesUp(replica):
+	case mayBeReplaced || v.catchesUp(replica):
 		return mayBeDeleted
 	case !v.tombstonesFit(at, count, missing-unseen):
 		return lost
@@ -98,25 +105,26 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	return v.lostOrDeleted(holder, at)
 }
 
-// outlived counts the records of a seam whose replacements no cleaner has reached, if that proves a
+// removedEarly counts the records of a seam whose replacements no cleaner has reached, if that proves a
 // loss. An interrupted cleaner can also remove such records without updating its checkpoint, but
 // then in many places and inside batches. So only a replica's single gap counts.
-func (v *seamCauses) outlived(at *seam, count *needCount) int64 {
-	onlyGap := at.id.kind != holds && v.outlivedSeams[at.id.replica] == 1
+func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
+	isOnlyGap := at.id.kind != hasBatch && v.removedEarlySeams[at.id.replica] == 1
+	checkpointsReliable := v.cleaners.withinCheckpoints() && !v.partition.Replicas[at.id.replica].cleanerOffsetLowered()
 	switch {
-	case !onlyGap, !v.cleaners.bounded(), v.partition.Replicas[at.id.replica].cleanerOffsetLowered():
+	case !isOnlyGap || !checkpointsReliable:
 		return 0
 	case !v.cleanerKnown(at): // a tombstone expires without being replaced
-		return count.outlived - count.outlivedTombstones
+		return count.removedEarly - count.removedEarlyTombstones
 	}
-	return count.outlived
+	return count.removedEarly
 }
 
 // pastOwnCleaner reports whether a seam is between two files without signs of compaction, and above
 // the replica's own cleaner offset.
 func (v *seamCauses) pastOwnCleaner(at *seam) bool {
 	reach := v.partition.Replicas[at.id.replica].Compaction.Reach()
-	return at.id.kind == passes && at.First >= reach && v.cleanerKnown(at)
+	return at.id.kind == gapBetweenFiles && at.First >= reach && v.cleanerKnown(at)
 }
 
 // cleanerKnown reports whether a seam can only have been compacted by the replica's own cleaner,
@@ -129,9 +137,11 @@ func (v *seamCauses) cleanerKnown(at *seam) bool {
 // catchesUp reports whether a replica is still fetching the compacted part of a leader that wasn't
 // given. The records that replace its missing ones may then be past the end of all given logs.
 func (v *seamCauses) catchesUp(replica int) bool {
-	t := v.cleaners.beyondKnown[replica]
+	signs := v.cleaners.beyondCheckpoints[replica]
 	r := &v.partition.Replicas[replica]
-	return t.showCleaner() && t.last >= r.newestBase() && !slices.ContainsFunc(v.partition.Replicas, func(o Replica) bool { return o.newestBase() > t.last })
+	activeSegmentCompacted := signs.proveCompaction() && signs.last >= r.newestBase()
+	hasLaterSegment := func(o Replica) bool { return o.newestBase() > signs.last }
+	return activeSegmentCompacted && !slices.ContainsFunc(v.partition.Replicas, hasLaterSegment)
 }
 
 // tombstonesFit reports whether expired tombstones can explain this number of missing keys. Each
@@ -145,20 +155,20 @@ func (v *seamCauses) tombstonesFit(at *seam, count *needCount, missing int64) bo
 	return missing <= vacant
 }
 
-// manyCutOut is the number of seams inside files from which coincidence is ruled out.
-const manyCutOut = 3
+// convincingSeamCount is how many seams inside files are too many to be a coincidence.
+const convincingSeamCount = 3
 
-// noteCutOut collects evidence that the holder has missed tombstones. A seam inside a file is such
+// noteMissedTombstones collects evidence that the holder has missed tombstones. A seam inside a file is such
 // evidence, because a disk fault doesn't neatly remove batches or records. A salvage does, so one
 // seam in one replica only counts if the log is old enough for a tombstone to have expired.
-func (v *seamCauses) noteCutOut(at *seam, holder int) {
+func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 	count := &at.byHolder[holder]
-	if count.values == 0 || at.id.kind == passes || !v.tombstonesFit(at, count, count.values) {
+	if count.values == 0 || at.id.kind == gapBetweenFiles || !v.tombstonesFit(at, count, count.values) {
 		return
 	}
-	v.cutOut[holder]++
-	if count.shared || v.cutOut[holder] >= manyCutOut || v.cleaners.mayHaveExpiredSince(at.time) {
-		v.missedTombstones |= only(holder)
+	v.seamsInsideFiles[holder]++
+	if count.shared || v.seamsInsideFiles[holder] >= convincingSeamCount || v.cleaners.mayHaveExpiredSince(at.time) {
+		v.missedTombstones |= setOf(holder)
 	}
 }
 
@@ -167,7 +177,7 @@ func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
 	confirmed := wasAway || at.byHolder[holder].shared
 	switch {
-	case confirmed && at.id.kind != passes:
+	case confirmed && at.id.kind != gapBetweenFiles:
 		return deleted
 	case wasAway || v.missedTombstones.has(holder):
 		return likelyDeleted
@@ -183,7 +193,8 @@ func (v *seamCauses) missedEpochStart(replica int, after int64) bool {
 		return false
 	}
 	return slices.ContainsFunc(v.partition.Lineage.Epochs, func(e statefile.EpochEntry) bool {
-		passed := max(after, own[0].StartOffset) < e.StartOffset && e.Epoch <= own.Latest()
-		return passed && !slices.Contains(own, e)
+		beganLater := max(after, own[0].StartOffset) < e.StartOffset
+		reachedEpoch := e.Epoch <= own.Latest()
+		return beganLater && reachedEpoch && !slices.Contains(own, e)
 	})
 }

@@ -14,8 +14,8 @@ var keySeed = maphash.MakeSeed()
 
 func keyOf(r *recordbatch.Record) key { return key(maphash.Bytes(keySeed, r.Key)) }
 
-// write is a record's offset, with a note that the caller has attached. A keyTracker only follows
-// the writes whose note isn't the zero value.
+// write is one record of a key: its offset, and a note that the caller has attached. The caller
+// attaches a note to the records that it wants to follow, and the zero value to all others.
 type write[Note comparable] struct {
 	offset int64
 	note   Note
@@ -34,9 +34,9 @@ type pendingWrite[Note comparable] struct {
 // keyTracker is given the records of a log in order, and tracks which of the followed ones are
 // still the latest committed record of their key. Compaction never removes such a value.
 type keyTracker[Note comparable] struct {
-	latest  map[key]write[Note]
-	pending map[int64][]pendingWrite[Note] // the open transaction of each producer
-	waiting int                            // writes in pending
+	latest       map[key]write[Note]
+	pending      map[int64][]pendingWrite[Note] // the open transaction of each producer id
+	pendingCount int                            // the number of writes in pending
 	// onReplace is called when a later write replaces a followed one, and returns the note for the
 	// later write. If the followed write was aborted instead, later is the zero value.
 	onReplace func(old, later write[Note]) Note
@@ -48,13 +48,13 @@ func newKeyTracker[Note comparable](onReplace func(old, later write[Note]) Note)
 
 // size returns how many writes are in memory. While it is 0, a write without a note changes
 // nothing.
-func (f *keyTracker[Note]) size() int { return len(f.latest) + f.waiting }
+func (f *keyTracker[Note]) size() int { return len(f.latest) + f.pendingCount }
 
 // add adds a record of a batch.
 func (f *keyTracker[Note]) add(b *recordbatch.Batch, k key, w write[Note]) {
 	if b.IsTransactional() {
 		f.pending[b.ProducerID] = append(f.pending[b.ProducerID], pendingWrite[Note]{k, w})
-		f.waiting++
+		f.pendingCount++
 	} else {
 		f.apply(k, w)
 	}
@@ -65,7 +65,8 @@ func (f *keyTracker[Note]) end(producer int64, committed bool) {
 	writes := f.pending[producer]
 	delete(f.pending, producer)
 	for _, w := range writes {
-		if f.waiting--; committed {
+		f.pendingCount--
+		if committed {
 			f.apply(w.key, w.write)
 		} else if w.followed() {
 			f.onReplace(w.write, write[Note]{})
@@ -79,14 +80,17 @@ func (f *keyTracker[Note]) apply(k key, w write[Note]) {
 	// have more writes of this key, so the winner must be remembered.
 	overtaken := false
 	if old, known := f.latest[k]; known {
-		if overtaken = old.offset > w.offset; overtaken {
+		overtaken = old.offset > w.offset
+		if overtaken {
 			old, w = w, old
 		}
 		if old.followed() {
 			w.note = f.onReplace(old, w)
 		}
 	}
-	if mayOvertake := len(f.pending) > 0 || overtaken; mayOvertake || w.followed() {
+	// An open transaction may still commit a lower offset of this key, which must not win over w.
+	mayOvertake := len(f.pending) > 0 || overtaken
+	if mayOvertake || w.followed() {
 		f.latest[k] = w
 	} else {
 		delete(f.latest, k)

@@ -67,8 +67,8 @@ type Merger struct {
 	onConflict func(s *stream, left, kept *intact.Entry)
 
 	streams  []*stream
-	expected int64
-	kept     intact.Recent
+	expected int64         // the offset after the last merged batch
+	kept     intact.Recent // the most recently merged batches
 	filling  filling
 }
 
@@ -99,7 +99,7 @@ func (m *Merger) Reader(replica int) *intact.Reader { return m.streams[replica].
 
 // Holds reports whether a replica has the batch that Next returned last, in any version.
 func (m *Merger) Holds(replica int) bool {
-	return len(m.streams) == 1 || m.streams[replica].stance.kind == holds
+	return len(m.streams) == 1 || m.streams[replica].atBatch.kind == hasBatch
 }
 
 // ReplicaOf returns the replica from which a batch comes.
@@ -139,10 +139,11 @@ func (m *Merger) Next() (*intact.Entry, error) {
 			if m.dropTwin(best) {
 				continue
 			}
-			m.recordStances(e)
+			m.compareReplicas(e)
 			m.kept.Add(&e.Batch)
 		}
-		best.head, m.expected = nil, e.Last+1
+		best.head = nil
+		m.expected = e.Last + 1
 		return e, nil
 	}
 }
@@ -153,10 +154,11 @@ func (m *Merger) TailDamaged() (damaged bool) {
 	for _, s := range m.streams {
 		switch {
 		case s.replica.Further || s.overruled:
+			// Additional files of a replica, and a log that ends in a conflict, don't show where the log ends.
 		case s.EndsDamaged():
 			damaged = true
 		case s.Expected() >= m.expected:
-			return false
+			return false // this replica reaches the end intact
 		}
 	}
 	return damaged
@@ -183,19 +185,21 @@ func (m *Merger) before(a, b *intact.Entry) bool {
 // replicas with the same batch, no damage directly before it (after damage, an apparent batch may
 // be part of a record), a neighbor that confirms its offset, and the order of the replicas.
 func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
-	right := func(e *intact.Entry) bool {
+	hasRightEpoch := func(e *intact.Entry) bool {
 		epoch, known := m.partition.Lineage.Epochs.At(e.First)
 		return known && epoch == e.Batch.PartitionLeaderEpoch
 	}
-	switch x, y := right(a), right(b); {
-	case x != y:
-		return x, byEpoch
+	switch {
+	case hasRightEpoch(a) != hasRightEpoch(b):
+		return hasRightEpoch(a), byEpoch
 	case a.Reliability() != b.Reliability():
-		return a.Reliability() < b.Reliability(), byDamage
+		return a.Reliability() < b.Reliability(), byDamage // a lower value is more reliable
 	}
-	switch x, y := m.votes(a), m.votes(b); {
-	case x != y && max(x, y) > 1:
-		return x > y, byMajority
+	votesForA := m.votes(a)
+	votesForB := m.votes(b)
+	switch {
+	case votesForA != votesForB && max(votesForA, votesForB) > 1:
+		return votesForA > votesForB, byMajority
 	case a.AfterLoss != b.AfterLoss:
 		return b.AfterLoss, byDamage
 	case a.OffsetUnconfirmed() != b.OffsetUnconfirmed():
@@ -232,10 +236,10 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	if e := s.stance.version; e != nil && !e.GiveWay(nil) {
+	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
-	s.stance.version = nil
+	s.atBatch.version = nil
 	for s.head == nil {
 		e, err := s.next()
 		if e == nil || err != nil {
@@ -250,7 +254,8 @@ func (m *Merger) advance(s *stream) error {
 			s.overrule(e, Diverged, fmt.Sprintf("the leader epoch is %d, but the history of %s has %d", epoch, authority, right))
 		case e.First >= m.expected:
 			s.head = e
-		case e.GiveWay(nil):
+		// In the remaining cases, the offsets of e have already been merged from another replica.
+		case e.GiveWay(nil): // e was damaged, and GiveWay has dropped it
 		case m.kept.Has(&e.Batch):
 			e.Leave(intact.Duplicate, "another replica has the same batch")
 		default:
@@ -296,14 +301,20 @@ func (m *Merger) dropTwin(best *stream) bool {
 		if h.First == e.First && h.Batch.CRC == e.Batch.CRC {
 			continue
 		}
-		wrong, right := best, s.twin(e)
+		// Assume that the offset of e is wrong, unless best also has the head of s at another offset.
+		// Either offset could then be wrong, and the better batch stays.
+		wrong := best
+		right := s.twin(e)
 		if best.twin(h) == e {
 			if better, _ := m.better(e, h); better || right == nil {
-				wrong, right = s, e
+				wrong = s
+				right = e
 			}
 		}
-		if misplaced := wrong.head; right != nil && m.votes(misplaced) == 1 {
-			wrong.head, wrong.misplaced = nil, true
+		misplaced := wrong.head
+		if right != nil && m.votes(misplaced) == 1 { // no other replica confirms its offset
+			wrong.head = nil
+			wrong.misplaced = true
 			wrong.overrule(misplaced, intact.OutOfPlace, fmt.Sprintf("%s has the same batch at offset %d", right.Log.Path, right.First))
 			return true
 		}
@@ -311,20 +322,20 @@ func (m *Merger) dropTwin(best *stream) bool {
 	return false
 }
 
-// recordStances records what each replica has at the offsets of the merged batch e (its stance),
+// compareReplicas records in each stream what that replica has at the offsets of the merged batch e,
 // and then drops the heads that overlap e.
-func (m *Merger) recordStances(e *intact.Entry) {
+func (m *Merger) compareReplicas(e *intact.Entry) {
 	for _, s := range m.streams { // before any head is dropped, so that all can vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
-			s.stance = stance{kind: s.without(e)}
+			s.atBatch = presence{kind: s.without(e)}
 		case h == e || equal(h, e):
 			s.hold(nil)
 		case m.versions(h, e):
 			s.hold(h)
 		default:
 			_, by := m.better(e, h)
-			s.stance = stance{kind: absent, overruledBy: by}
+			s.atBatch = presence{kind: absent, overruledBy: by}
 		}
 	}
 	for _, s := range m.streams {
@@ -332,9 +343,11 @@ func (m *Merger) recordStances(e *intact.Entry) {
 		if h == nil || h == e || h.First > e.Last {
 			continue
 		}
-		switch s.head = nil; {
-		case s.stance.version != nil || h.GiveWay(e):
-		case s.stance.kind == holds:
+		s.head = nil
+		switch {
+		case s.atBatch.version != nil: // Compact may still choose this version, so advance releases it
+		case h.GiveWay(e): // h was damaged, and GiveWay has dropped it
+		case s.atBatch.kind == hasBatch:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
 		case h.StandsIn():
 			s.overrule(h, intact.Duplicate, "it is a placeholder for lost records, and another replica has the original batch")
@@ -342,8 +355,8 @@ func (m *Merger) recordStances(e *intact.Entry) {
 			if m.onConflict != nil {
 				m.onConflict(s, h, e)
 			}
-			m.decide(h, e.Log.Path, e.Batch.PartitionLeaderEpoch, s.stance.overruledBy)
-			s.overrule(h, Conflict, overruledBy[s.stance.overruledBy])
+			m.decide(h, e.Log.Path, e.Batch.PartitionLeaderEpoch, s.atBatch.overruledBy)
+			s.overrule(h, Conflict, overruledBy[s.atBatch.overruledBy])
 		}
 	}
 }

@@ -17,23 +17,24 @@ const (
 	bytesPerCell = 128 << 20
 )
 
-// mostCells returns how many cells a log of so many bytes may have.
+// mostCells returns how many cells a log with this size in bytes may have.
 func mostCells(bytes int64) int64 { return cellsAtLeast + bytes/bytesPerCell }
 
-// AddBatch adds a batch of a log that has so many bytes.
+// AddBatch adds a batch to the sum of its cell, and returns the batch's own sum. bytes is the size of
+// the log, which limits the number of cells.
 func (c *Cells) AddBatch(b *recordbatch.Batch, bytes int64) Sum {
 	s := batchSum(b)
 	c.add(b.Offset, s, mostCells(bytes))
 	return s
 }
 
-// add adds a sum to the cell of an offset. It widens the cells until there are at
-// most most.
-func (c *Cells) add(offset int64, s Sum, most int64) {
+// add adds a sum to the cell of an offset. If that would need more than maxCells cells, it widens the
+// cells first.
+func (c *Cells) add(offset int64, s Sum, maxCells int64) {
 	if len(c.Sums) == 0 {
 		c.First = offset >> c.Shift
 	}
-	for c.with(offset) > most {
+	for c.countWith(offset) > maxCells {
 		c.Widen(c.Shift + 1)
 	}
 	i := offset >> c.Shift
@@ -47,8 +48,8 @@ func (c *Cells) add(offset int64, s Sum, most int64) {
 	c.Sums[i-c.First].Add(s)
 }
 
-// with returns how many cells there are after adding an offset.
-func (c *Cells) with(offset int64) int64 {
+// countWith returns how many cells there would be after adding an offset.
+func (c *Cells) countWith(offset int64) int64 {
 	i := offset >> c.Shift
 	return max(c.First+int64(len(c.Sums)), i+1) - min(c.First, i)
 }
@@ -64,16 +65,18 @@ func (c *Cells) Widen(shift uint8) {
 	for i, s := range c.Sums {
 		at := int((c.First+int64(i))>>by - first)
 		if at >= n {
-			c.Sums[at] = s // at is at most i
+			c.Sums[at] = s // merging in place is safe, because at <= i
 			n = at + 1
 		} else {
 			c.Sums[at].Add(s)
 		}
 	}
-	c.Shift, c.First, c.Sums = shift, first, c.Sums[:n]
+	c.Shift = shift
+	c.First = first
+	c.Sums = c.Sums[:n]
 }
 
-// Add adds the cells of another part of the same log.
+// Add adds the cells of another part of the same log. most limits the number of cells.
 func (c *Cells) Add(o Cells, most int64) {
 	if c.Shift < o.Shift {
 		c.Widen(o.Shift)

@@ -87,7 +87,8 @@ type parser struct {
 
 func (p *parser) take(n uint64) []byte {
 	if n > uint64(len(p.data)) {
-		p.bad, p.data = true, nil
+		p.bad = true
+		p.data = nil
 		return nil
 	}
 	taken := p.data[:n]
@@ -109,10 +110,11 @@ func (p *parser) signed() int64 {
 	return v
 }
 
-// count reads the length of a list whose elements have at least so many bytes.
-func (p *parser) count(least int) int {
+// count reads the length of a list whose elements have at least minSize bytes each. It rejects a
+// length for which too little data remains, so that a damaged file can't cause a huge allocation.
+func (p *parser) count(minSize int) int {
 	n := p.unsigned()
-	if n > uint64(len(p.data)/least) {
+	if n > uint64(len(p.data)/minSize) {
 		p.bad = true
 		return 0
 	}
@@ -134,7 +136,7 @@ func (p *parser) header() (h Header) {
 	for range p.count(1) {
 		h.Dirs = append(h.Dirs, p.text())
 	}
-	for range p.count(18) {
+	for range p.count(18) { // 16 bytes of topic id, and two varints
 		h.Absent = append(h.Absent, p.name())
 	}
 	return h
@@ -145,7 +147,10 @@ func (p *parser) partition() *Partition {
 	for _, n := range []*int64{&d.Start, &d.End, &d.LogStart, &d.HighWatermark, &d.CleanedTo, &d.ReadAt} {
 		*n = p.signed()
 	}
-	d.Epochs, d.Damaged, d.Unread, d.Cells = p.epochs(), p.ranges(), p.ranges(), p.cells()
+	d.Epochs = p.epochs()
+	d.Damaged = p.ranges()
+	d.Unread = p.ranges()
+	d.Cells = p.cells()
 	return d
 }
 
@@ -170,19 +175,22 @@ func (p *parser) cells() (c Cells) {
 	}
 	c.First = p.signed()
 	n := p.count(1)
-	p.bad = p.bad || c.Shift > 63 || c.First < 0 || c.First > (1<<62)>>min(c.Shift, 62)+1
+	offsetOutOfRange := c.First < 0 || c.First > (1<<62)>>min(c.Shift, 62)+1
+	p.bad = p.bad || c.Shift > 63 || offsetOutOfRange
 	if p.bad {
 		return Cells{}
 	}
 	c.Sums = make([]Sum, n)
 	for i := range c.Sums {
 		s := &c.Sums[i]
-		if s.N = int64(p.unsigned()); s.N != 0 {
+		s.N = int64(p.unsigned())
+		if s.N != 0 {
 			sums := p.take(16)
 			if p.bad {
 				return Cells{}
 			}
-			s.S1, s.S2 = binary.LittleEndian.Uint64(sums)%prime, binary.LittleEndian.Uint64(sums[8:])%prime
+			s.S1 = binary.LittleEndian.Uint64(sums) % prime
+			s.S2 = binary.LittleEndian.Uint64(sums[8:]) % prime
 		}
 	}
 	return c
@@ -197,7 +205,8 @@ func (c Cells) MarshalText() ([]byte, error) {
 func (c *Cells) UnmarshalText(text []byte) error {
 	data, err := base64.RawStdEncoding.AppendDecode(nil, text)
 	p := parser{data: data}
-	if *c = p.cells(); err == nil && (p.bad || len(p.data) > 0) {
+	*c = p.cells()
+	if err == nil && (p.bad || len(p.data) > 0) {
 		err = ErrDamaged
 	}
 	return err

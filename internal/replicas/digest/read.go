@@ -97,25 +97,26 @@ func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition,
 }
 
 // Absent returns the partitions that the cluster's metadata assigns to d, but that have no
-// directory. there is the set of partitions that the caller has found.
+// directory. found is the set of partitions that the caller has found.
 //
 // A running broker may be about to create a directory, so Absent waits briefly. The broker may also
 // have just deleted a partition, so Absent then reads the metadata again.
-func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, there map[Name]bool) []Name {
-	list := slices.DeleteFunc(assigned(s, d), func(n Name) bool { return there[n] })
+func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]bool) []Name {
+	list := slices.DeleteFunc(assigned(s, d), func(n Name) bool { return found[n] })
 	if len(list) == 0 {
 		return nil
 	}
 	partition := func(n Name) *logdir.Partition {
 		return d.Absent(logdir.PartitionDir{Topic: n.Topic, Partition: n.Number})
 	}
-	if partition(list[0]).Await(ctx, func() bool {
+	allAppeared := partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
 			_, err := os.Lstat(s.FS().Actual(partition(n).Path))
 			return !errors.Is(err, fs.ErrNotExist) // it may be unreadable, or a link to a failed disk
 		})
 		return len(list) == 0
-	}) || !d.Running() {
+	})
+	if allAppeared || !d.Running() {
 		return list
 	}
 	return slices.DeleteFunc(assigned(s, s.Reload(d)), func(n Name) bool { return !slices.Contains(list, n) })

@@ -26,7 +26,10 @@ type Sum struct {
 
 // batchSum returns the sum of one batch.
 func batchSum(b *recordbatch.Batch) Sum {
-	h := mix(mix(mix(uint64(b.Offset))^uint64(b.Size)<<32^uint64(uint32(b.PartitionLeaderEpoch)))^uint64(b.CRC)<<8^uint64(uint8(b.Magic))) % prime
+	h := mix(uint64(b.Offset))
+	h = mix(h ^ uint64(b.Size)<<32 ^ uint64(uint32(b.PartitionLeaderEpoch)))
+	h = mix(h ^ uint64(b.CRC)<<8 ^ uint64(uint8(b.Magic)))
+	h %= prime
 	if h == 0 {
 		h = 1 // 0 would leave no trace
 	}
@@ -88,7 +91,7 @@ func multiply(a, b uint64) uint64 {
 	return add(low&prime, (high<<3|low>>61)%prime)
 }
 
-// inverse returns a^(prime−2), by which a is divided (Fermat).
+// inverse returns 1/a modulo prime, which is a^(prime−2) by Fermat's little theorem.
 func inverse(a uint64) uint64 {
 	result := uint64(1)
 	for e := uint64(prime - 2); e > 0; e >>= 1 {

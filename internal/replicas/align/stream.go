@@ -9,21 +9,21 @@ import (
 )
 
 // A merge reads all replicas of a partition side by side, and picks one batch, the merged batch,
-// for each range of offsets. This file records what each replica has at those offsets, which is
-// called its stance: the batch, damage, a gap, or no information. The search for losses needs that
-// distinction, because compaction can explain a gap, but not damage.
+// for each range of offsets. This file records what each replica has at those offsets: the batch,
+// damage, a gap, or no information. The search for losses needs that distinction, because compaction
+// can explain a gap, but not damage.
 
 // stream is one replica in a merge.
 type stream struct {
 	*intact.Reader
 	replica *Replica
-	number  int   // among the replicas
+	number  int   // its index in Partition.Replicas
 	start   int64 // the first offset that it should have
 
 	head      *intact.Entry // its next batch; nil at the end
-	stance    stance
-	overruled bool // its last batch lost a conflict, so a gap after it proves nothing
-	misplaced bool // that batch was dropped because its base offset is damaged
+	atBatch   presence      // what it has at the offsets of the last merged batch
+	overruled bool          // its last batch lost a conflict, so a gap after it proves nothing
+	misplaced bool          // that batch was dropped because its base offset is damaged
 	// onBatch, if not nil, sees each of its batches.
 	onBatch func(*intact.Entry)
 }
@@ -45,16 +45,20 @@ func (s *stream) next() (*intact.Entry, error) {
 // nothing is concluded from their gaps.
 type replicaSet uint64
 
-func only(replica int) replicaSet { return 1 << replica }
+func setOf(replica int) replicaSet { return 1 << replica }
 
-func (r replicaSet) has(replica int) bool { return r&only(replica) != 0 }
+// fitsInSet reports whether the replica is one of the 64 that a replicaSet can contain.
+func (s *stream) fitsInSet() bool { return setOf(s.number) != 0 }
+
+func (r replicaSet) has(replica int) bool { return r&setOf(replica) != 0 }
 
 func (r replicaSet) count() int { return bits.OnesCount64(uint64(r)) }
 
-// stance is what one replica has at the offsets of a merged batch.
-type stance struct {
-	kind stanceKind
-	// records, afterLoss and healed describe its version of the batch, if it holds one.
+// presence is what one replica has at the offsets of a merged batch.
+type presence struct {
+	kind presenceKind
+	// records, afterLoss and healed describe its version of the batch, if it has one. afterLoss means
+	// that damaged bytes precede the batch, and healed that the batch itself had to be corrected.
 	records   int64
 	afterLoss bool
 	healed    bool
@@ -66,33 +70,35 @@ type stance struct {
 	overruledBy string
 }
 
-type stanceKind uint8
+type presenceKind uint8
 
 const (
 	// absent: the log doesn't cover the offsets, has a conflicting batch, or marks them as lost.
-	absent stanceKind = iota
+	absent presenceKind = iota
 	// damaged: it has damaged bytes in their place, or only the indexes of the segment.
 	damaged
-	holds
-	// skips: the offsets are in a gap inside an intact file, which was therefore written without
-	// them.
-	skips
-	// passes: the offsets are between two intact files. The cause can be compaction, or the loss of
-	// a segment or of its end.
-	passes
+	// hasBatch: it has the batch, or a version of it that is compacted differently.
+	hasBatch
+	// gapInsideFile: the offsets are in a gap inside an intact file, which was therefore written
+	// without them.
+	gapInsideFile
+	// gapBetweenFiles: the offsets are between two intact files. The cause can be compaction, or the
+	// loss of a segment or of its end.
+	gapBetweenFiles
 )
 
-// silent reports whether the replica can't show what was at the offsets.
-func (t *stance) silent() bool { return t.kind == absent || t.kind == damaged }
+// cannotShowBatch reports whether the replica can't show what was at the offsets.
+func (t *presence) cannotShowBatch() bool { return t.kind == absent || t.kind == damaged }
 
-// blind reports whether the replica can't show what was just before the merged batch.
-func (t *stance) blind() bool { return t.silent() || t.afterLoss }
+// cannotShowBefore reports whether the replica can't show what was just before the merged batch.
+func (t *presence) cannotShowBefore() bool { return t.cannotShowBatch() || t.afterLoss }
 
 // hold records that the replica has the merged batch. version is nil if its bytes are the same.
 func (s *stream) hold(version *intact.Entry) {
 	h := s.head
-	s.stance = stance{kind: holds, records: h.Records, afterLoss: h.AfterLoss, healed: h.Healed != nil, version: version}
-	s.overruled, s.misplaced = false, false
+	s.atBatch = presence{kind: hasBatch, records: h.Records, afterLoss: h.AfterLoss, healed: h.Healed != nil, version: version}
+	s.overruled = false
+	s.misplaced = false
 }
 
 // overrule leaves out a batch that other replicas contradict.
@@ -102,35 +108,38 @@ func (s *stream) overrule(e *intact.Entry, reason, message string) {
 }
 
 // without classifies how the replica lacks the merged batch e. Its head must come after e.
-func (s *stream) without(e *intact.Entry) stanceKind {
-	h, r := s.head, s.replica
+func (s *stream) without(e *intact.Entry) presenceKind {
+	h := s.head
+	r := s.replica
 	switch {
 	case e.First < s.start:
-		return absent
+		return absent // e is before the start of this log
 	case s.misplaced && h != nil:
-		return damaged
+		return damaged // its batch for these offsets had a damaged base offset
 	case s.overruled:
 		return absent
 	case h == nil:
+		// The log has no more batches. That is only a gap if an empty segment follows e.
 		if s.EndsDamaged() || s.EndsOutOfPlace() || e.Last >= r.newestBase() {
 			return absent
 		}
 	case h.MayHide(e.First):
-		return damaged
+		return damaged // e may have been in the damaged bytes before h
 	case h.StandsIn():
 		return absent // a repair has marked these offsets as lost
 	case e.First >= h.Log.Base:
-		return skips
+		return gapInsideFile
 	}
+	// The offsets of e are between two files of this replica.
 	switch {
 	case r.Dir == nil || r.swappedAt(e.First):
 		return absent
 	case !r.lostLogAt(e.First):
-		return passes
+		return gapBetweenFiles
 	case r.Dir.Interrupted(r.segmentAt(e.First).BaseOffset):
-		return absent
+		return absent // the broker was about to delete or replace the segment
 	}
-	return damaged
+	return damaged // the segment's .log is lost, and only its indexes remain
 }
 
 // twin returns the batch of this stream that has the content of e at another offset, or
@@ -141,6 +150,7 @@ func (s *stream) twin(e *intact.Entry) *intact.Entry {
 		return nil
 	}
 	var twin *intact.Entry
+	// look sets twin if o is one, and reports whether o has the content of e at the same offset.
 	look := func(o *intact.Entry) (agrees bool) {
 		if o == nil || o.Batch.CRC != e.Batch.CRC || o.Batch.Size != e.Batch.Size {
 			return false
