@@ -14,6 +14,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// This file decides the owners and modes ("access") of the files that a repair creates or corrects. A
+// place.Node describes one file or directory.
+
 // accessSteps returns one step for each change of owners or modes that has an effect.
 func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 	planned := make(map[string]place.Node) // by path, after the steps so far
@@ -37,11 +40,14 @@ func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 			}
 			n = place.Node{Name: path.Join(path.Base(at.Name), n.Name), Mode: n.Mode, UID: n.UID, GID: n.GID}
 			if after := c.access(n); !after.SameOwnerAndMode(n) {
-				if user := os.Geteuid(); user > 0 && (n.UID != user || after.UID != user) {
+				user := os.Geteuid() // 0 for root, and −1 on Windows
+				involvesOtherUser := n.UID != user || after.UID != user
+				if user > 0 && involvesOtherUser {
 					return nil, fmt.Errorf("%s: %w: it belongs to user %d, and only root can change that; run kafsck as root", full, place.ErrRefused, n.UID)
 				}
 				planned[full] = after
-				s.Before, s.After = append(s.Before, n), append(s.After, after)
+				s.Before = append(s.Before, n)
+				s.After = append(s.After, after)
 			}
 		}
 		if len(s.After) > 0 {
@@ -65,10 +71,10 @@ func (c Change) access(n place.Node) place.Node {
 	return n
 }
 
-// mayGiveTo reports whether this user can give a file to a group. The owner of a file
-// doesn't need it to be in any.
+// mayGiveTo reports whether this user may change a file's group to gid. If not, the group can stay as
+// it is, because the file's owner has access regardless of the group.
 func mayGiveTo(gid int) bool {
-	groups, _ := os.Getgroups() // without them, less is allowed
+	groups, _ := os.Getgroups() // on an error, only the primary group is allowed
 	return os.Geteuid() <= 0 || gid == os.Getegid() || slices.Contains(groups, gid)
 }
 
@@ -79,9 +85,9 @@ func ownersBits(mode fs.FileMode) fs.FileMode {
 	return 0o600
 }
 
-// models finds the owners and modes for new files. It lists each directory once, so it is
-// for one plan.
-type models struct{ neighbours map[newEntry]string }
+// accessFinder finds the owners and modes for new files. It lists each directory only once, so each
+// plan needs a new one.
+type accessFinder struct{ neighbours map[newEntry]string }
 
 // newEntry is a kind of entry in a directory.
 type newEntry struct {
@@ -89,9 +95,9 @@ type newEntry struct {
 	kind fs.FileMode
 }
 
-// model returns the owner and mode for a new file or directory. They are copied from the entry
+// accessFor returns the owner and mode for a new file or directory. They are copied from the entry
 // that it replaces, or else from the nearest entry that the broker wrote.
-func (m *models) model(at string, kind fs.FileMode) (place.Node, error) {
+func (m *accessFinder) accessFor(at string, kind fs.FileMode) (place.Node, error) {
 	if info, err := os.Stat(at); err == nil && info.Mode().Type() == kind {
 		return place.Describe(at, info)
 	}
@@ -117,7 +123,7 @@ func (m *models) model(at string, kind fs.FileMode) (place.Node, error) {
 }
 
 // neighbour returns an entry of this kind that the broker wrote in a directory, or else the
-// directory itself. A log is best: the broker may be unable to write its other files.
+// directory itself. It prefers a .log, because the other files may have the wrong owner or mode.
 func neighbour(dir string, kind fs.FileMode) (string, error) {
 	entries, err := os.ReadDir(dir)
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Type() != kind || !brokerWrote(e) })
@@ -128,8 +134,8 @@ func neighbour(dir string, kind fs.FileMode) (string, error) {
 	return filepath.Join(dir, entries[max(0, log)].Name()), err
 }
 
-// brokerWrote reports whether an entry is a broker's own. Another user may have
-// formatted the log directory.
+// brokerWrote reports whether the broker process created an entry. That excludes the files of
+// kafka-storage.sh format, which another user may have run.
 func brokerWrote(e fs.DirEntry) bool {
 	if e.IsDir() {
 		name, ok := logdir.ParsePartitionDir(e.Name())

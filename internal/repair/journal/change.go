@@ -22,15 +22,14 @@ type Change struct {
 	uid, gid int
 }
 
-// Put makes path a copy of a file or of a directory. A missing directory around it
-// is made.
+// Put makes path a copy of the file or directory from. It creates the parent directory if necessary.
 func Put(path, from string) Change { return Change{Op: OpPut, Path: path, from: from} }
 
 // Write makes path a file with this content.
 func Write(path string, data []byte) Change { return Change{Op: OpPut, Path: path, data: data} }
 
-// MoveAway moves a file or a directory to the journal's directory. What other
-// changes put at or below the path takes its place.
+// MoveAway moves a file or a directory to the journal's directory. If other changes put files at or
+// below the same path, those files replace it.
 func MoveAway(path string) Change { return Change{Op: OpMoveAway, Path: path} }
 
 // Chown changes the owner of a path and of everything below it. An id of −1 stays

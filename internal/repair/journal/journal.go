@@ -15,6 +15,10 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
+// A journal records a repair as rounds. A round is a list of steps that Apply takes together, and
+// a step is one rename, or one change of owners or modes. A round is prepared once all its new files
+// and the copies of its old files exist. The open round is the one that has begun but not ended.
+
 // ErrUsed means that the log directories have changed since the journal's last round.
 var ErrUsed = errors.New("name a new directory for another repair")
 
@@ -31,14 +35,14 @@ type Options struct {
 // Journal changes log directories while it holds their locks. It isn't safe for concurrent use.
 type Journal struct {
 	history
-	dir      string
-	editor   *place.Editor
-	progress func(done, total int64)
-	space    func(path string) (logdir.Space, error)
-	stages   int
-	resumed  *round
-	models   models
-	linked   map[string]bool // staged files that have a name in a log directory
+	dir          string
+	editor       *place.Editor
+	progress     func(done, total int64)
+	space        func(path string) (logdir.Space, error)
+	stages       int    // how many directories Stage has created
+	resumed      *round // the interrupted round that Resume found, or nil
+	accessFinder accessFinder
+	linked       map[string]bool // staged files that have a name in a log directory
 }
 
 // Open locks the log directories and opens the journal in dir, which is new, empty, or from an
@@ -53,6 +57,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		if logDirs[i], err = realPath(logDirs[i]); err != nil {
 			return nil, err
 		}
+		// A journal keeps replaced files in old/ROUND/N-LOGDIR, which looks like a log dir.
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
 			return nil, fmt.Errorf("%s: %w: it has the old files of a repair, and is not a log dir", filepath.Dir(old), place.ErrRefused)
@@ -61,10 +66,13 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 	slices.Sort(logDirs)
 	logDirs = slices.Compact(logDirs)
 
-	_, noJournal := os.Stat(filepath.Join(dir, fileName))
-	j.editor, err = place.OpenEditor(j.dir, logDirs, place.EditorOptions{Fault: o.Fault, Own: func(name string) bool {
-		return name == "lost+found" || noJournal == nil && (name == fileName || name == oldName || name == stagedName)
-	}})
+	_, statErr := os.Stat(filepath.Join(dir, fileName))
+	hasJournal := statErr == nil
+	mayExistInDir := func(name string) bool {
+		belongsToJournal := name == fileName || name == oldName || name == stagedName
+		return name == "lost+found" || hasJournal && belongsToJournal
+	}
+	j.editor, err = place.OpenEditor(j.dir, logDirs, place.EditorOptions{Fault: o.Fault, Own: mayExistInDir})
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +132,7 @@ func (j *Journal) Changed() bool { return j.last() != nil || j.open != nil && j.
 func (j *Journal) Resume(ctx context.Context) (int, error) {
 	r := j.open
 	if r == nil {
-		return 0, j.sweep()
+		return 0, j.removeLeftovers()
 	}
 	j.resumed = r
 	taken, err := j.countTakenSteps()
@@ -135,7 +143,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 		return 0, j.end(taken)
 	}
 	if r.Steps[r.taken].Access {
-		taken = r.taken // it may be half done
+		taken = r.taken // repeat a change of owners or modes, because it may be half done
 	}
 	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
 }

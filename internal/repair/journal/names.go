@@ -32,7 +32,7 @@ func unescape(name string) string {
 		digits := min(2, len(parts[i]))
 		value, err := hex.DecodeString(parts[i][:digits])
 		if err != nil || len(value) == 0 || value[0] < utf8.RuneSelf {
-			return name // no file has this name
+			return name // escape can't have produced this, and no file has such a name
 		}
 		parts[i] = string(value) + parts[i][digits:]
 	}
@@ -41,17 +41,21 @@ func unescape(name string) string {
 
 // withNames returns a copy of a record in which all names of files are converted.
 func (r record) withNames(convert func(string) string) record {
-	r.Dir, r.LogDirs = convert(r.Dir), mapped(r.LogDirs, convert)
+	r.Dir = convert(r.Dir)
+	r.LogDirs = mapped(r.LogDirs, convert)
 	if r.Round == nil {
 		return r
 	}
 	node := func(n place.Node) place.Node {
-		n.Name, n.Target = convert(n.Name), convert(n.Target)
+		n.Name = convert(n.Name)
+		n.Target = convert(n.Target)
 		return n
 	}
 	r.Round = new(*r.Round)
 	r.Round.Steps = mapped(r.Round.Steps, func(s step) step {
-		s.Name, s.Before, s.After = convert(s.Name), mapped(s.Before, node), mapped(s.After, node)
+		s.Name = convert(s.Name)
+		s.Before = mapped(s.Before, node)
+		s.After = mapped(s.After, node)
 		return s
 	})
 	return r

@@ -15,30 +15,39 @@ import (
 
 // A repair may be killed after any step (the change of one file or directory), and a broker may then
 // start on the half-repaired files. This file orders the steps with that in mind: by phase, then by
-// directory, and within a partition by turn, segment and kind of file.
+// directory, and within a partition by turn, segment and kind of file. A step's Before and After are the
+// old and the new file. Before is empty if the step creates the file, and After if it removes the file.
 
-// phase orders the steps of all log directories. What keeps a broker from starting also keeps it
-// from truncating a damaged log, so it is repaired last.
+// phase orders the steps of all log directories. A fault that keeps a broker from starting also keeps
+// it from truncating a damaged log, so such faults are repaired last.
 type phase int
 
 const (
-	phaseEpoch      phase = iota // the broker epoch in the clean-shutdown marker, which would let an emptied replica be elected
-	phaseLogs                    // and what is derived from them
-	phaseLogStarts               // without them, deleted records come back
-	phaseMetadata                // the metadata log
-	phaseUnreadable              // topic ids and leader epochs that stop a broker
-	phaseLogDir                  // checkpoints, foreign directories, the removal of that marker
+	// phaseEpoch changes the broker epoch in the clean-shutdown marker, because the old epoch would let
+	// an emptied replica be elected.
+	phaseEpoch phase = iota
+	// phaseLogs changes the logs, and the files that are derived from them.
+	phaseLogs
+	// phaseLogStarts writes the log start offsets, without which deleted records would come back.
+	phaseLogStarts
+	// phaseMetadata changes the metadata log.
+	phaseMetadata
+	// phaseUnreadable replaces the partition.metadata and leader-epoch-checkpoint files that stop a broker.
+	phaseUnreadable
+	// phaseLogDir changes the other checkpoints, moves directories away, and removes the clean-shutdown
+	// marker.
+	phaseLogDir
 )
 
 // turn orders the steps in one partition.
 type turn int
 
 const (
-	turnIdentity  turn = iota // the topic id, and the epochs of records that arrive
-	turnGrowing               // by offset, so that no hole opens
-	turnShrinking             // only now: records may have moved to another segment
-	turnLeaving
-	turnDerived
+	turnIdentity  turn = iota // the topic id, and the leader epochs of the records that will be added
+	turnGrowing               // segments that are new or don't shrink, by offset, so that no gap opens
+	turnShrinking             // segments that shrink, after their records have reached other segments
+	turnLeaving               // segments that are removed
+	turnDerived               // all other files, such as producer snapshots
 )
 
 // The order of the files of a segment. A broker rebuilds all indexes if the .index is
@@ -67,7 +76,8 @@ func (a rank) compare(b rank) int {
 // ordered sorts steps, so that a broker that starts between two of them loses no
 // more than it would have lost before the first.
 func (j *Journal) ordered(steps []step) []step {
-	logs, cut := make(map[location]step), make(map[location]bool)
+	logs := make(map[location]step) // the steps for .log files
+	cut := make(map[location]bool)  // the partitions in which a .log gets shorter
 	for _, s := range steps {
 		if s.location == s.log() {
 			logs[s.location] = s
@@ -86,11 +96,14 @@ func (j *Journal) ordered(steps []step) []step {
 		if r.turn == turnGrowing && split[s.log()] {
 			r.turn = turnShrinking
 		}
-		if r.file == fileIndex && s.Before.Size() > 0 && !s.Before.IsDir() && log.After.Size() < log.Before.Size() && len(log.After) > 0 {
+		replacesUsedIndex := r.file == fileIndex && s.Before.Size() > 0 && !s.Before.IsDir()
+		logIsShortened := log.After.Size() < log.Before.Size() && len(log.After) > 0
+		if replacesUsedIndex && logIsShortened {
 			// The old index would point past the end of the shorter log, and a broker would treat the segment
 			// as empty. An empty index fits both.
 			blank := ranked{r, step{location: s.location, Before: s.Before, After: slices.Clone(s.Before)}}
-			blank.file, blank.After[0].Size = fileBlankIndex, 0
+			blank.file = fileBlankIndex
+			blank.After[0].Size = 0
 			s.Before = blank.After
 			all = append(all, blank)
 		}
@@ -105,25 +118,30 @@ func (j *Journal) ordered(steps []step) []step {
 }
 
 // splitLogs returns the logs that are replaced, and may pass records on to a new segment in the
-// middle of the partition. If 0 and 18 become 0, 6 and 18, the new 0 may be larger than the old
-// one, and still lack offset 6.
+// middle of the partition. For example, if the segments 0 and 18 become 0, 6 and 18, the new segment 0
+// may be larger than the old one, but it lacks offset 6. So it must not be replaced before 6 exists.
 func splitLogs(logs map[location]step) map[location]bool {
 	descending := slices.SortedFunc(maps.Values(logs), func(a, b step) int {
 		return cmp.Or(cmp.Compare(b.LogDir, a.LogDir), cmp.Compare(b.Name, a.Name))
 	})
 	split := make(map[location]bool)
 	var partition location
+	// oldFollows means that an existing log has a higher offset than s. newFollows means that a new log
+	// lies between s and that log.
 	var oldFollows, newFollows bool
 	for _, s := range descending {
 		if s.top() != partition {
-			partition, oldFollows, newFollows = s.top(), false, false
+			partition = s.top()
+			oldFollows = false
+			newFollows = false
 		}
 		if len(s.Before) == 0 {
 			newFollows = oldFollows
 			continue
 		}
 		split[s.location] = newFollows
-		oldFollows, newFollows = true, false
+		oldFollows = true
+		newFollows = false
 	}
 	return split
 }
@@ -145,27 +163,39 @@ func (l location) log() location {
 func (j *Journal) rankOf(s, log step, cut bool) rank {
 	r := rank{phase: phaseLogs, dir: s.top(), turn: turnDerived, file: fileOther}
 	name := logdir.ParseName(path.Base(s.Name))
-	switch partition, ok := logdir.ParsePartitionDir(r.dir.Name); {
-	case name.Kind == logdir.KindCleanShutdown && len(s.Before) > 0 && len(s.After) > 0:
+	kind := name.Kind
+	existsBefore := len(s.Before) > 0
+	existsAfter := len(s.After) > 0
+	partition, inPartition := logdir.ParsePartitionDir(r.dir.Name)
+	movesReplicaDir := s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata()
+	switch {
+	case kind == logdir.KindCleanShutdown && existsBefore && existsAfter:
 		r.phase = phaseEpoch
-	case name.Kind == logdir.KindLogStarts && (len(s.Before) == 0 || parses(j.path(s.location), s, statefile.ReadOffsetCheckpoint)):
+	case kind == logdir.KindLogStarts && (!existsBefore || parses(j.path(s.location), s, statefile.ReadOffsetCheckpoint)):
 		r.phase = phaseLogStarts
-	case !ok || s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata():
+	case !inPartition || movesReplicaDir:
 		r.phase = phaseLogDir
 	case partition.IsMetadata():
 		r.phase = phaseMetadata
 	}
-	switch kind := name.Kind; {
-	case kind == logdir.KindPartitionMetadata && len(s.Before) > 0,
-		kind == logdir.KindLeaderEpochCheckpoint && len(s.Before) > 0 && !parses(j.path(s.location), s, statefile.ReadLeaderEpochs):
+
+	isTopicID := kind == logdir.KindPartitionMetadata
+	isEpochs := kind == logdir.KindLeaderEpochCheckpoint
+	replacesUnreadableEpochs := isEpochs && existsBefore && !parses(j.path(s.location), s, statefile.ReadLeaderEpochs)
+	writesMetadataSnapshot := kind == logdir.KindKRaftCheckpoint && existsAfter
+	switch {
+	case isTopicID && existsBefore, replacesUnreadableEpochs:
 		r.phase = phaseUnreadable
-	case kind == logdir.KindPartitionMetadata, kind == logdir.KindLeaderEpochCheckpoint && !cut,
-		kind == logdir.KindKRaftCheckpoint && len(s.After) > 0:
+	case isTopicID, isEpochs && !cut, writesMetadataSnapshot:
 		r.turn = turnIdentity
 	case kind == logdir.KindLog:
-		r.turn, r.segment, r.file = turnOf(s), name.BaseOffset, fileLog
+		r.turn = turnOf(s)
+		r.segment = name.BaseOffset
+		r.file = fileLog
 	case kind.IsIndex():
-		if r.turn, r.segment = turnOf(log), name.BaseOffset; kind == logdir.KindOffsetIndex {
+		r.turn = turnOf(log)
+		r.segment = name.BaseOffset
+		if kind == logdir.KindOffsetIndex {
 			r.file = fileIndex
 		}
 	}

@@ -14,6 +14,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
+// This file defines the records of journal.jsonl, and replays them to find out which changes of a
+// repair are in effect.
+
 // Version is the version of the journal's format.
 const Version = 1
 
@@ -56,9 +59,9 @@ type round struct {
 	// later changes by other programs.
 	Stamps []stamps `json:"stamps"`
 
-	number   int
-	prepared bool
-	taken    int
+	number   int  // counts from 1
+	prepared bool // the first step has been recorded, so all files that the round needs were ready
+	taken    int  // how many steps are finished and not undone
 	// yieldsLock means that the last new file needs the inode of the .lock that this run made.
 	yieldsLock bool
 }
@@ -76,7 +79,8 @@ type location struct {
 	Name   string `json:"name"` // slash-separated
 }
 
-// step turns one tree into another by a single rename.
+// step replaces a file or a directory (a tree) by a single rename. Before is empty if the step creates
+// the tree, and After is empty if it removes the tree.
 type step struct {
 	location
 	Before place.Tree `json:"before,omitempty"`
@@ -95,7 +99,7 @@ type history struct {
 	applied []*round // rounds that have ended, and have steps in effect
 	open    *round   // the round that hasn't ended, if any
 	rounds  int
-	size    int64 // of the complete records
+	size    int64 // the bytes of the complete records
 }
 
 // readHistory reads the journal in a directory. It ignores a torn last line: its
@@ -156,18 +160,20 @@ func relocate(logDirs []string, begun, now string) (moved []string, err error) {
 
 // add takes a record into account.
 func (h *history) add(r record) error {
-	counts := h.open != nil && r.Taken >= h.open.taken && r.Taken <= len(h.open.Steps)
+	validCount := h.open != nil && r.Taken >= h.open.taken && r.Taken <= len(h.open.Steps)
 	switch {
 	case r.Type == typeHeader && h.size == 0:
 		h.logDirs = r.LogDirs
-	case r.Type == typeRound && h.open == nil && h.fits(r.Round):
+	case r.Type == typeRound && h.open == nil && h.isValidNext(r.Round):
 		h.rounds++
 		h.open = r.Round
 		h.open.number = h.rounds
-	case r.Type == typeStep && counts && r.Taken < len(h.open.Steps):
-		h.open.prepared, h.open.taken = true, r.Taken
-	case r.Type == typeEnd && counts:
-		if h.open.taken = r.Taken; h.open.Undo {
+	case r.Type == typeStep && validCount && r.Taken < len(h.open.Steps):
+		h.open.prepared = true
+		h.open.taken = r.Taken
+	case r.Type == typeEnd && validCount:
+		h.open.taken = r.Taken
+		if h.open.Undo {
 			h.last().taken -= r.Taken
 		} else {
 			h.applied = append(h.applied, h.open)
@@ -188,15 +194,20 @@ func (h *history) last() *round {
 	return h.applied[len(h.applied)-1]
 }
 
-// fits reports whether a round can follow, and stays inside the log directories.
-func (h *history) fits(r *round) bool {
-	if r == nil || len(r.Stamps) != len(h.logDirs) || r.Undo && (h.last() == nil || h.last().taken != len(r.Steps)) {
+// isValidNext reports whether a round can follow, and stays inside the log directories.
+func (h *history) isValidNext(r *round) bool {
+	if r == nil || len(r.Stamps) != len(h.logDirs) {
+		return false
+	}
+	revertsLastRound := h.last() != nil && h.last().taken == len(r.Steps)
+	if r.Undo && !revertsLastRound {
 		return false
 	}
 	outside := func(n place.Node) bool { return !filepath.IsLocal(n.Name) }
 	return !slices.ContainsFunc(r.Steps, func(s step) bool {
-		return s.LogDir < 0 || s.LogDir >= len(h.logDirs) || !filepath.IsLocal(s.Name) || !s.Access && !isTemp(s.Temp) ||
-			slices.ContainsFunc(s.Before, outside) || slices.ContainsFunc(s.After, outside)
+		badLocation := s.LogDir < 0 || s.LogDir >= len(h.logDirs) || !filepath.IsLocal(s.Name)
+		badTempName := !s.Access && !isTemp(s.Temp)
+		return badLocation || badTempName || slices.ContainsFunc(s.Before, outside) || slices.ContainsFunc(s.After, outside)
 	})
 }
 
@@ -213,7 +224,8 @@ func (j *Journal) write(r record) error {
 	}
 	line = append(line, '\n')
 	// Leave room for the records of the round's steps, and as much again for its undo.
-	if err := limit.RepairJournal.Check(3 * (j.size + int64(len(line)))); err != nil && r.Round != nil && !r.Round.Undo {
+	beginsRepair := r.Round != nil && !r.Round.Undo
+	if err := limit.RepairJournal.Check(3 * (j.size + int64(len(line)))); err != nil && beginsRepair {
 		return fmt.Errorf("%w: this repair with its undo %w; repair fewer topics at a time, each with a new --keep-in", place.ErrRefused, err)
 	}
 	if err := j.editor.Record(fileName, j.size, line); err != nil {

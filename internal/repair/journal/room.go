@@ -16,10 +16,12 @@ import (
 )
 
 // This file handles a round (the changes of one Apply or Undo) on disks that don't have room for
-// all new files at once.
+// all new files at once. The new files then wait in the journal's directory, and each is copied to a
+// temporary name in the log dir just before its step, which renames it into place.
 
-// fit chooses the safest way to take the next round for which the disks have room.
-func (j *Journal) fit(r *round) error {
+// planSpace chooses the safest way to carry out r for which the disks have room: with all new files
+// prepared at once, one by one, or one by one after directories have been moved away.
+func (j *Journal) planSpace(r *round) error {
 	// An undo only brings back what was there, and that may have been in the blocks that are reserved
 	// for root.
 	m := &place.Meter{Space: j.space, Reserve: r.Undo && os.Geteuid() == 0}
@@ -35,8 +37,8 @@ func (j *Journal) fit(r *round) error {
 		}
 		return err
 	}
-	// Directories other than replicas keep a broker from starting too early, so they are moved last if
-	// possible.
+	// Free space by moving replicas away first. Any other directory keeps a broker from starting on a
+	// half-repaired log dir, so it is only moved early if the replicas don't free enough.
 	for _, goesFirst := range []func(step) bool{step.removesReplica, step.removesDir} {
 		if err == nil {
 			break
@@ -44,17 +46,18 @@ func (j *Journal) fit(r *round) error {
 		slices.SortStableFunc(r.Steps, func(a, b step) int { return order.TrueFirst(goesFirst(a), goesFirst(b)) })
 		err = m.Check(j.uses(m, r))
 	}
-	keepsInPlace := func(s step) bool { return len(s.Before) > 0 && j.keepsOnItsDisk(m, s) }
+	keepsInPlace := func(s step) bool { return len(s.Before) > 0 && j.keptOnSameDisk(m, s) }
 	if errors.Is(err, place.ErrRefused) && slices.ContainsFunc(r.Steps, keepsInPlace) {
 		return fmt.Errorf("%w; moving the old files away only frees space if --keep-in is on another file system", err)
 	}
 	return err
 }
 
-// mayYieldLock reports whether the last step of an undo can take the inode of the .lock. The
-// disk then has none for a broker's .lock, and if a broker is quicker, the step fails.
+// mayYieldLock reports whether, on a disk without free inodes, the last step of an undo can use the
+// inode of the .lock file that this run created. Releasing the lock early is safe: after the step, no
+// inode is left for a broker's .lock, and if a broker creates its .lock first, the step fails.
 func (j *Journal) mayYieldLock(m *place.Meter, last step) bool {
-	return len(last.After) > 0 && j.editor.MadeLock(j.logDirs[last.LogDir]) && !j.keepsOnItsDisk(m, last)
+	return len(last.After) > 0 && j.editor.MadeLock(j.logDirs[last.LogDir]) && !j.keptOnSameDisk(m, last)
 }
 
 // removesDir reports whether a step takes a whole directory out of a log directory.
@@ -67,7 +70,9 @@ func (s step) removesReplica() bool {
 	return s.removesDir() && ok && !partition.IsMetadata()
 }
 
-func (j *Journal) keepsOnItsDisk(m *place.Meter, s step) bool {
+// keptOnSameDisk reports whether the old files of a step are kept on the disk that they are on
+// now, so that replacing them frees no space.
+func (j *Journal) keptOnSameDisk(m *place.Meter, s step) bool {
 	return m.SameDisk(j.dir, filepath.Dir(j.path(s.location)))
 }
 
@@ -85,7 +90,7 @@ func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
 			uses = append(uses, m.Frees(j.path(location{s.LogDir, brokerlock.Name}), place.Tree{{Name: "."}}))
 		}
 		uses = append(uses, m.Takes(j.tempCopy(s)))
-		staysLinked := !r.Undo && j.keepsOnItsDisk(m, s)
+		staysLinked := !r.Undo && j.keptOnSameDisk(m, s)
 		if !staysLinked && !freed[s.location] {
 			freed[s.location] = true
 			uses = append(uses, m.Frees(j.path(s.location), s.Before))
@@ -105,7 +110,8 @@ func (r *round) waits(step int) bool {
 	return r.OneByOne && !recorded
 }
 
-// lacksNewFiles reports whether a step of the open round, from one on, can't be taken.
+// lacksNewFiles reports whether a step of the unfinished round, from the index from on, can't be
+// taken because its new files are missing or have changed.
 func (j *Journal) lacksNewFiles(from int) bool {
 	r := j.open
 	for i := from; i < len(r.Steps); i++ {
@@ -124,10 +130,10 @@ func (j *Journal) lacksNewFiles(from int) bool {
 	return false
 }
 
-// bring makes the temporary files of a step that waits.
-func (j *Journal) bring(ctx context.Context, i int, progress func(bytes int64)) error {
+// copyWaitingFiles copies the new files of step i from the journal's directory to their temporary name.
+func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(bytes int64)) error {
 	r := j.open
-	// A killed run may have left the old files of the previous step, or a part of these.
+	// A killed run may have left the old files of the previous step, or some new files of this one.
 	for _, s := range r.Steps[max(0, i-1) : i+1] {
 		if err := j.editor.RemoveAll(j.tempPath(s)); err != nil {
 			return err

@@ -36,7 +36,9 @@ func tempName(s step, number uint32) string {
 
 func isTemp(name string) bool {
 	original, ok := logdir.CutTemp(name)
-	return filepath.Base(name) == name && (ok && original == tempFile || strings.HasPrefix(name, tempDirPrefix))
+	isTempFile := ok && original == tempFile
+	isTempDir := strings.HasPrefix(name, tempDirPrefix)
+	return filepath.Base(name) == name && (isTempFile || isTempDir)
 }
 
 func (j *Journal) tempPath(s step) string {
@@ -81,7 +83,7 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 			r.Steps[i].Temp = tempName(s, first+uint32(i))
 		}
 	}
-	if err := j.fit(r); err != nil {
+	if err := j.planSpace(r); err != nil {
 		return err
 	}
 	copies := j.copiesFor(r)
@@ -95,8 +97,10 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 		return err
 	}
 	if err := j.prepare(ctx, copies); err != nil {
-		// The sweep makes room for the record. If either fails, the next run does it.
-		_, _ = j.sweep(), j.end(0)
+		// Remove the prepared files first, to make room for the end record. If either call fails, the next
+		// run repeats it.
+		_ = j.removeLeftovers()
+		_ = j.end(0)
 		return err
 	}
 	return j.takeSteps(ctx, 0)
@@ -104,7 +108,8 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 
 // copiesFor returns the copies that must exist before the first step of the next round.
 func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
-	number, kept := j.rounds+1, make(map[location]bool)
+	number := j.rounds + 1
+	kept := make(map[location]bool)
 	for i, s := range r.Steps {
 		if s.Access {
 			continue
@@ -117,8 +122,8 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 			})
 		}
 		switch {
-		case len(s.After) == 0:
-		case !r.OneByOne:
+		case len(s.After) == 0: // the step only removes
+		case !r.OneByOne: // there is room for all new files next to their destinations
 			copies = append(copies, j.tempCopy(s))
 		case !r.Undo: // the files that an undo restores are already in the journal's directory
 			copies = append(copies, place.Copy{Path: j.waitingPath(number, i), Tree: s.After, Sources: s.sources, Private: true})
@@ -136,7 +141,8 @@ func (j *Journal) tempCopy(s step) place.Copy {
 func (j *Journal) counter(total int64) func(bytes int64) {
 	var done int64
 	return func(bytes int64) {
-		if done += bytes; j.progress != nil {
+		done += bytes
+		if j.progress != nil {
 			j.progress(done, total)
 		}
 	}
@@ -173,7 +179,7 @@ func (j *Journal) takeSteps(ctx context.Context, from int) error {
 	progress := j.counter(total)
 	for i := from; i < len(steps); i++ {
 		if j.open.waits(i) {
-			if err := j.bring(ctx, i, progress); err != nil {
+			if err := j.copyWaitingFiles(ctx, i, progress); err != nil {
 				return err
 			}
 		}
@@ -212,7 +218,8 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	taken = r.taken
 	s := r.Steps[taken]
 	if s.Access {
-		// It may be half done. Either way an undo still has to restore it.
+		// A change of owners or modes may be half done. Count it so that an undo still restores it: as
+		// taken in a repair, and as not taken in an undo.
 		if !r.Undo {
 			taken++
 		}
@@ -222,7 +229,9 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if stampOf(now) == stampOf(s.After) && (len(now) == 0 || j.lacksTemp(s)) {
+	// The rename has happened if the result is in place, and no longer under its temporary name.
+	removed := len(now) == 0
+	if stampOf(now) == stampOf(s.After) && (removed || j.lacksTemp(s)) {
 		taken++
 	}
 	return taken, j.verify(r, taken)
@@ -233,12 +242,12 @@ func (j *Journal) end(taken int) error {
 	if err := j.write(record{Type: typeEnd, Taken: taken}); err != nil {
 		return err
 	}
-	return j.sweep()
+	return j.removeLeftovers()
 }
 
-// sweep removes the temporary and waiting files of all runs, and the kept files of rounds
-// that aren't in effect: these are in their places.
-func (j *Journal) sweep() (err error) {
+// removeLeftovers removes the temporary and waiting files of all runs. It also removes the kept files of
+// rounds that aren't in effect, because their originals are in the log directories.
+func (j *Journal) removeLeftovers() (err error) {
 	for number := 1; number <= j.rounds; number++ {
 		if !slices.ContainsFunc(j.applied, func(r *round) bool { return r.number == number }) {
 			err = errors.Join(err, j.editor.RemoveAll(j.keptDir(number)))
@@ -246,19 +255,19 @@ func (j *Journal) sweep() (err error) {
 		err = errors.Join(err, j.editor.RemoveAll(filepath.Join(j.keptDir(number), newName)))
 	}
 	for _, dir := range j.logDirs {
-		err = errors.Join(err, j.sweepDir(dir, true))
+		err = errors.Join(err, j.removeTempsIn(dir, true))
 	}
 	return err
 }
 
-func (j *Journal) sweepDir(dir string, isLogDir bool) (err error) {
+func (j *Journal) removeTempsIn(dir string, isLogDir bool) (err error) {
 	entries, _ := os.ReadDir(dir) // nothing was written where nothing can be listed
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		if isTemp(e.Name()) {
 			err = errors.Join(err, j.editor.RemoveAll(path))
 		} else if isLogDir && !e.Type().IsRegular() {
-			err = errors.Join(err, j.sweepDir(path, false))
+			err = errors.Join(err, j.removeTempsIn(path, false))
 		}
 	}
 	return err

@@ -66,7 +66,8 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 	if err != nil {
 		return nil, err
 	}
-	replaced, all := r.expected(0), make(stamps)
+	replaced := r.expected(0)
+	all := make(stamps)
 	skipped := func(name string) bool {
 		_, ok := replaced[location{logDir, name}]
 		return ok || isTemp(filepath.Base(name)) || strings.HasPrefix(name, brokerlock.Name)

@@ -53,6 +53,7 @@ func (j *Journal) locate(name string) (location, error) {
 	if err != nil {
 		return location{}, err
 	}
+	// The log dir is the path itself, its parent, or the parent of its partition directory.
 	for dir, depth := abs, 0; depth <= 2; dir, depth = filepath.Dir(dir), depth+1 {
 		real, _ := filepath.EvalSymlinks(dir)
 		if i := slices.Index(j.logDirs, real); i >= 0 {
@@ -65,7 +66,7 @@ func (j *Journal) locate(name string) (location, error) {
 
 // fileSteps returns the renames that make the changes, in a safe order.
 func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
-	j.models = models{neighbours: make(map[newEntry]string)}
+	j.accessFinder = accessFinder{neighbours: make(map[newEntry]string)}
 	goals := make([]goal, len(j.logDirs))
 	for _, c := range changes {
 		if err := j.addGoal(goals, c); err != nil {
@@ -121,8 +122,8 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// stepsIn returns the steps for the entries of a directory that stays. No rename
-// replaces a directory, and a broker must never find a partition missing.
+// stepsIn returns the steps for the entries of an existing directory. The directory itself stays,
+// because one rename can't replace a directory, and a broker must never find a partition missing.
 func (j *Journal) stepsIn(dir location, g *goal) (steps []step, err error) {
 	if g.clear {
 		entries, err := os.ReadDir(j.path(dir))
@@ -160,23 +161,23 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	switch {
 	case g.dir != nil:
 		kind = fs.ModeDir
-	case g.file == nil:
+	case g.file == nil: // the goal is only to remove what is there
 		return []step{s}, nil
 	}
-	top, err := j.models.model(full, kind)
+	top, err := j.accessFinder.accessFor(full, kind)
 	if err == nil {
 		err = j.addNodes(&s, top, g)
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case len(s.Before) == 0:
-	case s.Before.IsDir() || s.After.IsDir():
+	case len(s.Before) == 0: // there is nothing to replace
+	case s.Before.IsDir() || s.After.IsDir(): // a file and a directory can't replace each other in one rename
 		away := step{location: at, Before: s.Before}
 		s.Before = nil
 		return []step{away, s}, nil
 	case s.Before[0].Mode.IsRegular() && s.Before.Size() == s.After.Size() && sameBytes(full, s.sources["."], s.After.Size()):
-		return nil, nil
+		return nil, nil // the file already has this content
 	}
 	return []step{s}, nil
 }
@@ -195,7 +196,7 @@ func restorable(path string) (place.Tree, error) {
 	return tree, cmp.Or(err, tree.ReadAttributes(path))
 }
 
-// addNodes adds a goal to the new tree of a step. n has its name and access.
+// addNodes adds a goal to the new tree of a step. n has its name, owner and mode.
 func (j *Journal) addNodes(s *step, n place.Node, g *goal) error {
 	if g.dir == nil {
 		return j.addFile(s, n, g.file)
@@ -218,7 +219,8 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 	if c == nil {
 		return nil
 	}
-	source, modified := place.Source{Path: c.from, Data: c.data}, time.Now()
+	source := place.Source{Path: c.from, Data: c.data}
+	modified := time.Now()
 	n.Size = int64(len(c.data))
 	if c.from != "" {
 		info, err := os.Stat(c.from)
@@ -226,16 +228,18 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 			return err
 		}
 		// If the records have no timestamps, retention uses the modification time of the log.
-		n.Size, modified = info.Size(), info.ModTime()
+		n.Size = info.Size()
+		modified = info.ModTime()
 		source.Link = j.mayLink(c.from)
 	}
 	n.Modified = place.RoundTime(modified).UnixNano()
-	s.After, s.sources[n.Name] = append(s.After, n), source
+	s.After = append(s.After, n)
+	s.sources[n.Name] = source
 	return nil
 }
 
-// mayLink reports whether a file is staged and has no other name, nor was promised
-// one. Two replicas must never share a file.
+// mayLink reports whether a file may be hard-linked into place instead of copied. Two replicas must
+// never share a file, so that is only allowed for a staged file without other links, and only once.
 func (j *Journal) mayLink(path string) bool {
 	name, staged := place.Below(j.staged(), path)
 	info, err := os.Lstat(path)

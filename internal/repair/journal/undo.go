@@ -73,7 +73,7 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 			restored[s.location] = true
 		}
 	}
-	return len(restored), j.sweep()
+	return len(restored), j.removeLeftovers()
 }
 
 // opposite returns the round that reverts r, if all old files are still kept.
@@ -82,7 +82,7 @@ func (j *Journal) opposite(r *round) (*round, error) {
 	for _, s := range slices.Backward(r.Steps[:r.taken]) {
 		s.Before, s.After = s.After, slices.Clone(s.Before)
 		if s.Access {
-			slices.Reverse(s.After) // a directory may lock this user out
+			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
 		} else {
 			s.sources = linksTo(j.keptPath(r.number, s.location), s.After)
 		}

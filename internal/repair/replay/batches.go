@@ -7,27 +7,30 @@ import (
 
 // This file checks that the repaired log (the result) has every batch of every input, unless
 // compaction has removed it. The inputs are the replica before the repair, the other replicas and
-// any backups. The logs are read side by side, and a step has each log's batch at one offset.
+// any backups. The logs are read side by side, and a row has each log's batch at one offset.
 
 // checkBatches compares each batch of the inputs with the result, and follows the transactions of
 // all logs.
 func (t *checker) checkBatches(ctx context.Context) error {
-	logs, expected := t.logs(), int64(0)
+	logs := t.logs()
+	var expected int64
 	transactions := newTransactions(ctx, t)
-	err := walk(ctx, logs, func(s *step) error {
+	err := walk(ctx, logs, func(s *row) error {
 		for _, input := range t.inputs {
 			if err := t.checkConflict(s, input); err != nil {
 				return err
 			}
 		}
-		var most int64
+		var mostRecords int64
 		for _, l := range logs {
 			if b := s.batch(l); b != nil && !b.overruled {
-				most = max(most, b.records)
+				mostRecords = max(mostRecords, b.records)
 			}
 		}
-		t.recordCount += most
-		if most <= s.last-s.first {
+		t.recordCount += mostRecords
+		// Note the last offset at which no log may have a record: inside this batch, or before it.
+		fewerRecordsThanOffsets := mostRecords <= s.last-s.first
+		if fewerRecordsThanOffsets {
 			t.lastGap = s.last
 		} else if s.first > expected {
 			t.lastGap = s.first - 1
@@ -49,18 +52,22 @@ func (t *checker) checkBatches(ctx context.Context) error {
 // checkConflict refuses a result that has a different batch than an input at the same offsets. If
 // the replica had that batch before, the repair isn't the cause; the rest of that input is then
 // ignored.
-func (t *checker) checkConflict(s *step, input *log) error {
-	mine, theirs := s.heads[t.result.index], s.heads[input.index]
+func (t *checker) checkConflict(s *row, input *log) error {
+	mine := s.heads[t.result.index]
+	theirs := s.heads[input.index]
 	if mine == nil || theirs == nil {
 		return nil
 	}
 	overlap := mine.first <= theirs.last && theirs.first <= mine.last
-	isWitness := theirs.follows && t.counts(theirs)
+	isWitness := theirs.follows && t.isRequired(theirs) // only a batch with a confirmed offset proves a conflict
 	if !overlap || !isWitness || t.agree(mine, theirs) {
 		return nil
 	}
-	if old := s.heads[t.before.index]; old != nil && old.first == mine.first && old.CRC == mine.CRC {
-		input.limit, s.heads[input.index] = min(input.limit, theirs.first), nil
+	old := s.heads[t.before.index]
+	hadBatchBefore := old != nil && old.first == mine.first && old.CRC == mine.CRC
+	if hadBatchBefore {
+		input.limit = min(input.limit, theirs.first)
+		s.heads[input.index] = nil
 		return nil
 	}
 	if t.givenUp(theirs.first, theirs.last) {
@@ -69,10 +76,11 @@ func (t *checker) checkConflict(s *step, input *log) error {
 	return &Refusal{Kind: Conflict, Offset: max(mine.first, theirs.first), Witness: input.Path}
 }
 
-// counts reports whether the result is required to have a batch of an input. It is if a broker
-// wrote the batch, it isn't below the log start, and the operator hasn't preferred another copy
-// there.
-func (t *checker) counts(b *batch) bool { return !standsIn(b) && !b.overruled && b.last >= t.LogStart }
+// isRequired reports whether the result must have a batch of an input. It must if a broker wrote the
+// batch, it isn't below the log start, and the operator hasn't preferred another copy there.
+func (t *checker) isRequired(b *batch) bool {
+	return !isSubstituteMarker(b) && !b.overruled && b.last >= t.LogStart
+}
 
 // agree reports whether two overlapping batches are the same, apart from compaction.
 func (t *checker) agree(a, b *batch) bool {
@@ -89,15 +97,16 @@ func (t *checker) agree(a, b *batch) bool {
 	return t.Compacted && eitherRewritten
 }
 
+// wasRewritten reports whether a batch shows signs of compaction.
 func wasRewritten(b *batch) bool {
 	return b.records <= b.last-b.first || b.Attributes.HasDeleteHorizon()
 }
 
 // checkKept refuses a result that has fewer records of a batch than an input, unless another
 // input shows that a cleaner has removed them.
-func (t *checker) checkKept(s *step, input *log) error {
+func (t *checker) checkKept(s *row, input *log) error {
 	theirs := s.batch(input)
-	if theirs == nil || !t.counts(theirs) || t.givenUp(theirs.first, theirs.last) {
+	if theirs == nil || !t.isRequired(theirs) || t.givenUp(theirs.first, theirs.last) {
 		return nil
 	}
 	// A follower that begins at a log start inside a batch never gets that batch.
@@ -105,6 +114,7 @@ func (t *checker) checkKept(s *step, input *log) error {
 		return nil
 	}
 	if theirs.first >= t.horizon {
+		// The batch is past the end of the result, which is fine if the broker can fetch it.
 		if input == t.before && !t.canFetch(theirs) {
 			return &Refusal{Kind: Dropped, Offset: theirs.first, Witness: input.Path}
 		}
@@ -117,20 +127,21 @@ func (t *checker) checkKept(s *step, input *log) error {
 	return &Refusal{Kind: Lost, Offset: theirs.first, Witness: input.Path}
 }
 
-// mayBeCleaned reports whether compaction can explain that the result has only kept records of b.
-func (t *checker) mayBeCleaned(s *step, b *batch, kept int64) bool {
+// mayBeCleaned reports whether compaction can explain that the result has only resultRecords of
+// b's records.
+func (t *checker) mayBeCleaned(s *row, b *batch, resultRecords int64) bool {
 	if !t.Compacted {
 		return false
 	}
 	// The replica's damage may hide a gap from its own compaction. The check of the keys decides
 	// that case.
-	hiddenInBefore := b.last < t.before.CleanedTo && !t.before.shows(b.first, b.last)
-	isAsClean := func(l *log) bool { return l.shows(b.first, b.last) && s.records(l) <= kept }
+	hiddenInBefore := b.last < t.before.CleanedTo && !t.before.isIntactAt(b.first, b.last)
+	isAsClean := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
 	return hiddenInBefore || slices.ContainsFunc(t.inputs, isAsClean)
 }
 
-// records returns how many records a log has in this step.
-func (s *step) records(l *log) int64 {
+// records returns how many records a log has in this row.
+func (s *row) records(l *log) int64 {
 	if b := s.batch(l); b != nil {
 		return b.records
 	}
@@ -141,7 +152,9 @@ func (s *step) records(l *log) int64 {
 // has chosen a copy without it.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
-		supplies := l.Standing != Behind && t.before.Standing < InSync && l.reach() > b.last
+		mayLead := l.Standing != Behind
+		replicaWillFollow := t.before.Standing < InSync
+		supplies := mayLead && replicaWillFollow && l.reach() > b.last
 		return supplies || l.Standing == Preferred
 	})
 }

@@ -14,12 +14,14 @@ import (
 // This file checks that every key of a compacted partition has its latest value in the repaired log
 // (the result), or stays deleted. The result is compared with the inputs: the replica before the
 // repair, the other replicas and any backups. Records from k.horizon on are exempt, because the
-// broker will fetch them.
+// broker will fetch them. A key is suspect if the logs differ about its last record, or if that record is
+// a tombstone below the cleaner offset. k.lastGap is the last offset at which no log has a record, so an
+// expired tombstone can't have been later.
 
 // room limits the memory for keys.
 type room struct {
-	suspects  int // hashes of keys
-	histories int
+	suspects  int // the number of key hashes
+	histories int // the number of keyHistory values
 	// pile is how many records of the scratch file are processed at a time, so that their histories
 	// fit into the CPU cache.
 	pile int
@@ -47,11 +49,11 @@ type keyHistory struct {
 	// mine is the last record in the result, and before is the last one in the replica before the
 	// repair. If there is no such record, its holders are empty.
 	mine, before record
-	// fetched means that the result is yet to fetch a later record.
-	fetched bool
-	// skipped means that the result has a value followed by a tombstone below the cleaner offset.
-	// The cleaner would drop that tombstone and keep the value.
-	skipped bool
+	// awaitsFetch means that the key has a later record, which the broker will fetch after the repair.
+	awaitsFetch bool
+	// tombstoneSkipped means that the result has a value followed by a tombstone below the cleaner
+	// offset. The cleaner would drop that tombstone and keep the value.
+	tombstoneSkipped bool
 }
 
 // keys follows the keys of a compacted log.
@@ -96,16 +98,16 @@ func earlier(a, b *Refusal) *Refusal {
 // suspects returns the keys that may be wrong in the result, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
-	valued := newGrowingSieve(k.recordCount)
+	keysWithValue := newGrowingSieve(k.recordCount)
 	err := k.records(ctx, func(r record) error {
 		inResult := r.holders.has(k.result)
 		if inResult && !r.tombstone {
-			valued.add(r.key)
+			keysWithValue.add(r.key)
 		}
 		// Most tombstones in a compacted part delete nothing: the cleaner has removed their values.
-		deletesNothing := inResult && r.tombstone && !valued.mayHave(r.key)
+		deletesNothing := inResult && r.tombstone && !keysWithValue.mayHave(r.key)
 		switch {
-		case r.offset >= k.horizon:
+		case r.offset >= k.horizon: // the broker will fetch this record
 		case k.isSuspect(r) && !deletesNothing:
 			suspects[r.key] = struct{}{}
 		default:
@@ -125,6 +127,7 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	return suspects, nil
 }
 
+// isSuspect reports whether a key needs a closer look if r is its last record.
 func (k *keys) isSuspect(r record) bool {
 	switch {
 	case !r.holders.has(k.result):
@@ -132,7 +135,7 @@ func (k *keys) isSuspect(r record) bool {
 	case r.tombstone:
 		return r.offset < k.result.cleanerOffset()
 	}
-	return k.lacker(r, everyInput) != nil
+	return k.inputLacking(r, everyInput) != nil
 }
 
 // cleanerOffset returns where the next cleaning begins to look for keys. A cleaner ignores a
@@ -146,11 +149,11 @@ func (l *log) cleanerOffset() int64 {
 
 func everyInput(*log) bool { return true }
 
-// lacker returns an input for which chosen is true, and which lacks r although it has no damage
+// inputLacking returns an input for which chosen is true, and which lacks r although it has no damage
 // there, or nil.
-func (k *keys) lacker(r record, chosen func(*log) bool) *log {
+func (k *keys) inputLacking(r record, chosen func(*log) bool) *log {
 	for _, l := range k.inputs {
-		if !r.holders.has(l) && l.shows(r.offset, r.offset) && chosen(l) {
+		if !r.holders.has(l) && l.isIntactAt(r.offset, r.offset) && chosen(l) {
 			return l
 		}
 	}
@@ -236,24 +239,26 @@ func (k *keys) checkAll(followed *keyHistories) (first *Refusal) {
 // note adds the next record of a key.
 func (k *keys) note(f *keyHistory, r record) {
 	if r.offset >= k.horizon {
-		f.fetched = true
+		f.awaitsFetch = true
 		return
 	}
-	if f.latest = r; r.holders.has(k.before) {
+	f.latest = r
+	if r.holders.has(k.before) {
 		f.before = r
 	}
 	if r.holders.has(k.result) {
-		unseen := r.tombstone && r.offset < k.result.cleanerOffset()
+		belowCleanerOffset := r.tombstone && r.offset < k.result.cleanerOffset()
 		leavesValue := f.hasValue() && !k.skippedBefore(f.mine, r)
-		valueSurvives := f.skipped || leavesValue
-		f.skipped = unseen && valueSurvives
+		valueSurvives := f.tombstoneSkipped || leavesValue
+		f.tombstoneSkipped = belowCleanerOffset && valueSurvives
 		f.mine = r
 	}
 }
 
 func (f *keyHistory) hasValue() bool { return f.mine.holders != 0 && !f.mine.tombstone }
 
-// skippedBefore reports whether an input has both records below its own cleaner's offset.
+// skippedBefore reports whether an input already has both records below its own cleaner offset, so
+// that the repair isn't the cause.
 func (k *keys) skippedBefore(value, tombstone record) bool {
 	return slices.ContainsFunc(k.inputs, func(l *log) bool {
 		return value.holders.has(l) && tombstone.holders.has(l) && tombstone.offset < l.cleanerOffset()
@@ -263,17 +268,19 @@ func (k *keys) skippedBefore(value, tombstone record) bool {
 // checkKey returns what is wrong with a key in the result, or nil.
 func (k *keys) checkKey(f keyHistory) *Refusal {
 	switch latest := f.latest; {
-	case f.skipped:
+	case f.tombstoneSkipped:
 		return &Refusal{Kind: TombstoneSkipped, Offset: f.mine.offset, Witness: k.result.Path}
-	case f.fetched:
+	case f.awaitsFetch:
 		return k.checkUntilFetched(f)
 	case latest.holders.has(k.result):
 		return k.checkKept(latest)
 	case k.givenUp(latest.offset, latest.offset):
 		return nil
 	case latest.tombstone:
-		ownWithValue := func(l *log) bool { return k.isOwn(l) && f.mine.holders.has(l) }
-		if !f.hasValue() || k.lacker(latest, ownWithValue) != nil {
+		// The result lacks the tombstone. That is fine if it has no value to delete, or if the replica or
+		// the preferred copy had the same flaw.
+		ownWithValue := func(l *log) bool { return k.mayInheritFrom(l) && f.mine.holders.has(l) }
+		if !f.hasValue() || k.inputLacking(latest, ownWithValue) != nil {
 			return nil
 		}
 		return &Refusal{Kind: KeyBack, Offset: f.mine.offset, Witness: k.holder(latest).Path}
@@ -291,7 +298,8 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 	if !dropsValue || f.latest.tombstone || k.givenUp(f.before.offset, f.before.offset) {
 		return nil
 	}
-	if k.lacker(f.before, func(l *log) bool { return l.reach() <= k.horizon }) != nil {
+	notLonger := func(l *log) bool { return l.reach() <= k.horizon }
+	if k.inputLacking(f.before, notLonger) != nil {
 		return nil
 	}
 	return &Refusal{Kind: KeyLost, Offset: f.before.offset, Witness: k.before.Path}
@@ -304,20 +312,20 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 // that tombstone could have been. A new value is refused, because its source may have been offline
 // and missed the tombstone.
 func (k *keys) checkKept(r record) *Refusal {
-	lacker := k.lacker(r, everyInput)
+	witness := k.inputLacking(r, everyInput)
 	last := min(k.lastGap, k.result.reach()-1)
 	roomForTombstone := last > r.offset
-	mayBeDeleted := !r.tombstone && lacker != nil && roomForTombstone
+	mayBeDeleted := !r.tombstone && witness != nil && roomForTombstone
 	if !mayBeDeleted || k.givenUp(r.offset, last) {
 		return nil
 	}
-	showsRest := func(l *log) bool { return r.holders.has(l) && l.hidesNothing(r.offset, last) }
+	showsRest := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
 	had := r.holders.has(k.before) || touches(k.before.Healed, r.offset, r.offset)
 	stays := had && slices.ContainsFunc(k.inputs, showsRest)
 	if k.holder(r) == nil || stays {
 		return nil
 	}
-	return &Refusal{Kind: KeyBack, Offset: r.offset, Witness: lacker.Path}
+	return &Refusal{Kind: KeyBack, Offset: r.offset, Witness: witness.Path}
 }
 
 // checkLacking checks a key whose latest value the result lacks. That is acceptable if an undamaged
@@ -326,15 +334,17 @@ func (k *keys) checkLacking(f keyHistory) *Refusal {
 	if f.hasValue() && f.mine.value == f.latest.value {
 		return nil // the same record; one copy has a wrong offset
 	}
-	agrees := everyInput
+	excuses := everyInput
 	if f.hasValue() {
-		// A follower that has missed an abort marker takes the records for committed.
-		agrees = func(l *log) bool {
-			hasSay := k.isOwn(l) || f.latest.transactional
-			return hasSay && f.mine.holders.has(l)
+		// The result has an older value, so only an input with that same value excuses it. Any input may
+		// do so for a transaction, because a follower that has missed the abort marker treats it as committed.
+		excuses = func(l *log) bool {
+			mayExcuse := k.mayInheritFrom(l) || f.latest.transactional
+			return mayExcuse && f.mine.holders.has(l)
 		}
 	}
-	if f.latest.offset < k.lastGap && k.lacker(f.latest, agrees) != nil {
+	roomForTombstone := f.latest.offset < k.lastGap
+	if roomForTombstone && k.inputLacking(f.latest, excuses) != nil {
 		return nil
 	}
 	return &Refusal{Kind: KeyLost, Offset: f.latest.offset, Witness: k.holder(f.latest).Path}
@@ -350,7 +360,7 @@ func (k *keys) holder(r record) *log {
 
 // nameKey looks up the key at the refusal's offset, and returns the refusal with that key.
 func (k *keys) nameKey(ctx context.Context, why *Refusal) error {
-	err := walk(ctx, k.all, func(s *step) error {
+	err := walk(ctx, k.all, func(s *row) error {
 		for _, l := range k.all {
 			b := s.batch(l)
 			if b == nil || why.Offset < b.first || why.Offset > b.last {

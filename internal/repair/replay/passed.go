@@ -18,7 +18,7 @@ type outline struct {
 }
 
 func (l *log) outline() outline {
-	intact := !l.torn && l.unsure == nil && len(l.misplaced) == 0
+	intact := !l.endsDamaged && l.unverified == nil && len(l.misplaced) == 0
 	return outline{batches: l.batchSum, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
 }
 

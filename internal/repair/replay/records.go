@@ -18,7 +18,7 @@ import (
 // any copy, in offset order. Each record is yielded once, with the set of copies that have it.
 func (k *keys) records(ctx context.Context, yield func(record) error) error {
 	var records []record
-	return walk(ctx, k.all, func(s *step) (err error) {
+	return walk(ctx, k.all, func(s *row) (err error) {
 		holders := k.holders(s)
 		records = records[:0]
 		var decoded set
@@ -26,7 +26,7 @@ func (k *keys) records(ctx context.Context, yield func(record) error) error {
 			if !holders.has(l) || decoded.has(l) {
 				continue
 			}
-			var same set
+			var same set // the logs with identical bytes, for which one decoding is enough
 			for _, o := range k.all {
 				if holders.has(o) && s.batch(o).CRC == s.batch(l).CRC {
 					same.add(o)
@@ -41,7 +41,8 @@ func (k *keys) records(ctx context.Context, yield func(record) error) error {
 			slices.SortStableFunc(records, byOffset)
 		}
 		for i, r := range records {
-			if i+1 < len(records) && records[i+1].offset == r.offset && records[i+1].key == r.key {
+			nextIsSameRecord := i+1 < len(records) && records[i+1].offset == r.offset && records[i+1].key == r.key
+			if nextIsSameRecord { // from another version of the batch
 				records[i+1].holders |= r.holders
 				continue
 			}
@@ -60,7 +61,7 @@ func byOffset(a, b record) int { return cmp.Compare(a.offset, b.offset) }
 
 // holders returns the logs that have the current batch and don't abort it, including those that
 // don't have its marker yet. The set is empty unless at least one log commits the batch.
-func (k *keys) holders(s *step) (holders set) {
+func (k *keys) holders(s *row) (holders set) {
 	committed := false
 	for _, l := range k.all {
 		b := s.batch(l)
@@ -69,7 +70,8 @@ func (k *keys) holders(s *step) (holders set) {
 			continue
 		}
 		outcome := l.ledger.outcome(b)
-		if committed = committed || outcome == Committed; outcome != Aborted {
+		committed = committed || outcome == Committed
+		if outcome != Aborted {
 			holders.add(l)
 		}
 	}

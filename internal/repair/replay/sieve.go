@@ -34,7 +34,8 @@ func (s sieve) locate(hash uint64) (word, bits uint64) {
 // when that is full. A log of tombstones asks about millions of hashes, and adds few.
 type growingSieve struct {
 	small, large sieve
-	added, most  int64
+	added        int64 // how many hashes have been added
+	most         int64 // how many can be added in all
 }
 
 const smallSieve = 1 << 18 // hashes

@@ -37,8 +37,8 @@ type spill struct {
 }
 
 type pile struct {
-	positions []int64 // of its full blocks
-	rest      []byte
+	positions []int64 // where its full blocks are in the file
+	rest      []byte  // the records that don't fill a block yet
 }
 
 func newSpill(file Scratch, piles int64) *spill {

@@ -12,7 +12,7 @@ import (
 
 // This file checks that every transaction has the same outcome in the repaired log (the result) as
 // in the inputs: the replica before the repair, the other replicas and any backups. The logs are
-// read side by side, and a step has each log's batch at one offset.
+// read side by side, and a row has each log's batch at one offset.
 
 // ledger records the outcomes of one log's transactions, according to that log's own markers.
 type ledger struct {
@@ -23,7 +23,7 @@ type ledger struct {
 }
 
 type transaction struct {
-	first, last int64 // of its records
+	first, last int64 // the offsets of its records
 	// outcome is Open also if its marker may have been in damaged bytes.
 	outcome Outcome
 	// removedBy is an input in which compaction has removed the first batch, which proves that the
@@ -68,7 +68,8 @@ func (x *transactions) marker(b *batch) Outcome {
 	if b == nil || !b.IsControl() {
 		return Open
 	}
-	if x.decoder.Reset(b.Batch); !x.decoder.Next() {
+	x.decoder.Reset(b.Batch)
+	if !x.decoder.Next() {
 		return Open
 	}
 	switch c, err := recordbatch.ParseControl(x.decoder.Record()); {
@@ -80,7 +81,7 @@ func (x *transactions) marker(b *batch) Outcome {
 	return Aborted
 }
 
-func (x *transactions) add(s *step) error {
+func (x *transactions) add(s *row) error {
 	if s.last >= x.LogStart && s.last < x.horizon {
 		if err := x.checkMarker(s); err != nil {
 			return err
@@ -88,17 +89,18 @@ func (x *transactions) add(s *step) error {
 	}
 	for _, l := range x.all {
 		if b := s.batch(l); b != nil && b.IsTransactional() {
-			x.book(s, l, b)
+			x.updateLedger(s, l, b)
 		}
 	}
 	return nil
 }
 
-func (x *transactions) book(s *step, l *log, b *batch) {
+// updateLedger adds a transactional batch or a marker to the ledger of its log.
+func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 	t, open := l.ledger.open[b.ProducerID]
 	// Damage in an input may hide a marker. The result is taken as it is, because consumers will
 	// read it that way.
-	if open && l != x.result && touches(l.unsure, t.last, b.first) {
+	if open && l != x.result && touches(l.unverified, t.last, b.first) {
 		l.ledger.close(b.ProducerID, Open)
 		open = false
 	}
@@ -110,7 +112,8 @@ func (x *transactions) book(s *step, l *log, b *batch) {
 	}
 	if !open {
 		t = transaction{first: b.first}
-		if i := slices.IndexFunc(x.inputs, func(o *log) bool { return s.records(o) == 0 && o.shows(b.first, b.last) }); i >= 0 && x.Compacted {
+		lacksBatch := func(o *log) bool { return s.records(o) == 0 && o.isIntactAt(b.first, b.last) }
+		if i := slices.IndexFunc(x.inputs, lacksBatch); i >= 0 && x.Compacted {
 			t.removedBy = x.inputs[i]
 		}
 	}
@@ -121,32 +124,36 @@ func (x *transactions) book(s *step, l *log, b *batch) {
 func (l *ledger) close(producer int64, outcome Outcome) {
 	t := l.open[producer]
 	delete(l.open, producer)
-	if t.outcome = outcome; outcome != Committed {
+	t.outcome = outcome
+	if outcome != Committed {
 		l.notCommitted[producer] = append(l.notCommitted[producer], t)
 	}
 }
 
 // checkMarker checks that, where any log has a marker, the result ends its open transaction with
 // the same outcome.
-func (x *transactions) checkMarker(s *step) error {
+func (x *transactions) checkMarker(s *row) error {
 	mine := x.marker(s.batch(x.result))
 	for _, input := range x.inputs {
 		b := s.batch(input)
 		theirs := x.marker(b)
-		if theirs == Open || theirs == mine || standsIn(b) {
+		if theirs == Open || theirs == mine || isSubstituteMarker(b) {
 			continue
 		}
-		onlyCleanedAway := x.Compacted && s.records(x.result) == 0
-		if b.overruled && !onlyCleanedAway {
+		// Where the operator prefers another copy, this marker only counts if compaction may have removed
+		// it from that copy.
+		mayBeCompactedAway := x.Compacted && s.records(x.result) == 0
+		if b.overruled && !mayBeCompactedAway {
 			continue
 		}
-		if t, open := x.result.ledger.open[b.ProducerID]; open && !x.missedItself(s, b.ProducerID) {
+		if t, open := x.result.ledger.open[b.ProducerID]; open && !x.lackedMarkerBefore(s, b.ProducerID) {
 			return &Refusal{Kind: Ending, Offset: t.first, Producer: b.ProducerID, Witness: input.Path}
 		}
 	}
 	if mine == Open {
 		return nil
 	}
+	// The result has a marker here. It must agree with the operator's decision and the .txnindex files.
 	producer := s.batch(x.result).ProducerID
 	t, open := x.result.ledger.open[producer]
 	if !open {
@@ -156,7 +163,7 @@ func (x *transactions) checkMarker(s *step) error {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}
 	if mine == Aborted && x.result.Planned != nil {
-		return nil
+		return nil // the .txnindex isn't written yet
 	}
 	if mine == Aborted {
 		return x.checkIndexed(s, producer, t)
@@ -167,20 +174,20 @@ func (x *transactions) checkMarker(s *step) error {
 	return x.checkCommit(s, producer, t)
 }
 
-// missedItself reports whether the replica already lacked this marker before the repair. That
+// lackedMarkerBefore reports whether the replica already lacked this marker before the repair. That
 // happens to a follower that was offline until the leader had compacted the marker away.
-func (x *transactions) missedItself(s *step, producer int64) bool {
+func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
 	return x.Compacted && slices.ContainsFunc(x.inputs, func(l *log) bool {
 		_, open := l.ledger.open[producer]
-		lacksMarker := s.records(l) == 0 && l.shows(s.last, s.last)
-		return x.isOwn(l) && open && lacksMarker
+		lacksMarker := s.records(l) == 0 && l.isIntactAt(s.last, s.last)
+		return x.mayInheritFrom(l) && open && lacksMarker
 	})
 }
 
 // checkIndexed refuses an abort marker without a .txnindex entry, because consumers rely on that
 // index alone. It accepts an entry that was already missing, since startup rebuilds it after a
 // crash.
-func (x *transactions) checkIndexed(s *step, producer int64, t transaction) error {
+func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error {
 	hides := func(l *log) bool {
 		e, ok := l.aborts[s.last]
 		return ok && e.ProducerID == producer && e.FirstOffset <= max(t.first, x.LogStart)
@@ -194,7 +201,7 @@ func (x *transactions) checkIndexed(s *step, producer int64, t transaction) erro
 
 // checkCommit refuses a commit marker if a .txnindex shows that the records were aborted by an
 // earlier marker that is lost.
-func (x *transactions) checkCommit(s *step, producer int64, t transaction) error {
+func (x *transactions) checkCommit(s *row, producer int64, t transaction) error {
 	if !x.givenUp(t.first, s.last) {
 		return nil
 	}
@@ -242,17 +249,18 @@ func (x *transactions) finish() error {
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })
+	markerMayBeLost := x.givenUp(t.last+1, math.MaxInt64) // the plan gives up offsets after t's records
 	switch {
 	case decided == Open || mayFetchMarker:
 		return nil
-	case isDecided || x.givenUp(t.last+1, math.MaxInt64):
+	case isDecided || markerMayBeLost:
 		return x.before
 	}
 	// A marker that no copy has any more can only have been in a gap.
 	last := max(t.last, min(x.result.reach()-1, x.lastGap))
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]
-		return open && theirs.first == t.first && l.hidesNothing(t.first, last)
+		return open && theirs.first == t.first && l.isIntactOrHealedAt(t.first, last)
 	}
 	if slices.ContainsFunc(x.inputs, hangsToo) {
 		return nil

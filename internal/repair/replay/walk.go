@@ -15,16 +15,16 @@ type set uint64
 func (s set) has(l *log) bool { return s&(1<<l.index) != 0 }
 func (s *set) add(l *log)     { *s |= 1 << l.index }
 
-// step has the batches of all logs that end at one offset. Compaction preserves the last offset of
+// row has the batches of all logs that end at one offset. Compaction preserves the last offset of
 // a batch, so these are versions of the same batch.
-type step struct {
+type row struct {
 	first, last int64
 	// heads has the next batch of each log, by its index. It may end at a later offset.
 	heads [maxLogs]*batch
 }
 
-// batch returns a log's batch of this step, or nil.
-func (s *step) batch(l *log) *batch {
+// batch returns a log's batch of this row, or nil.
+func (s *row) batch(l *log) *batch {
 	if b := s.heads[l.index]; b != nil && b.last == s.last {
 		return b
 	}
@@ -33,18 +33,18 @@ func (s *step) batch(l *log) *batch {
 
 // walk reads copies of a partition side by side, and calls visit for each offset at which a batch
 // ends.
-func walk(ctx context.Context, logs []*log, visit func(*step) error) error {
+func walk(ctx context.Context, logs []*log, visit func(*row) error) error {
 	var pulls [maxLogs]func() (*batch, error, bool)
 	for _, l := range logs {
 		pull, stop := iter.Pull2(l.batches(ctx))
 		defer stop()
 		pulls[l.index] = pull
 	}
-	s := new(step)
+	s := new(row)
 	for started := false; ; started = true {
 		next := int64(math.MaxInt64)
 		for _, l := range logs {
-			if !started || s.batch(l) != nil {
+			if !started || s.batch(l) != nil { // the log's head was used in the previous row
 				b, err, _ := pulls[l.index]()
 				if err != nil {
 					return err
@@ -58,7 +58,8 @@ func walk(ctx context.Context, logs []*log, visit func(*step) error) error {
 		if next == math.MaxInt64 {
 			return nil
 		}
-		s.first, s.last = next, next
+		s.first = next
+		s.last = next
 		for _, l := range logs {
 			if b := s.batch(l); b != nil {
 				s.first = min(s.first, b.first)
