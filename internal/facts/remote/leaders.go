@@ -30,13 +30,15 @@ func LoadQuorum(path string, stdin io.Reader) (*described.Quorum, error) {
 	return loadAnswer("--quorum", path, stdin, limit.Quorum, described.ReadQuorum)
 }
 
-func loadAnswer[T any](flag, path string, stdin io.Reader, most limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
+// loadAnswer reads the saved output of a Kafka tool from a file, a pipe or stdin, and parses it with read.
+// flag names the option for error messages.
+func loadAnswer[T any](flag, path string, stdin io.Reader, sizeLimit limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
 	input := stdin
 	switch {
 	case path == "":
 		return nil, nil
 	case path != packed.Stdin:
-		f, err := most.Open(path)
+		f, err := sizeLimit.Open(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
@@ -46,7 +48,7 @@ func loadAnswer[T any](flag, path string, stdin io.Reader, most limit.Limit, rea
 		return nil, errors.New(flag + ": there is no standard input")
 	}
 	if !IsFile(path) { // only the size of a file is known beforehand
-		drained, err := most.Drain(input)
+		drained, err := sizeLimit.Drain(input)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", flag, path, err)
 		}

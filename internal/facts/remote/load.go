@@ -25,12 +25,12 @@ func Split(paths []string) (others, digests []string) {
 	return others, digests
 }
 
-const again = `stop that broker, and run "kafsck scrub --digest FILE LOGDIR" there`
+// howToWriteDigest is the advice for a digest that is incomplete or out of date.
+const howToWriteDigest = `stop that broker, and run "kafsck scrub --digest FILE LOGDIR" there`
 
-// Load returns the brokers of these digests, except those whose log dirs are in the
-// store: every machine can be given the same files. note gets the reason for each other
-// digest that doesn't count; its broker is then one that wasn't seen. The store learns
-// their metadata.
+// Load returns the brokers that these digests describe, and adds their cluster metadata to the store. It
+// skips the digests of brokers whose log dirs are in the store, so that the operator can give the same files
+// on every machine. If a digest is unusable or may be out of date, Load explains that through note.
 func Load(s *store.Store, paths []string, note func(format string, args ...any)) (brokers []*inventory.Broker, err error) {
 	from := make(map[int32]string)
 	for _, path := range paths {
@@ -39,15 +39,18 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		case err != nil:
 			return nil, err
 		case slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool { return d.Node() == h.BrokerID }):
+			// The broker's own log dirs are available, so its digest isn't needed.
 		case h.Inventory == nil:
-			note("note: %s is not used, because the daily scrub of broker %d only wrote a summary. To get a full digest, %s", path, h.BrokerID, again)
+			note("note: %s is not used, because the daily scrub of broker %d only wrote a summary. To get a full digest, %s", path, h.BrokerID, howToWriteDigest)
 		case from[h.BrokerID] != "":
 			return nil, fmt.Errorf("%s and %s are both of broker %d: give one digest of all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:
-			if ranSince(s, h.Inventory) { // or its disk is an old backup, which the others must know
-				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, again)
+			// An old digest is still used: the broker's disk may really have been restored from an old backup.
+			if ranSince(s, h.Inventory) {
+				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, howToWriteDigest)
 			}
-			brokers, from[h.BrokerID] = append(brokers, h.Inventory), path
+			brokers = append(brokers, h.Inventory)
+			from[h.BrokerID] = path
 		}
 	}
 	for _, b := range brokers {
@@ -58,14 +61,14 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 	return brokers, nil
 }
 
-// readHeader fails for a digest of another cluster.
+// readHeader returns the header of a digest. It fails if the digest belongs to another cluster.
 func readHeader(s *store.Store, path string) (*digest.Header, error) {
 	f, err := digest.Open(s.FS(), path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	f.Dirs = []string{path}
+	f.Dirs = []string{path} // so that an error names the file
 	for _, d := range s.Dirs() {
 		own, err := digest.HeaderOf(d)
 		if err == nil {
@@ -78,8 +81,9 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 	return &f.Header, nil
 }
 
-// ranSince reports whether the available metadata shows a later run of the broker. Its
-// epoch is the offset of its registration, which it must have read to be unfenced.
+// ranSince reports whether the available metadata shows that the broker has run since its digest was written.
+// A broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced
+// once it has read that far. So its own metadata log can't end before the epoch of a run that was unfenced.
 func ranSince(s *store.Store, b *inventory.Broker) bool {
 	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
 		metadata := s.Cluster(d)

@@ -18,10 +18,10 @@ import (
 
 // This file checks that every partition that belongs to a broker is on its disks.
 //
-// A broker that starts without a partition makes it again, empty. If that partition is offline and
-// waits for it, the empty replica leads, and the others delete their records. A disk on which the
-// broker has run lists its partitions in the checkpoints. A new one shows nothing, and goes on
-// showing nothing after a restore, so the list has to come from the cluster.
+// A broker that starts without one of its partitions creates it again, empty. If that partition is
+// offline and waits for this broker, the empty replica becomes the leader, and the other replicas delete
+// their records. A disk on which the broker has run lists its partitions in the checkpoint files. A new
+// disk has no such list, even after partitions are restored to it, so the list must come from the cluster.
 //
 // A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
 // of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
@@ -51,18 +51,18 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 	}
 }
 
-// addOfflinePartitions adds to a new disk the partitions of its broker that are on none of its disks, and that
-// it may lead: they are offline, or an election can choose it before it has caught up.
+// addOfflinePartitions adds an empty replica to a new disk for each partition that its broker lacks, but
+// may lead: the partition is offline, or an election can choose the broker before it has caught up.
 func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Evidence.Node()) {
-		// A line that is too old or lacks its summary proves nothing; leadersOutput says so.
+		// A line that is too old, or whose topic's settings are missing, proves nothing.
 		usable := !line.InSync(d.Evidence.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
-		if !mayLead || g.has(d, dir, false) || !g.Store.Filter().Match(dir) {
+		if !mayLead || g.hasPartition(d, dir, false) || !g.Store.Filter().Match(dir) {
 			continue
 		}
 		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, State: new(evidence.PartitionState)})
@@ -76,7 +76,7 @@ type census struct {
 	named map[string][]*Partition
 }
 
-// takeCensus finds for each log dir what shows that it has all its partitions.
+// takeCensus sets each log dir's census, and reports the partitions that a broker may be missing.
 func (c *Cluster) takeCensus() {
 	counter := census{c, make(map[string][]*Partition)}
 	for _, p := range c.Partitions {
@@ -90,7 +90,7 @@ func (c *Cluster) takeCensus() {
 		case d.OutsideLogDir, !c.Store.IsTarget(d.Evidence.Listing):
 			d.Census = facts.OnlyChosen
 		case c.isNewDisk(d):
-			counter.countNew(d)
+			counter.checkNewDisk(d)
 		case d.Evidence.Live, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
 			d.Census = facts.ByCheckpoints
 		}
@@ -98,7 +98,7 @@ func (c *Cluster) takeCensus() {
 	for _, d := range c.Report.Dirs {
 		isFirstOfBroker := c.disksOf(d)[0] == d
 		if isFirstOfBroker && d.Census != facts.OnlyChosen && d.Stopped() {
-			counter.countBroker(d)
+			counter.checkBrokerPartitions(d)
 		}
 	}
 }
@@ -113,10 +113,10 @@ func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
 
 // unusedDisk is what is known about a log dir on which no broker has left a list of its partitions.
 type unusedDisk struct {
-	// onlyMetadata means that it gets no partition of a topic. usedSibling means that the broker has
-	// run on another of its log dirs.
+	// onlyMetadata means that the log dir is only for the KRaft metadata log. usedSibling means that the
+	// broker has run on another of its log dirs.
 	onlyMetadata, usedSibling bool
-	// partitionsElsewhere means that the node has run on it, and has its partitions on other disks.
+	// partitionsElsewhere means that the node has run on this log dir, and has its partitions on other disks.
 	partitionsElsewhere bool
 	// The sources that are complete and current enough to show what the log dir lacks.
 	metadataSuffices, quorumSuffices, leadersSuffice bool
@@ -127,7 +127,7 @@ func (u unusedDisk) census() facts.Census {
 	switch {
 	case u.onlyMetadata && u.usedSibling:
 		return facts.ByCheckpoints
-	case u.partitionsElsewhere, u.metadataSuffices: // countBroker asks for the other disks
+	case u.partitionsElsewhere, u.metadataSuffices: // checkBrokerPartitions asks for the other disks
 		return facts.ByMetadata
 	case u.onlyMetadata && u.quorumSuffices:
 		return facts.ByQuorum
@@ -137,9 +137,9 @@ func (u unusedDisk) census() facts.Census {
 	return facts.Uncounted
 }
 
-// countNew sets the census of a log dir without checkpoints, and warns if no source shows which partitions
+// checkNewDisk sets the census of a log dir without checkpoints, and warns if no source shows which partitions
 // belong in it.
-func (c census) countNew(d *facts.LogDir) {
+func (c census) checkNewDisk(d *facts.LogDir) {
 	d.New = !d.Evidence.HasOwnPast()
 	againstLeaders := c.leadersOutput(d).shortcoming()
 	d.Census = unusedDisk{
@@ -154,6 +154,7 @@ func (c census) countNew(d *facts.LogDir) {
 	case d.Census == facts.ByLeaders:
 		c.acceptReplacement(d)
 	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
+		// Either the partitions are known, or a more specific problem has already been reported.
 	case d.Evidence.OnlyController():
 		const unknown = "nothing here shows that a majority of the controllers is running without it"
 		c.reportNewDisk(d, "the node starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
@@ -188,7 +189,9 @@ func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) 
 		if r == nil || r.Dir == nil || p.Verdict == nil {
 			return false
 		}
-		return p.AllSeen() || p.Described || !r.MayLead() || r.Seen.Problem() != nil
+		othersKnown := p.AllSeen() || p.Described // all replicas were given, or --leaders is current
+		alreadyReported := r.Seen.Problem() != nil
+		return othersKnown || !r.MayLead() || alreadyReported
 	})
 }
 
@@ -199,8 +202,8 @@ type leadersOutput struct {
 	// incomplete are the topics that lack a line. cut means that the file ends within a line.
 	incomplete []string
 	cut        bool
-	// listsBroker means that a partition is assigned to the broker, and stillInSync that one with a
-	// leader has it in the ISR.
+	// listsBroker means that some partition is assigned to the broker. stillInSync means that some
+	// partition with a leader has the broker in its ISR.
 	listsBroker, stillInSync bool
 	// undescribed is a partition that the broker's files name and the output lacks, or nil.
 	undescribed *logdir.PartitionDir
@@ -242,8 +245,8 @@ func (o leadersOutput) shortcoming() string {
 	return ""
 }
 
-// Undescribed returns a partition that the files give to the broker of a log dir, and that the
-// running cluster's answer lacks, or nil. Either the --leaders file is cut, or the topic was deleted.
+// Undescribed returns a partition that belongs to a log dir's broker, but isn't in the --leaders file, or
+// nil. In that case, either the file is cut short, or the topic was deleted.
 func (c *Cluster) Undescribed(d *facts.LogDir) *logdir.PartitionDir {
 	if c.Leaders == nil {
 		return nil
@@ -273,6 +276,7 @@ func (c *Cluster) lacksKnownDisk(d *facts.LogDir) bool {
 	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
 }
 
+// isAtWrongLevel reports whether log.dirs is known to be wrong for a log dir, such as by naming its parent.
 func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 	return slices.ContainsFunc(c.Report.Problems, func(p *facts.Problem) bool { return p.Dir == d && p.Code == finding.LogDirsWrong })
 }
@@ -280,8 +284,8 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // acceptReplacement withdraws the objections that a new disk only had because its partitions were unknown.
 // Each partition that waits for the disk is now reported separately.
 //
-// The empty metadata log of a format is harmless too. The controllers have taken this broker out of
-// the in-sync replicas, so a majority without it has committed more than it ever had.
+// The empty metadata log of a newly formatted disk is harmless too. The controllers have removed this broker
+// from the ISRs, so a majority without it has committed more metadata than this broker ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
 	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
@@ -315,8 +319,8 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	c.Report.NewDisk = true
 }
 
-// countBroker looks for partitions of a broker that are in none of its available log dirs.
-func (c census) countBroker(d *facts.LogDir) {
+// checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs.
+func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)

@@ -49,7 +49,7 @@ func TestWhenAnUnprovedLossWaitsForAnotherReplica(t *testing.T) {
 		p.Replicas[0].aligned = align.Difference{Lost: offsets.Between(1, 2), Unproved: offsets.Between(1, 2)}
 		return p
 	}
-	waits := func(p *Partition, r *Replica) bool { return p.waitsForUnseen([]align.Difference{r.aligned}) }
+	waits := func(p *Partition, r *Replica) bool { return p.unseenReplicaMayExplain([]align.Difference{r.aligned}) }
 	checkVariants(t, unproved, waits, []variant{
 		{"a third replica may explain it", unchanged, true},
 		{"there is none", func(p *Partition, _ *Replica) { p.Assigned = nodes(0, 1) }, false},

@@ -27,10 +27,11 @@ func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
 	return c.electionIn(line, d).MayLead(d.Evidence.Node(), c.knowsEpoch(d))
 }
 
-// electionIn returns a line of --leaders, with the settings that the files of a log dir add.
+// electionIn returns the controller's state of a partition, from its line in --leaders and the settings in
+// the files of a log dir.
 func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *election.State {
-	// Only KRaft has eligible leaders, so with ZooKeeper "Elr: N/A" hides nobody. Such a controller
-	// never empties the ISR. A line that lists eligible leaders is still believed.
+	// Only KRaft has an ELR, so with ZooKeeper "Elr: N/A" means that there is none. A ZooKeeper controller
+	// never empties the ISR, so a line with an empty ISR isn't treated that way.
 	withZooKeeper := d.Evidence.Broker.Mode == evidence.ZooKeeper && !d.Evidence.Broker.ModeGuessed
 	hasNoELR := withZooKeeper && len(line.ISR) > 0
 	return &election.State{
@@ -77,9 +78,9 @@ func (p *Partition) Reassigned(r *Replica) bool {
 	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
 }
 
-// NeedingEpoch returns a partition that may suffer if the broker of a log dir registers as after a
-// crash, or nil if --leaders shows that none does. That registration holds for all partitions of
-// the broker, also for those on its other disks and those that this run doesn't read.
+// NeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil if
+// --leaders shows that none does. If the broker registers as after a crash, it leaves the ELR of all its
+// partitions, including those on its other disks and those that this run doesn't read.
 func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	node := d.Evidence.Node()
 	for _, name := range c.partitionsOf(d) {

@@ -95,7 +95,7 @@ func TestRole(t *testing.T) {
 	lastInSync := candidacy{mayLead: true, offline: true, eligible: true, current: true}
 	checkRule(t, candidacy.role, lastInSync, []row[candidacy, verdict.Role]{
 		{"the last replica in sync", nil, verdict.InSync},
-		{"a backup", func(c *candidacy) { c.onlyCopy = true }, verdict.Follower},
+		{"a backup", func(c *candidacy) { c.neverElected = true }, verdict.Follower},
 		{"it can't be elected", func(c *candidacy) { c.mayLead = false }, verdict.Follower},
 		{"a running leader has gone on without it", func(c *candidacy) { c.offline = false }, verdict.Candidate},
 		{"it was out of sync", func(c *candidacy) { c.eligible = false }, verdict.Candidate},
@@ -119,7 +119,7 @@ func TestMayBeUncleanLeader(t *testing.T) {
 
 func TestMetadataOutlastsAStoppedBroker(t *testing.T) {
 	onlyItsOwn := metadataSources{runningLeader: -1, replicas: nodes(1, 2, 3), voters: nodes(6, 7, 8, 9), available: oneOf(1)}
-	checkRule(t, func(m metadataSources) bool { return m.outlast(1) }, onlyItsOwn, []row[metadataSources, bool]{
+	checkRule(t, func(m metadataSources) bool { return m.coverShutdownOf(1) }, onlyItsOwn, []row[metadataSources, bool]{
 		{"only its own copy", nil, false},
 		{"that of the running leader", func(m *metadataSources) { m.runningLeader, m.available = 2, oneOf(2) }, true},
 		{"that of one other replica", func(m *metadataSources) { m.available = oneOf(1, 2) }, false},

@@ -19,8 +19,8 @@ import (
 // where no file of a broker shows the ISR.
 func (p *Partition) leftISRCleanly(r *Replica) bool {
 	stoppedCleanly := func(o *Replica) bool { return o.Dir != nil && o.Dir.Clean && !o.Absent() }
-	finished := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.Behind(&o.Copy) == nil }
-	return !p.MayElectUncleanly() && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, finished)
+	stoppedComplete := func(o *Replica) bool { return stoppedCleanly(o) && p.Verdict.Behind(&o.Copy) == nil }
+	return !p.MayElectUncleanly() && stoppedCleanly(r) && slices.ContainsFunc(p.Replicas, stoppedComplete)
 }
 
 // wasCompared reports whether the partition's replicas were read and compared without an error. It is
@@ -38,7 +38,8 @@ func (c *Cluster) reportLag() {
 			continue
 		}
 		lagging := p.Where(p.Risks)
-		if c.Report.Lagging += len(lagging); len(lagging) > 0 {
+		c.Report.Lagging += len(lagging)
+		if len(lagging) > 0 {
 			risky = append(risky, p)
 		}
 		for _, r := range lagging {

@@ -50,8 +50,10 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 	if len(r.Assigned) == 0 || !newer {
 		return
 	}
-	p.Assigned, p.Eligible, p.assignedAt = r.Assigned, r.Eligible, at
-	p.newest = nil // a digest has only the two lists
+	p.Assigned = r.Assigned
+	p.Eligible = r.Eligible
+	p.assignedAt = at
+	p.newest = nil // stays nil for a replica on another machine, of which only those two lists are known
 	p.lastLeader = election.NoLeader
 	if r.Dir != nil {
 		state := r.Config.Topic.Partitions[r.Partition]
@@ -60,13 +62,13 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 		p.lastLeader = p.newest.LastLeader()
 		p.ledEpoch = state.LeaderEpoch
 		if state.Leader == election.NoLeader {
-			p.ledEpoch-- // the loss of the leader has begun an epoch
+			p.ledEpoch-- // the controller raised the epoch when the partition lost its leader
 		}
 	}
 }
 
-// ledLast reports whether a replica's broker was the last leader. If the metadata were older than
-// that broker's, it might have followed a later one, and truncated its log.
+// ledLast reports whether a replica's broker was the last leader. That needs the broker's own metadata:
+// with older metadata, the broker might since have followed another leader, and truncated its log.
 func (p *Partition) ledLast(r *Replica) bool {
 	isOwnLog := !r.Backup && !r.Future() && r.Node == p.lastLeader
 	ledByOther := p.RunningLeader >= 0
@@ -108,26 +110,26 @@ func (p *Partition) assignRoles() {
 		// If all brokers died at once, the controller hasn't fenced them; see election.State.MayLead.
 		knowsEpoch := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
 		r.Role = candidacy{
-			onlyCopy:       r.Backup || r.Future(),
+			neverElected:   r.Backup || r.Future(),
 			mayLead:        p.sinceStopOf(r).MayLead(r.Node, knowsEpoch),
 			offline:        offline,
 			eligible:       slices.Contains(p.Eligible, r.Node),
 			current:        current,
 			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
 		}.role()
-		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.awaits(r)
+		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
 	}
 }
 
 // candidacy is what the controller's state says about one copy of a partition.
 type candidacy struct {
-	// onlyCopy means that it is a backup or the target of a move, which Kafka never elects.
-	onlyCopy bool
-	mayLead  bool
-	// offline means that no running leader is known. eligible means that the state has the replica
-	// in sync or eligible, and current that no replica has gone on since that state.
+	// neverElected means that it is a backup or the target of a move, which Kafka never elects.
+	neverElected bool
+	mayLead      bool
+	// offline means that no running leader is known. eligible means that the replica is in the ISR or among
+	// the eligible leader replicas. current means that no replica has made progress since that state.
 	offline, eligible, current bool
-	// uncleanElected means that it may be eligible only by an unclean election.
+	// uncleanElected means that the replica may only be in the ISR because of an unclean election.
 	uncleanElected bool
 }
 
@@ -135,7 +137,7 @@ type candidacy struct {
 // such a replica lacks is a loss, whereas a Candidate may only lag.
 func (c candidacy) role() verdict.Role {
 	switch {
-	case c.onlyCopy, !c.mayLead:
+	case c.neverElected, !c.mayLead:
 		return verdict.Follower
 	case c.offline && c.eligible && c.current && !c.uncleanElected:
 		return verdict.InSync
@@ -187,7 +189,7 @@ func (p *Partition) sinceStopOf(r *Replica) *election.State {
 		voters:        p.Local()[0].Dir.Evidence.Broker.Voters,
 		available:     func(node int32) bool { return p.cluster.knowsMetadataOf(p, node) },
 	}
-	if p.Described || sources.outlast(r.Node) {
+	if p.Described || sources.coverShutdownOf(r.Node) {
 		return p.newest
 	}
 	return nil
@@ -201,9 +203,9 @@ type metadataSources struct {
 	available func(node int32) bool
 }
 
-// outlast reports whether the available copies have every change to the ISR up to the shutdown of
-// a broker. Whoever has led the partition since would know them, and so would a majority of the controllers.
-func (m metadataSources) outlast(stopped int32) bool {
+// coverShutdownOf reports whether the available copies have every change to the ISR up to the shutdown of a
+// broker. Whoever has led the partition since would know them, and so would a majority of the controllers.
+func (m metadataSources) coverShutdownOf(stopped int32) bool {
 	missing := func(node int32) bool { return !m.available(node) }
 	otherMissing := func(node int32) bool { return node != stopped && missing(node) }
 	if m.available(m.runningLeader) || !slices.ContainsFunc(m.replicas, otherMissing) {
@@ -242,7 +244,8 @@ func (p *Partition) assignVoterRoles() {
 	for _, r := range p.Replicas {
 		mayBeController := r.Dir != nil && r.MayVote()
 		votes := mayBeController || slices.Contains(voters, r.Node)
-		r.Role, r.WatermarkLost = verdict.Follower, true // no file has its high watermark
+		r.Role = verdict.Follower
+		r.WatermarkLost = true // no file has the high watermark of the metadata log
 		unprotected := len(voters) == 1 || r.Found(SpoilsMetadata)
 		if votes && unprotected {
 			r.Role = verdict.InSync

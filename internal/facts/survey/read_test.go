@@ -105,21 +105,21 @@ func TestHowFarAReplicaCountsAsCompacted(t *testing.T) {
 }
 
 func TestWhichBatchesShareARun(t *testing.T) {
-	batch := func(offset int64) sighting {
-		return sighting{Run: inventory.Run{Span: offsets.Span{First: offset, Last: offset}}}
+	batch := func(offset int64) batchSummary {
+		return batchSummary{Run: inventory.Run{Span: offsets.Span{First: offset, Last: offset}}}
 	}
-	runsWith := func(middle sighting) string {
+	runsWith := func(middle batchSummary) string {
 		r := remoteCopy(0, "")
 		s := survey{Replica: r}
-		for _, b := range []sighting{batch(0), middle, batch(2)} {
+		for _, b := range []batchSummary{batch(0), middle, batch(2)} {
 			s.add(&r.Segments[0], b)
 		}
 		return inventoryOf(r)
 	}
-	checkRule(t, runsWith, batch(1), []row[sighting, string]{
+	checkRule(t, runsWith, batch(1), []row[batchSummary, string]{
 		{"ordinary batches", nil, "012/"},
-		{"a filler has no records", func(b *sighting) { b.filler = true }, "0,2/"},
-		{"a marker from a repair", func(b *sighting) { b.StandsIn = true }, "0,1,2/"},
+		{"a filler has no records", func(b *batchSummary) { b.placeholder = true }, "0,2/"},
+		{"a marker from a repair", func(b *batchSummary) { b.StandsIn = true }, "0,1,2/"},
 	})
 }
 

@@ -9,8 +9,9 @@ import (
 // This file finds an order in which to start the brokers, so that no lagging replica is elected.
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
-// its records. The first few start together, the others one after the other. It returns nil if
-// no order does that. waiting has the partitions in which Kafka could elect a replica that lacks records.
+// its records. The result together says how many of them must start at the same time; the rest follow one
+// by one. The order is nil if no order is safe. waiting has the partitions in which Kafka could elect a
+// replica that lacks records.
 func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int) {
 	if len(waiting) == 0 {
 		return nil, 0
@@ -34,8 +35,8 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 	}
 }
 
-// majority returns the brokers that must run before anybody can lead, because they are
-// controllers too.
+// majority returns the brokers that must run before any leader can be elected, because they are also
+// controllers and the quorum needs them.
 func (c *Cluster) majority(waiting []*Partition) (brokers []int32, ok bool) {
 	files := waiting[0].Local()[0].Dir.Evidence
 	if len(files.Broker.Voters) == 0 || files.Cluster == nil {
@@ -52,7 +53,7 @@ func brokersForMajority(voters []int32, isBroker, mayStart func(node int32) bool
 	needed := len(voters)/2 + 1
 	for _, node := range slices.Sorted(slices.Values(voters)) {
 		switch {
-		case !isBroker(node):
+		case !isBroker(node): // a pure controller has no replicas, so it can always start
 			needed--
 		case mayStart(node):
 			brokers = append(brokers, node)
@@ -89,6 +90,7 @@ func brokersOf(partitions []*Partition) (nodes []int32) {
 	return slices.Compact(nodes)
 }
 
+// onAny reports whether one of these brokers has a replica of the partition.
 func (p *Partition) onAny(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return p.On(node) != nil })
 }
@@ -104,7 +106,8 @@ func (c *Cluster) hasEmptyDisk(node int32) bool {
 
 // StartFirst tells the operator in which order to start the brokers.
 func StartFirst(order []int32, together int) string {
-	first, rest := "start "+Brokers(order[:together]), order[together:]
+	first := "start " + Brokers(order[:together])
+	rest := order[together:]
 	if together > 1 {
 		first += " together"
 	}

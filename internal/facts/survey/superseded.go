@@ -13,9 +13,9 @@ import (
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
 //
-// A different id is no proof: a cluster that has lost its metadata gives every topic a new
-// one, and an answer from an earlier outage has the id of a predecessor. So the --leaders file must be
-// current, and know another partition of these brokers by its id.
+// A different topic id alone doesn't prove that. A cluster that has lost its metadata gives every topic a
+// new id, and a file from an earlier outage may have the id of an even older topic. So the --leaders file
+// must be current, and must have the right id for some other partition of these brokers.
 func (c *Cluster) markSuperseded() {
 	knowsID := func(p *Partition) bool {
 		return p.Described && p.ID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.ID
@@ -41,14 +41,14 @@ func (c *Cluster) markSuperseded() {
 // can be elected for that new topic.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
-	if topic == nil || fits(topic.ID, p.ID) || !topic.Whole() {
+	if topic == nil || equalOrUnknown(topic.ID, p.ID) || !topic.Whole() {
 		return false
 	}
 	for _, line := range topic.Partitions {
 		mayLead := func(r *Replica) bool {
 			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, true)
 		}
-		if p.outdates(line) || slices.ContainsFunc(p.InDirs, mayLead) {
+		if p.isOutdatedLine(line) || slices.ContainsFunc(p.InDirs, mayLead) {
 			return false
 		}
 	}

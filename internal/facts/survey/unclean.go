@@ -76,7 +76,8 @@ func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
 
 // uncleanSourcesOf returns what the output and the files of a log dir say about the topic of a line.
 func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) uncleanSources {
-	broker, files := &d.Evidence.Broker, d.Evidence.Listing
+	broker := &d.Evidence.Broker
+	files := d.Evidence.Listing
 	setting := c.Store.Config(files.Absent(nameOf(line))).UncleanElection
 	sources := uncleanSources{
 		output:         c.Leaders.UncleanElections(line.Topic),

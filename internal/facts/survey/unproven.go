@@ -47,8 +47,8 @@ func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
 	return facts.NoEvidence
 }
 
-// reportUnproven adds the replicas that need evidence to the report. One whose directory is missing
-// is a problem of its own.
+// reportUnproven adds the replicas that need evidence to the report. A replica whose directory is missing
+// is reported separately, as a problem.
 func (c *Cluster) reportUnproven() {
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
 	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
@@ -57,7 +57,7 @@ func (c *Cluster) reportUnproven() {
 			continue
 		}
 		for _, r := range p.Local() {
-			if gap := p.unverifiedGap(r); gap != nil || p.awaits(r) {
+			if gap := p.unverifiedGap(r); gap != nil || p.isUnprovenLeader(r) {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
 					Replica:   r.Seen,
@@ -81,8 +81,9 @@ func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence
 	return endEvidence(compared, repaired, assumed)
 }
 
-// awaits reports whether a copy is a replica in the log dirs that needs evidence.
-func (p *Partition) awaits(r *Replica) bool {
+// isUnprovenLeader reports whether a copy is a local replica that crashed, and that may become the leader of
+// an offline partition. The other replicas would then truncate their logs to its end.
+func (p *Partition) isUnprovenLeader(r *Replica) bool {
 	if !p.Described || r.Dir == nil {
 		return false
 	}
@@ -102,7 +103,7 @@ func (p *Partition) othersThan(r *Replica) []int32 {
 // onlyInCopies returns the offsets past the end of an unproven replica that a copy in --from has.
 // Such a copy comes without a high watermark, so any of its records may be committed.
 func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
-	if !p.awaits(r) {
+	if !p.isUnprovenLeader(r) {
 		return nil
 	}
 	for _, o := range p.Replicas {
@@ -124,7 +125,7 @@ func (p *Partition) isOtherCopy(other, r *Replica) bool {
 // after the output of the cluster was saved. It then had another copy, or the operator's word
 // that the records are lost, so the question needn't be asked again.
 //
-// The files of a repair have a rounded time, which tells them from those that were edited by hand.
+// A repair gives its files a rounded modification time, which distinguishes them from files edited by hand.
 func repairedSince(saved time.Time, replica *logdir.Partition) bool {
 	written := replica.Logs()
 	if len(written) == 0 && replica.Metadata != nil {

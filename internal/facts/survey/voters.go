@@ -49,9 +49,11 @@ func isDynamic(voters map[int32]statefile.UUID) bool {
 	return false
 }
 
+// reportNonVoters adds the controllers to the report that the quorum doesn't list with their current disk.
 func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
-		meta, broker := d.Evidence.Meta, &d.Evidence.Broker
+		meta := d.Evidence.Meta
+		broker := &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
 			continue
 		}

@@ -16,12 +16,12 @@ type watermarkFile struct {
 	justArrived bool
 }
 
-// mayOmit reports whether Kafka itself may have written no high watermark for a replica with
-// records. Otherwise the absence shows that the replica has lost files, and perhaps its last records.
+// mayOmit reports whether Kafka itself may have written no high watermark for a replica with records.
+// Otherwise a missing entry shows that the replica has lost files, and perhaps its last records.
 //
 // A broker only lists the partitions that it hosts at the moment. With ZooKeeper, those are the ones
-// that the controller has sent it since startup, so a follower that is merely behind, or that was
-// reassigned, can be absent. With KRaft, only a replica that arrived in the last seconds is.
+// that the controller has sent it since startup, so the entry can be missing for a follower that is merely
+// behind, or that was reassigned. With KRaft, it is only missing for a replica that is a few seconds old.
 func (f watermarkFile) mayOmit() bool {
 	mayBeUnhosted := f.written && f.loaded && !f.assigned
 	return f.intact && (mayBeUnhosted || f.justArrived)

@@ -12,16 +12,16 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// sightings collects checksums of the batches while the first check reads them, so that equal replicas needn't
-// be read again. Each checksum covers a cell, which is a fixed range of offsets.
-type sightings struct {
-	sums  bool // there is something to compare
+// batchTap collects checksums of the batches while the first check reads them, so that equal replicas needn't
+// be read again. Each checksum (a sum) covers a cell, which is a fixed range of offsets.
+type batchTap struct {
+	sums  bool // whether to compute sums, which is only useful with several log dirs
 	mutex sync.Mutex
-	of    map[string]*sighted
+	of    map[string]*tappedReplica // by the path of the replica
 }
 
-// sighted is what was collected about one replica.
-type sighted struct {
+// tappedReplica is what was collected about one replica.
+type tappedReplica struct {
 	// cells are sums of its batches. They show where intact replicas may differ.
 	cells digest.Cells
 	// givenUp are the offsets that an earlier repair accepted as lost. It ended each range with an empty
@@ -30,15 +30,16 @@ type sighted struct {
 }
 
 // tap returns the callback through which the first check hands over the batches of a replica.
-func (s *sightings) tap(p *logdir.Partition) sanity.Tap {
-	seen, expected := new(sighted), int64(0)
+func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
+	seen := new(tappedReplica)
+	var expected int64
 	if logs := p.Logs(); len(logs) > 0 {
 		expected = logs[0].File.BaseOffset
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if s.of == nil {
-		s.of = make(map[string]*sighted)
+		s.of = make(map[string]*tappedReplica)
 	}
 	s.of[p.Path] = seen
 	return func(_ string, chunk *recordbatch.Chunk, err error) bool {
@@ -48,13 +49,14 @@ func (s *sightings) tap(p *logdir.Partition) sanity.Tap {
 		defer chunk.Release()
 		for i := range chunk.Items {
 			b := &chunk.Items[i].Batch
-			if chunk.Items[i].Err != nil || b.Offset>>62 != 0 {
+			offsetOutOfRange := b.Offset>>62 != 0 // negative, or so high that the arithmetic could overflow
+			if chunk.Items[i].Err != nil || offsetOutOfRange {
 				continue
 			}
 			if s.sums {
 				seen.cells.AddBatch(b, 0)
 			}
-			if intact.StandsIn(b) {
+			if intact.StandsIn(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})
 			}
 			expected = b.LastOffset() + 1
@@ -64,7 +66,7 @@ func (s *sightings) tap(p *logdir.Partition) sanity.Tap {
 }
 
 // givenUpIn returns the offsets that earlier repairs have given up in a replica.
-func (s *sightings) givenUpIn(path string) offsets.Spans {
+func (s *batchTap) givenUpIn(path string) offsets.Spans {
 	if seen := s.of[path]; seen != nil {
 		return offsets.Union(seen.givenUp...)
 	}
@@ -78,13 +80,13 @@ func (p *Partition) forgetSums() {
 		return
 	}
 	for _, r := range p.InDirs {
-		delete(p.cluster.sightings.of, r.Path)
+		delete(p.cluster.batchTap.of, r.Path)
 	}
 }
 
 // sameWhenClosed reports whether two replicas have equal checksums in the range that both have reached,
 // and that either may have compacted. The active segment is never compacted.
-func (s *sightings) sameWhenClosed(a, b *Replica) bool {
+func (s *batchTap) sameWhenClosed(a, b *Replica) bool {
 	x, y, ok := s.cellsOf(a, b)
 	if !ok || len(a.Segments) == 0 || len(b.Segments) == 0 {
 		return false
@@ -102,23 +104,25 @@ func (s *sightings) sameWhenClosed(a, b *Replica) bool {
 }
 
 // cellsOf returns the sums of two replicas in cells of one width.
-func (s *sightings) cellsOf(a, b *Replica) (x, y *digest.Cells, ok bool) {
+func (s *batchTap) cellsOf(a, b *Replica) (x, y *digest.Cells, ok bool) {
 	if !s.sums || s.of[a.Path] == nil || s.of[b.Path] == nil {
 		return nil, nil, false
 	}
-	x, y = &s.of[a.Path].cells, &s.of[b.Path].cells
+	x = &s.of[a.Path].cells
+	y = &s.of[b.Path].cells
 	shift := max(x.Shift, y.Shift)
 	x.Widen(shift)
 	y.Widen(shift)
 	return x, y, true
 }
 
-// Alike returns the offsets at which the sums show that two replicas have the same batches.
+// Alike returns the offsets at which the sums show that two replicas have the same batches. They end
+// at a replica's Limit, where it diverges from the partition's leader epochs.
 func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	if a == b {
 		return offsets.Between(0, a.Limit)
 	}
-	x, y, ok := p.cluster.sightings.cellsOf(a, b)
+	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
 	if !ok || !p.InFull() {
 		return nil
 	}
@@ -132,8 +136,9 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 	return offsets.Union(cells...).Intersect(offsets.Between(0, min(a.Limit, b.Limit)))
 }
 
-// differences returns the offsets from an offset on that both replicas hold, with different sums.
-func (s *sightings) differences(a, b *Replica, from int64) offsets.Spans {
+// differences returns the ranges at or above from in which both replicas have intact batches at the same
+// offsets, but different sums.
+func (s *batchTap) differences(a, b *Replica, from int64) offsets.Spans {
 	x, y, ok := s.cellsOf(a, b)
 	if !ok {
 		return nil

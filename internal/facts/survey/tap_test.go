@@ -12,16 +12,16 @@ import (
 // withSums returns a partition of two copies, with checksums that follow the letters of their pictures.
 func withSums(a, b string) *Partition {
 	p := partitionOf(a, b)
-	p.cluster.sightings = sightings{sums: true, of: map[string]*sighted{}}
+	p.cluster.batchTap = batchTap{sums: true, of: map[string]*tappedReplica{}}
 	for i, picture := range []string{a, b} {
-		seen := new(sighted)
+		seen := new(tappedReplica)
 		for offset, char := range strings.ReplaceAll(picture, "|", "") {
 			if char != '.' {
 				seen.cells.AddBatch(&recordbatch.Batch{Magic: 2, Offset: int64(offset), CRC: uint32(char)}, 0)
 			}
 		}
 		p.Replicas[i].Path = text.Int(i)
-		p.cluster.sightings.of[text.Int(i)] = seen
+		p.cluster.batchTap.of[text.Int(i)] = seen
 	}
 	return p
 }
@@ -41,7 +41,7 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 		{"both have a gap", "a.c|d", "a.c|d", "023", "", true},
 	} {
 		p := withSums(c.a, c.b)
-		a, b, sums := p.On(0), p.On(1), &p.cluster.sightings
+		a, b, sums := p.On(0), p.On(1), &p.cluster.batchTap
 		alike, different := digits(p.Alike(a, b)), digits(sums.differences(a, b, 1))
 		if same := sums.sameWhenClosed(a, b); alike != c.alike || different != c.different || same != c.sameClosed {
 			t.Errorf("%s: alike %q, different %q, closed segments equal: %v", c.name, alike, different, same)
@@ -51,12 +51,12 @@ func TestWhatTheChecksumsShow(t *testing.T) {
 
 func TestWithoutChecksumsNoCopiesAreEqual(t *testing.T) {
 	equal := func(p *Partition, r *Replica) bool {
-		sums := &p.cluster.sightings
+		sums := &p.cluster.batchTap
 		return sums.sameWhenClosed(r, p.On(1)) || sums.sameWhenClosed(p.On(1), r)
 	}
 	checkVariants(t, func() *Partition { return withSums("a|b", "a|b") }, equal, []variant{
 		{"both have checksums", unchanged, true},
-		{"none were collected", func(p *Partition, _ *Replica) { p.cluster.sightings.sums = false }, false},
+		{"none were collected", func(p *Partition, _ *Replica) { p.cluster.batchTap.sums = false }, false},
 		{"a backup has none", func(_ *Partition, r *Replica) { r.Path = "backup" }, false},
 		{"a copy has no segments", func(_ *Partition, r *Replica) { r.Segments = nil }, false},
 	})
