@@ -31,8 +31,8 @@ type State struct {
 // that its .kafka_cleanshutdown has its last broker epoch. Without that it registers as after a
 // crash, and the controller takes it out of the ELR.
 //
-// Pass true unless the controller has fenced the broker, as it does within seconds. Until then it
-// may elect the dead broker, which then becomes the last known leader.
+// Pass true for knowsEpoch unless the controller has fenced the broker, as it does within seconds.
+// Until then, the controller may elect the dead broker, which then becomes the last known leader.
 func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
 	switch {
 	case s == nil, s.Unclean:
@@ -94,7 +94,7 @@ func (s *State) LastLeader() int32 {
 	return NoLeader
 }
 
-// Eligible returns the brokers that must have every committed record, by Kafka's promise.
+// Eligible returns the brokers that Kafka guarantees to have every committed record.
 func (s *State) Eligible() []int32 {
 	eligible := slices.Concat(s.ISR, s.ELR)
 	for _, broker := range s.LastKnownELR {

@@ -14,11 +14,11 @@ type Outcomes struct {
 	// batch.
 	Snapshot Snapshot
 
-	next    int64            // the offset after the last batch
-	open    map[int64]Open   // by producer
-	others  map[int64][]span // what each producer did not commit, by rising offsets
-	lost    int64            // records whose marker may be lost
-	decoder recordbatch.Decoder
+	next         int64            // the offset after the last batch
+	open         map[int64]Open   // by producer
+	notCommitted map[int64][]span // each producer's finished transactions that aren't known to be committed
+	lost         int64            // the number of records whose marker may be lost
+	decoder      recordbatch.Decoder
 }
 
 // Open is an open transaction: what a producer has written since its last marker, or since the last
@@ -29,10 +29,11 @@ type Open struct {
 	// Compaction can empty a marker, which then no longer says commit or abort. unmarked counts the
 	// records before the last such marker, and afterEmptied is the offset after that marker.
 	unmarked, afterEmptied int64
-	// holds is the offset at which a consumer stops: First, unless the snapshot has another.
-	holds int64
+	// stopsAt is the offset at which a consumer stops: First, unless the snapshot has another.
+	stopsAt int64
 }
 
+// span is the offsets of a transaction that was aborted, or whose outcome is unknown.
 type span struct {
 	first, last int64
 	aborted     bool // otherwise the outcome is unknown
@@ -40,12 +41,13 @@ type span struct {
 
 // Begin opens a transaction. Call it for those that began before the first batch.
 func (o *Outcomes) Begin(producer, first int64) {
-	o.begin(Open{Producer: producer, First: first, holds: first})
+	o.begin(Open{Producer: producer, First: first, stopsAt: first})
 }
 
 func (o *Outcomes) begin(t Open) {
 	if o.open == nil {
-		o.open, o.others = map[int64]Open{}, map[int64][]span{}
+		o.open = map[int64]Open{}
+		o.notCommitted = map[int64][]span{}
 	}
 	o.open[t.Producer] = t
 }
@@ -59,7 +61,7 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	t, open := o.open[b.ProducerID]
 	switch {
 	case !b.IsTransactional():
-	case b.IsControl():
+	case b.IsControl(): // a transaction marker
 		if open {
 			o.marker(t, b)
 		}
@@ -67,7 +69,7 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 		t.Records += int64(b.Count)
 		o.open[b.ProducerID] = t
 	case o.Snapshot.Opens(b):
-		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), holds: b.BaseOffset()})
+		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), stopsAt: b.BaseOffset()})
 	}
 	o.reach(b.LastOffset() + 1)
 }
@@ -75,14 +77,15 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 // reach advances to an offset, and applies the producer snapshot on passing the snapshot's offset.
 func (o *Outcomes) reach(offset int64) {
 	if o.next < o.Snapshot.offset && o.Snapshot.offset <= offset {
-		o.believeSnapshot()
+		o.applySnapshot()
 	}
 	o.next = max(o.next, offset)
 }
 
-// believeSnapshot replaces the open transactions by those in the producer snapshot, as a broker
-// does. The markers of the others are gone, so their outcomes are unknown.
-func (o *Outcomes) believeSnapshot() {
+// applySnapshot replaces the open transactions by those in the producer snapshot, as a broker
+// does. A transaction that the snapshot doesn't list has ended, but its marker is gone, so its outcome
+// is unknown.
+func (o *Outcomes) applySnapshot() {
 	s := o.Snapshot
 	o.Lose(s.offset, func(t Open) bool {
 		_, open := s.open[t.Producer]
@@ -93,7 +96,7 @@ func (o *Outcomes) believeSnapshot() {
 		if !open {
 			t = Open{Producer: producer, First: s.offset}
 		}
-		t.holds = first
+		t.stopsAt = first
 		o.begin(t)
 	}
 }
@@ -102,7 +105,8 @@ func (o *Outcomes) believeSnapshot() {
 // cleaner has emptied its batch, the transaction goes on, as it does for a broker.
 func (o *Outcomes) marker(t Open, b *recordbatch.Batch) {
 	if b.Count == 0 {
-		t.unmarked, t.afterEmptied = t.Records, b.LastOffset()+1
+		t.unmarked = t.Records
+		t.afterEmptied = b.LastOffset() + 1
 		o.open[t.Producer] = t
 		return
 	}
@@ -115,7 +119,8 @@ func (o *Outcomes) marker(t Open, b *recordbatch.Batch) {
 }
 
 func (o *Outcomes) controlType(b *recordbatch.Batch) (kind recordbatch.ControlType, ok bool) {
-	if o.decoder.Reset(b); !o.decoder.Next() {
+	o.decoder.Reset(b)
+	if !o.decoder.Next() {
 		return 0, false
 	}
 	c, err := recordbatch.ParseControl(o.decoder.Record())
@@ -128,7 +133,7 @@ func (o *Outcomes) commit(t Open) {
 	delete(o.open, t.Producer)
 	if t.unmarked > 0 {
 		o.lost += t.unmarked
-		o.others[t.Producer] = append(o.others[t.Producer], span{first: t.First, last: t.afterEmptied - 1})
+		o.notCommitted[t.Producer] = append(o.notCommitted[t.Producer], span{first: t.First, last: t.afterEmptied - 1})
 	}
 }
 
@@ -148,7 +153,7 @@ func (o *Outcomes) end(producer, last int64, aborted bool) {
 	if !aborted {
 		o.lost += t.Records
 	}
-	o.others[producer] = append(o.others[producer], span{t.First, last, aborted})
+	o.notCommitted[producer] = append(o.notCommitted[producer], span{t.First, last, aborted})
 }
 
 // Undecided returns how many records are in transactions that are open, or whose
@@ -174,7 +179,7 @@ func (o *Outcomes) IsFinal(offset int64) bool {
 func (o *Outcomes) Stable() (last int64) {
 	last = math.MaxInt64
 	for _, t := range o.open {
-		last = min(last, t.holds-1)
+		last = min(last, t.stopsAt-1)
 	}
 	return last
 }
@@ -199,13 +204,14 @@ func (o *Outcomes) outcome(b *recordbatch.Batch) (aborted, known bool) {
 	if b.IsLegacy() || b.IsControl() || !b.IsTransactional() {
 		return false, !b.IsControl()
 	}
-	all, offset := o.others[b.ProducerID], b.BaseOffset()
+	all := o.notCommitted[b.ProducerID]
+	offset := b.BaseOffset()
 	if t, open := o.open[b.ProducerID]; open && t.First <= offset {
-		return false, false
+		return false, false // its transaction is still open
 	}
 	i := sort.Search(len(all), func(i int) bool { return all[i].last >= offset })
 	if i == len(all) || all[i].first > offset {
-		return false, true
+		return false, true // its transaction was committed
 	}
 	return all[i].aborted, all[i].aborted
 }

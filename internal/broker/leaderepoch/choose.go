@@ -22,7 +22,7 @@ type Log struct {
 	Epochs History
 	// Inferred means that Epochs come from the batches, so damage may hide an epoch.
 	Inferred bool
-	// Runs are the offsets that it holds, rising.
+	// Runs are the offset ranges of its intact batches, in order.
 	Runs []Run
 	// End is the log end that it is known to have reached, if that is past Runs: the last
 	// records may be damaged, lost or deleted.
@@ -75,7 +75,8 @@ func Follow(logs []Log, authority int) Lineage {
 	leader := logs[authority].normalized()
 	for _, l := range logs {
 		// No checksum covers the epoch of a batch, so batches never correct a checkpoint.
-		if l = l.normalized(); leader.Inferred || !l.Inferred {
+		l = l.normalized()
+		if leader.Inferred || !l.Inferred {
 			leader.Epochs = leader.Epochs.completedBy(l.Epochs)
 		}
 	}
@@ -112,7 +113,8 @@ func (l Log) normalized() Log {
 	if len(l.Epochs) > 0 {
 		return l
 	}
-	l.Epochs, l.Inferred = nil, true
+	l.Epochs = nil
+	l.Inferred = true
 	for _, run := range l.Runs {
 		if run.Epoch > l.Epochs.Latest() {
 			l.Epochs = append(l.Epochs, statefile.EpochEntry{Epoch: run.Epoch, StartOffset: run.First})
@@ -155,9 +157,10 @@ func (h History) has(epoch int32) bool {
 	return slices.ContainsFunc(h, func(e statefile.EpochEntry) bool { return e.Epoch == epoch })
 }
 
-// completedBy adds what retention, compaction or damage hides in h: two logs that share an
-// epoch share everything before it. Each epoch gets its earlier start, because a follower
-// notes an epoch only at the first batch that it fetches.
+// completedBy adds the epochs of another history that h lacks because of retention, compaction or
+// damage. That is safe because two logs that share an epoch also share everything before it. If they
+// disagree about where an epoch starts, the earlier offset wins, because a follower only notes an epoch
+// at the first batch that it fetches.
 func (h History) completedBy(other History) History {
 	shared := len(other)
 	for shared > 0 && !h.has(other[shared-1].Epoch) {
@@ -177,7 +180,9 @@ func (h History) completedBy(other History) History {
 func (l Log) limit(leader Log) int64 {
 	limit := int64(NoLimit)
 	for _, run := range slices.Backward(l.Runs) {
-		if right, known := leader.Epochs.At(run.Last); !known || run.Epoch < 0 || run.Epoch == right {
+		leaderEpoch, known := leader.Epochs.At(run.Last)
+		comparable := known && run.Epoch >= 0
+		if !comparable || run.Epoch == leaderEpoch {
 			return limit
 		}
 		// The batch's epoch may be damaged, so the log's own history takes precedence.
@@ -185,9 +190,9 @@ func (l Log) limit(leader Log) int64 {
 			run.Epoch = own
 		}
 		switch end := leader.endOf(run); {
-		case end > run.Last:
+		case end > run.Last: // the whole run belongs to the leader's history
 			return limit
-		case end > run.First:
+		case end > run.First: // only the beginning of the run does
 			return end
 		}
 		limit = run.First

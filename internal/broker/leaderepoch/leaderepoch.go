@@ -91,7 +91,7 @@ func Divergence(leader History, leaderEnd int64, follower History, followerEnd i
 // has, between batches of a lower epoch, is dropped.
 type Builder struct {
 	entries []statefile.EpochEntry // epochs rise
-	batches int                    // of the last entry
+	batches int                    // how many batches have the epoch of the last entry
 }
 
 // History returns the history of the batches so far. It omits an entry that
@@ -120,13 +120,17 @@ func (b *Builder) Add(batch *recordbatch.Batch) {
 		b.batches++
 		return
 	case n > 0 && epoch < b.entries[n-1].Epoch:
-		if b.batches > 1 || n == 1 || b.entries[n-2].Epoch > epoch {
+		// The epoch has fallen, so either this batch or the previous one has a damaged epoch.
+		previousIsStray := b.batches <= 1 && n > 1 && b.entries[n-2].Epoch <= epoch
+		if !previousIsStray {
 			return
 		}
-		b.entries, b.batches = b.entries[:n-1], 2
+		b.entries = b.entries[:n-1]
+		b.batches = 2 // more than one, so that the entry that is now last can't be dropped too
 		if b.entries[n-2].Epoch == epoch {
 			return
 		}
 	}
-	b.entries, b.batches = append(b.entries, statefile.EpochEntry{Epoch: epoch, StartOffset: batch.BaseOffset()}), 1
+	b.entries = append(b.entries, statefile.EpochEntry{Epoch: epoch, StartOffset: batch.BaseOffset()})
+	b.batches = 1
 }

@@ -17,7 +17,7 @@ type Timestamp struct {
 type Result struct {
 	Size       int64 // of the .log before the recovery
 	ValidBytes int64 // of the .log afterwards
-	Batches    int64 // remaining ones
+	Batches    int64 // how many batches remain
 	// NextOffset is the offset after the last remaining batch, or the base
 	// offset.
 	NextOffset int64
@@ -46,7 +46,8 @@ type Result struct {
 }
 
 func (r *Result) stop(position int64, caught *indexfile.KafkaError) {
-	r.StopPosition, r.Caught = position, caught
+	r.StopPosition = position
+	r.Caught = caught
 }
 
 // Truncated returns the number of bytes that the broker truncates from the

@@ -9,8 +9,10 @@ import "github.com/kafsck/kafsck/recordbatch"
 // are the offset of the message.
 func (s *Recovery) largest(b *recordbatch.Batch) (Timestamp, error) {
 	whole := Timestamp{b.MaxTimestamp, b.LastOffset()}
-	if s.options.Rule != Append || !s.options.Version.Before(3, 7) ||
-		b.IsLegacy() || b.IsControl() || b.Codec() != recordbatch.CodecNone || b.TimestampType() != recordbatch.CreateTime {
+	appendedByOldLeader := s.options.Rule == Append && s.options.Version.Before(3, 7)
+	isDataBatch := !b.IsLegacy() && !b.IsControl()
+	uncompressedCreateTime := b.Codec() == recordbatch.CodecNone && b.TimestampType() == recordbatch.CreateTime
+	if !appendedByOldLeader || !isDataBatch || !uncompressedCreateTime {
 		return whole, nil
 	}
 	if err := needData(b, s.options.File); err != nil {

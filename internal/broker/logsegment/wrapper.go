@@ -12,8 +12,9 @@ import (
 )
 
 // BaseOffset returns the offset of the first record of a batch. For a v0 or v1
-// wrapper, which has the offset of its last message, a broker has to decompress
-// it (AbstractLegacyRecordBatch.baseOffset, DeepRecordsIterator). It reads only
+// wrapper (a compressed message that contains other messages, and has the offset
+// of the last one), a broker has to decompress it
+// (AbstractLegacyRecordBatch.baseOffset, DeepRecordsIterator). It reads only
 // the offsets and sizes of the messages inside. b.Data must be set for such a
 // batch. An exception of the broker is an *indexfile.KafkaError.
 func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error) {
@@ -36,13 +37,15 @@ func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error
 		return 0, err
 	}
 	r := bufio.NewReader(d)
-	first, last, n := int64(0), int64(0), 0
+	var first, last int64 // the offsets that the inner messages declare
+	n := 0
 	for ; ; n++ {
 		var head [recordbatch.LogOverhead + attributesPosition + 1]byte
 		if _, err = io.ReadFull(r, head[:recordbatch.LogOverhead]); err != nil {
 			break
 		}
-		offset, size := int64(binary.BigEndian.Uint64(head[:])), int32(binary.BigEndian.Uint32(head[8:]))
+		offset := int64(binary.BigEndian.Uint64(head[:]))
+		size := int32(binary.BigEndian.Uint32(head[8:]))
 		if size < minOverhead {
 			return 0, corrupt("Record size %d is less than the minimum record overhead (%d)", size, minOverhead)
 		}
@@ -61,10 +64,11 @@ func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error
 		}
 		last = offset
 	}
+	reachedEnd := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	switch {
 	case errors.Is(err, recordbatch.ErrDecompressLimit):
 		return 0, err
-	case !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, recordbatch.ErrDecompress):
+	case !reachedEnd || errors.Is(err, recordbatch.ErrDecompress):
 		return 0, thrown(classKafka, "%v", err)
 	case n == 0:
 		return 0, thrown(classInvalidRecord, "Found invalid compressed record set with no inner records")
@@ -73,7 +77,7 @@ func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error
 	case b.Offset < last:
 		return 0, thrown(classInvalidRecord, "Found invalid wrapper offset in compressed v1 message set, wrapper offset '%d' is less than the last inner message offset '%d' and it is not zero.", b.Offset, last)
 	}
-	return b.Offset - last + first, nil
+	return b.Offset - last + first, nil // in v1, the inner offsets are relative
 }
 
 // attributesPosition is the position of a message's attributes, after checksum

@@ -46,7 +46,7 @@ func (s *State) Append(b *recordbatch.Batch) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if !ok {
+	if !ok { // compaction has emptied the marker, so it ends no transaction
 		s.store(s.entry(b.ProducerID), b)
 		return Outcome{}, nil
 	}
@@ -67,7 +67,7 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 		first = last - int64(delta)
 	}
 	if e.InTransaction() && !b.IsTransactional() {
-		return outcome, s.kafka(classInvalidTxnState, "Expected transactional write from producer %d at offset (offset=%d, segment=[-1:-1]) in partition %s",
+		return outcome, s.exception(classInvalidTxnState, "Expected transactional write from producer %d at offset (offset=%d, segment=[-1:-1]) in partition %s",
 			b.ProducerID, first, s.Partition)
 	}
 	e.ProducerEpoch = b.ProducerEpoch
@@ -97,18 +97,18 @@ func (s *State) appendMarker(b *recordbatch.Batch, m marker) (Outcome, error) {
 	offset := b.BaseOffset()
 	if s.version.Before(2, 4, 1) {
 		if outcome.FencedEpoch {
-			return outcome, s.kafka(classProducerFenced, "Producer's epoch is no longer valid. There is probably another producer with a newer epoch. %d (request epoch), %d (server epoch)",
+			return outcome, s.exception(classProducerFenced, "Producer's epoch is no longer valid. There is probably another producer with a newer epoch. %d (request epoch), %d (server epoch)",
 				b.ProducerEpoch, e.ProducerEpoch)
 		}
 		if outcome.FencedCoordinator {
-			return outcome, s.kafka(classCoordinatorFenced, "Invalid coordinator epoch: %d (zombie), %d (current)", m.CoordinatorEpoch, e.CoordinatorEpoch)
+			return outcome, s.exception(classCoordinatorFenced, "Invalid coordinator epoch: %d (zombie), %d (current)", m.CoordinatorEpoch, e.CoordinatorEpoch)
 		}
 	}
 	txn := CompletedTxn{ProducerID: b.ProducerID, FirstOffset: e.CurrentTxnFirstOffset, LastOffset: offset, Aborted: m.Aborted}
 	switch {
 	case e.InTransaction():
 		outcome.Completed = true
-	case s.version.Before(2, 8):
+	case s.version.Before(2, 8): // a marker without an open transaction completes an empty one
 		outcome.Completed = true
 		txn.FirstOffset = offset
 		s.open.start(offset, b.ProducerID)
@@ -120,32 +120,35 @@ func (s *State) appendMarker(b *recordbatch.Batch, m marker) (Outcome, error) {
 		}
 		outcome.Txn = txn
 		if !s.open.complete(txn.FirstOffset) {
-			return outcome, s.kafka(classIllegalArgument, "Attempted to complete transaction %v on partition %s which was not started", txn, s.Partition)
+			return outcome, s.exception(classIllegalArgument, "Attempted to complete transaction %v on partition %s which was not started", txn, s.Partition)
 		}
 	}
 	if e.ProducerEpoch != b.ProducerEpoch {
 		e.ProducerEpoch = b.ProducerEpoch
-		e.LastSequence, e.FirstSequence, e.LastOffset, e.OffsetDelta = noSequence, noSequence, -1, 0
-		if s.timesAreOfBatches() {
+		e.LastSequence = noSequence
+		e.FirstSequence = noSequence
+		e.LastOffset = -1
+		e.OffsetDelta = 0
+		if s.onlyDataSetsTimestamp() {
 			e.LastTimestamp = -1
 		}
 	}
 	e.CoordinatorEpoch = m.CoordinatorEpoch
 	e.CurrentTxnFirstOffset = -1
-	if !s.timesAreOfBatches() {
+	if !s.onlyDataSetsTimestamp() {
 		e.LastTimestamp = m.Timestamp
 	}
 	s.store(e, b)
 	return outcome, nil
 }
 
-// timesAreOfBatches reports whether only data batches set a producer's
+// onlyDataSetsTimestamp reports whether only data batches set a producer's
 // timestamp. Since 2.4.1 markers do too.
-func (s *State) timesAreOfBatches() bool { return s.version.Before(2, 4, 1) }
+func (s *State) onlyDataSetsTimestamp() bool { return s.version.Before(2, 4, 1) }
 
 // entry returns the state of a producer, or ProducerStateEntry.empty.
 func (s *State) entry(id int64) statefile.ProducerEntry {
-	if e := s.known().get(id); e != nil {
+	if e := s.loadedTable().get(id); e != nil {
 		return *e
 	}
 	return statefile.ProducerEntry{
@@ -155,7 +158,7 @@ func (s *State) entry(id int64) statefile.ProducerEntry {
 }
 
 func (s *State) store(e statefile.ProducerEntry, b *recordbatch.Batch) {
-	s.known().set(e)
+	s.loadedTable().set(e)
 	s.end = b.LastOffset() + 1
 }
 
@@ -171,6 +174,7 @@ const (
 	classKafka             = "org.apache.kafka.common.KafkaException"
 )
 
-func (s *State) kafka(class, message string, args ...any) error {
+// exception returns a Java exception of the given class.
+func (s *State) exception(class, message string, args ...any) error {
 	return &indexfile.KafkaError{Class: class, Message: fmt.Sprintf(message, args...)}
 }

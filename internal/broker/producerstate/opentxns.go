@@ -17,7 +17,8 @@ type openTxns struct {
 }
 
 // txnsOf holds the first offsets of a producer's open transactions, the
-// smallest first. Those after the first may have ended.
+// smallest first. Only the smallest is certainly still open, because ended
+// transactions are removed when they reach the top.
 type txnsOf struct {
 	producerID int64
 	offsets    offsetHeap
@@ -85,10 +86,11 @@ func (o *openTxns) first() (first, producerID int64, ok bool) {
 // firstOfOthers returns the smallest first offset of a transaction of another
 // producer.
 func (o *openTxns) firstOfOthers(producerID int64) (first int64, ok bool) {
-	others := o.heap[:min(3, len(o.heap))] // the second smallest is one of two
+	others := o.heap[:min(3, len(o.heap))] // the smallest, and its two children, of which one is the second smallest
 	for _, t := range others {
 		if t.producerID != producerID && (!ok || t.offsets[0] < first) {
-			first, ok = t.offsets[0], true
+			first = t.offsets[0]
+			ok = true
 		}
 	}
 	return first, ok
@@ -112,7 +114,8 @@ func (h producerHeap) Len() int           { return len(h) }
 func (h producerHeap) Less(i, j int) bool { return h[i].offsets[0] < h[j].offsets[0] }
 func (h producerHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
-	h[i].at, h[j].at = i, j
+	h[i].at = i
+	h[j].at = j
 }
 func (h *producerHeap) Push(t any) {
 	t.(*txnsOf).at = len(*h)

@@ -6,8 +6,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// Saved is the state at one moment, as in a producer snapshot. It stores only
-// the changes since the state was last saved: a broker that recovers many
+// Saved is the producer state at one moment, as in a producer snapshot. It stores
+// only the changes since the state was last saved: a broker that recovers many
 // segments writes as many snapshots, each with all producers.
 type Saved struct {
 	before  *Saved
@@ -20,7 +20,7 @@ func (v *Saved) Len() int { return v.len }
 
 // Save returns the content of a snapshot of the state.
 func (s *State) Save() *Saved {
-	producers := s.known()
+	producers := s.loadedTable()
 	if s.saved != nil && len(producers.changed) == 0 {
 		return s.saved
 	}
@@ -41,6 +41,7 @@ func (s *State) Restore(v *Saved, offset int64) {
 	if !s.Holds(v) {
 		s.producers = newTable(v.len)
 		s.loaded = nil
+		// Go from the newest changes to the oldest, and keep the first entry of each producer.
 		for part := v; part != nil; part = part.before {
 			for _, e := range part.changed {
 				if newer := s.producers.get(e.ProducerID); newer == nil {
@@ -50,7 +51,8 @@ func (s *State) Restore(v *Saved, offset int64) {
 		}
 		s.saved = v
 	}
-	s.open, s.end = newOpenTxns(), offset
+	s.open = newOpenTxns()
+	s.end = offset
 	for _, e := range s.producers.entries {
 		if e.InTransaction() {
 			s.open.start(e.CurrentTxnFirstOffset, e.ProducerID)

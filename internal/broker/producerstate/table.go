@@ -5,11 +5,11 @@ import "github.com/kafsck/kafsck/internal/statefile"
 // table holds one entry for each producer. There may be millions, so it shares
 // entries with the snapshots that were loaded and saved, until they change.
 type table struct {
-	slots   map[int64]int32 // by producer id
+	slots   map[int64]int32 // each producer id's index in entries
 	entries []*statefile.ProducerEntry
 	own     []bool  // whether the entry is private, and so may be changed
 	changed []int32 // the slots of those entries
-	// recent saves most lookups in slots.
+	// recent caches the slots of recently used producers, which saves most lookups in the map.
 	recent [16]int32
 }
 
@@ -66,7 +66,9 @@ func (t *table) slot(id int64) int32 {
 	slot, ok := t.find(id)
 	if !ok {
 		slot = int32(len(t.entries))
-		t.slots[id], t.entries, t.own = slot, append(t.entries, nil), append(t.own, false)
+		t.slots[id] = slot
+		t.entries = append(t.entries, nil)
+		t.own = append(t.own, false)
 	}
 	return slot
 }
@@ -80,7 +82,9 @@ func (t *table) share(e *statefile.ProducerEntry) {
 func (t *table) set(e statefile.ProducerEntry) {
 	slot := t.slot(e.ProducerID)
 	if !t.own[slot] {
-		t.entries[slot], t.own[slot], t.changed = new(statefile.ProducerEntry), true, append(t.changed, slot)
+		t.entries[slot] = new(statefile.ProducerEntry)
+		t.own[slot] = true
+		t.changed = append(t.changed, slot)
 	}
 	*t.entries[slot] = e
 }
@@ -90,7 +94,8 @@ func (t *table) set(e statefile.ProducerEntry) {
 func (t *table) release() []*statefile.ProducerEntry {
 	entries := make([]*statefile.ProducerEntry, len(t.changed))
 	for i, slot := range t.changed {
-		entries[i], t.own[slot] = t.entries[slot], false
+		entries[i] = t.entries[slot]
+		t.own[slot] = false
 	}
 	t.changed = nil
 	return entries

@@ -32,6 +32,7 @@ func (l Limits) Expired(largest int64, now time.Time) bool {
 // Due returns how many of the oldest segments a pass deletes. That includes the active
 // segment, unless it is empty: the broker rolls a new one first.
 func Due(segments []Segment, l Limits, now time.Time) int {
+	// Delete the segments below the log start offset.
 	n := 0
 	for n < len(segments)-1 && segments[n].End <= l.LogStart {
 		n++
@@ -39,6 +40,7 @@ func Due(segments []Segment, l Limits, now time.Time) int {
 	if last := len(segments) - 1; last >= 0 && segments[last].Size == 0 {
 		segments = segments[:last]
 	}
+	// Delete further segments as long as the rest still has at least retention.bytes.
 	surplus := -l.Bytes
 	for _, s := range segments[n:] {
 		surplus += s.Size
@@ -46,6 +48,7 @@ func Due(segments []Segment, l Limits, now time.Time) int {
 	for ; l.Bytes >= 0 && n < len(segments) && surplus >= segments[n].Size; n++ {
 		surplus -= segments[n].Size
 	}
+	// Delete further segments that are older than retention.ms.
 	for n < len(segments) && l.Expired(segments[n].Largest, now) {
 		n++
 	}
@@ -60,7 +63,7 @@ func Largest(s *logdir.Segment) (int64, error) {
 	if last.Timestamp >= 0 || err != nil {
 		return last.Timestamp, err
 	}
-	return largestFrom(s, none)
+	return largestFrom(s, noEntry)
 }
 
 // LastSlot returns the timestamp in the last slot of a .timeindex, or −1 if it has none. A broker
@@ -88,7 +91,7 @@ func Newest(s *logdir.Segment) (int64, error) {
 		return -1, err
 	}
 	if last.Timestamp < 0 {
-		last = none
+		last = noEntry
 	}
 	return largestFrom(s, last)
 }
@@ -97,33 +100,35 @@ func Newest(s *logdir.Segment) (int64, error) {
 // file's modification time if there is none.
 func largestFrom(s *logdir.Segment, last indexfile.TimeEntry) (int64, error) {
 	_, largest, err := walk(s, last.Offset)
-	if largest = max(largest, last.Timestamp); largest < 0 && err == nil {
+	largest = max(largest, last.Timestamp)
+	if largest < 0 && err == nil {
 		return s.Log.ModTime.UnixMilli(), nil
 	}
 	return largest, err
 }
 
-var none = indexfile.TimeEntry{Timestamp: -1}
+// noEntry stands for an empty or missing time index.
+var noEntry = indexfile.TimeEntry{Timestamp: -1}
 
-// lastIndexed returns the last entry of a .timeindex, or none.
+// lastIndexed returns the last entry of a .timeindex, or noEntry.
 func lastIndexed(e *logdir.Entry) (indexfile.TimeEntry, error) {
 	if e == nil {
-		return none, nil
+		return noEntry, nil
 	}
 	f, size, err := e.Open()
 	if err != nil {
-		return none, err
+		return noEntry, err
 	}
 	defer f.Close()
 	r := indexfile.NewTimeReader(f, size, e.File.BaseOffset)
 	if r.Slots() == 0 {
-		return none, nil
+		return noEntry, nil
 	}
 	entry, err := r.Entry(r.Slots() - 1)
-	if err == nil && entry.Timestamp == 0 && entry.RelativeOffset == 0 { // preallocated
+	if err == nil && entry.Timestamp == 0 && entry.RelativeOffset == 0 { // the file ends with preallocated zeros
 		var layout indexfile.Layout
 		if layout, err = r.Layout(); err != nil || layout.Entries == 0 {
-			return none, err
+			return noEntry, err
 		}
 		entry, err = r.Entry(layout.Entries - 1)
 	}
@@ -137,21 +142,24 @@ func Size(s *logdir.Segment) (int64, error) {
 	return end, err
 }
 
-// walk reads the headers from about an offset on, up to the first damage.
+// walk reads the batch headers from about an offset on, up to the first damage. It returns the position
+// after the last batch, and the largest timestamp or −1.
 func walk(s *logdir.Segment, from int64) (end, largest int64, err error) {
 	f, size, err := s.Log.Open()
 	if err != nil {
 		return 0, -1, err
 	}
 	defer f.Close()
-	end, largest = s.Position(f, size, from), -1
+	end = s.Position(f, size, from)
+	largest = -1
 	for b, err := range recordbatch.Headers(f, size, end) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {
 			break
 		} else if err != nil {
 			return 0, -1, fmt.Errorf("%s: %w", s.Log.Path, err)
 		}
-		end, largest = b.EndPosition(), max(largest, b.MaxTimestamp)
+		end = b.EndPosition()
+		largest = max(largest, b.MaxTimestamp)
 	}
 	return end, largest, nil
 }

@@ -33,7 +33,7 @@ func (l *load) removeFile(name, reason string) {
 	}
 	l.dir.remove(name)
 	if f.origin == "" {
-		return
+		return // the simulated broker created it, so nothing on disk is affected
 	}
 	if p := l.logs[f.origin]; p != nil {
 		p.raise(Remove, reason)
@@ -55,6 +55,7 @@ func (l *load) renameFile(from, to, reason string) error {
 	f := l.dir.files[from]
 	if old := l.dir.files[to]; old != nil {
 		if p := l.logs[old.origin]; p != nil {
+			// The old log's records count as lost from the end of the new log on.
 			s := &segment{l: l, log: f}
 			end := int64(math.MinInt64)
 			err := s.walk(0, f.size, func(_ *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
@@ -66,7 +67,8 @@ func (l *load) renameFile(from, to, reason string) error {
 				return err
 			}
 			p.raise(Remove, reasonReplaced)
-			p.above, p.Text = end, "replaced by "+from
+			p.above = end
+			p.Text = "replaced by " + from
 		}
 	}
 	l.dir.rename(from, to)
@@ -78,64 +80,68 @@ func (l *load) renameFile(from, to, reason string) error {
 	return nil
 }
 
-// replaced deletes a file whose content below an offset is in a .swap file.
-func (l *load) replaced(name, by string, below int64) {
+// removeReplaced deletes a file whose content below an offset is in the .swap file named by.
+func (l *load) removeReplaced(name, by string, below int64) {
 	f := l.dir.files[name]
 	l.removeFile(name, reasonReplaced)
 	if p := l.logs[f.origin]; p != nil {
-		p.above, p.Text = below, "replaced by "+by
+		p.above = below
+		p.Text = "replaced by " + by
 	}
 }
 
-// replacedLog records that a .swap file replaces a segment, for releases before
+// recordReplaced records that a .swap file replaces a segment, for releases before
 // 3.0.
-func (l *load) replacedLog(s *segment, by string, below int64) {
+func (l *load) recordReplaced(s *segment, by string, below int64) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.raise(Remove, reasonReplaced)
-		p.above, p.Text = below, "replaced by "+by
+		p.above = below
+		p.Text = "replaced by " + by
 	}
 }
 
-// recovered records the result of a recovery.
-func (l *load) recovered(s *segment, r *logsegment.Result, reason string) {
+// recordRecovery records the result of a segment's recovery.
+func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	p := l.logs[s.log.origin]
 	if p == nil {
 		return
 	}
 	switch {
-	case r.Failure != nil:
+	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:
 		p.raise(Truncate, "")
-		p.Position, p.next = s.log.from+r.ValidBytes, r.NextOffset
+		p.Position = s.log.from + r.ValidBytes
+		p.next = r.NextOffset
 		if r.Caught != nil {
 			p.Text = r.Caught.Error()
 		}
 		if r.Caught != nil && strings.HasSuffix(r.Caught.Class, ".InvalidRecordException") {
 			p.Reason = "control-malformed"
 		}
-	case reason != reasonUnflushed && reason != reasonSwap:
+	case reason != reasonUnflushed && reason != reasonSwap: // a missing or bad index caused the recovery
 		p.raise(RebuildIndex, reason)
 	default:
 		p.raise(Recover, reason)
 	}
 }
 
-// emptied records an exception that makes the loader drop the whole content of
+// recordEmptied records an exception that makes the loader drop the whole content of
 // a segment.
-func (l *load) emptied(s *segment, caught *Failure) {
+func (l *load) recordEmptied(s *segment, caught *Failure) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.raise(Empty, "offset-not-increasing")
-		p.Position, p.Text = caught.Position, caught.Error()
+		p.Position = caught.Position
+		p.Text = caught.Error()
 	}
 }
 
-func (l *load) deletedLog(s *segment, reason string) {
+func (l *load) recordDeleted(s *segment, reason string) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.raise(Delete, reason)
 	}
 }
 
-func (l *load) splitLog(s *segment, pieces []piece) {
+func (l *load) recordSplit(s *segment, pieces []piece) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.raise(Split, "offset-overflow")
 		p.Position = s.log.from + pieces[0].to

@@ -32,7 +32,9 @@ func (l *load) readEpochs() error {
 		read.Value, _ = parse(l, f, statefile.ReadLeaderEpochs) // these releases use the entries
 		read.Err = nil
 	}
-	if err := l.asStorage(l.numbers(thrownBy(read.Err, l.dir.abs(f.name)), f.name), l.dir.abs(f.name)); err != nil {
+	path := l.dir.abs(f.name)
+	thrown := l.asMalformedLine(thrownBy(read.Err, path), f.name)
+	if err := l.asStorage(thrown, path); err != nil {
 		return l.at(err, f.name, -1)
 	}
 	l.epochs = leaderepoch.NewCache(read.Value.Entries)
@@ -40,12 +42,15 @@ func (l *load) readEpochs() error {
 	return nil
 }
 
-// numbers converts the exception for an invalid number or a negative count in a
+// asMalformedLine converts the exception for an invalid number or a negative count in a
 // checkpoint: up to 3.0 that is an IOException too (CheckpointFile.read).
-func (l *load) numbers(err error, name string) error {
+func (l *load) asMalformedLine(err error, name string) error {
 	var thrown *indexfile.KafkaError
-	if !errors.As(err, &thrown) || !l.options.Version.Before(3, 1) || isIO(thrown) && !l.options.Version.Before(1) {
+	if !errors.As(err, &thrown) || !l.options.Version.Before(3, 1) {
 		return err
+	}
+	if isIO(thrown) && !l.options.Version.Before(1) {
+		return err // since 1.0, an IOException keeps its own message
 	}
 	return &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Malformed line in checkpoint file (%s)", l.dir.abs(name))}
 }
@@ -56,7 +61,8 @@ func (l *load) numbers(err error, name string) error {
 // Other errors, and nil, are returned unchanged.
 func (l *load) asStorage(err error, path string) error {
 	var thrown *indexfile.KafkaError
-	if v := l.options.Version; errors.As(err, &thrown) && isIO(thrown) && v.Before(3, 2) && !v.Before(1) {
+	wrapsIOException := !l.options.Version.Before(1) && l.options.Version.Before(3, 2)
+	if errors.As(err, &thrown) && isIO(thrown) && wrapsIOException {
 		return &indexfile.KafkaError{Class: classStorage, Message: "Error while reading checkpoint file " + path}
 	}
 	return err

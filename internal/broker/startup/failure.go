@@ -36,7 +36,8 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 		return false
 	}
 	misleads := p.Options.Clean && f.Code == finding.IndexPositionNotABatch
-	return f.File == p.Failure.File || misleads && f.File == logdir.SiblingPath(p.Failure.File, logdir.KindOffsetIndex)
+	inItsIndex := f.File == logdir.SiblingPath(p.Failure.File, logdir.KindOffsetIndex)
+	return f.File == p.Failure.File || misleads && inItsIndex
 }
 
 // at adds the file and position to an exception. The file may have been renamed earlier in the
@@ -44,14 +45,15 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 // returned unchanged.
 func (l *load) at(err error, name string, position int64) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
-	if _, noted := errors.AsType[*Failure](err); noted || !isThrown {
+	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {
 		return err
 	}
 	failure := &Failure{KafkaError: thrown, File: l.dir.path, Position: position}
 	if f := l.dir.files[name]; f != nil && f.origin != "" {
-		failure.File, failure.origin = l.dir.abs(f.origin), f.origin
+		failure.File = l.dir.abs(f.origin)
+		failure.origin = f.origin
 		if position >= 0 {
-			failure.Position += f.from
+			failure.Position += f.from // after a split, f is only a part of the original file
 		}
 	}
 	failure.Reason = reasonOf(thrown, failure.origin)
@@ -61,10 +63,12 @@ func (l *load) at(err error, name string, position int64) error {
 // reasonOf returns the code of the finding that matches an exception about a
 // file.
 func reasonOf(thrown *indexfile.KafkaError, name string) string {
+	// In the two text files, a NumberFormatException is about the content instead of the name.
+	badNumberInName := thrown.Class == classNumberFormat && name != epochsName && name != metadataName
 	switch {
 	case thrown.Class == classOffsetOverflow:
 		return string(finding.OffsetOverflow)
-	case thrown.Class == classNumberFormat && name != epochsName && name != metadataName, thrown.Class == classStringIndex:
+	case badNumberInName, thrown.Class == classStringIndex:
 		return string(finding.FileName)
 	case thrown.Class == classKafka && strings.HasSuffix(name, extLog) && strings.HasPrefix(thrown.Message, "The size of segment"):
 		return string(finding.LogTooLarge)

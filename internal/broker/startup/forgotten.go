@@ -12,8 +12,8 @@ import (
 // finds no producer snapshot after a clean shutdown, it starts without any producers, because it
 // doesn't replay the log.
 type Forgotten struct {
-	// NotReplayed reports that this happened. The other fields are empty with Options.Brief, and if
-	// the log has no producers.
+	// NotReplayed reports that this happened. The other fields are empty if the log has no
+	// producers, or if Options.Brief has limited the prediction to what a broker reads.
 	NotReplayed bool
 	// Producers is how many are forgotten. If they send records again, these
 	// are appended twice.

@@ -75,13 +75,16 @@ func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.
 		if b.LastOffset()+1 >= s.snapshotOffset {
 			break
 		}
-		if read += b.Size; read >= s.maxBytes {
+		read += b.Size
+		if read >= s.maxBytes {
 			complete = false
 			break
 		}
 	}
 	for _, e := range suspects {
-		if t := traces[e.ProducerID]; t.hasMarker || complete && !t.hasBatch {
+		t := traces[e.ProducerID]
+		compactedAway := complete && !t.hasBatch
+		if t.hasMarker || compactedAway {
 			ghosts = append(ghosts, Ghost{ProducerEntry: e, WrongSnapshot: t.hasMarker})
 		}
 	}

@@ -11,11 +11,11 @@ import (
 // wrong entry can change the outcome. This file gives the simulated broker the same answers. They
 // come from the file on disk, or from memory (file.index) if the simulation has rebuilt that index.
 
-// offsets is an offset index that a recovery or a split wrote. If the index is
+// builtIndex is an offset index that a recovery or a split wrote. If the index is
 // long and the offsets in the log rise from batch to batch, only the last entry
 // is kept. That doesn't change the result of any lookup: a scan that begins
 // earlier ends at the same batch.
-type offsets struct {
+type builtIndex struct {
 	bytes   []byte // all entries, or nil
 	entries int
 	last    indexfile.OffsetEntry
@@ -24,8 +24,8 @@ type offsets struct {
 // keepIndex is the size in bytes up to which a rebuilt index is kept whole.
 const keepIndex = 64 << 10
 
-func newOffsets(b *indexfile.OffsetBuilder, base int64, rising bool) *offsets {
-	o := &offsets{entries: b.Entries(), last: indexfile.OffsetEntry{Offset: base}}
+func newBuiltIndex(b *indexfile.OffsetBuilder, base int64, rising bool) *builtIndex {
+	o := &builtIndex{entries: b.Entries(), last: indexfile.OffsetEntry{Offset: base}}
 	data := b.Bytes()
 	if o.entries > 0 {
 		o.last, _ = indexfile.ParseOffsetEntry(data[len(data)-indexfile.OffsetEntrySize:], base)
@@ -132,7 +132,7 @@ func (s *segment) lookup(target int64) (position int64, err error) {
 	return position, err
 }
 
-func (o *offsets) lookup(target, base int64) (position int64, err error) {
+func (o *builtIndex) lookup(target, base int64) (position int64, err error) {
 	if o.bytes == nil {
 		if o.entries > 0 && o.last.Offset <= target {
 			return int64(o.last.Position), nil
@@ -146,15 +146,16 @@ func (o *offsets) lookup(target, base int64) (position int64, err error) {
 
 // truncateTo removes the entries from an offset on. If only the last entry was
 // kept, it removes all of them: lookups then scan from 0.
-func (o *offsets) truncateTo(offset, base int64) *offsets {
-	left := &offsets{last: indexfile.OffsetEntry{Offset: base}}
+func (o *builtIndex) truncateTo(offset, base int64) *builtIndex {
+	left := &builtIndex{last: indexfile.OffsetEntry{Offset: base}}
 	for data := o.bytes; len(data) >= indexfile.OffsetEntrySize; data = data[indexfile.OffsetEntrySize:] {
 		e, _ := indexfile.ParseOffsetEntry(data, base)
 		if e.Offset >= offset {
 			break
 		}
 		left.bytes = indexfile.AppendOffsetEntry(left.bytes, e)
-		left.last, left.entries = e, left.entries+1
+		left.last = e
+		left.entries++
 	}
 	return left
 }

@@ -16,9 +16,11 @@ import (
 // split, and returns the .swap files to complete
 // (LogLoader.removeTempFilesAndCollectSwapFiles).
 func (l *load) removeTemporary() (swaps []string, err error) {
-	smallest := int64(math.MaxInt64)
+	smallest := int64(math.MaxInt64) // the lowest offset of a .cleaned file
 	var cleaned []string
 	for _, name := range l.dir.names() {
+		// Before 3.0, a broker ignores a .swap file that isn't a log or an index.
+		countsAsSwap := !l.options.Version.Before(3) || hasSuffix(strings.TrimSuffix(name, sufSwap), l.exts())
 		switch {
 		case strings.HasSuffix(name, sufDeleted) && !strings.HasSuffix(name, checkpointDeleted):
 			l.removeFile(name, reasonLeftover)
@@ -31,7 +33,7 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 				smallest = min(smallest, offset)
 			}
 			cleaned = append(cleaned, name)
-		case strings.HasSuffix(name, sufSwap) && (!l.options.Version.Before(3) || hasSuffix(strings.TrimSuffix(name, sufSwap), l.exts())):
+		case strings.HasSuffix(name, sufSwap) && countsAsSwap:
 			swaps = append(swaps, name)
 		}
 	}
@@ -43,7 +45,7 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 			return nil, err
 		case offset >= smallest && !l.options.Version.Before(2):
 			l.removeFile(name, "swap-incomplete")
-			if l.options.Version.Before(3) { // deletes the indexes before this check
+			if l.options.Version.Before(3) { // these releases have already deleted the segment's indexes
 				for _, ext := range l.indexExts() {
 					l.removeFile(fileName(offset, ext), reasonReplaced)
 				}
@@ -61,8 +63,10 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 // completeSwaps deletes the segments that the .swap files replace, and renames
 // the .swap files.
 func (l *load) completeSwaps(swaps []string) error {
-	low, high := int64(math.MaxInt64), int64(math.MinInt64)
-	by := ""
+	// The .log.swap files cover the offsets from low up to high.
+	low := int64(math.MaxInt64)
+	high := int64(math.MinInt64)
+	firstSwap := ""
 	for _, name := range swaps {
 		if !strings.HasSuffix(strings.TrimSuffix(name, sufSwap), extLog) {
 			continue
@@ -79,13 +83,14 @@ func (l *load) completeSwaps(swaps []string) error {
 		if err != nil {
 			return err
 		}
-		low, high = min(low, base), max(high, next)
-		by = cmp.Or(by, name)
+		low = min(low, base)
+		high = max(high, next)
+		firstSwap = cmp.Or(firstSwap, name)
 	}
 	for _, name := range l.dir.names() {
 		offset, thrown := offsetOf(name)
 		if thrown == nil && !strings.HasSuffix(name, sufSwap) && offset >= low && offset < high {
-			l.replaced(name, by, high)
+			l.removeReplaced(name, firstSwap, high)
 		}
 	}
 	for _, name := range l.dir.names() {

@@ -27,14 +27,14 @@ type load struct {
 	partition string       // name used in Kafka's messages
 	deleting  bool         // the directory is marked for deletion
 
-	dir      *directory
-	segments []*segment // by base offset
-	epochs   *leaderepoch.Cache
-	main     *producers
+	dir          *directory
+	segments     []*segment // by base offset
+	epochs       *leaderepoch.Cache
+	logProducers *producers // the log's ProducerStateManager; each recovery of a segment has its own
 	// lastRecovered is the state after the last recovery of a segment. The next
 	// recovery continues from it, through the snapshot written in between.
 	lastRecovered *producerstate.State
-	splits        int
+	splits        int // how many segments have been split
 	decompressor  recordbatch.Decompressor
 
 	prediction *Prediction
@@ -61,8 +61,8 @@ func (l *load) run() error {
 		return err
 	}
 	var err error
-	if l.main, err = l.newProducers(); err == nil {
-		err = l.main.listOnce()
+	if l.logProducers, err = l.newProducers(); err == nil {
+		err = l.logProducers.listOnce()
 	}
 	if err != nil {
 		return err
@@ -75,8 +75,8 @@ func (l *load) run() error {
 	if err != nil {
 		return err
 	}
-	end, recoveryPoint := int64(0), int64(0)
-	if l.deleting {
+	var end, recoveryPoint int64
+	if l.deleting { // a log that is marked for deletion isn't recovered
 		if len(l.segments) == 0 {
 			s, err := l.openSegment(0, "")
 			if err != nil {
@@ -85,7 +85,11 @@ func (l *load) run() error {
 			l.add(s)
 		}
 	} else {
-		if err := l.retry(func() (err error) { end, recoveryPoint, err = l.recoverLog(); return err }); err != nil {
+		recoverLog := func() (err error) {
+			end, recoveryPoint, err = l.recoverLog()
+			return err
+		}
+		if err := l.retryAfterSplits(recoverLog); err != nil {
 			return err
 		}
 		if err := l.growIndexes(l.last()); err != nil {
@@ -109,7 +113,7 @@ func (l *load) begin() error {
 	if err := l.completeSwaps(swaps); err != nil {
 		return err
 	}
-	return l.retry(l.loadSegments)
+	return l.retryAfterSplits(l.loadSegments)
 }
 
 // finish sets the offsets, and rebuilds the producer state.
@@ -126,10 +130,10 @@ func (l *load) finish(end, recoveryPoint int64) error {
 	if l.options.Version.Before(0, 11) {
 		return l.done(start, end, recoveryPoint)
 	}
-	if err := l.main.removeStray(l.segments); err != nil {
+	if err := l.logProducers.removeStray(l.segments); err != nil {
 		return err
 	}
-	if err := l.main.rebuild(l.segments, start, end, l.options.Clean); err != nil {
+	if err := l.logProducers.rebuild(l.segments, start, end, l.options.Clean); err != nil {
 		return err
 	}
 	return l.done(start, end, recoveryPoint)
@@ -138,15 +142,18 @@ func (l *load) finish(end, recoveryPoint int64) error {
 // done performs the remaining steps of UnifiedLog: the first unstable offset,
 // the topic id.
 func (l *load) done(start, end, recoveryPoint int64) error {
-	l.prediction.LogStart, l.prediction.LogEnd, l.prediction.LastStable = start, end, end
+	l.prediction.LogStart = start
+	l.prediction.LogEnd = end
+	l.prediction.LastStable = end
 	l.prediction.RecoveryPoint = max(recoveryPoint, start)
-	l.prediction.Producers = l.main.state
-	l.prediction.Open = l.main.state.OpenTransactions()
-	first, open := l.main.state.FirstUndecidedOffset()
+	l.prediction.Producers = l.logProducers.state
+	l.prediction.Open = l.logProducers.state.OpenTransactions()
+	first, open := l.logProducers.state.FirstUndecidedOffset()
 	if !open {
 		first = math.MaxInt64
 	}
-	if first = min(first, l.main.unreplicated); first < math.MaxInt64 {
+	first = min(first, l.logProducers.unreplicated)
+	if first < math.MaxInt64 {
 		var err error
 		if l.prediction.LastStable, err = l.find(max(first, start), end); err != nil {
 			return err
@@ -166,13 +173,16 @@ func (l *load) readTopicID() error {
 		return nil
 	}
 	read := l.view.PartitionMetadata()
-	m, err, path := read.Value, read.Err, l.dir.abs(f.name)
+	m := read.Value
+	err := read.Err
+	path := l.dir.abs(f.name)
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
 	}
 	if err == nil && l.prediction.Metadata && m.TopicID != MetadataTopicID {
 		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
+	// Turn a fault into the exception that this release throws, and name the file in it.
 	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)
 }
 
@@ -226,15 +236,16 @@ func (l *load) add(s *segment) {
 
 func (l *load) last() *segment { return l.segments[len(l.segments)-1] }
 
-// retry repeats a step whenever a segment had to be split.
-func (l *load) retry(step func() error) error {
+// retryAfterSplits repeats a step whenever a segment had to be split.
+func (l *load) retryAfterSplits(step func() error) error {
 	for {
 		err := step()
 		var overflow errOverflow
 		if !errors.As(err, &overflow) {
 			return err
 		}
-		if l.splits++; l.splits > 1000 {
+		l.splits++
+		if l.splits > 1000 {
 			return errEndless
 		}
 		if err := l.split(overflow.segment); err != nil {
@@ -247,7 +258,7 @@ func (l *load) retry(step func() error) error {
 // cause is the batch that made the split necessary.
 func (e errOverflow) refused(err error) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
-	if _, noted := errors.AsType[*Failure](err); noted || !isThrown {
+	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {
 		return err
 	}
 	failure := *e.Failure

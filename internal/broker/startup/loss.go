@@ -30,7 +30,8 @@ type logDecision struct {
 // raise sets the action, if it has a greater effect than the previous one.
 func (p *logDecision) raise(a Action, reason string) {
 	if a.rank() >= p.Action.rank() {
-		p.Action, p.Reason = a, reason
+		p.Action = a
+		p.Reason = reason
 	}
 }
 
@@ -38,7 +39,7 @@ func (p *logDecision) raise(a Action, reason string) {
 func (l *load) listChanges() error {
 	plan := l.prediction
 	if l.epochs != nil && l.epochs.Written {
-		l.removeFile(epochsName+".tmp", reasonLeftover) // written, and renamed
+		l.removeFile(epochsName+".tmp", reasonLeftover) // the broker writes the checkpoint under this name first
 	}
 	// What remains of each log: the files whose content comes from it.
 	for name, f := range l.dir.files {
@@ -52,15 +53,19 @@ func (l *load) listChanges() error {
 		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(a.File, b.File))
 	}) {
 		p.SizeAfter = p.kept
-		if err := l.lose(p); err != nil {
+		if err := l.countLoss(p); err != nil {
 			return err
 		}
 		plan.Lost.Add(p.Lost)
 		plan.Decisions = append(plan.Decisions, p.Decision)
 	}
 	for _, d := range others {
-		if name := filepath.Base(d.File); d.Action == Remove && strings.HasSuffix(name, extSnapshot) && l.dir.has(name) {
-			d.Action, d.Reason, d.SizeAfter = Rewrite, reasonRebuilt, l.dir.files[name].size
+		name := filepath.Base(d.File)
+		snapshotWrittenAgain := d.Action == Remove && strings.HasSuffix(name, extSnapshot) && l.dir.has(name)
+		if snapshotWrittenAgain {
+			d.Action = Rewrite
+			d.Reason = reasonRebuilt
+			d.SizeAfter = l.dir.files[name].size
 		}
 		if d.Reason == reasonRecovered && plan.Loads && d.BaseOffset > plan.LogEnd {
 			d.Reason = reasonAboveEnd
@@ -102,13 +107,13 @@ func (l *load) filesAsSegments() {
 	}
 }
 
-// lose counts the records that startup removes from one .log, and stores the result in p.Lost. For
+// countLoss counts the records that startup removes from one .log, and stores the result in p.Lost. For
 // a truncation without a reason, it also sets the reason from the damage at that position.
-func (l *load) lose(p *logDecision) error {
+func (l *load) countLoss(p *logDecision) error {
 	size := p.SizeBefore
 	switch {
 	case p.Action == Remove && p.above == 0, p.kept >= size:
-		// Removed leftovers were not part of the log.
+		// Either the file is a leftover that wasn't part of the log, or all of it remains.
 		return nil
 	case size > maxSegment && !l.prediction.Loads:
 		return nil
@@ -121,7 +126,7 @@ func (l *load) lose(p *logDecision) error {
 	if now < size {
 		return fmt.Errorf("%s: %w", p.File, errShrunk)
 	}
-	c := count{lost: NoLoss(), from: p.kept, above: math.MinInt64, next: p.BaseOffset}
+	c := lossCounter{lost: NoLoss(), from: p.kept, above: math.MinInt64, next: p.BaseOffset}
 	switch p.Action {
 	case Remove:
 		c.above = p.above
@@ -131,9 +136,11 @@ func (l *load) lose(p *logDecision) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.reading(r), size, recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}), size); err != nil {
 		return err
 	}
-	if l.view.Live && p.Action == Truncate && p.Reason == "" && c.first == "" && !l.options.Version.Before(0, 11) {
-		// The broker has since written over the preallocated zeros at which the recovery ended.
-		c.lost, c.first = NoLoss(), finding.LogZeroTail
+	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.first == ""
+	if l.view.Live && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
+		// The running broker has since written over the preallocated zeros at which the recovery ended.
+		c.lost = NoLoss()
+		c.first = finding.LogZeroTail
 	}
 	if p.Action == Truncate && c.lost.Any() {
 		c.lost.offsets(p.next, c.lost.LastOffset)
@@ -149,22 +156,23 @@ func (l *load) lose(p *logDecision) error {
 	return nil
 }
 
-// count counts the records in a log from a position on, if they are at or above
-// an offset.
-type count struct {
+// lossCounter counts the records that a log has from the byte position from on, and
+// that have at least the offset above.
+type lossCounter struct {
 	from, above int64
 	next        int64 // the offset that the next batch should have
 	lost        Loss
-	first       finding.Code // of damage at the position itself
+	first       finding.Code // the kind of damage at the position from, if there is any
 	decoder     recordbatch.Decoder
 }
 
-func (c *count) scan(ctx context.Context, s *recordbatch.Scanner, size int64) error {
+func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int64) error {
 	c.decoder.Within(ctx)
 	zeroTail := int64(0)
 	n := 0
 	for b, err := range s.Batches() {
-		if n++; n%1024 == 0 && ctx.Err() != nil {
+		n++
+		if n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		damage, damaged := errors.AsType[*recordbatch.CorruptError](err)
@@ -177,7 +185,7 @@ func (c *count) scan(ctx context.Context, s *recordbatch.Scanner, size int64) er
 		switch {
 		case b == nil && errors.Is(err, recordbatch.ErrZeroTail):
 			zeroTail = size - damage.Position
-		case b == nil:
+		case b == nil: // damaged bytes without a usable header
 			if damage.Offset == c.next && damage.Offset >= c.above {
 				c.lost.offsets(damage.Offset, damage.LastOffset)
 			}
@@ -185,7 +193,7 @@ func (c *count) scan(ctx context.Context, s *recordbatch.Scanner, size int64) er
 			c.batch(b, !damaged)
 		}
 	}
-	if c.above == math.MinInt64 {
+	if c.above == math.MinInt64 { // everything from the position on is lost
 		c.lost.Bytes = size - c.from - zeroTail
 	}
 	return nil
@@ -193,20 +201,23 @@ func (c *count) scan(ctx context.Context, s *recordbatch.Scanner, size int64) er
 
 // batch counts a batch. The header of a damaged batch is used if it is
 // plausible.
-func (c *count) batch(b *recordbatch.Batch, intact bool) {
+func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 	x := &c.lost
 	x.Batches++
 	x.Bytes += b.Size
 	if !intact {
 		const densest = 100 // records in a byte; no codec comes near that
-		if delta := b.LastOffset() - b.BaseOffset(); !b.IsLegacy() && b.BaseOffset() == c.next && b.Count >= 0 && int64(b.Count) <= min(delta+1, densest*b.Size) {
+		offsetCount := b.LastOffset() - b.BaseOffset() + 1
+		plausibleCount := b.Count >= 0 && int64(b.Count) <= min(offsetCount, densest*b.Size)
+		if !b.IsLegacy() && b.BaseOffset() == c.next && plausibleCount {
 			x.Records += int64(b.Count)
 			x.offsets(b.BaseOffset(), b.LastOffset())
 			c.next = b.LastOffset() + 1
 		}
 		return
 	}
-	records, first := int64(b.Count), b.BaseOffset()
+	records := int64(b.Count)
+	first := b.BaseOffset()
 	switch {
 	case b.IsLegacy() && b.Codec() == recordbatch.CodecNone:
 		records = 1
@@ -221,6 +232,7 @@ func (c *count) batch(b *recordbatch.Batch, intact bool) {
 	x.IntactRecords += records
 	x.offsets(first, b.LastOffset())
 	x.times(b.MaxTimestamp, b.MaxTimestamp)
+	// After compaction, the base timestamp may be the delete horizon instead of a record's time.
 	if _, horizon := b.DeleteHorizonMs(); !b.IsLegacy() && !horizon {
 		x.times(b.BaseTimestamp, b.MaxTimestamp)
 	}

@@ -9,13 +9,14 @@ import (
 )
 
 // This file models the steps of loading a partition that are different in releases before Kafka
-// 3.0.
+// 3.0. They change only l.dir, an in-memory model of the partition directory. A .swap file is a compacted
+// segment that was about to replace the old segments when the broker stopped.
 
 // beginOld handles leftover files and opens the segments, in releases before
 // 3.0 (Log.loadSegments).
 func (l *load) beginOld() error {
 	if l.options.Version.Before(0, 8, 1) {
-		return l.loadSegments() // it knows no suffixes
+		return l.loadSegments() // this release has no .swap, .cleaned or .deleted files
 	}
 	swaps, err := l.removeTemporary()
 	if err != nil {
@@ -25,7 +26,7 @@ func (l *load) beginOld() error {
 	if err != nil {
 		return err
 	}
-	if err := l.retry(l.loadSegments); err != nil {
+	if err := l.retryAfterSplits(l.loadSegments); err != nil {
 		return err
 	}
 	for _, name := range logs {
@@ -101,7 +102,7 @@ func (l *load) completeSwapOld(name string) error {
 	if s := floor(l.segments, base); s != nil && s.base > next && l.options.Version.Before(2) {
 		return throw(classIllegalArg, "inconsistent range")
 	}
-	var old []*segment
+	var old []*segment                              // the segments that the .swap file replaces
 	if next > base || l.options.Version.Before(2) { // otherwise the range is empty
 		for _, o := range between(l.segments, base, next) {
 			if !l.options.Version.Before(2) {
@@ -118,7 +119,7 @@ func (l *load) completeSwapOld(name string) error {
 		if o.base != base {
 			l.drop(o.base)
 		}
-		l.replacedLog(o, name, next)
+		l.recordReplaced(o, name, next)
 		for _, ext := range l.exts() {
 			l.dir.rename(o.name(ext), o.name(ext)+sufDeleted)
 		}
@@ -140,10 +141,11 @@ func (l *load) completeSwapOld(name string) error {
 // was missing: 0.9 to 0.10.0, and 1.1 to 2.2.
 func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	v := l.options.Version
+	noticesMissingIndex := v.Before(0, 9) || !v.Before(0, 10, 1) && v.Before(1, 1)
 	switch {
 	case !hadIndex && v.Before(0, 8, 1):
 		return "", throw(classIllegalState, "Found log file with no corresponding index file.")
-	case !hadIndex && (v.Before(0, 9) || !v.Before(0, 10, 1) && v.Before(1, 1)):
+	case !hadIndex && noticesMissingIndex:
 		return "index-missing", nil
 	}
 	if v.Before(0, 9) {
@@ -190,6 +192,7 @@ func (l *load) checkIndexes08() error {
 	return nil
 }
 
+// checkOffsetsOld returns why a segment's .index fails the check of releases up to 2.2, or "".
 func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
 	if f.source == "" { // just created, by a recovery or without entries
@@ -211,6 +214,7 @@ func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
 	return corruptIndex(err, reason, "index-size")
 }
 
+// checkTimesOld does the same for the .timeindex.
 func (l *load) checkTimesOld(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extTime)]
 	if f.source == "" {

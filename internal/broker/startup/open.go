@@ -41,11 +41,13 @@ func (l *load) loadSegments() error {
 // loadSegment opens a segment and checks it (LogSegment.sanityCheck): the
 // offset index must exist, and the transaction index must be valid.
 func (l *load) loadSegment(base int64) error {
-	hadIndex, hadTimes := l.dir.has(fileName(base, extIndex)), l.dir.has(fileName(base, extTime))
+	hadIndex := l.dir.has(fileName(base, extIndex))
+	hadTimes := l.dir.has(fileName(base, extTime))
 	s, err := l.openSegment(base, "")
 	if err != nil {
 		return err
 	}
+	// Kafka 0.8.0 refuses an .index that ends in the middle of an entry.
 	if f := l.dir.files[fileName(base, extIndex)]; f != nil && l.options.Version.Before(0, 8, 1) && f.size%indexfile.OffsetEntrySize != 0 {
 		return l.at(throw(classIllegalState, "Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.", f.name, f.size), f.name, -1)
 	}
@@ -59,7 +61,8 @@ func (l *load) loadSegment(base int64) error {
 		return err
 	}
 	if reason != "" {
-		if v := l.options.Version; reason != "index-missing" && !v.Before(0, 9) && v.Before(1, 1) {
+		deletesCorruptIndexes := !l.options.Version.Before(0, 9) && l.options.Version.Before(1, 1)
+		if reason != "index-missing" && deletesCorruptIndexes {
 			for _, ext := range l.indexExts() {
 				l.dir.remove(s.name(ext)) // recreated by the recovery, unless that fails before
 			}
@@ -81,11 +84,11 @@ func (l *load) checkIndexes(s *segment, hadIndex, hadTimes bool) (reason string,
 		return "index-missing", nil
 	}
 	if !hadTimes {
-		if f, err := s.index(indexfile.Time); err != nil {
+		f, err := s.index(indexfile.Time)
+		if err != nil {
 			return "", err
-		} else {
-			f.size = 0
 		}
+		f.size = 0 // a missing time index is created empty, without a recovery
 	}
 	return l.checkTxn(s)
 }
@@ -109,14 +112,14 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 		return "txnindex-mismatch", nil
 	}
 	if errors.As(err, &thrown) && l.options.Version.Before(4, 4) {
-		err = l.versionBefore44(reader, err)
+		err = l.txnVersionErrorBefore44(reader, err)
 	}
 	return "", l.at(err, f.name, -1)
 }
 
-// versionBefore44 reads a version like releases up to 4.3, which check only its
-// first byte.
-func (l *load) versionBefore44(reader *indexfile.TxnReader, thrown error) error {
+// txnVersionErrorBefore44 returns thrown, the exception for a wrong version in a .txnindex entry, if releases
+// up to 4.3 throw it too. They check only the first byte of the version.
+func (l *load) txnVersionErrorBefore44(reader *indexfile.TxnReader, thrown error) error {
 	for e, err := range reader.Entries() {
 		if err != nil {
 			return err

@@ -6,11 +6,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// findPastEnd counts what the newest segment keeps at or past the end of the
-// log. A broker computes that end from the last batch, which it finds with the
-// last entry of the index (LogSegment.readNextOffset). If the entry is wrong,
-// or the offsets of the batches don't rise, records remain in the file past
-// that end: fetches from there fail, and new records get the same offsets.
+// findPastEnd counts the records that the newest segment still has at or past the log
+// end offset after the simulated startup. A broker computes that end from the last
+// batch, which it finds with the last entry of the index (LogSegment.readNextOffset).
+// If the entry is wrong, or the offsets of the batches don't rise, records remain in the
+// file past that end: fetches from there fail, and new records get the same offsets.
 func (l *load) findPastEnd() error {
 	if !l.prediction.Loads || l.deleting || len(l.segments) == 0 {
 		return nil
@@ -24,7 +24,7 @@ func (l *load) findPastEnd() error {
 		return err
 	}
 	defer closeFile()
-	c := count{lost: NoLoss(), above: l.prediction.LogEnd, next: s.base}
+	c := lossCounter{lost: NoLoss(), above: l.prediction.LogEnd, next: s.base}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.prediction.PastEnd = c.lost
@@ -59,7 +59,7 @@ func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damaged {
 			return false, err
 		}
-		return err != nil || b.Position != from, nil
+		return err != nil || b.Position != from, nil // only the batch that the entry points to matters
 	}
 	return true, nil
 }

@@ -34,7 +34,7 @@ type Options struct {
 	// the small files.
 	Brief bool
 
-	replay bool // without snapshots: see Replay
+	replay bool // ignore the existing producer snapshots; see Replay
 }
 
 // Action is what a broker does with a file.
@@ -194,6 +194,7 @@ const (
 func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Prediction, err error) {
 	gone := p.View(ctx, func(v *logdir.View) error {
 		plan, err = predict(ctx, v, o)
+		// These errors suggest that a running broker has changed the files during the simulation.
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errShrunk) || errors.As(err, new(*indexfile.KafkaError)) {
 			return logdir.ErrChanged
 		}
@@ -237,7 +238,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if o.replay {
 		l.dir.forgetSnapshots()
 	}
-	err := l.at(l.run(), "", -1)
+	err := l.at(l.run(), "", -1) // turns the broker's exception into a *Failure
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}
@@ -262,7 +263,9 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 // the log that caused it.
 func (l *load) failed(f *Failure) {
 	if p := l.logs[f.origin]; p != nil {
-		p.Position, p.Text, p.Reason = f.Position, f.Error(), f.Reason
+		p.Position = f.Position
+		p.Text = f.Error()
+		p.Reason = f.Reason
 	}
 	f.KafkaError = renamed(f.KafkaError, l.options.Version)
 }

@@ -43,7 +43,7 @@ func (l *load) newProducers() (p *producers, err error) {
 	return p, err
 }
 
-// listOnce copies the current list of snapshots, because others change it
+// listOnce copies the current list of snapshots, because recoveries change it
 // later. Releases up to 2.7 list the directory each time instead.
 func (p *producers) listOnce() error {
 	if p.l.options.Version.Before(2, 8) {
@@ -61,15 +61,16 @@ func (p *producers) remove(f snapshot, reason string) {
 	p.l.removeFile(f.name, reason)
 }
 
-// take writes a snapshot, unless nothing was appended since the last one.
-func (p *producers) take() {
+// takeSnapshot writes a snapshot, unless nothing was appended since the last one.
+func (p *producers) takeSnapshot() {
 	end := p.state.EndOffset()
 	if end <= p.lastSnap {
 		return
 	}
 	name := fileName(end, extSnapshot)
 	saved := p.state.Save()
-	p.l.dir.put(&file{name: name, size: 10 + 46*int64(saved.Len()), producers: saved})
+	const headerSize, entrySize = 10, 46
+	p.l.dir.put(&file{name: name, size: headerSize + entrySize*int64(saved.Len()), producers: saved})
 	p.snapshots.put(end, name)
 	p.lastSnap = end
 }
@@ -89,8 +90,10 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		p.lastSnap = newest.offset
 		if f.source == "" {
+			// If the previous recovery wrote this snapshot, reuse its state instead of building it again.
 			if s := p.l.lastRecovered; s != nil && s.Holds(f.producers) {
-				p.state, p.l.lastRecovered = s, nil
+				p.state = s
+				p.l.lastRecovered = nil
 			}
 			p.state.Restore(f.producers, newest.offset)
 			return nil
@@ -179,30 +182,32 @@ func (p *producers) removeStray(segments []*segment) error {
 // rebuild updates the state to the offset end
 // (UnifiedLog.rebuildProducerState).
 func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool) error {
-	old := p.l.options.Version.Before(2) // snapshots are taken only before segments
-	var at []int64                       // where snapshots are worth taking
+	// Before 2.0, a broker takes a snapshot before each segment that it replays, and none at the end.
+	before20 := p.l.options.Version.Before(2)
+	var snapshotOffsets []int64 // the base offsets of the last two segments, and the log end
 	for _, s := range segments[max(0, len(segments)-2):] {
-		at = append(at, s.base)
+		snapshotOffsets = append(snapshotOffsets, s.base)
 	}
-	at = append(at, end)
+	snapshotOffsets = append(snapshotOffsets, end)
 	if p.snapshots.len() == 0 && clean {
+		// After a clean shutdown without any snapshot, a broker assumes that there are no producers.
 		p.l.prediction.Forgotten.NotReplayed = end > logStart
-		for _, offset := range at {
+		for _, offset := range snapshotOffsets {
 			p.state.SetEndOffset(offset)
-			p.take()
+			p.takeSnapshot()
 		}
 		return nil
 	}
-	nothing := p.state.Len() == 0 && p.state.EndOffset() >= end
+	nothingToReplay := p.state.Len() == 0 && p.state.EndOffset() >= end
 	if err := p.truncateAndReload(logStart, end); err != nil {
 		return err
 	}
-	if end > p.state.EndOffset() && !nothing {
+	if end > p.state.EndOffset() && !nothingToReplay {
 		for _, s := range between(segments, p.state.EndOffset(), end) {
 			start := max(s.base, p.state.EndOffset(), logStart)
 			p.state.SetEndOffset(start)
-			if old || slices.Contains(at, s.base) {
-				p.take()
+			if before20 || slices.Contains(snapshotOffsets, s.base) {
+				p.takeSnapshot()
 			}
 			to := s.log.size
 			if p.l.options.Version.Before(2, 8) || floor(segments, end) == s {
@@ -220,8 +225,8 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 		}
 	}
 	p.state.SetEndOffset(end)
-	if !old {
-		p.take()
+	if !before20 {
+		p.takeSnapshot()
 	}
 	return nil
 }
@@ -244,7 +249,7 @@ func (p *producers) rebuildOld(segments []*segment, logStart, base int64) error 
 	}
 	p.state.SetEndOffset(base)
 	if !p.l.options.Version.Before(1) {
-		p.take()
+		p.takeSnapshot()
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 
 // This file simulates log recovery at broker startup. To recover a segment, the broker rereads it,
 // rebuilds its indexes, and truncates it at the first invalid batch. The methods change only l.dir,
-// the in-memory model of the partition directory. l.main is the log's ProducerStateManager, and a
-// reason argument is the explanation that the prediction gives for a change.
+// the in-memory model of the partition directory. A reason argument is the explanation that the
+// prediction gives for a change.
 
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the
@@ -41,11 +41,11 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	}
 	s.disordered = !rising
 	if result.Offset != nil {
-		if err := l.resetIndexes(s, result, newOffsets(result.Offset, s.base, rising)); err != nil {
+		if err := l.resetIndexes(s, result, newBuiltIndex(result.Offset, s.base, rising)); err != nil {
 			return 0, err
 		}
 	}
-	l.recovered(s, result, reason)
+	l.recordRecovery(s, result, reason)
 	if f := result.Failure; f != nil {
 		err := l.at(f, s.log.name, result.StopPosition)
 		if failure, ok := errors.AsType[*Failure](err); ok && f.Class == classOffsetOverflow {
@@ -56,7 +56,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	truncated = s.log.size - result.ValidBytes
 	s.log.size = result.ValidBytes
 	if p != nil {
-		p.take()
+		p.takeSnapshot()
 		l.lastRecovered = p.state
 	}
 	return truncated, nil
@@ -79,13 +79,15 @@ func (l *load) recoverFile(s *segment, p *producers) (result *logsegment.Result,
 		o.Producers = p.state
 	}
 	rising = true
-	last, n := int64(math.MinInt64), 0
+	last := int64(math.MinInt64)
+	n := 0
 	o.Visit = func(b *recordbatch.Batch) error {
 		if b.BaseOffset() <= last || b.LastOffset() < b.BaseOffset() {
 			rising = false
 		}
 		last = b.LastOffset()
-		if n++; n%1024 == 0 {
+		n++
+		if n%1024 == 0 {
 			return l.ctx.Err()
 		}
 		return nil
@@ -98,7 +100,7 @@ func (l *load) recoverFile(s *segment, p *producers) (result *logsegment.Result,
 }
 
 // resetIndexes sets the index files to the sizes that a recovery leaves.
-func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *offsets) error {
+func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *builtIndex) error {
 	sizes := map[indexfile.Kind]int{indexfile.Offset: len(result.Offset.Bytes())}
 	if !l.options.Version.Before(0, 10, 1) {
 		sizes[indexfile.Time] = len(result.Time.Bytes())
@@ -108,7 +110,8 @@ func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *offset
 		if err != nil {
 			return err
 		}
-		f.size, f.source = int64(size), ""
+		f.size = int64(size)
+		f.source = "" // the content no longer comes from the disk
 		if kind == indexfile.Offset {
 			f.index = index
 		}
@@ -117,7 +120,8 @@ func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *offset
 	name := s.name(extTxn)
 	if txn > 0 || l.dir.has(name) {
 		f := l.dir.create(name, 0)
-		f.size, f.source = txn, ""
+		f.size = txn
+		f.source = ""
 	}
 	return nil
 }
@@ -130,21 +134,22 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 			return 0, 0, err
 		}
 	}
-	known := false
+	endFromSegments := false
 	if len(l.segments) > 0 {
 		if end, err = l.last().nextOffset(); err != nil {
 			return 0, 0, err
 		}
-		known = true
+		endFromSegments = true
 		if end < l.options.LogStart && !l.options.Version.Before(2, 2, 1) { // KAFKA-8306
-			// Their snapshots aren't renamed; startAt deletes them.
+			// The log ends below its start offset, so the broker deletes all segments. Their snapshots
+			// aren't renamed; startAt deletes them.
 			l.deleteSegments(l.segments, reasonBelowStart)
 			l.segments = nil
 			if !l.options.Version.Before(2, 8) {
 				l.epochs = &leaderepoch.Cache{Written: true}
-				l.main.startAt(l.options.LogStart)
+				l.logProducers.startAt(l.options.LogStart)
 			}
-			known = false
+			endFromSegments = false
 		}
 	}
 	if len(l.segments) == 0 {
@@ -161,7 +166,7 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 			return 0, 0, err
 		}
 	}
-	if l.options.Clean && known {
+	if l.options.Clean && endFromSegments {
 		return end, end, nil
 	}
 	return end, min(l.options.RecoveryPoint, end), nil
@@ -176,10 +181,10 @@ func (l *load) recoverUnflushed() error {
 			continue // 0.8.0 recovers only the last one
 		}
 		truncated, err := l.recoverSegment(s, reasonUnflushed)
-		if thrown, ok := errors.AsType[*Failure](err); ok && l.empties(thrown) {
+		if thrown, ok := errors.AsType[*Failure](err); ok && l.emptiesSegment(thrown) {
 			truncated, err = s.truncateTo(s.base)
 			if err == nil {
-				l.emptied(s, thrown)
+				l.recordEmptied(s, thrown)
 			}
 		}
 		if err != nil {
@@ -202,17 +207,18 @@ func (l *load) recoverUnflushed() error {
 	return nil
 }
 
-// empties reports whether an exception makes the loader drop the content of the
+// emptiesSegment reports whether an exception makes the loader drop the content of the
 // segment and continue. Since 4.0 an IOException does this too.
-func (l *load) empties(thrown *Failure) bool {
-	return thrown.Class == classInvalidOffset || !l.options.Version.Before(4) && (thrown.Class == classIO || thrown.Class == "java.nio.file.NoSuchFileException")
+func (l *load) emptiesSegment(thrown *Failure) bool {
+	isIOException := thrown.Class == classIO || thrown.Class == "java.nio.file.NoSuchFileException"
+	return thrown.Class == classInvalidOffset || isIOException && !l.options.Version.Before(4)
 }
 
 // deleteSegments renames the files of segments, so that they are deleted later
 // (LogLoader.removeAndDeleteSegmentsAsync).
 func (l *load) deleteSegments(segments []*segment, reason string) {
 	for _, s := range segments {
-		l.deletedLog(s, reason)
+		l.recordDeleted(s, reason)
 		for _, ext := range l.exts() {
 			l.dir.rename(s.name(ext), s.name(ext)+sufDeleted)
 		}
@@ -222,11 +228,11 @@ func (l *load) deleteSegments(segments []*segment, reason string) {
 // markSnapshot renames the snapshot of a deleted segment, if the log's manager
 // knows it and it still exists.
 func (l *load) markSnapshot(base int64) {
-	name := l.main.snapshots.at(base)
+	name := l.logProducers.snapshots.at(base)
 	if name == "" || l.options.Version.Before(3) { // up to 2.8 it is deleted later, with the segment
 		return
 	}
-	l.main.snapshots.remove(base)
+	l.logProducers.snapshots.remove(base)
 	if f := l.dir.files[name]; f != nil && f.origin != "" {
 		l.decide(Decision{File: l.dir.abs(f.origin), BaseOffset: base, Action: Remove, SizeBefore: f.size, Reason: reasonOfSegment})
 	}

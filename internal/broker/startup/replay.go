@@ -21,16 +21,19 @@ type Snapshot struct {
 // segment's base offset are kept, because the log can't supply the state before it. Unlike in a
 // broker's recovery, a transaction that the cleaner has emptied doesn't become open again.
 func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Prediction, error) {
-	o.Clean, o.RecoveryPoint, o.replay = false, 0, true
+	o.Clean = false
+	o.RecoveryPoint = 0
+	o.replay = true
 	return Partition(ctx, p, o)
 }
 
 // forgetSnapshots removes the snapshots above the first segment.
 func (d *directory) forgetSnapshots() {
-	first, found := int64(0), false
+	var first int64
 	for _, name := range d.names() {
-		if base, thrown := offsetOf(name); thrown == nil && !found && strings.HasSuffix(name, extLog) {
-			first, found = base, true
+		if base, thrown := offsetOf(name); thrown == nil && strings.HasSuffix(name, extLog) {
+			first = base
+			break
 		}
 	}
 	for _, f := range d.snapshots.above(first) {

@@ -82,30 +82,34 @@ func (s *segment) translate(target int64) (position int64, found bool, err error
 	}
 	from = max(from, 0) // no search begins before the start of the file, whatever an entry contains
 	byBase := !s.l.options.Version.Before(4, 1)
-	previous, previousLast := int64(-1), int64(0)
+	previous := int64(-1) // the position of the previous batch
+	var previousLast int64
 	err = s.walkOrSearch(true, from, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
 		if !byBase {
-			position, found = b.Position, b.LastOffset() >= target
+			position = b.Position
+			found = b.LastOffset() >= target
 			return !found, nil
 		}
 		base, err := s.baseOffset(h, b)
 		switch {
 		case err != nil:
 			return false, err
-		case base == target:
-			position, found = b.Position, true
-		case base > target:
-			position, found = b.Position, true
-			if previous >= 0 && previousLast >= target {
+		case base >= target:
+			position = b.Position
+			found = true
+			inPreviousBatch := base > target && previous >= 0 && previousLast >= target
+			if inPreviousBatch {
 				position = previous
 			}
 		}
-		previous, previousLast = b.Position, b.LastOffset()
+		previous = b.Position
+		previousLast = b.LastOffset()
 		return !found, nil
 	})
 	if err != nil || found || !byBase {
 		return position, found, err
 	}
+	// No batch begins at or after the target, but the last batch may contain it.
 	return previous, previous >= 0 && previousLast >= target, nil
 }
 

@@ -51,7 +51,9 @@ func (s *snapshots) remove(offset int64) {
 		return
 	}
 	s.files[i].name = ""
-	if s.gone++; s.gone > 16 && s.gone > len(s.files)/2 {
+	s.gone++
+	// Removed entries stay in the list until they are the majority, so that a removal is cheap on average.
+	if s.gone > 16 && s.gone > len(s.files)/2 {
 		s.files = slices.DeleteFunc(slices.Clone(s.files), func(f snapshot) bool { return f.name == "" })
 		s.gone = 0
 	}
@@ -100,16 +102,16 @@ func present(files []snapshot) (there []snapshot) {
 	return there
 }
 
-// noted updates the directory's list of snapshots when the simulated broker adds or removes a file.
-// A snapshot with a nonstandard name sets d.odd, so that listSnapshots parses all names again.
-func (d *directory) noted(name string, there bool) {
+// trackSnapshot updates the directory's list of snapshots when the simulated broker adds or removes a file.
+// A snapshot with a nonstandard name sets a flag, so that listSnapshots parses all names again.
+func (d *directory) trackSnapshot(name string, there bool) {
 	if !strings.HasSuffix(name, extSnapshot) {
 		return
 	}
 	offset, thrown := offsetOf(name)
 	switch {
 	case thrown != nil || fileName(offset, extSnapshot) != name:
-		d.odd = true
+		d.hasOddSnapshotName = true
 	case there:
 		d.snapshots.put(offset, name)
 	default:
@@ -122,7 +124,7 @@ func (d *directory) noted(name string, there bool) {
 func (l *load) listSnapshots() (*snapshots, error) {
 	d := l.dir
 	found := &d.snapshots
-	if !d.odd {
+	if !d.hasOddSnapshotName {
 		return found, nil
 	}
 	var names []string

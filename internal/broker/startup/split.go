@@ -19,8 +19,9 @@ const splitBuffer = 1 << 20
 
 // piece is a segment that a split creates.
 type piece struct {
-	base, from, to int64
-	index          *indexfile.OffsetBuilder
+	base     int64
+	from, to int64 // its byte range in the original .log
+	index    *indexfile.OffsetBuilder
 }
 
 // split divides a segment whose offsets don't fit
@@ -29,7 +30,7 @@ type piece struct {
 // fails.
 func (l *load) split(s *segment) error {
 	path := l.dir.abs(s.log.name)
-	required := ""
+	required := "" // the prefix that Scala's require adds to a message
 	if l.options.Version.Before(4) {
 		required = "requirement failed: "
 	}
@@ -101,12 +102,14 @@ type pieceBuilder struct {
 	piece
 	options *Options
 	since   int64 // bytes since the last index entry
-	// The buffer, up to 4.0.
+	// Up to 4.0, these are the size, the position and the last offset of the batches in the buffer.
 	buffered, bufferedFrom, bufferedLast int64
 }
 
 func (p *pieceBuilder) begin(base, position int64) (err error) {
-	p.base, p.from, p.to = base, position, position
+	p.base = base
+	p.from = position
+	p.to = position
 	p.index, err = indexfile.NewOffsetBuilder(base, p.options.MaxIndexSize)
 	return err
 }
@@ -166,7 +169,7 @@ func (l *load) refused(err error, base int64) error {
 
 // replaceBySplit replaces the old segment with the new ones.
 func (l *load) replaceBySplit(s *segment, pieces []piece) {
-	l.splitLog(s, pieces)
+	l.recordSplit(s, pieces)
 	old := *s.log
 	loaded := floor(l.segments, s.base)
 	inLog := loaded != nil && loaded.base == s.base
@@ -184,7 +187,7 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 			name: fileName(p.base, extLog), size: p.to - p.from, source: old.source, from: old.from + p.from, origin: old.origin,
 		})
 		size := int64(len(p.index.Bytes()))
-		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newOffsets(p.index, p.base, false)})
+		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, false)})
 		l.dir.put(&file{name: fileName(p.base, extTime), size: indexfile.TimeEntrySize})
 		l.add(&segment{l: l, base: p.base, log: l.dir.files[fileName(p.base, extLog)]})
 	}
