@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// ExplanationList writes one line for each code.
+// ExplanationList writes one line for each finding code.
 func (p *Printer) ExplanationList(all []finding.Explanation) {
 	if p.Format != Text {
 		p.Explanations(all)
@@ -21,7 +21,7 @@ func (p *Printer) ExplanationList(all []finding.Explanation) {
 	}
 }
 
-// Explanations writes a page for each code.
+// Explanations writes a page for each finding code.
 func (p *Printer) Explanations(all []finding.Explanation) {
 	var rows [][]string
 	for i, e := range all {

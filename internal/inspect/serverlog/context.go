@@ -89,7 +89,7 @@ var loadingLogs = []string{"deleting the clean shutdown file", "Error while load
 var sentCorrupt = Reason{
 	Kind:  Elsewhere,
 	Title: "a producer sent a corrupt batch",
-	Why:   "The broker refused it, so it isn't in the log.",
+	Why:   "The broker refused the batch, so it isn't in the log.",
 	Possible: []Possibility{
 		{Text: "The client or a proxy built or compressed the batch wrongly. Upgrade it, or try another compression.type."},
 		{Text: "Before 2.4: the topic is compacted, and the record has no key."},
@@ -108,7 +108,7 @@ var fetchedCorrupt = Reason{
 	Kind:  OnDisk,
 	Code:  finding.BatchCRCMismatch,
 	Title: "a follower got a corrupt batch from its leader",
-	Why:   "This broker only fetches it, and stays out of sync. Check the broker that the log names as the leader.",
+	Why:   "This broker only fetches the batch, and stays out of sync. Check the broker that the log names as the leader.",
 	Possible: []Possibility{
 		{finding.BatchCRCMismatch, "The leader's log is damaged, and the error repeats at the same offset."},
 		{Text: "The leader truncated or compacted the log during the fetch. The check finds nothing, and the follower continues."},

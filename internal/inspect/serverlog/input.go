@@ -20,7 +20,7 @@ import (
 // This file opens the input of kafsck explain. A "log" here is a text such as server.log, possibly
 // compressed, and never a partition's segment. The resulting Diagnosis lists the causes of failure in it.
 
-var errNoText = errors.New("isn't the text of a broker's log; kafsck status checks log dirs and segments")
+var errNoText = errors.New("isn't a text log such as server.log; to check a log dir or a segment, run kafsck status")
 
 // ReadFile reads a log from a file or a named pipe, or from stdin if the path is "-".
 func ReadFile(ctx context.Context, path string, stdin io.Reader) (*Diagnosis, error) {

@@ -123,15 +123,15 @@ func allReasons() []*Reason {
 var unknown = Reason{
 	Kind:  Unknown,
 	Title: "kafsck doesn't know this message",
-	Why:   "It may or may not be about the broker's files.",
+	Why:   "kafsck can't tell from this text whether the broker's files are the cause.",
 }
 
 // recovering is a cause only as long as the log doesn't show that the recovery ended.
 var recovering = Reason{
 	Kind:  Routine,
 	Title: "the broker is recovering its logs after an unclean shutdown",
-	Why: "It reads all unflushed segments, which can take hours. If a probe or a timeout kills it meanwhile, it begins again. " +
-		"Give it time to start and to stop, and raise num.recovery.threads.per.data.dir.",
+	Why: "The broker reads all unflushed segments, which can take hours. If a probe or a timeout kills the broker meanwhile, recovery begins again. " +
+		"Give the broker time to start and to stop, and raise num.recovery.threads.per.data.dir.",
 	next: onLogDirs("see how much data startup must read", "recovery"),
 	logged: texts(
 		"INFO Recovering unflushed segment",

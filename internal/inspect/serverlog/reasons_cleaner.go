@@ -7,7 +7,7 @@ var cleanerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the log cleaner has stopped compacting a partition",
-		Why:   "It isn't compacted until the broker restarts, so it grows.",
+		Why:   "The partition isn't compacted until the broker restarts, so it keeps growing.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch is corrupt."},
@@ -32,7 +32,7 @@ var cleanerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a compacted topic has records without a key",
-		Why:   "They were written before the topic became compacted. The cleaner deletes them; in 0.8 it stops.",
+		Why:   "These records were written before the topic became compacted. The cleaner deletes them, except in Kafka 0.8, where it stops.",
 		next:  onLogDirs("see how far the partitions are compacted", "usage"),
 		logged: texts(
 			"invalid messages during compaction",
@@ -129,7 +129,7 @@ var cleanerReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.TimeIndexPreallocated,
 		Title: "retention treats segments as decades old",
-		Why:   "Their largest timestamp is 0, so it deletes them at once. Set retention.ms of the topic to -1 until you know why.",
+		Why:   "The largest timestamp of these segments is 0, so retention deletes them at once. Set retention.ms of the topic to -1 until you know why.",
 		Possible: []Possibility{
 			{finding.TimeIndexPreallocated, "It happens after a restart: the .timeindex ends with zeros, because a crash or the file system left it untrimmed. Rebuild the indexes while the broker is stopped."},
 			{Text: "A producer writes the timestamp 0. Correct it, or set message.timestamp.type=LogAppendTime."},

@@ -7,7 +7,7 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a topic needs more brokers than are running",
-		Why:   "Start the others. With fewer than three brokers, lower offsets.topic.replication.factor, transaction.state.log.replication.factor, or the factor of the topic.",
+		Why:   "Start the other brokers. With fewer than three brokers, lower offsets.topic.replication.factor, transaction.state.log.replication.factor, or the factor of the topic.",
 		logged: []finding.Message{
 			{Exception: "InvalidReplicationFactorException"},
 			{Text: "INVALID_REPLICATION_FACTOR"},
@@ -40,7 +40,7 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a consumer was dropped from its group",
-		Why:   "It didn't poll or send a heartbeat in time, or the group rebalanced. Raise max.poll.interval.ms, or lower max.poll.records.",
+		Why:   "The consumer didn't poll or send a heartbeat in time, or the group rebalanced. Raise max.poll.interval.ms, or lower max.poll.records.",
 		logged: []finding.Message{
 			{Exception: "CommitFailedException"},
 			{Text: "Commit cannot be completed since the group"},
@@ -108,7 +108,7 @@ var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a producer's transaction was aborted, or the producer was fenced",
-		Why: "It took longer than transaction.timeout.ms, another producer has the same transactional.id, " +
+		Why: "The transaction took longer than transaction.timeout.ms, another producer has the same transactional.id, " +
 			"or the id expired while the producer was idle. Create a new producer.",
 		logged: []finding.Message{
 			{Exception: "ProducerFencedException"},

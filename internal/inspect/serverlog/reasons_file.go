@@ -8,7 +8,7 @@ var fileReasons = []Reason{
 		Kind:  OnDisk,
 		Title: "the disk is full",
 		about: diskFull,
-		Why:   "It has no free bytes or inodes, so the broker takes the log dir offline. Grow the volume, or free space. Don't delete segments by hand.",
+		Why:   "The disk has no free bytes or inodes, so the broker takes the log dir offline. Grow the volume, or free some space. Don't delete segments by hand.",
 		next:  onLogDirs("see what fills the disk, and what you can delete", "usage"),
 		logged: []finding.Message{
 			{Exception: "IOException", Text: "No space left on device"},
@@ -51,9 +51,9 @@ var fileReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "another process has locked the log dir",
-		Why:   "lsof or fuser on its .lock names the process. Don't delete .lock: two brokers would then write the same files.",
+		Why:   "To find that process, run lsof or fuser on the log dir's .lock file. Don't delete .lock: two brokers would then write the same files.",
 		Possible: []Possibility{
-			{Text: "A broker is still running on it, or is still stopping. Stop that process, or wait for it."},
+			{Text: "A broker is still running on the log dir, or is still stopping. Stop that process, or wait for it."},
 			{Text: "Two brokers or pods have the same log.dirs or volume. Give each its own."},
 			{Text: "An NFS server keeps the lock of a machine that died, or an earlier start in the same JVM failed and kept the lock."},
 		},
@@ -101,7 +101,7 @@ var fileReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the broker isn't allowed to rename or resize one of its files",
-		Why:   "It has opened the file or its log dir before, so the owner is seldom the cause.",
+		Why:   "The broker has opened the file or its log dir before, so the owner is seldom the cause.",
 		Possible: []Possibility{
 			{Text: "The log dir is on a Windows disk or share, such as Azure Files or a folder of Docker Desktop, which refuses that while a file is open. Use a block device or a Docker volume."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory."},
@@ -150,14 +150,14 @@ var fileReasons = []Reason{
 	{
 		Kind:    Elsewhere,
 		Title:   "Windows refuses an operation on a file",
-		Why:     "Its reason is in the language of the system. Most often the file is open or mapped: Windows can't rename or delete it then, and Kafka does both. Run the broker on Linux, in WSL or in a container.",
+		Why:     "The reason in the message is in the language of the system. Most often the file is open or mapped: Windows can't rename or delete it then, and Kafka does both. Run the broker on Linux, in WSL or in a container.",
 		general: true,
 		logged:  texts(`FileSystemException: … :\`, `FileSystemException: \`),
 	},
 	{
 		Kind:  Elsewhere,
 		Title: "the broker used a file that it had closed",
-		Why:   "It deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a bug in Kafka, and the files are intact: restart the broker.",
+		Why:   "The broker deleted or moved the segment meanwhile, or its log dir had failed before. If there is no earlier error, that is a bug in Kafka, and the files are intact: restart the broker.",
 		logged: texts(
 			"ClosedChannelException … in dir",
 			"ClosedChannelException … FileChannelImpl",
@@ -307,7 +307,7 @@ var fileReasons = []Reason{
 		Kind:    OnDisk,
 		Code:    finding.CheckpointMalformed,
 		Title:   "the broker can't read a checkpoint of its log dir",
-		Why:     "It continues without the file. It then recovers all segments, or serves deleted records again.",
+		Why:     "The broker continues without the file. It then recovers all segments, or serves deleted records again.",
 		general: true,
 		logged: texts(
 			"while reading recovery-point-offset-checkpoint file",
@@ -318,7 +318,7 @@ var fileReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a file is in the way of a roll, a rename or a deletion",
-		Why:   "A restart of the broker often clears it.",
+		Why:   "A restart of the broker often clears this error.",
 		Possible: []Possibility{
 			{Text: "The log dir is on NFS or Windows, which keep a deleted file while it is open. Use a block device on Linux."},
 			{Text: "The broker was stopped while it changed its segments, and left the file."},

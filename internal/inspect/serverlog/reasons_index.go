@@ -39,7 +39,7 @@ var indexReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.IndexOffsetMismatch,
 		Title: "the broker's log end offset is lower than the offsets in its log",
-		Why:   "So it tries to roll a segment that exists already, and refuses writes to the partition.",
+		Why:   "The broker therefore tries to roll a segment that exists already, and refuses writes to the partition.",
 		Possible: []Possibility{
 			{finding.IndexOffsetMismatch, "The last entry of the newest .index is wrong. After a clean shutdown, the broker takes the log end from there."},
 			{Text: "Before 2.1.1, the index of an empty segment has no room for an entry (KAFKA-6388). If the check of the files finds nothing, restart the broker."},

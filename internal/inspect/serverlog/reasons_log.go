@@ -8,7 +8,7 @@ var logReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.BatchCRCMismatch,
 		Title: "a batch is corrupt",
-		Why:   "The message doesn't say how.",
+		Why:   "The message doesn't say what is wrong with the batch.",
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
 			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},
@@ -75,7 +75,7 @@ var logReasons = []Reason{
 		Title: "a log has zeros where a batch should begin",
 		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
 		Possible: []Possibility{
-			{finding.LogZeroTail, "The zeros are at the end: after a power loss, or in a preallocated log that is in use or whose broker was killed. A preallocated log isn't damaged; run Kafka's tools on a copy of it."},
+			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Such a log isn't damaged, but run Kafka's tools on a copy of it."},
 			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
 		},
 		logged: []finding.Message{
@@ -106,7 +106,7 @@ var logReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.LogTornTail,
 		Title: "startup truncated a log at an invalid batch",
-		Why:   "A recovery deletes everything from the first invalid batch on. A follower fetches it again.",
+		Why:   "A recovery deletes everything from the first invalid batch on. A follower fetches the deleted records again.",
 		Possible: []Possibility{
 			{Text: "A crash interrupted the last write. That is harmless."},
 			{finding.RecordsMissing, "The damage was in the middle of the log, and the records after it are gone from this replica."},

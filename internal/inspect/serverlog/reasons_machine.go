@@ -7,7 +7,7 @@ var machineReasons = []Reason{
 	{
 		Kind:   Elsewhere,
 		Title:  "the broker has reached its limit of open files",
-		Why:    "Each segment and each connection needs a file descriptor. Raise ulimit -n or LimitNOFILE; /proc/PID/limits shows what the broker has. If the limit is high, lsof shows whether tiny segments or leaked connections use it up.",
+		Why:    "Each segment and each connection needs a file descriptor. Raise the limit with ulimit -n, or with LimitNOFILE under systemd. The current limit is in /proc/PID/limits. If it is already high, use lsof to see whether tiny segments or leaked connections use it up.",
 		logged: []finding.Message{{Exception: "IOException", Text: "Too many open files"}},
 	},
 	{

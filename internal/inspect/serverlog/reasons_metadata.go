@@ -64,7 +64,7 @@ var metadataReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a node has lost records of the metadata log",
-		Why:   "Its disk was replaced or restored, or its log was truncated. It fetches them again. If a majority of the controllers lost them, they are gone.",
+		Why:   "The node's disk was replaced or restored, or its log was truncated. The node fetches the records again. If a majority of the controllers lost them, they are gone.",
 		next:  checkAllNodes,
 		logged: texts(
 			"one of the voters has lost committed data",
@@ -75,7 +75,7 @@ var metadataReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.MetadataReference,
 		Title: "the node can't replay a metadata record",
-		Why:   "It fails at the same record at every startup.",
+		Why:   "The node fails at the same record at every startup.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.MetadataReference, "Earlier records or the snapshot are missing or damaged, or a controller has a bug."},
@@ -129,7 +129,7 @@ var metadataReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the node writes no snapshot of its metadata",
-		Why: "It has this snapshot already, or an earlier fault has turned snapshots off. In that case the metadata log grows: " +
+		Why: "The node has this snapshot already, or an earlier fault has turned snapshots off. In that case the metadata log grows: " +
 			"give the earlier error to kafsck explain, and restart the node.",
 		logged: texts(
 			"Not generating … because it already exists",

@@ -68,7 +68,7 @@ var offlineReasons = []Reason{
 		Kind:  OnDisk,
 		Title: "the broker can't write a checkpoint",
 		about: writeFailed,
-		Why:   "It writes these files every few seconds, so they often show first that a log dir fails.",
+		Why:   "The broker writes its checkpoints every few seconds, so they are often the first sign that a log dir fails.",
 		needs: firstException,
 		Possible: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
@@ -142,7 +142,7 @@ var offlineReasons = []Reason{
 	{
 		Kind:     OnDisk,
 		Title:    "the broker couldn't close its logs during shutdown",
-		Why:      "It wrote no clean-shutdown marker, so the next startup recovers that log dir.",
+		Why:      "The broker wrote no clean-shutdown marker, so the next startup recovers that log dir.",
 		needs:    itsException,
 		fallback: true,
 		logged:   texts("one of the threads during LogManager shutdown"),

@@ -14,7 +14,7 @@ var raftReasons = []Reason{
 		Kind:   OnDisk,
 		Code:   finding.QuorumStateMalformed,
 		Title:  "a controller has forgotten that it was the leader",
-		Why:    "It lost quorum-state or its whole metadata log, and the other voters still name it as their leader. Start it after they have elected another one. Or two nodes have the same node.id.",
+		Why:    "This controller lost quorum-state or its whole metadata log, and the other voters still name it as their leader. Start it after they have elected another one. Or two nodes have the same node.id.",
 		next:   checkAllNodes,
 		logged: texts("Cannot transition to Follower with leader … since it matches the local"),
 	},
@@ -177,7 +177,7 @@ var raftReasons = []Reason{
 	{
 		Kind:  Echo,
 		Title: "the broker was stopped during startup",
-		Why:   "Something sent it a signal before it was up.",
+		Why:   "Something sent the broker a signal before it had finished starting.",
 		Possible: []Possibility{
 			{Text: "A liveness probe or a timeout killed it while it recovered its logs. Give it more time, and raise num.recovery.threads.per.data.dir."},
 			{Text: "An earlier error ended it. Give kafsck explain the whole log."},
@@ -188,9 +188,9 @@ var raftReasons = []Reason{
 	{
 		Kind:  Echo,
 		Title: "the broker didn't join the cluster",
-		Why:   "No controller accepted it in time. The lines before this one, or the controllers' logs, say why.",
+		Why:   "No controller accepted the broker in time. The lines before this one, or the controllers' logs, say why.",
 		Possible: []Possibility{
-			{Text: "It doesn't reach them. Check controller.quorum.voters, the controller listener, DNS and TLS."},
+			{Text: "The broker can't reach the controllers. Check controller.quorum.voters, the controller listener, DNS and TLS."},
 			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{finding.ClusterIDMismatch, "The nodes were formatted with different cluster ids."},
 		},

@@ -7,7 +7,7 @@ var readerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a consumer's offset is outside of the log",
-		Why: "Retention deleted records before the group read them, or the topic was recreated or truncated. " +
+		Why: "Retention deleted records before the consumer group read them, or the topic was recreated or truncated. " +
 			"Reset the group with kafka-consumer-groups.sh --reset-offsets, or set auto.offset.reset. " +
 			"Raise the retention if consumers lag that far.",
 		next: onLogDirs("see which groups are out of range", "groups"),
@@ -39,7 +39,7 @@ var readerReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "Graylog skips offsets of its journal",
-		Why:   "It finds no message at an offset before the journal's end, and tries the next one.",
+		Why:   "Graylog finds no message at an offset before the journal's end, and tries the next one.",
 		Possible: []Possibility{
 			{Text: "A full disk or a power loss has damaged a segment, or one is missing."},
 			{Text: "The committed read offset is older than the journal's start. The segments are intact, and the warnings end when Graylog gets there."},
@@ -81,7 +81,7 @@ var readerReasons = []Reason{
 		Why:   "An open transaction has an offset commit of the group, or records of the partition.",
 		Possible: []Possibility{
 			{Text: "Its producer is still running, or has just died. It ends within transaction.timeout.ms."},
-			{Text: "It hangs: its marker was lost, or its coordinator has forgotten it. It stays open until you abort it."},
+			{Text: "The transaction hangs: its marker was lost, or its coordinator has forgotten it. It stays open until you abort it."},
 		},
 		next: onLogDirs("see which transactions are open, and since when", "transactions"),
 		logged: []finding.Message{
@@ -113,8 +113,8 @@ var readerReasons = []Reason{
 		Title: "a consumer got a batch with a wrong checksum",
 		Why:   "Read that offset with Kafka's console consumer too. Don't seek past it yet: another replica may have it intact.",
 		Possible: []Possibility{
-			{finding.BatchCRCMismatch, "It fails at the same offset every time: the batch is damaged in the log of the leader. Check that broker."},
-			{Text: "It works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. In that case, the check of the files finds nothing."},
+			{finding.BatchCRCMismatch, "The consumer fails at the same offset every time: the batch is damaged in the log of the leader. Check that broker."},
+			{Text: "The read works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. In that case, the check of the files finds nothing."},
 		},
 		logged: texts("is corrupt (stored crc … for partition … is invalid, cause"),
 	},
@@ -138,8 +138,8 @@ var readerReasons = []Reason{
 		Title: "Graylog shows the offsets of its journal",
 		Why:   "The committed read offset must be between the log's start and its end.",
 		Possible: []Possibility{
-			{finding.JournalReadOffset, "It is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
-			{Text: "It is within the log. The journal is fine."},
+			{finding.JournalReadOffset, "The read offset is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
+			{Text: "The read offset is within the log. The journal is fine."},
 		},
 		logged: texts("Committed read offset:"),
 	},

@@ -37,7 +37,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a follower lags so far that its leader no longer has the records that it needs",
-		Why:   "Retention deleted them meanwhile. The follower deletes its own log, and fetches from the leader's log start offset.",
+		Why:   "Retention deleted those records on the leader. The follower deletes its own log, and fetches from the leader's log start offset.",
 		logged: texts(
 			"Reset fetch offset for partition … leader's start offset",
 			"reset fetch offset for partition … leader's start offset",
@@ -61,7 +61,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a follower aligns its log with a new leader",
-		Why:   "It truncates what the leader lacks. That happens at every change of the leader.",
+		Why:   "The follower truncates the records that the leader lacks. That happens at every change of the leader.",
 		logged: texts(
 			"leader replied with an unknown offset",
 			"below any replica's tracked epochs",
@@ -76,7 +76,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:    OnDisk,
 		Title:   "a follower has stopped fetching a partition",
-		Why:     "It stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
+		Why:     "The follower stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
 		needs:   itsException,
 		general: true,
 		logged: texts(
@@ -129,7 +129,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "the broker lacks a partition that is assigned to it",
-		Why:   "It creates the partition empty, and a follower then fetches the records.",
+		Why:   "The broker creates the partition empty, and a follower then fetches the records.",
 		Possible: []Possibility{
 			{Text: "The partition was just added to the topic, or moved to this broker. That is harmless."},
 			{finding.LogDirMissing, "The disk is new, was emptied, or isn't mounted. If it had the only replica, stop the broker and restore it."},
@@ -150,7 +150,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the broker ignores a request from the controller",
-		Why:   "It is older than what the broker knows, or names a leader that is down. That is common after a restart. If partitions stay without a leader, restart the controller.",
+		Why:   "The request is older than what the broker knows, or names a leader that is down. That is common after a restart. If partitions stay without a leader, restart the controller.",
 		logged: texts(
 			"gnoring LeaderAndIsr request from",
 			"Ignoring StopReplica request",
@@ -171,7 +171,7 @@ var replicaReasons = []Reason{
 	{
 		Kind:     Elsewhere,
 		Title:    "the broker can't tell the controller which log dir has a partition",
-		Why:      "It tries again. If that persists, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
+		Why:      "The broker tries again. If that persists, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
 		fallback: true,
 		logged: texts(
 			"handleResponse: … assign",

@@ -7,7 +7,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "another node doesn't answer",
-		Why:   "It is down or overloaded, or its address is wrong: check advertised.listeners, DNS and security.protocol. If it is down, run kafsck explain on its log.",
+		Why:   "That node is down or overloaded, or its address is wrong: check advertised.listeners, DNS and security.protocol. If it is down, run kafsck explain on its log.",
 		logged: []finding.Message{
 			{Text: "could not be established"},
 			{Exception: "ConnectException", Text: "Connection refused"},
@@ -119,7 +119,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "a producer sent records that the topic refuses",
-		Why:   "They aren't in the log. Check the client, and the topic's cleanup.policy and limits for timestamps.",
+		Why:   "The refused records aren't in the log. Check the client, and the topic's cleanup.policy and limits for timestamps.",
 		logged: []finding.Message{
 			{Exception: "InvalidTimestampException"},
 			{Exception: "RecordValidationException"},
@@ -156,7 +156,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the broker replaces an empty segment",
-		Why:   "Its index had no room for an entry. No record is affected.",
+		Why:   "The segment's index had no room for an entry. No record is affected.",
 		logged: texts(
 			"while it already exists and is active with size 0",
 			"Empty active segment at … was deleted and recreated",
@@ -186,7 +186,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "retention deletes segments",
-		Why:   "They are older or larger than the topic allows. If that is too early, check retention.ms, retention.bytes and the timestamps of the producers.",
+		Why:   "The segments are older or larger than the topic allows. If that is too early, check retention.ms, retention.bytes and the timestamps of the producers.",
 		logged: texts(
 			"due to … retention … breach",
 			"Found deletable segments",
@@ -196,7 +196,7 @@ var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "the broker is slow to stop",
-		Why:   "If it is killed meanwhile, its next startup must recover the logs. Give it more time to stop.",
+		Why:   "If the broker is killed meanwhile, its next startup must recover the logs. Give it more time to stop.",
 		logged: texts(
 			"Proceeding to do an unclean shutdown",
 			"Error during controlled shutdown",

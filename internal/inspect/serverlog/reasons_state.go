@@ -87,7 +87,7 @@ var stateReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "a coordinator skips records that it doesn't know",
-		Why:   "It loads the rest of the partition.",
+		Why:   "The coordinator loads the rest of the partition.",
 		Possible: []Possibility{
 			{Text: "A newer release wrote them, and the broker was downgraded. That is harmless unless groups need that release's features."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
@@ -97,13 +97,13 @@ var stateReasons = []Reason{
 	{
 		Kind:   Routine,
 		Title:  "a coordinator needs a larger buffer to load a batch",
-		Why:    "It allocates one and continues. You don't need to change any setting.",
+		Why:    "The coordinator allocates a larger buffer and continues. You don't need to change any setting.",
 		logged: texts("with buffer larger … than configured"),
 	},
 	{
 		Kind:  Elsewhere,
 		Title: "a coordinator has stale state of a partition",
-		Why:   "It led the partition before, and didn't unload it. That is a bug in Kafka, and the log is intact. Restart this broker.",
+		Why:   "This broker led the partition before, and didn't unload it. That is a bug in Kafka, and the log is intact. Restart this broker.",
 		logged: texts(
 			"Unexpected unload of active group",
 			"as part of loading metadata at epoch",

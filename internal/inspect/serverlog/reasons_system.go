@@ -74,7 +74,7 @@ var systemReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.OwnerMismatch,
 		Title: "the broker can't create or open the .lock of a log dir",
-		Why:   "That is the first file that it writes.",
+		Why:   "The .lock file is the first file that a broker writes in a log dir.",
 		needs: itsException,
 		Possible: []Possibility{
 			{finding.OwnerMismatch, "The directory or its .lock belongs to root, as a new volume does. " + giveVolume},
@@ -104,7 +104,7 @@ var systemReasons = []Reason{
 		Kind:  OnDisk,
 		Code:  finding.MetaPropertiesMalformed,
 		Title: "the broker can't read a meta.properties",
-		Why:   "It takes that log dir offline. The first error about the file says why.",
+		Why:   "The broker takes that log dir offline. The first error about the file says why.",
 		Possible: []Possibility{
 			{finding.MetaPropertiesMalformed, "The file is empty or malformed, often after a full disk."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to read it."},
@@ -125,7 +125,7 @@ var systemReasons = []Reason{
 		Why:   "Kafka treats every directory in a log dir as a partition, and doesn't start.",
 		Possible: []Possibility{
 			{finding.FileName, "It is lost+found, a backup or another program's directory. Move it out of the log dir. For a new volume, set log.dirs to a subdirectory."},
-			{finding.LogDirsWrong, "It holds the partitions: log.dirs names the parent of the real log dir. Correct log.dirs, and move nothing."},
+			{finding.LogDirsWrong, "That directory contains the partitions: log.dirs names the parent of the real log dir. Correct log.dirs, and move nothing."},
 		},
 		logged: texts("is not in the form of topic-partition"),
 	},

@@ -7,7 +7,7 @@ var toolReasons = []Reason{
 	{
 		Kind:  OnDisk,
 		Title: "kafka-dump-log.sh finds a time index that differs from its log",
-		Why:   "The tool reads every slot of the file, also those that the broker has not used yet.",
+		Why:   "The tool reads every entry of the file, including those that the broker has not used yet.",
 		Possible: []Possibility{
 			{Text: "The segment is active, or the broker was killed: the index is preallocated, and the tool reads its zeros as entries. " +
 				"That is harmless, and the index timestamp is then 0."},
@@ -61,7 +61,7 @@ var toolReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "kafka-dump-log.sh can't use this file or decoder",
-		Why:   "It needs the file's original name, and the decoder of its topic. kafsck dump chooses the decoder itself.",
+		Why:   "The tool needs the file's original name, and the decoder of its topic. kafsck dump chooses the decoder itself.",
 		logged: texts(
 			"Ignoring unknown file",
 			"Failed to decode message … decoder",
@@ -84,7 +84,7 @@ var toolReasons = []Reason{
 	{
 		Kind:   Elsewhere,
 		Title:  "kafka-metadata-shell.sh can't use this file",
-		Why:    "It needs a finished snapshot or segment, and fails at the active one. kafsck cluster and kafsck dump read both.",
+		Why:    "The tool needs a finished snapshot or segment, and fails at the active one. kafsck cluster and kafsck dump read both.",
 		logged: texts("NonWritableChannelException … SnapshotFileReader"),
 	},
 	{
@@ -105,7 +105,7 @@ var toolReasons = []Reason{
 	{
 		Kind:        Elsewhere,
 		Title:       "kafka-storage.sh refuses its arguments",
-		Why:         "It has formatted nothing. Correct what the message names. All nodes need the same cluster id; kafka-storage.sh random-uuid makes one for a new cluster. Write an id that begins with a dash as --cluster-id=ID.",
+		Why:         "The tool has formatted nothing. Correct what the message names. All nodes need the same cluster id; kafka-storage.sh random-uuid makes one for a new cluster. Write an id that begins with a dash as --cluster-id=ID.",
 		general:     true,
 		beforeStart: true,
 		logged: []finding.Message{
@@ -181,7 +181,7 @@ var toolReasons = []Reason{
 	{
 		Kind:  Elsewhere,
 		Title: "kafka-dump-log.sh isn't allowed to open a file",
-		Why:   "It opens indexes, and in old releases logs, for writing. Run it as the broker's user or on a copy; don't change the owner of a log dir for it. kafsck dump only reads.",
+		Why:   "The tool opens indexes, and in old releases logs, for writing. Run it as the broker's user or on a copy; don't change the owner of a log dir for it. kafsck dump only reads.",
 		logged: texts(
 			"(Permission denied) … Exception … DumpLogSegments",
 			"AccessDeniedException … Exception … DumpLogSegments",
@@ -191,7 +191,7 @@ var toolReasons = []Reason{
 	{
 		Kind:        Elsewhere,
 		Title:       "kafka-storage.sh gets no cluster id",
-		Why:         "It has formatted nothing. The variable with the id is empty, or the id begins with a dash: write --cluster-id=ID.",
+		Why:         "The tool has formatted nothing. The variable with the id is empty, or the id begins with a dash: write --cluster-id=ID.",
 		beforeStart: true,
 		logged:      texts("argument --cluster-id"),
 	},
@@ -200,7 +200,7 @@ var toolReasons = []Reason{
 var dumpFailed = Reason{
 	Kind:  OnDisk,
 	Title: "kafka-dump-log.sh can't decode a record",
-	Why:   "It stops at that record. kafsck dump chooses the decoder itself, and continues after damage.",
+	Why:   "The tool stops at that record. kafsck dump chooses the decoder itself, and continues after damage.",
 	Possible: []Possibility{
 		{Text: "The decoder is for another topic, or the tool is older than the broker that wrote the file. In that case, the check of the files finds nothing."},
 		{finding.BatchCRCMismatch, "The segment is damaged."},

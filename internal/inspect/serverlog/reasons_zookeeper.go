@@ -80,7 +80,7 @@ var zooKeeperReasons = []Reason{
 	{
 		Kind:   Routine,
 		Title:  "the broker's login at ZooKeeper failed",
-		Why:    "It continues without one. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
+		Why:    "The broker continues without a login. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
 		logged: texts("] Auth failed"),
 	},
 	{

@@ -12,8 +12,8 @@ import (
 type request string
 
 const (
-	itsException   request = "The exception below this line says why. Give kafsck explain the whole entry."
-	firstException request = "The first exception in that broker's log says why. Give kafsck explain the whole log."
+	itsException   request = "The reason is in the exception that the broker logged after this message, so run kafsck explain on the whole entry, including its stack trace."
+	firstException request = "The first exception in that broker's log says why, so run kafsck explain on the whole log."
 )
 
 // whyWith returns the explanation for an entry with this innermost exception, or with none.
