@@ -90,20 +90,20 @@ of its records.
 		},
 		check: func(r *request) error {
 			r.Typed.SegmentBytes = segmentBytes
-			switch prints := r.changed("records"); {
+			switch printsRecords := r.changed("records"); {
 			case len(r.paths)+len(o.Carve) == 0 && r.Config == "":
 				return fmt.Errorf("salvage needs at least one PATH (or --carve)%s", helpHint(r.command))
-			case prints && r.format == ui.Table:
+			case printsRecords && r.format == ui.Table:
 				return fmt.Errorf("--format %q: records are printed as json", r.format)
-			case prints && o.OutDir != "":
+			case printsRecords && o.OutDir != "":
 				return errors.New("--records prints to standard output, so it can't be combined with --out-dir")
-			case prints && r.changed("undecided"):
+			case printsRecords && r.changed("undecided"):
 				return errors.New(`--records takes no --undecided: it prints such records with "aborted":null`)
-			case prints && o.Decode:
+			case printsRecords && o.Decode:
 				return errors.New("--records takes no --decode: it decodes every batch that it prints")
-			case !prints && committed:
+			case !printsRecords && committed:
 				return errors.New("--committed needs --records; without it, salvage writes all records, and consumers with isolation.level=read_committed get the committed ones")
-			case !prints && o.OutDir == "":
+			case !printsRecords && o.OutDir == "":
 				return errors.New("salvage needs --out-dir DIR (or --records)")
 			case r.format == "ndjson":
 				r.format = ui.JSON
@@ -111,11 +111,16 @@ of its records.
 			return o.Validate()
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) (err error) {
-			var result *salvage.Result
-			if view := p.Salvage(&o); o.OutDir == "" {
-				err = salvage.Records(ctx, s, o, salvage.Query{First: records.First, Last: records.Last, Committed: committed, Visit: view.Records()}, p)
-			} else if result, err = salvage.Save(ctx, s, o, p); err == nil {
-				view.End(result)
+			view := p.Salvage(&o)
+			if o.OutDir == "" { // --records
+				query := salvage.Query{First: records.First, Last: records.Last, Committed: committed, Visit: view.Records()}
+				err = salvage.Records(ctx, s, o, query, p)
+			} else {
+				var result *salvage.Result
+				result, err = salvage.Save(ctx, s, o, p)
+				if err == nil {
+					view.End(result)
+				}
 			}
 			if errors.Is(err, salvage.ErrNoBatches) {
 				return &exitError{ui.ExitNotFound, err}

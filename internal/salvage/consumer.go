@@ -39,30 +39,35 @@ type Consumer struct {
 // to the offset last. If only the log start is unknown, it returns both a result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
-	unknown := errors.Join(job.configure(s), job.trace(ctx))
+	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
 	p := newPass(ctx, job, new(Options), nil)
 	c, err := p.consume(last)
 	if err = cmp.Or(err, p.unread()); err != nil {
 		return nil, err
 	}
-	return c, unknown
+	return c, setupErr
 }
 
 // In selects the file that later calls of Gets refer to.
 func (c *Consumer) In(path string) {
 	if c != nil && path != c.path {
-		c.path, c.kept = path, c.files[filepath.Clean(path)]
+		c.path = path
+		c.kept = c.files[filepath.Clean(path)]
 	}
 }
 
 // Gets reports whether the batch at a position has records for the consumer. A nil Consumer gets
 // all batches.
 func (c *Consumer) Gets(b *recordbatch.Batch, position int64) bool {
-	return c == nil || c.counts(position) && b.LastOffset() >= c.First && b.LastOffset() <= c.Last && !c.Hides(b)
+	if c == nil {
+		return true
+	}
+	inRange := b.LastOffset() >= c.First && b.LastOffset() <= c.Last
+	return inRange && c.hasValidBatchAt(position) && !c.Hides(b)
 }
 
-// counts is false for a batch that is damaged, misplaced, or was appended since.
-func (c *Consumer) counts(position int64) bool {
+// hasValidBatchAt is false for a batch that is damaged or misplaced, or was appended after Consume read the file.
+func (c *Consumer) hasValidBatchAt(position int64) bool {
 	i := sort.Search(len(c.kept), func(i int) bool { return c.kept[i].First > position })
 	return i > 0 && c.kept[i-1].Has(position)
 }
@@ -74,9 +79,11 @@ var errDecided = errors.New("all outcomes are known")
 // transaction stops a consumer, and reads past last until all earlier transactions have ended.
 func (p *pass) consume(last int64) (*Consumer, error) {
 	defer p.close()
-	n, kept, expected := &Consumer{files: map[string][]offsets.Span{}}, map[*intact.Log][]offsets.Span{}, int64(-1)
+	n := &Consumer{files: map[string][]offsets.Span{}}
+	kept := map[*intact.Log][]offsets.Span{} // the byte positions of the valid batches
+	expected := int64(-1)                    // the next offset; −1 before the first batch
 	resumed := n.resume(p.job.Replicas[0].partition)
-	if p.job.copies() == 1 { // no snapshot describes a merged log
+	if p.job.replicaCount() == 1 { // no snapshot describes a merged log
 		n.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
 	}
 	p.report.tell = func(e Event) error {
@@ -86,9 +93,10 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		return nil
 	}
 	err := p.walk(func(h hole) {
+		// Lose marks the outcome of an open transaction as unknown if the function returns true.
 		n.Lose(h.First, func(t isolation.Open) bool {
 			openBeforeHole := t.Records > 0 || h.Last >= resumed // else a snapshot has it open after the hole
-			return openBeforeHole && p.mayEnd(t, h)
+			return openBeforeHole && p.mayHaveEndedIn(t, h)
 		})
 		expected = h.Last + 1
 	}, func(c *intact.Entry) error {
@@ -121,26 +129,30 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	for _, all := range n.files {
 		slices.SortFunc(all, func(a, b offsets.Span) int { return cmp.Compare(a.First, b.First) })
 	}
-	n.First, n.Last = p.job.LogStart, n.Stable()
+	n.First = p.job.LogStart
+	n.Last = n.Stable()
 	return n, nil
 }
 
-// mayEnd reports whether the marker of a transaction may have been in a hole, and no file shows
+// mayHaveEndedIn reports whether the marker of a transaction may have been in a hole, and no file shows
 // its outcome.
-func (p *pass) mayEnd(t isolation.Open, h hole) bool {
-	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }) {
+func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
+	undecidedHere := func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }
+	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// Endings know only of transactions with records, and not of batches that were cut out cleanly.
-	cut := !h.lost && p.job.Policy == evidence.PolicyDelete
+	// That list lacks two cases: a transaction of which no record was seen, and batches that vanished
+	// without visible damage from a topic that isn't compacted.
+	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
 	if t.Records == 0 {
-		return cut || h.lost && !h.isTail()
+		return vanished || h.lost && !h.isTail()
 	}
-	if w := p.job.witnesses; cut && w != nil {
+	if w := p.job.witnesses; vanished && w != nil {
+		// A transaction index may show that the transaction continued until an abort after the hole.
 		abort, listed := w.nextAbort(t.Producer, h.Last)
 		return !listed || abort.FirstOffset > t.First
 	}
-	return cut
+	return vanished
 }
 
 // resume opens the transactions whose beginning retention has removed, and returns the

@@ -6,13 +6,13 @@ import (
 )
 
 // checkpointFor returns the leader-epoch-checkpoint for a salvaged log with the offsets from start up to
-// end. h is the history of leader epochs in the source replicas, and batches the history that the copied
-// batches show. It uses h, unless the batches contradict it.
-func checkpointFor(h, batches leaderepoch.History, start, end int64) []statefile.EpochEntry {
-	if !agrees(h, batches) {
-		h = batches
+// end. There are two histories of leader epochs: sources comes from the source replicas, and batches from
+// the headers of the copied batches. The history of the sources is used, unless the batches contradict it.
+func checkpointFor(sources, batches leaderepoch.History, start, end int64) []statefile.EpochEntry {
+	if !batchesAgree(sources, batches) {
+		sources = batches
 	}
-	epochs := leaderepoch.NewCache(h)
+	epochs := leaderepoch.NewCache(sources)
 	for _, e := range batches {
 		if latest, known := epochs.Latest(); !known || e.Epoch > latest.Epoch {
 			epochs.Assign(e.Epoch, e.StartOffset)
@@ -23,14 +23,14 @@ func checkpointFor(h, batches leaderepoch.History, start, end int64) []statefile
 	return epochs.Entries
 }
 
-// agrees reports whether the epochs of the batches match a history, as far as
-// it reaches.
-func agrees(h, batches leaderepoch.History) bool {
-	if !leaderepoch.Consistent(h) {
+// batchesAgree reports whether the history of the sources is valid, and matches the epochs of the batches.
+// A batch with a newer epoch than any in that history is no contradiction.
+func batchesAgree(sources, batches leaderepoch.History) bool {
+	if !leaderepoch.Consistent(sources) {
 		return false
 	}
 	for _, e := range batches {
-		if epoch, known := h.At(e.StartOffset); known && epoch != e.Epoch && e.Epoch <= h.Latest() {
+		if epoch, known := sources.At(e.StartOffset); known && epoch != e.Epoch && e.Epoch <= sources.Latest() {
 			return false
 		}
 	}

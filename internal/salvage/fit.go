@@ -24,7 +24,7 @@ type Fit struct {
 	Restart bool
 }
 
-// fit matches the jobs with the partitions of a log dir, and drops those without one.
+// fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
 func (n *session) fit() error {
 	targets, err := n.store.Also(n.For)
 	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
@@ -35,7 +35,7 @@ func (n *session) fit() error {
 	for _, job := range n.jobs {
 		name, _ := logdir.ParsePartitionDir(job.Name)
 		ref, ok := targets[0].Dir.Ref(name.Topic, name.Partition)
-		if !ok || name.Marker != logdir.NoMarker {
+		if !ok || name.Marker != logdir.NoMarker { // a Marker is a suffix such as -stray
 			absent = append(absent, name)
 			continue
 		}
@@ -60,22 +60,30 @@ func (n *session) fit() error {
 }
 
 func (j *Job) fitTo(p *logdir.Partition) error {
-	config, id := j.store.Config(p), p.TopicID().Value
+	config := j.store.Config(p)
+	id := p.TopicID().Value
 	if config.Topic != nil {
-		// A crash can leave an empty partition.metadata.
-		j.config.IndexInterval, id = config.IndexInterval, cmp.Or(id, config.Topic.ID)
+		j.config.IndexInterval = config.IndexInterval
+		// A crash can leave partition.metadata empty, but the metadata log has the id too.
+		id = cmp.Or(id, config.Topic.ID)
 	}
 	// With ZooKeeper, the controller tells the broker the id, if the topic has one.
 	meta := p.LogDir().Meta()
 	if zooKeeper := meta.OK() && meta.Value.Version == 0; id == statefile.ZeroUUID && !zooKeeper {
 		return fmt.Errorf("%s: has no usable partition.metadata, and no metadata log knows the topic, so its id is unknown", p.Path)
 	}
-	// Without ids, only the epochs show that a topic was created again.
 	epoch := leaderepoch.History(p.ValidEpochs()).Latest()
-	same := func(r Replica) bool {
-		return logdir.Same(r.Path, p.Path) || r.partition != nil && r.partition.TopicID().Value == id &&
-			(id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.ValidEpochs()).Latest())
+	// sameTopic is false if the topic was deleted and created again since the replica was written.
+	sameTopic := func(r Replica) bool {
+		if logdir.Same(r.Path, p.Path) {
+			return true
+		}
+		if r.partition == nil || r.partition.TopicID().Value != id {
+			return false
+		}
+		// Without topic ids, a new topic can only be recognised by its lower leader epoch.
+		return id != statefile.ZeroUUID || epoch >= leaderepoch.History(r.partition.ValidEpochs()).Latest()
 	}
-	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, same)}
+	j.Fit = &Fit{Path: p.Path, TopicID: id, Restart: !slices.ContainsFunc(j.Replicas, sameTopic)}
 	return nil
 }

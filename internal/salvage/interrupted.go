@@ -23,20 +23,21 @@ type stretch struct {
 	holes            []hole
 	holesBefore      int   // the number of earlier holes in the log
 	next             int64 // the offset of the producer's next batch
-	// goesOn means that the producer's sequence accounts for every offset of the holes.
-	goesOn bool
-	// covered means that all abort markers in the holes are known.
-	covered bool
+	// spansHoles means that the producer's sequence numbers account for every offset of the holes. The
+	// holes then had only this producer's records, and no marker.
+	spansHoles bool
+	// abortsKnown means that all abort markers in the holes are known.
+	abortsKnown bool
 }
 
 // interrupted is what looks like one transaction in a log with holes.
 type interrupted struct {
 	stretches []stretch
 	outcome   Outcome // of its marker; "" if it has none
-	marker    int64
+	marker    int64   // the offset of that marker
 
 	current stretch
-	seen    int // how many holes lie before its last batch
+	seen    int // how many holes come before its last batch
 }
 
 // interruptions collects the transactions of a log that are open at a hole.
@@ -79,8 +80,10 @@ func (n *interruptions) add(k *intact.Entry) {
 	}
 	if ok && t != nil {
 		delete(n.open, b.ProducerID)
-		t.outcome, t.marker = outcome, k.First
-		if t.cut(n.holes, k.First); t.stretches != nil {
+		t.outcome = outcome
+		t.marker = k.First
+		t.endStretch(n.holes, k.First)
+		if t.stretches != nil {
 			n.found = append(n.found, t)
 		}
 	}
@@ -90,38 +93,44 @@ func (n *interruptions) add(k *intact.Entry) {
 func (n *interruptions) end(offset int64) []*interrupted {
 	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
-		n.open[producer].cut(n.holes, math.MaxInt64)
+		n.open[producer].endStretch(n.holes, math.MaxInt64)
 		n.found = append(n.found, n.open[producer])
 	}
 	return n.found
 }
 
-// cut ends and returns the current stretch if there were holes after its last batch. Otherwise it
+// endStretch ends and returns the current stretch if there were holes after its last batch. Otherwise it
 // returns nil.
-func (t *interrupted) cut(holes []hole, next int64) *stretch {
+func (t *interrupted) endStretch(holes []hole, next int64) *stretch {
 	if t.seen == len(holes) {
 		return nil
 	}
 	t.current.holes = holes[t.seen:]
 	t.current.holesBefore = t.seen
 	t.current.next = next
-	t.stretches, t.current, t.seen = append(t.stretches, t.current), stretch{}, len(holes)
+	t.stretches = append(t.stretches, t.current)
+	t.current = stretch{}
+	t.seen = len(holes)
 	return &t.stretches[len(t.stretches)-1]
 }
 
 func (t *interrupted) add(k *intact.Entry, holes []hole) {
 	b := &k.Batch
-	if s := t.cut(holes, k.First); s != nil {
-		offsets := int64(0)
+	if s := t.endStretch(holes, k.First); s != nil {
+		lostOffsets := int64(0)
 		for _, h := range s.holes {
-			offsets += h.Last - h.First + 1
+			lostOffsets += h.Last - h.First + 1
 		}
-		s.goesOn = s.last.ProducerEpoch == b.ProducerEpoch && int64(b.BaseSequence)-int64(s.last.LastSequence())-1 == offsets
+		skippedSequences := int64(b.BaseSequence) - int64(s.last.LastSequence()) - 1
+		s.spansHoles = s.last.ProducerEpoch == b.ProducerEpoch && skippedSequences == lostOffsets
 	}
 	s := &t.current
 	if s.Records == 0 {
-		s.ProducerID, s.FirstOffset = b.ProducerID, k.First
+		s.ProducerID = b.ProducerID
+		s.FirstOffset = k.First
 	}
-	s.LastOffset, s.Records, s.last = k.Last, s.Records+k.Records, *b
+	s.LastOffset = k.Last
+	s.Records += k.Records
+	s.last = *b
 	s.last.Data = nil
 }

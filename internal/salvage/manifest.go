@@ -26,7 +26,9 @@ type manifest struct {
 	// provisional keeps events from Options.Tell while the partition may have to be salvaged again. That
 	// happens if records that were already copied turn out to lack their abort marker.
 	provisional bool
-	held        []Event
+	held        []Event // not yet passed to tell
+	// added counts the events of this attempt, and told the events that tell has received in all attempts.
+	// A second attempt repeats the first events, and must not pass them on twice.
 	added, told int
 }
 
@@ -37,7 +39,8 @@ func (m *manifest) begin(set *place.Set, name string) error {
 }
 
 func (m *manifest) add(e Event) error {
-	if m.added++; m.added > m.told {
+	m.added++
+	if m.added > m.told {
 		m.held = append(m.held, e)
 	}
 	err := m.encoder.Encode(e)
@@ -48,8 +51,8 @@ func (m *manifest) add(e Event) error {
 	return err
 }
 
-// checkManifest refuses the manifest of a newer release, whose result this one may not
-// be able to complete. It accepts one that is missing or damaged.
+// checkManifest refuses to resume a run of a newer kafsck, because this release may be unable to complete
+// its result. A missing or damaged manifest is accepted.
 func checkManifest(fsys *logdir.FS, path string) error {
 	var summary struct {
 		Version int `json:"version"`

@@ -35,9 +35,9 @@ type Marker struct {
 	Batch []byte `json:"-"`
 }
 
-// marker encodes the marker for these batches (EndTransactionMarker). A broker gives the record the base
-// timestamp of its batch. Here it is a millisecond later, so that intact.Entry.StandsIn can
-// recognize the marker as a replacement.
+// marker encodes the commit or abort marker (Kafka's EndTransactionMarker) for a stretch, which is a
+// transaction's batches before a lost range. In a broker's marker, the record has the base timestamp of its
+// batch. Here the record is a millisecond later, so that kafsck can recognize its own markers afterwards.
 func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
 	const transactional = 1 << 4
 	time := max(s.last.MaxTimestamp, 1)
@@ -59,11 +59,13 @@ func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
 
 // endMarker decodes a control batch; ok is false if it doesn't end a transaction.
 func endMarker(b *recordbatch.Batch, decoder *recordbatch.Decoder) (outcome Outcome, coordinatorEpoch int32, ok bool) {
-	if decoder.Reset(b); !decoder.Next() {
+	decoder.Reset(b)
+	if !decoder.Next() {
 		return "", 0, false
 	}
 	marker, err := recordbatch.ParseControl(decoder.Record())
-	if outcome = Commit; marker.Type == recordbatch.ControlAbort {
+	outcome = Commit
+	if marker.Type == recordbatch.ControlAbort {
 		outcome = Abort
 	}
 	return outcome, marker.CoordinatorEpoch, err == nil && marker.IsEndTransaction

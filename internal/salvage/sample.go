@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Sample is the start of a record, to help people recognize whose log it is.
+// Sample is the start of a record. It helps the user to recognize the topic of a log found on a disk image.
 type Sample struct {
 	Type      string  `json:"type"` // sample
 	Partition string  `json:"partition"`
@@ -19,19 +19,19 @@ type Sample struct {
 // sampleBytes is how many bytes of a key or a value a sample has.
 const sampleBytes = 60
 
-// sampler samples the first record of the first batch, of the tenth, and so on,
-// up to four.
+// sampler takes up to four samples: the first record of the 1st, 10th, 100th and 1000th batch.
 type sampler struct {
 	decoder recordbatch.Decoder
 	seen    int64 // batches
-	next    int64
+	next    int64 // the number of the next batch to sample
 }
 
 func (s *sampler) sample(name string, b *recordbatch.Batch) *Sample {
 	if s.next == 0 {
 		s.next = 1
 	}
-	if s.seen++; s.seen < s.next || s.next > 1000 || b.IsControl() {
+	s.seen++
+	if s.seen < s.next || s.next > 1000 || b.IsControl() {
 		return nil
 	}
 	s.decoder.Reset(b)

@@ -12,10 +12,9 @@ import "sort"
 type suspects struct {
 	witnesses *witnesses
 	holes     []hole
-	// before has, for each hole of the log and for its end, how many suspects come before it.
+	// before[i] is the number of suspects among the first i holes of the log.
 	before []int
-	// uncoveredBefore has, for each suspect and for their end, how many before it may have had an
-	// abort that no index knows.
+	// uncoveredBefore[i] is how many of the first i suspects may have had an abort that no index lists.
 	uncoveredBefore []int
 }
 
@@ -28,14 +27,16 @@ func findSuspects(all []hole, w *witnesses) *suspects {
 	return found
 }
 
+// consider adds a hole to the suspects, unless the evidence rules out that it had a marker.
 func (all *suspects) consider(h hole) {
 	if !h.lost {
-		return
+		return // nothing is damaged or missing here, as in a gap from compaction
 	}
 	w := all.witnesses
 	if h.isTail() {
-		// A transaction may simply be open, unless a file shows that the log continued.
-		h.Last = w.wentOnTo(h.First) - 1
+		// This hole is everything after the last batch. A transaction may simply be open there, so the
+		// hole only counts as far as another file shows that the log once continued.
+		h.Last = w.provenLogEnd(h.First) - 1
 		if h.Last < h.First {
 			return
 		}
@@ -44,18 +45,19 @@ func (all *suspects) consider(h hole) {
 		return
 	}
 	uncovered := all.uncoveredBefore[len(all.holes)]
-	if !w.cover(h.Span) {
+	if !w.knowsAllAborts(h.Span) {
 		uncovered++
 	}
 	all.holes = append(all.holes, h)
 	all.uncoveredBefore = append(all.uncoveredBefore, uncovered)
 }
 
-// of returns the holes that may have had the marker of a stretch. covered reports whether all
-// abort markers in them are known.
+// of returns the holes that may have had the marker of a stretch. covered reports whether all abort
+// markers in those holes are known. If a producer snapshot shows the transaction as still open, the holes
+// before that snapshot are ruled out:
 //
-//	b . . S . .    a batch, four holes, and a snapshot that has its transaction open
-//	        ^ ^    only these are left
+//	batch  hole  hole  snapshot  hole  hole
+//	                             ^^^^  ^^^^ only these can have had the marker
 func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 	from := all.before[s.holesBefore]
 	to := all.before[s.holesBefore+len(s.holes)]

@@ -22,7 +22,7 @@ func (p *Printer) complain(code int, errs ...error) {
 
 func (p *Printer) noteSkipped(records int64) {
 	if records > 0 {
-		p.Note("%s could not be decoded or are of a newer type", text.Count(records, "record"))
+		p.Note("skipped %s that kafsck could not decode, or whose type is newer than it knows", text.Count(records, "record"))
 	}
 }
 

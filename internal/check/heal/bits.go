@@ -9,7 +9,7 @@ import (
 
 // A batch's CRC is enough to locate one flipped bit. This file handles two, by using the structure
 // of the records as a second clue: it flips each bit near the first unreadable record, and tests
-// whether consecutive records can then be parsed (b.series). delta is the offset delta that the
+// whether consecutive records can then be parsed (b.recordsParse). delta is the offset delta that the
 // unreadable record should have.
 
 const (
@@ -22,27 +22,30 @@ const (
 	triedCost = 512
 )
 
-// bits repairs two flipped bits. One of them is the reason why the record at position at can't be
+// repairTwoBits repairs two flipped bits. One of them is the reason why the record at position at can't be
 // read; it is in that record or in the one at position before. With that bit flipped back, the
 // checksum identifies the other one. By itself, the checksum would identify a wrong pair too often.
 //
 // scattered reports whether a single bit explains why the record can't be read, so that other
 // flipped bits may be anywhere, or whether the work limit (credit) was reached before that was
 // known. Data is nil if the other bits can't be identified.
-func (b *batch) bits(before, at int, delta int32) (corrected Batch, scattered bool) {
+func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, scattered bool) {
 	// The lengths of headers are after the value, so the whole record is
 	// searched, if its own length is plausible.
 	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
-	from, to := max(before, recordbatch.HeaderSize, at-64), min(len(b.data), at+int(min(max(length, 0), maxTried))+256)
+	from := max(before, recordbatch.HeaderSize, at-64)
+	to := min(len(b.data), at+int(min(max(length, 0), maxTried))+256)
 	b.spend(triedCost * int64(to-from))
 	tries := 0
 	for i := from; i < to && *b.credit >= 0; i++ {
 		for n := range 8 {
 			b.data[i] ^= 1 << n
-			if b.series(at, delta, 2) || i < at && before > 0 && b.series(before, delta-1, 3) {
+			// The bit is a candidate if the records now parse, from the unreadable one or from the one before it.
+			if b.recordsParse(at, delta, 2) || i < at && before > 0 && b.recordsParse(before, delta-1, 3) {
 				scattered = true
-				if tries++; tries <= maxCandidates {
-					b.other(i, n, &corrected)
+				tries++
+				if tries <= maxCandidates {
+					b.findSecondBit(i, n, &corrected)
 				}
 			}
 			b.data[i] ^= 1 << n
@@ -57,10 +60,10 @@ func (b *batch) bits(before, at int, delta int32) (corrected Batch, scattered bo
 	return corrected, scattered
 }
 
-// other finds the second flipped bit, with the first one, bit n of byte i,
-// flipped back. To is negative if there are two solutions.
-func (b *batch) other(i, n int, corrected *Batch) {
-	at, bit, ok := flipped(b.data, 2)
+// findSecondBit uses the checksum to find the second flipped bit, while the first (bit n of byte i) is
+// flipped back. It stores the result in corrected, or sets corrected.To to −1 if that has another solution.
+func (b *batch) findSecondBit(i, n int, corrected *Batch) {
+	at, bit, ok := findFlippedBit(b.data, 2)
 	if !ok {
 		return
 	}

@@ -234,7 +234,7 @@ func TestHeadersArePaidFor(t *testing.T) {
 		data := batchtest.NewBatch(1000, 1_700_000_000_000, record, record, record, record).Encode()
 		copy(data[len(data)-12:], "damaged!")
 		credit := int64(triedCredit)
-		_, rescued := records(data, &credit)
+		_, rescued := rescueRecords(data, &credit)
 		if rescued != c.rescued || rescued != (credit >= 0) {
 			t.Errorf("%d headers: rescued %v, with a credit of %d left", c.headers, rescued, credit)
 		}

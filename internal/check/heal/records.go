@@ -15,14 +15,14 @@ import (
 // counts as over.
 const inARow = 8
 
-// resumeCost is how many bytes could be read in the time to try whether records begin at one.
+// resumeCost is the cost of testing whether records begin at one position.
 const resumeCost = 16
 
 const (
 	// freeHeaders is how many headers of a record the flat costs cover. Each tried bit reads all headers
 	// again, so each further header is charged separately.
 	freeHeaders = 64
-	// headerCost is how many bytes could be read in the time to skip one header.
+	// headerCost is the cost of skipping one header.
 	headerCost = 16
 )
 
@@ -33,51 +33,64 @@ type batch struct {
 	credit *int64 // how many bytes may still be read
 }
 
-// stamped reports whether the largest timestamp is the broker's, not a record's.
-func (b *batch) stamped() bool { return b.TimestampType() == recordbatch.LogAppendTime }
+// usesAppendTime reports whether the largest timestamp is the broker's, not a record's.
+func (b *batch) usesAppendTime() bool { return b.TimestampType() == recordbatch.LogAppendTime }
 
-// records keeps those records of an uncompressed batch that are not near the
+// rescueRecords keeps those records of an uncompressed batch that are not near the
 // damage. A record that can be read may still be damaged, so if all can be
 // read, none is kept. If one can't be read, the previous one isn't kept either,
 // because the damage may begin in its value.
-func records(data []byte, credit *int64) (Batch, bool) {
-	size, ok := whole(data)
+func rescueRecords(data []byte, credit *int64) (Batch, bool) {
+	size, ok := declaredSize(data)
 	if !ok {
 		return Batch{}, false
 	}
 	b := batch{data: data[:size], credit: credit}
-	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() ||
-		b.Count != b.LastOffsetDelta+1 || b.BaseTimestamp < 0 || b.MaxTimestamp < b.BaseTimestamp && !b.stamped() {
+	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
 		return Batch{}, false
 	}
-	var body []byte
-	at, before, delta := recordbatch.HeaderSize, 0, int32(0)
-	kept, broke := int32(0), false
-	largest, earlier := int64(-1), int64(-1) // timestamps, with and without the last record
+	noOffsetGaps := b.Count == b.LastOffsetDelta+1
+	timesPossible := b.BaseTimestamp >= 0 && (b.MaxTimestamp >= b.BaseTimestamp || b.usesAppendTime())
+	if !noOffsetGaps || !timesPossible {
+		return Batch{}, false
+	}
+	var body []byte              // the records that are kept
+	at := recordbatch.HeaderSize // the position of the next record
+	before := 0                  // the position of the previous record; 0 if there is none
+	delta := int32(0)            // the offset delta that the next record must have
+	kept := int32(0)
+	passedDamage := false
+	largest, earlier := int64(-1), int64(-1) // the largest timestamp, with and without the last kept record
 	for at < size {
 		end, time, ok := b.record(at, delta)
 		if ok {
 			body = append(body, b.data[at:end]...)
 			earlier, largest = largest, max(largest, time)
-			before, at, delta, kept = at, end, delta+1, kept+1
+			before = at
+			at = end
+			delta++
+			kept++
 			continue
 		}
-		// Scattered bits may be in other records, too. Zeros at the end only look like
-		// them: one bit in a length makes them a value.
+		// If one flipped bit explains this record, more bits may have flipped in records that still parse, so
+		// none can be trusted. Zeros at the end of the batch are an exception: one bit in a length would
+		// explain them too, by making them part of a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
-		if corrected, scattered := b.bits(before, at, delta); corrected.Data != nil || scattered && !zeroed {
+		if corrected, scattered := b.repairTwoBits(before, at, delta); corrected.Data != nil || scattered && !zeroed {
 			return corrected, corrected.Data != nil
 		}
-		// If there are several damages, one may be a piece of another batch, with
-		// records that would fit.
+		// Give up at a second damaged range, because the records between the two may come from another batch.
 		paid := b.spend(resumeCost * int64(size-at))
-		if broke || !paid {
+		if passedDamage || !paid {
 			return Batch{}, false
 		}
-		broke = true
-		// Damage that reaches the first record from the header would have hit the count.
+		passedDamage = true
+		// Drop the previous record, in whose value the damage may begin. The header before the first record
+		// needs no such care, because damage would have changed the record count at its end.
 		if before > 0 {
-			body, kept, largest = body[:len(body)-(at-before)], kept-1, earlier
+			body = body[:len(body)-(at-before)]
+			kept--
+			largest = earlier
 		}
 		at, delta = b.resume(at+1, delta)
 		if *credit < 0 {
@@ -92,11 +105,13 @@ func records(data []byte, credit *int64) (Batch, bool) {
 	// batch.
 	var next recordbatch.Batch
 	ends := size == len(data) || recordbatch.LikelyHeader(&next, data[size:], 0)
-	if !broke || kept <= 0 || at >= 0 && (delta != b.Count || !ends) {
+	resumed := at >= 0 // records were found after the damage
+	if !passedDamage || kept <= 0 || resumed && (delta != b.Count || !ends) {
 		return Batch{}, false
 	}
 	rescued := Batch{To: size, How: Records, Detail: fmt.Sprintf("%d of %d records are outside the damage", kept, b.Count), Lost: int64(b.Count - kept)}
-	if b.Count = kept; !b.stamped() {
+	b.Count = kept
+	if !b.usesAppendTime() {
 		b.MaxTimestamp = largest
 	}
 	rescued.Data = recordbatch.AppendBatch(nil, &b.Batch, body)
@@ -130,7 +145,8 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 		return true
 	}
 	time = b.BaseTimestamp + number()
-	if number() != int64(delta) || time > b.MaxTimestamp && !b.stamped() || !skip(number()) || !skip(number()) {
+	// The timestamp is followed by the offset delta, the key and the value.
+	if number() != int64(delta) || time > b.MaxTimestamp && !b.usesAppendTime() || !skip(number()) || !skip(number()) {
 		return 0, 0, false
 	}
 	headers := number()
@@ -170,16 +186,16 @@ func (b *batch) resume(from int, after int32) (int, int32) {
 			continue
 		}
 		delta, _ := binary.Varint(b.data[at+n+1+skip:])
-		if delta > int64(after) && delta < int64(b.Count) && b.series(at, int32(delta), inARow) {
+		if delta > int64(after) && delta < int64(b.Count) && b.recordsParse(at, int32(delta), inARow) {
 			return at, int32(delta)
 		}
 	}
 	return -1, 0
 }
 
-// series reports whether n records follow one another from position at on, or
+// recordsParse reports whether n records follow one another from position at on, or
 // all up to the end of the batch.
-func (b *batch) series(at int, delta int32, n int) bool {
+func (b *batch) recordsParse(at int, delta int32, n int) bool {
 	for range n {
 		if at == len(b.data) {
 			return delta == b.Count

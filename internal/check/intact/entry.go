@@ -29,7 +29,7 @@ type Entry struct {
 	// Moved means that the batch was stored after batches with higher offsets.
 	Moved  bool
 	Healed *Healed // nil: unchanged
-	Island *Island
+	Island *Island // the series of intact batches to which it belongs
 
 	// framed is the range of the base offsets of the skipped batches before this one. It is nil
 	// unless all skipped bytes were complete batches.
@@ -81,9 +81,9 @@ func Rewritten(b *recordbatch.Batch) bool {
 // MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
-// StandsIn reports whether the batch is a placeholder that kafsck wrote for lost data: a filler at
-// the last offset of a loss, or a transaction marker. Any real batch at these offsets takes
-// precedence.
+// StandsIn reports whether kafsck wrote the batch as a placeholder for lost data. That is either a
+// transaction marker, or a filler, which occupies the last offset of a lost range. Any real batch at these
+// offsets takes precedence.
 //
 // kafsck's markers are recognised by a record timestamp one millisecond after the batch's base
 // timestamp. In a broker's marker the two are equal, except with LogAppendTime.
@@ -127,8 +127,8 @@ func (e *Entry) Proved() bool { return e.Reliability() < Rescued && !e.Island.Al
 
 // Island is a series of intact batches between two unrecognisable ranges of a file.
 type Island struct {
-	bytes       int64
-	after, ends bool // whether such a range precedes it, and whether one follows it
+	bytes                     int64
+	damageBefore, damageAfter bool // whether such a range precedes it, and whether one follows it
 }
 
 // maxPayload is the largest record, in bytes, that may contain batches.
@@ -137,7 +137,7 @@ const maxPayload = 16 << 20
 // Alone reports whether the island is surrounded by damage, and small enough to be the value of a
 // damaged record. Its batches may then be payload that only looks like batches.
 func (i *Island) Alone() bool {
-	surrounded := i != nil && i.after && i.ends
+	surrounded := i != nil && i.damageBefore && i.damageAfter
 	return surrounded && i.bytes < maxPayload
 }
 
@@ -145,7 +145,8 @@ func (i *Island) Alone() bool {
 func (e *Entry) Release() {
 	if e != nil && e.chunk != nil {
 		e.chunk.release(e.reader.open)
-		e.chunk, e.reader.spare = nil, append(e.reader.spare, e)
+		e.chunk = nil
+		e.reader.spare = append(e.reader.spare, e)
 	}
 }
 
@@ -208,7 +209,7 @@ func (e *Entry) setData(data []byte, position int64) {
 	e.Batch.Data, e.Batch.ComputedCRC, e.Batch.Checked = data, e.Batch.CRC, true
 }
 
-// heldChunk releases a chunk when its last batch is no longer needed. Until
+// heldChunk releases a chunk (a buffer with many batches) when its last batch is no longer needed. Until
 // then its log stays open, because large batches are read from there.
 type heldChunk struct {
 	chunk *recordbatch.Chunk
@@ -217,7 +218,8 @@ type heldChunk struct {
 }
 
 func (h *heldChunk) release(open openLogs) {
-	if h.users--; h.users == 0 {
+	h.users--
+	if h.users == 0 {
 		h.chunk.Release()
 		open.release(h.log)
 	}

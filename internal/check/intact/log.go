@@ -45,11 +45,12 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 		if !logs[i].Named {
 			continue
 		}
-		if logs[i].Base = e.File.BaseOffset; i > 0 {
+		logs[i].Base = e.File.BaseOffset
+		if i > 0 {
 			logs[i-1].Next = logs[i].Base
 		}
 	}
-	if n := len(logs); n > 0 && dir != nil { // they may be only some of its segments
+	if n := len(logs); n > 0 && dir != nil { // the partition may have later segments that aren't among the files
 		logs[n-1].Next = dir.Next(logs[n-1].Base)
 	}
 	return logs
@@ -97,7 +98,8 @@ type openLogs map[*logdir.File]int
 
 // release closes a log after its last user.
 func (open openLogs) release(f *logdir.File) {
-	if open[f]--; open[f] == 0 && f != nil {
+	open[f]--
+	if open[f] == 0 && f != nil {
 		delete(open, f)
 		_ = f.Close()
 	}

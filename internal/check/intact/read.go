@@ -11,9 +11,9 @@ import (
 type Options struct {
 	// Heal corrects damaged batches and their base offsets, if the result can be proved.
 	Heal bool
-	// CountHealable counts what Heal would recover, if that isn't set.
+	// CountHealable counts the batches that healing would recover. It only has an effect without Heal.
 	CountHealable bool
-	// Rescue lets healing make a batch of the intact records of a damaged one.
+	// Rescue lets healing build a new batch from the intact records of a damaged batch.
 	Rescue bool
 	// Unproved also yields damaged batches whose records can all be read.
 	Unproved bool
@@ -44,7 +44,8 @@ func Read(ctx context.Context, logs []*Log, o Options) iter.Seq2[*Entry, error] 
 				return
 			}
 			more := yield(e, nil)
-			if e.Release(); !more {
+			e.Release()
+			if !more {
 				return
 			}
 		}

@@ -38,8 +38,8 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 		t.first = err
 	}
 	for n = 0; n < len(p); {
-		// Up to the end of the sector, so that the same sectors are read,
-		// however large the reads are.
+		// Retry one sector at a time, so that the same bytes count as unreadable
+		// whatever the size of the original read.
 		step := min(len(p)-n, sector-int((position+int64(n))%sector))
 		part := p[n : n+step]
 		m, err := t.r.ReadAt(part, position+int64(n))
@@ -55,7 +55,7 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	return n, nil
 }
 
-// NextData skips holes, like readonly.File. If the disk can't report them, the
+// NextData skips the holes of a sparse file, like readonly.File. If the disk can't report them, the
 // data is read.
 func (t *tolerant) NextData(position int64) (int64, error) {
 	next, err := readonly.NextData(t.r, position)
@@ -65,7 +65,7 @@ func (t *tolerant) NextData(position int64) (int64, error) {
 	return next, err
 }
 
-// note adds an extent to the known ones, because the same bytes may be read
+// note records an unreadable extent. It merges overlapping extents, because the same bytes may be read
 // more than once.
 func (t *tolerant) note(e extent) {
 	i := sort.Search(len(t.bad), func(i int) bool { return t.bad[i].to >= e.from })

@@ -14,7 +14,7 @@ func order(all []offsets.Span) (kept, left []offsets.Span) {
 		w := all[:min(len(all), windowBatches)]
 		breaks := 0
 		for i := 1; i < len(w); i++ {
-			if broken(w[i-1], w[i]) {
+			if goesBackwards(w[i-1], w[i]) {
 				breaks++
 			}
 		}
@@ -110,7 +110,7 @@ func FuzzOrder(f *testing.F) {
 			t.Fatalf("%d of %d", len(kept)+len(left), len(all))
 		}
 		for i := 1; i < len(kept); i++ {
-			if broken(kept[i-1], kept[i]) {
+			if goesBackwards(kept[i-1], kept[i]) {
 				t.Fatalf("kept %v", kept)
 			}
 		}

@@ -15,10 +15,10 @@ import (
 // This file splits a broker's server.log, or text pasted from it, into entries. It assumes no fixed
 // layout: a line with a level such as ERROR begins an entry, and a stack trace continues it.
 
-// mostText limits a line and an entry. What follows is skipped.
+// mostText is how many bytes of a line or an entry are read. The rest is skipped.
 const mostText = 256 << 10
 
-// longestPrefix limits what precedes the level in a line.
+// longestPrefix is how many bytes may precede the level in a line.
 const longestPrefix = 250
 
 // level is the log level of an entry.
@@ -47,10 +47,12 @@ type entry struct {
 func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int64, err error) {
 	in := bufio.NewReaderSize(r, mostText)
 	var e entry
-	for skip := false; ctx.Err() == nil; {
+	skip := false // whether the next read returns the rest of a line that was too long
+	for ctx.Err() == nil {
 		raw, err := in.ReadSlice('\n')
 		if !skip && len(raw) > 0 {
 			lines++
+			// One raw line can contain several, if it is JSON (unwrap) or has lost its line breaks (unjoin).
 			for line := range bytes.Lines(unjoin(unwrap(raw))) {
 				line = inEnglish(plainCharacters(line))
 				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {
@@ -62,7 +64,8 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 				}
 			}
 		}
-		switch skip = errors.Is(err, bufio.ErrBufferFull); {
+		skip = errors.Is(err, bufio.ErrBufferFull)
+		switch {
 		case errors.Is(err, io.EOF):
 			use(&e)
 			return lines, nil
@@ -125,6 +128,7 @@ func (e *entry) continuesWith(line []byte) bool {
 	case e.level >= levelWarning, isFrame(line), has(line, "Caused by"):
 		return true
 	}
+	// Below the level WARN, an entry only continues with an exception directly after its first line.
 	onlyHeader := bytes.IndexByte(e.text, '\n') == len(e.text)-1
 	return onlyHeader && has(line, "Exception") && !has(e.text, "Exception")
 }

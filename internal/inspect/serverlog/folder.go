@@ -49,7 +49,7 @@ func logsIn(dir string) (map[string][]string, error) {
 	entries, err := os.ReadDir(dir)
 	byName := map[string][]string{}
 	for _, e := range entries {
-		// A log that can't be read may have the cause, so the read must report it.
+		// Is checks the content. server.log counts even if it is unreadable, so that the user sees that error.
 		if path := filepath.Join(dir, e.Name()); e.Name() == "server.log" || Is(path) {
 			name := rotation.ReplaceAllString(e.Name(), "")
 			byName[name] = append(byName[name], path)
@@ -58,8 +58,8 @@ func logsIn(dir string) (map[string][]string, error) {
 	return byName, err
 }
 
-// oldestFirst sorts files by their first timestamps. Rotations number their files in both
-// directions, and a copy has lost the times of modification.
+// oldestFirst sorts files by their first timestamps. Their names don't help, because loggers number rotated
+// files in either direction, and neither do modification times, which are lost in a copy.
 func oldestFirst(files []string) []string {
 	began := map[string]string{}
 	for _, path := range files {

@@ -78,8 +78,8 @@ func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 	return d, nil
 }
 
-// Is reports whether a file is what a program logged. A file with the name of a segment
-// never is: text in its place is damage.
+// Is reports whether a file is a text log that a program wrote. It is false for a file named like a
+// segment, because text in a segment is damage.
 func Is(path string) bool {
 	head := headOf(path)
 	return !bytes.HasPrefix(head, []byte{0}) && slices.ContainsFunc(bytes.Split(head, []byte("\n")), func(line []byte) bool {
@@ -113,12 +113,12 @@ func openText(r io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	plain := bufio.NewReader(text.Decode(content))
-	// Segments and archives have zeros early; a message may quote some, but after its header.
-	// Nothing but zeros is what a rotation leaves that truncates an open log.
+	// Segments and archives have zeros among their first bytes, and a log's text doesn't. But a log can
+	// begin with nothing but zeros, if a rotation truncated it while it was open.
 	if head, _ := plain.Peek(32); bytes.IndexByte(head, 0) >= 0 && len(bytes.Trim(head, "\x00")) > 0 {
 		return nil, errNoText
 	}
-	if head, _ := plain.Peek(262); bytes.HasSuffix(head, []byte("\x00ustar")) {
+	if head, _ := plain.Peek(262); bytes.HasSuffix(head, []byte("\x00ustar")) { // a tar archive
 		return nil, errNoText
 	}
 	return plain, nil

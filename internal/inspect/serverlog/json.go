@@ -64,7 +64,7 @@ func (r *record) text() field {
 	return text
 }
 
-// mostObjects limits the objects within objects of a line: each level decodes its text again.
+// mostObjects limits the nested objects in a line, because each level of nesting decodes its text again.
 const mostObjects = 32
 
 // unwrap returns the lines of text in a line of JSON, which may follow a prefix and hold

@@ -41,18 +41,19 @@ var patterns = sync.OnceValue(func() (all []pattern) {
 
 var everyPattern = sync.OnceValue(func() *patternIndex { return indexPatterns(patterns()) })
 
-// informative returns the patterns for entries below the level WARN. Those are most of a log.
-var informative = sync.OnceValue(func() *patternIndex {
+// infoPatterns returns the patterns for entries below the level WARN. Those are most of a log.
+var infoPatterns = sync.OnceValue(func() *patternIndex {
 	return indexPatterns(slices.DeleteFunc(slices.Clone(patterns()), func(p pattern) bool { return !p.info }))
 })
 
 // match returns the reason for an entry, or nil, and the line that shows it. Java prints
 // the root of a chain of exceptions last, so the innermost exception that says why decides.
-// Among other lines, the later one wins unless it says less.
+// Among other lines, the later one wins, unless its reason is less specific. With anyLevel, an entry of the
+// level INFO or WARN is matched like an error.
 func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	among := everyPattern()
 	if e.level == levelInfo && !anyLevel {
-		among = informative()
+		among = infoPatterns()
 	}
 	for line := range bytes.Lines(e.text) {
 		if len(line) < len(e.text) && isOnlyFrame(line) {
@@ -70,6 +71,7 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	if found == nil {
 		return nil, nil
 	}
+	// A fallback only names the part of Kafka that failed, which isn't worth reporting for a warning.
 	if mereWarning := e.level == levelWarning && !anyLevel; found.fallback && mereWarning {
 		return nil, nil
 	}

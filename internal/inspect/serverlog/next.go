@@ -17,7 +17,7 @@ import (
 // Next returns what to run on the broker's machine; nothing if the files aren't the cause.
 func (c *Cause) Next() advice.Step {
 	switch status := advice.Kafsck("status"); {
-	case c.next != nil:
+	case c.next != nil: // the reason has its own command
 		return c.next(&c.Place)
 	case c.Kind == Elsewhere, c.Kind == Routine:
 		return advice.Step{}
@@ -25,6 +25,7 @@ func (c *Cause) Next() advice.Step {
 		return advice.Do("check whether the files suit the broker's Kafka release", status.Args("--kafka-version").With(advice.Placeholder("VERSION")).With(c.logDirWords()...))
 	case c.Code == finding.OwnerMismatch:
 		return checkOwners(&c.Place)
+	// The findings of AreaStart are about ids, modes and configuration that prevent startup.
 	case c.Code.Area() == finding.AreaStart, c.Code == finding.PartitionDuplicate, c.Code == finding.MetaPropertiesConflict:
 		return advice.Do("check all log dirs against the broker's configuration", status.Args("--config", "server.properties"))
 	case len(c.Possible) > 0:
@@ -78,7 +79,7 @@ func checkOwners(p *Place) advice.Step {
 	return advice.Do("find all files that the broker's user can't use", status.With(p.logDirWords()...))
 }
 
-// showOwner is for a log dir that may be empty. kafsck status doesn't take that for a log dir.
+// showOwner suggests ls for a log dir that may be empty, because kafsck status doesn't recognise an empty log dir.
 func showOwner(p *Place) advice.Step {
 	return advice.Do("check whether the broker's user can write to the directory", listOwner(p.LogDir, "DIRECTORY"))
 }
@@ -117,8 +118,9 @@ func checkAllNodes(p *Place) advice.Step {
 // enough to know the remedy.
 var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch, finding.CheckpointMalformed}
 
-// Remedies returns what to do about owners, ids, modes, releases and checkpoints. The broker compared most of these
-// with its user, ZooKeeper or other nodes, so a check of its own files may find nothing.
+// Remedies returns the fixes that can be given without checking the files, because the message alone proves
+// the cause. That is so for wrong owners, ids, modes, releases and checkpoints. A check may even miss such a
+// cause, because the broker found it by comparing with its user, ZooKeeper or other nodes.
 func (c *Cause) Remedies() (remedies []string) {
 	needsNoCheck := c.Code.Area() == finding.AreaStart || slices.Contains(provedByMessage, c.Code)
 	if e, _ := finding.Explain(c.Code); needsNoCheck && len(c.Possible) == 0 {

@@ -19,7 +19,8 @@ type paste struct {
 }
 
 func (p *paste) Write(data []byte) (int, error) {
-	if p.tooLong = p.tooLong || len(p.text)+len(data) > longestPaste; !p.tooLong {
+	p.tooLong = p.tooLong || len(p.text)+len(data) > longestPaste
+	if !p.tooLong {
 		p.text = append(p.text, data...)
 	}
 	return len(data), nil
@@ -29,7 +30,7 @@ func (p *paste) Write(data []byte) (int, error) {
 // again: with messages of any level, and then with its wrapped lines joined.
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
-	wholeLog := h.run > 0 || h.up
+	wholeLog := h.run > 0 || h.up // the text includes a broker startup, so it isn't an excerpt
 	if h.paste.tooLong || wholeLog || best.hasInnerCause() {
 		return best, nil
 	}

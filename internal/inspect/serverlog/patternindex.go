@@ -50,7 +50,8 @@ func (x *patternIndex) startingIn(line []byte) iter.Seq[*pattern] {
 				if !bytes.HasPrefix(rest, p.parts[0]) || slices.Contains(seen, p) {
 					continue
 				}
-				if seen = append(seen, p); !yield(p) {
+				seen = append(seen, p)
+				if !yield(p) {
 					return
 				}
 			}

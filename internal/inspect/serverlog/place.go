@@ -41,7 +41,8 @@ const (
 	afterLogDir = `(?:\]| \((?:kafka|org)\.| with offset | with uuid | due to | is | has | because |\. A Kafka instance)`
 )
 
-// places are tried in this order.
+// places are the expressions that find a log dir (dir), a partition or a file in a message. For each of these
+// three parts, the first expression that matches wins.
 var places = sync.OnceValue(func() (all []*regexp.Regexp) {
 	inLogDir := pathStart + `(?P<file>(?P<dir>` + root + directories + `)`
 	for _, expression := range []string{
@@ -76,7 +77,9 @@ func (p *Place) complete(text []byte) {
 	}
 	if m := recordAt.FindSubmatch(text); m != nil && p.Offset == nil {
 		if offset, err := strconv.ParseInt(string(m[5]), 10, 64); err == nil {
-			p.Partition, p.Offset = fmt.Sprintf("%s%s-%s%s", m[1], m[3], m[2], m[4]), &offset
+			// Only one of the two forms has matched, so the groups of the other are empty.
+			p.Partition = fmt.Sprintf("%s%s-%s%s", m[1], m[3], m[2], m[4])
+			p.Offset = &offset
 		}
 	}
 	for _, place := range places() {

@@ -29,7 +29,7 @@ type Reason struct {
 	// next step tells them apart.
 	Possible []Possibility
 
-	// needs is set if the message doesn't say why, and asks for the text that does.
+	// needs is set if the message doesn't give the cause. It asks the user for the part of the log that does.
 	needs request
 	// about is set if the rest of an entry can change what the message means.
 	about subject
@@ -39,8 +39,8 @@ type Reason struct {
 	fallback bool
 	// beforeStart means that a script logs the message, and may start the broker nevertheless.
 	beforeStart bool
-	next        func(*Place) advice.Step // nil: check the log dir, unless the reason isn't there
-	logged      []finding.Message
+	next        func(*Place) advice.Step // the command to suggest; nil for the default of its Kind and Code
+	logged      []finding.Message        // the texts by which the message is recognised
 }
 
 // subject names a reason that inContext may correct.
@@ -69,7 +69,7 @@ const (
 	weightOfCause
 )
 
-// weight decides between the reasons that match one entry.
+// weight decides between the reasons that match one entry. The more specific a reason is, the higher its weight.
 func (r *Reason) weight() int {
 	switch {
 	case r.fallback:
@@ -84,7 +84,7 @@ func (r *Reason) weight() int {
 	return weightOfRoutine
 }
 
-// outweighs reports whether r says more than other. Nil says nothing.
+// outweighs reports whether r is more specific than other. Any reason outweighs nil.
 func (r *Reason) outweighs(other *Reason) bool {
 	if r == nil || other == nil {
 		return r != nil
@@ -102,8 +102,8 @@ func (r *Reason) RulesOutFiles() bool { return r.Kind == Elsewhere && !r.vague()
 // vague reports whether another message of the log may say more about the same failure.
 func (r *Reason) vague() bool { return r.general || r.fallback || r.Kind == Unknown }
 
-// allReasons returns the reasons for every message that kafsck knows. A message that
-// proves one finding is in the row of that code. The others are in the files reasons_*.go.
+// allReasons returns the reasons for every message that kafsck knows. A message that proves one finding is
+// listed in the explanation of that finding. The others are in the files reasons_*.go.
 func allReasons() []*Reason {
 	var all []*Reason
 	for _, e := range finding.Explanations() {
@@ -139,7 +139,7 @@ var recovering = Reason{
 	),
 }
 
-// texts returns messages that people don't know by the name of an exception.
+// texts returns messages that are recognised only by their text, and not by the name of an exception.
 func texts(all ...string) []finding.Message {
 	messages := make([]finding.Message, len(all))
 	for i, text := range all {

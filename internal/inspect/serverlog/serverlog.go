@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// Cause is an occurrence of a Reason in a log: the first one in the newest run of the broker that has it.
+// Cause is an occurrence of a Reason (a known message and its explanation) in a log. A log can cover several
+// runs of the broker, each from one startup to the next. A Cause describes the newest run that has the message.
 type Cause struct {
 	*Reason
 	Place
@@ -35,8 +36,10 @@ type Cause struct {
 
 // Diagnosis is what a log says.
 type Diagnosis struct {
-	Lines  int64
-	Causes []*Cause // the first cause, then the others; no echoes unless nothing else is there
+	Lines int64
+	// Causes begins with the most likely cause. An Echo, which is only the consequence of an earlier error,
+	// is listed only if it ranks first.
+	Causes []*Cause
 }
 
 // Read reads a broker's log or a pasted message. Its memory doesn't grow with the input.
@@ -52,7 +55,7 @@ func Read(ctx context.Context, r io.Reader) (*Diagnosis, error) {
 type history struct {
 	causes  []*Cause
 	newest  *Cause // the cause of the last entry that had a reason
-	run     int    // counts the starts
+	run     int    // counts the broker's startups
 	started int    // the newest run that came up
 	up      bool   // the current run is known to have come up
 	// pasted means that the user asks about exactly this text, so INFO messages count too.
@@ -76,10 +79,11 @@ func (h *history) add(e *entry) {
 	reason, shown := match(e, h.pasted)
 	switch {
 	case reason != nil:
+		// It is a known message.
 	case e.level == levelError, e.level == levelNone && has(e.text, "Exception"):
 		reason, shown = &unknown, rootLine(e.text)
 	case has(e.text, "kafka:type=kafka.Log4jController"), has(e.text, "Registered signal handlers"):
-		h.beginRun()
+		h.beginRun() // these are the first lines that a starting broker logs
 		return
 	case has(e.text, "Kafka Server started"), has(e.text, "[KafkaServer id=") && has(e.text, "] started"):
 		h.started, h.up = h.run, true
@@ -91,10 +95,11 @@ func (h *history) add(e *entry) {
 	default:
 		return
 	}
-	h.count(reason, e, shown)
+	h.addToCause(reason, e, shown)
 }
 
-// beginRun notes a start. If its script has just failed to format, that error belongs to it.
+// beginRun notes a broker startup. If the start script has just failed to format the log dirs, that error
+// belongs to the new run.
 func (h *history) beginRun() {
 	h.run++
 	if c := h.newest; c != nil && c.beforeStart && !h.up {
@@ -105,11 +110,12 @@ func (h *history) beginRun() {
 	h.up = false
 }
 
-// count adds an entry to the cause for its reason. shown is the line that shows the reason.
-func (h *history) count(reason *Reason, e *entry, shown []byte) {
-	c, l := h.causeFor(reason), cmp.Or(e.level, levelError)
+// addToCause adds an entry to the cause for its reason. shown is the line that shows the reason.
+func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
+	c := h.causeFor(reason)
+	l := cmp.Or(e.level, levelError)
 	h.newest = c
-	loggerFails := reason == &outside && has(shown, ".log")
+	loggerFails := reason == &outside && has(shown, ".log") // a file outside the log dirs, such as server.log
 	c.fixedByBroker = has(e.text, "rebuilding index")
 	if loggerFails || c.fixedByBroker || e.isAside(reason) {
 		l = levelWarning // logged as an error, but the broker goes on
@@ -124,15 +130,23 @@ func (h *history) count(reason *Reason, e *entry, shown []byte) {
 	fatalThisTime := fatal && c.survived
 	// Vague messages share one cause, and need not be related.
 	firstFatalOfMany := ends && reason.vague() && !c.fatal
-	if c.Count++; l > c.level || fatalThisTime || firstFatalOfMany {
-		c.level, c.Message, c.Place = l, quote(shown), Place{}
-		c.Source, c.Line, c.order = h.source, e.line, h.lines+e.line
+	c.Count++
+	// The cause quotes its first entry, unless a later entry is more serious.
+	if l > c.level || fatalThisTime || firstFatalOfMany {
+		c.level = l
+		c.Message = quote(shown)
+		c.Place = Place{}
+		c.Source = h.source
+		c.Line = e.line
+		c.order = h.lines + e.line
 		c.Why = reason.whyWith(innermostException(e.text))
 		c.complete(shown)
 		c.complete(e.text)
 	}
 	stillFatal := c.fatal && !c.survived
-	c.last, c.fatal, c.survived = now, ends || stillFatal, false
+	c.last = now
+	c.fatal = ends || stillFatal
+	c.survived = false
 }
 
 // isAside reports whether an entry is a remark of a script or of the JVM, after which startup continues.
@@ -148,7 +162,8 @@ func (e *entry) isAside(reason *Reason) bool {
 func (h *history) causeFor(reason *Reason) *Cause {
 	i := slices.IndexFunc(h.causes, func(c *Cause) bool { return c.Reason == reason })
 	if i < 0 {
-		i, h.causes = len(h.causes), append(h.causes, &Cause{run: -1})
+		i = len(h.causes)
+		h.causes = append(h.causes, &Cause{run: -1})
 	}
 	c := h.causes[i]
 	if c.run != h.run {
@@ -160,7 +175,7 @@ func (h *history) causeFor(reason *Reason) *Cause {
 // markSurvivors marks the causes of this run that were logged too long before a fatal error to explain it.
 func (h *history) markSurvivors(fatalAt time.Time) {
 	for _, c := range h.causes {
-		longBefore := !c.last.IsZero() && fatalAt.Sub(c.last) > longestDying
+		longBefore := !c.last.IsZero() && fatalAt.Sub(c.last) > maxCauseAge
 		if c.run == h.run && longBefore {
 			c.survived = true
 		}
@@ -171,8 +186,8 @@ func (h *history) endRecovery() {
 	h.causes = slices.DeleteFunc(h.causes, func(c *Cause) bool { return c.Reason == &recovering })
 }
 
-// longestDying is how long before a fatal error its cause may be logged.
-const longestDying = 10 * time.Minute
+// maxCauseAge is how long before a fatal error its cause may be logged.
+const maxCauseAge = 10 * time.Minute
 
 // ranked puts first what failed most recently, and within one run what failed first.
 func (h *history) ranked() []*Cause {
@@ -191,7 +206,9 @@ func (h *history) ranked() []*Cause {
 		if first := h.causes[0]; i == 0 || c.Kind != Echo {
 			causes = append(causes, c)
 		} else if c.run == first.run && first.LogDir == "" {
-			first.LogDir, first.MoreLogDirs = c.LogDir, c.MoreLogDirs
+			// An echo isn't listed, but it may name the log dir that the first cause doesn't.
+			first.LogDir = c.LogDir
+			first.MoreLogDirs = c.MoreLogDirs
 		}
 	}
 	return causes
@@ -252,6 +269,7 @@ func namesException(line []byte) bool {
 	return named && !isOnlyFrame(line)
 }
 
+// quote returns the message in a line, without its timestamp and level, and shortened to mostQuoted bytes.
 func quote(line []byte) string {
 	l, rest := levelOf(line)
 	if at := exceptionName.FindIndex(rest); l == levelNone && at != nil {

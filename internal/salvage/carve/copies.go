@@ -5,9 +5,8 @@ import (
 	"encoding/binary"
 )
 
-// mostSeen is how many batches are remembered. If there are more, every second
-// one is forgotten, then three of four, and so on. That is enough, because
-// copies of an extent have many batches.
+// mostSeen is how many batches are remembered. If a disk has more, only every second one is remembered,
+// then every fourth, and so on. A sample is enough, because two copies of a file share many batches.
 const mostSeen = 1 << 20
 
 // copies finds runs (series of consecutive batches) that have the same batches: older copies of a
@@ -19,8 +18,8 @@ type copies struct {
 	hits  map[int32]*hits  // other runs that have batches of the current one
 }
 
-// hits counts the batches that the current run has in common with another one,
-// between the first and the last of them.
+// hits counts the batches that the current run has in common with another run. first and last are the
+// numbers of the first and the last common batch, among the remembered batches of the current run.
 type hits struct{ count, first, last int }
 
 // identity identifies a batch. Its zero value means that the batch can't be
@@ -70,10 +69,12 @@ func (c *copies) forget() {
 
 // end finishes the current run and calls same for each run that it is a copy
 // of, completely or in part. One common batch proves nothing if a run has more:
-// a producer may write the same to several partitions.
+// a producer may write identical batches to several partitions.
 func (c *copies) end(same func(other int32)) {
 	for other, h := range c.hits {
-		if h.count >= min(2, c.noted) && 2*h.count > h.last-h.first {
+		enough := h.count >= min(2, c.noted)
+		dense := 2*h.count > h.last-h.first // at least half of the batches between the first and the last hit
+		if enough && dense {
 			same(other)
 		}
 	}
@@ -81,9 +82,8 @@ func (c *copies) end(same func(other int32)) {
 	clear(c.hits)
 }
 
-// hash doesn't change between runs of the program, so a resumed search finds
-// the same. A cryptographic hash prevents anybody from making many batches that
-// are all remembered.
+// hash is the same in every process, so that a resumed search gets the same result. It is cryptographic, so
+// that nobody can craft batches that all end up in the sample and exhaust the memory.
 func (i *identity) hash() uint64 {
 	var data [20]byte
 	binary.BigEndian.PutUint64(data[:], uint64(i.offset))

@@ -41,9 +41,9 @@ type finder struct {
 	copied  []pair // of runs that have the same batches
 	byFirst []*run // by their first offset
 	groups  groups
-	credit  int64
-	memory  *Memory // nil: progress is not saved
-	saved   time.Time
+	credit  int64     // how many more bytes may be read to join the pieces of fragmented batches
+	memory  *Memory   // nil: progress is not saved
+	saved   time.Time // when progress was last saved
 	buffers [2][]byte
 }
 
@@ -51,8 +51,7 @@ type finder struct {
 type pair struct{ a, b int32 }
 
 const (
-	// cutCredit and cutPerByte limit how many bytes are read that may be the
-	// rest of a batch.
+	// The credit starts at cutCredit, and grows by cutPerByte for each byte of the sources.
 	cutCredit  = 256 << 20
 	cutPerByte = 2
 )
@@ -95,10 +94,11 @@ func (f *finder) partitions() []Partition {
 	var found []Partition
 	for _, g := range f.groups.all() {
 		var p Partition
-		stretches := slices.Clone(g.cuts)
+		stretches := slices.Clone(g.cuts) // the batches that are stored in two pieces
 		for _, r := range g.runs {
 			to := r.to
-			if r.torn && r == g.ending { // so that readers notice what is lost
+			// If an incomplete batch ends the log, include its header, so that salvage reports the loss.
+			if r.torn && r == g.ending {
 				to = min(to+recordbatch.HeaderSize, f.sources[r.source].Size)
 			}
 			stretches = append(stretches, Stretch{r.span, []Extent{{r.source, r.from, to}}})

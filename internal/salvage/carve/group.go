@@ -8,7 +8,7 @@ type groups struct {
 	cuts   []cut
 }
 
-// cut is a batch in two pieces, and a run of its group.
+// cut is a batch that the file system stored in two pieces, and the number of the run that it follows.
 type cut struct {
 	Stretch
 	run int32
@@ -17,7 +17,7 @@ type cut struct {
 // group is a set of runs of one partition.
 type group struct {
 	span
-	beginning, ending *run
+	beginning, ending *run // the runs with the lowest and the highest offset
 	runs              []*run
 	cuts              []Stretch
 }
@@ -51,26 +51,28 @@ func (g *groups) joinCut(s *Stretch, a, b int32) {
 
 // all lists the groups by their first run.
 func (g *groups) all() (all []*group) {
-	of := make(map[int32]*group)
+	byRoot := make(map[int32]*group)
 	for i, r := range g.runs {
 		root := g.find(int32(i))
-		one := of[root]
-		if one == nil {
-			one = &group{span: r.span, beginning: r, ending: r}
-			of[root] = one
-			all = append(all, one)
+		current := byRoot[root]
+		if current == nil {
+			current = &group{span: r.span, beginning: r, ending: r}
+			byRoot[root] = current
+			all = append(all, current)
 		}
-		one.runs = append(one.runs, r)
-		if r.first < one.first {
-			one.first, one.beginning = r.first, r
+		current.runs = append(current.runs, r)
+		if r.first < current.first {
+			current.first = r.first
+			current.beginning = r
 		}
-		if r.last > one.last {
-			one.last, one.ending = r.last, r
+		if r.last > current.last {
+			current.last = r.last
+			current.ending = r
 		}
 	}
 	for _, c := range g.cuts {
-		one := of[g.find(c.run)]
-		one.cuts = append(one.cuts, c.Stretch)
+		current := byRoot[g.find(c.run)]
+		current.cuts = append(current.cuts, c.Stretch)
 	}
 	return all
 }

@@ -26,7 +26,7 @@ func (f *finder) link(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		joined, next, err := f.cutBatch(r)
+		joined, next, err := f.joinCutBatch(r)
 		if err != nil {
 			return err
 		}
@@ -47,17 +47,16 @@ func (f *finder) link(ctx context.Context) error {
 			f.groups.join(r.number, r.number+1)
 		}
 	}
-	f.damagedLogs()
-	f.follow(goesOn)
-	f.follow(unknown)
+	f.joinDamagedLogs()
+	// Stronger evidence goes first: a producer that continues, and only then offsets alone.
+	f.joinConsecutive(producerContinues)
+	f.joinConsecutive(unknown)
 	return nil
 }
 
-// damagedBetween reports whether run a and the next one in the source, b, belong
-// to one file with damage between them. The bytes there must be
-// a batch with only a wrong length, or one with a damaged header while a
-// producer continues after it. An intact header that leads elsewhere belongs to
-// a batch in two pieces, and zeros up to the next sector are the end of a file.
+// damagedBetween reports whether run a and the next run in the source, b, belong to one file with damage
+// between them. It accepts two kinds of damage: a batch in which only the length is wrong, and a damaged
+// header after which a producer continues its sequence.
 func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	size := b.from - a.to
 	if a.source != b.source || a.to%sector == 0 || size > maxCut || b.first <= a.last {
@@ -70,32 +69,36 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	var between recordbatch.Batch
 	if !recordbatch.LikelyHeader(&between, head, a.to) {
 		rest, err := f.read(a.source, a.to, sector-a.to%sector)
-		return len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0 && compare(a, b) == goesOn, err
+		// Zeros up to the next sector are the end of a file, and not damage.
+		hasData := len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0
+		return hasData && compareProducers(a, b) == producerContinues, err
 	}
-	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.affords(size) {
+	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.spend(size) {
 		return false, nil
 	}
 	data, err := f.read(a.source, a.to, size)
 	if err != nil || int64(len(data)) < size {
 		return false, err
 	}
+	// If the checksum fits all bytes up to b, they are one batch with a wrong length.
 	s := sumOf(&between)
 	return crc32.Checksum(data[s.start:], s.table) == between.CRC, nil
 }
 
-// damagedLogs joins the runs of each source that is itself a damaged log, not
+// joinDamagedLogs joins the runs of each source that is itself a damaged log, not
 // an image of a disk: it begins with a batch, offsets rise from run to run, and
 // the producers continue, if there are any.
-func (f *finder) damagedLogs() {
+func (f *finder) joinDamagedLogs() {
 	for first := 0; first < len(f.runs); {
 		next := first + 1
-		one := f.runs[first].from == 0
+		isOneLog := f.runs[first].from == 0
 		for ; next < len(f.runs) && f.runs[next].source == f.runs[first].source; next++ {
 			a, b := f.runs[next-1], f.runs[next]
-			by := compare(a, b)
-			one = one && b.first > a.last && (by == goesOn || by == unknown && len(a.tail)+len(b.head) == 0)
+			by := compareProducers(a, b)
+			noProducers := len(a.tail)+len(b.head) == 0
+			isOneLog = isOneLog && b.first > a.last && (by == producerContinues || by == unknown && noProducers)
 		}
-		for i := first + 1; one && i < next; i++ {
+		for i := first + 1; isOneLog && i < next; i++ {
 			f.groups.join(int32(first), int32(i))
 			f.runs[i-1].torn = false
 		}
@@ -103,14 +106,14 @@ func (f *finder) damagedLogs() {
 	}
 }
 
-// follow joins two groups if the offsets of the second continue where the
-// first ends, and the producers match: they continue (goesOn), or there are none in
-// common (unknown). The second group must begin a file, and the first must end
-// one. If several groups fit, none is joined.
-func (f *finder) follow(by evidence) {
+// joinConsecutive joins two groups if the offsets of the second continue where the first ends, and if
+// comparing their producers gives the evidence by. The second group must begin a file, and the first must
+// end one. If several groups fit, none is joined.
+func (f *finder) joinConsecutive(by evidence) {
 	all := f.groups.all()
 	begin, end := make(map[int64][]*group), make(map[int64][]*group)
 	for _, g := range all {
+		// A file begins at a sector boundary, but its first batch may seem to begin a few bytes away from it.
 		if from := g.beginning.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
 			begin[g.first] = append(begin[g.first], g)
 		}
@@ -120,9 +123,13 @@ func (f *finder) follow(by evidence) {
 	}
 	type link struct{ a, b *group }
 	var links []link
+	fit := func(a, b *group) bool {
+		return positionsFit(a.ending, b.beginning) && compareProducers(a.ending, b.beginning) == by
+	}
 	for _, a := range all {
-		b := only(begin[a.expected()], func(b *group) bool { return follows(a.ending, b.beginning) && compare(a.ending, b.beginning) == by })
-		if !a.ending.torn && b != nil && a == only(end[b.first], func(a *group) bool { return follows(a.ending, b.beginning) && compare(a.ending, b.beginning) == by }) {
+		// b must be the only possible successor of a, and a the only possible predecessor of b.
+		b := only(begin[a.expected()], func(other *group) bool { return fit(a, other) })
+		if !a.ending.torn && b != nil && a == only(end[b.first], func(other *group) bool { return fit(other, b) }) {
 			links = append(links, link{a, b})
 		}
 	}
@@ -131,11 +138,10 @@ func (f *finder) follow(by evidence) {
 	}
 }
 
-// follows reports whether b may come after a, judging by their places on the
-// disk. Either b begins a file. Or both are cut at the same place in a sector,
-// so near to the start or end of a batch that bytes of another file complete
-// it.
-func follows(a, b *run) bool { return b.from%sector == 0 || b.from%sector == a.to%sector }
+// positionsFit reports whether b may come after a, judging by their positions on the disk. That is so if b
+// begins at a sector boundary, like a file. It is also so if a ends and b begins at the same position within
+// a sector: the file was then fragmented so near the edge of a batch that foreign bytes happened to complete it.
+func positionsFit(a, b *run) bool { return b.from%sector == 0 || b.from%sector == a.to%sector }
 
 // only returns the only element that ok accepts, or nil if there are none or
 // several.

@@ -14,10 +14,10 @@ type producer struct {
 	id          int64
 	epoch       int16
 	first, last int32 // sequences
-	batch       int64 // number within the run
+	batch       int64 // the number of its batch within the run
 }
 
-// noteLast records the last sequences of each producer in the latest batches.
+// noteLast adds p to tail, which has the latest batch of each producer among the last producerBatches batches.
 func noteLast(tail []producer, p *producer) []producer {
 	kept := tail[:0]
 	for i := range tail {
@@ -33,29 +33,30 @@ func noteLast(tail []producer, p *producer) []producer {
 type evidence uint8
 
 const (
-	contradiction evidence = iota // a sequence that can't follow
-	unknown                       // no producer is in both runs
-	goesOn                        // a producer's next sequence, or a later one that the missing offsets explain
+	contradiction     evidence = iota // a sequence that can't follow
+	unknown                           // no producer is in both runs
+	producerContinues                 // a producer's next sequence, or a later one that the missing offsets explain
 )
 
-// compare checks whether run b can follow run a, by the producer sequences at their ends.
-func compare(a, b *run) evidence {
+// compareProducers checks whether run b can follow run a, by the producer sequences at their ends.
+func compareProducers(a, b *run) evidence {
 	missing := b.first - a.expected()
 	result := unknown
 	for i := range b.head {
-		switch goOn(a.tail, &b.head[i], missing) {
+		switch compareProducer(a.tail, &b.head[i], missing) {
 		case contradiction:
 			return contradiction
-		case goesOn:
-			result = goesOn
+		case producerContinues:
+			result = producerContinues
 		}
 	}
 	return result
 }
 
-// goOn checks whether a producer continues where the producers of tail stopped. There are missing
-// offsets between them: a sequence can't grow by more than that.
-func goOn(tail []producer, next *producer, missing int64) evidence {
+// compareProducer checks whether the producer next continues its sequence from tail, the producers at the
+// end of the earlier run. missing is the number of offsets between the two runs, and the sequence can't
+// have skipped more numbers than that.
+func compareProducer(tail []producer, next *producer, missing int64) evidence {
 	for i := range tail {
 		last := &tail[i]
 		switch {
@@ -64,7 +65,7 @@ func goOn(tail []producer, next *producer, missing int64) evidence {
 		case next.epoch < last.epoch:
 			return contradiction
 		case next.epoch > last.epoch:
-			return unknown // it starts again at 0
+			return unknown // in a new epoch, the sequence starts again at 0
 		}
 		skipped := int64(next.first) - int64(recordbatch.AddSequence(last.last, 1))
 		if skipped < 0 {
@@ -73,7 +74,7 @@ func goOn(tail []producer, next *producer, missing int64) evidence {
 		if skipped > missing {
 			return contradiction
 		}
-		return goesOn
+		return producerContinues
 	}
 	return unknown
 }

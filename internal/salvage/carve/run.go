@@ -28,7 +28,7 @@ type run struct {
 	batches  int64
 	records  int64
 	head     []producer // the first sequences of each producer
-	tail     []producer
+	tail     []producer // the last sequences of each producer
 	// torn means that the file has the start of another batch after the run.
 	torn bool
 }
@@ -40,7 +40,7 @@ type batch struct {
 	from, to int64 // positions
 	records  int64
 	producer producer
-	identity identity
+	identity identity // for recognising another copy of this batch
 }
 
 // newBatch returns what is known about b. Impossible offsets are −1.
@@ -50,20 +50,20 @@ func newBatch(d *recordbatch.Decoder, b *recordbatch.Batch) *batch {
 	if n.first < 0 || n.last < n.first || n.last == math.MaxInt64 {
 		n.span = span{-1, -1}
 	}
-	// Markers of a transaction are the same in all partitions that it wrote to.
+	// A transaction marker gets no identity, because the same marker can be in several partitions.
 	if !b.IsControl() {
 		n.identity = identity{b.Offset, b.Size, b.CRC}
 	}
-	if n.producer.id = -1; b.BaseSequence >= 0 {
+	n.producer.id = -1
+	if b.BaseSequence >= 0 {
 		n.producer = producer{id: b.ProducerID, epoch: b.ProducerEpoch, first: b.BaseSequence, last: b.LastSequence()}
 	}
 	return n
 }
 
-// mayHaveForeignOffset reports whether the base offset of a batch found at position may
-// belong to another file. If a file system cuts a batch within the first 17
-// bytes, which the checksum doesn't cover, the rest of it is found with
-// whatever precedes it on the disk as its start.
+// mayHaveForeignOffset reports whether the base offset of a batch found at position may consist of bytes of
+// another file. The checksum doesn't cover the first 17 bytes of a batch. If a file is fragmented within those,
+// the second fragment still looks like a valid batch, together with whatever precedes it on the disk.
 func mayHaveForeignOffset(position int64) bool {
 	return (position+recordbatch.MagicPosition)%sector < recordbatch.MagicPosition
 }

@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// Searching a large disk for batches takes hours. This file saves the runs (series of consecutive batches)
+// found so far, so that --resume can continue an interrupted search.
+
 // saveEvery is how often a search saves its progress, and so how much work a
 // killed one can lose.
 const saveEvery = 5 * time.Second
@@ -61,7 +64,7 @@ func number[T int | int16 | int32 | int64 | uint](c *coder, n *T) {
 }
 
 // list encodes or decodes a slice. Each element takes at least one byte.
-func list[T any](c *coder, all *[]T, one func(*coder, *T)) {
+func list[T any](c *coder, all *[]T, codeElement func(*coder, *T)) {
 	n := len(*all)
 	number(c, &n)
 	if c.reading {
@@ -72,7 +75,7 @@ func list[T any](c *coder, all *[]T, one func(*coder, *T)) {
 		*all = make([]T, n)
 	}
 	for i := range *all {
-		one(c, &(*all)[i])
+		codeElement(c, &(*all)[i])
 	}
 }
 
@@ -90,9 +93,9 @@ func (r *run) code(c *coder) {
 	}
 	number(c, &r.number)
 	number(c, &r.source)
-	one := func(c *coder, p *producer) { p.code(c) }
-	list(c, &r.head, one)
-	list(c, &r.tail, one)
+	codeProducer := func(c *coder, p *producer) { p.code(c) }
+	list(c, &r.head, codeProducer)
+	list(c, &r.tail, codeProducer)
 }
 
 // place is where a search continues, in one of the sources.
@@ -109,9 +112,10 @@ func (f *finder) code(c *coder, at *place) bool {
 	for _, s := range f.sources {
 		_, _ = sources.Write(binary.BigEndian.AppendUint64([]byte(s.Path), uint64(s.Size)))
 	}
-	same := int64(sources.Sum32())
-	number(c, &same)
-	if same != int64(sources.Sum32()) {
+	// When reading, number overwrites this value with the saved checksum of the sources' paths and sizes.
+	saved := int64(sources.Sum32())
+	number(c, &saved)
+	if saved != int64(sources.Sum32()) {
 		return false
 	}
 	number(c, &at.source)
@@ -139,12 +143,12 @@ func (c *copies) code(to *coder) {
 		all = append(all, seen{int64(id), run})
 	}
 	list(to, &all, func(to *coder, s *seen) { number(to, &s.id); number(to, &s.run) })
-	for _, one := range all {
-		c.seen[uint64(one.id)] = one.run
+	for _, s := range all {
+		c.seen[uint64(s.id)] = s.run
 	}
 }
 
-// save saves what was found before a place, if it is time.
+// save saves what was found before a place. Unless now is set, it does so at most once per saveEvery.
 func (f *finder) save(at place, now bool) error {
 	if f.memory == nil || !now && time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery) {
 		return nil

@@ -14,16 +14,16 @@ type Source struct {
 	Size   int64
 }
 
-// scanner builds runs from the batches of one source.
+// scanner builds runs (series of consecutive batches) from the batches of one source. It holds back the
+// newest batch until the next one shows whether its base offset, which no checksum covers, can be right.
 type scanner struct {
 	finder *finder
 	source int
 	run    *run   // the current run
 	held   *batch // the newest batch, not yet in a run
-	// bridge is where damaged batches after the newest one end, and expected the
-	// offset after them.
-	bridge, expected int64
-	ended            int64 // position where the last run ends
+	// If damaged batches follow the newest one, these are the position and the offset after them.
+	damageEnd, offsetAfterDamage int64
+	ended                        int64 // position where the last run ends
 }
 
 // scan searches a source from a place on.
@@ -52,10 +52,13 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 					}
 				}
 			case s.held == nil:
-			case chunk.Items[i].IsBatch() && s.touches(b.Position, b.Offset):
-				s.bridge, s.expected = b.EndPosition(), b.LastOffset()+1
+				// Bytes before the first batch are of no use.
+			case chunk.Items[i].IsBatch() && s.inSameFile(b.Position, b.Offset):
+				// A damaged batch of the same file doesn't end the run.
+				s.damageEnd = b.EndPosition()
+				s.offsetAfterDamage = b.LastOffset() + 1
 			default:
-				b, err := f.covered(source, s.held.to)
+				b, err := f.overlappedBatch(source, s.held.to)
 				if err != nil {
 					return err
 				}
@@ -73,11 +76,10 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 // offset.
 const zerosAtEnds = 7
 
-// covered returns an intact batch whose first bytes seem to be the last ones of
-// a batch that ends at position; nil if there is none. Batches often begin and
-// end with zeros: if a file system cut one before its last bytes, the first
-// bytes of another file may complete it.
-func (f *finder) covered(source int, position int64) (*recordbatch.Batch, error) {
+// overlappedBatch returns an intact batch that begins just before position, where another batch seems to
+// end, or nil. Batches often begin and end with zeros. If a file was fragmented within the last zeros of a
+// batch, the first zeros of the next file on the disk complete that batch, and the scan misses the next one.
+func (f *finder) overlappedBatch(source int, position int64) (*recordbatch.Batch, error) {
 	from := position - position%sector
 	if in := position - from; in == 0 || in > zerosAtEnds {
 		return nil, nil
@@ -87,7 +89,7 @@ func (f *finder) covered(source int, position int64) (*recordbatch.Batch, error)
 		return nil, err
 	}
 	var b recordbatch.Batch
-	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxCut || !f.affords(b.Size) {
+	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxCut || !f.spend(b.Size) {
 		return nil, nil
 	}
 	if b.Data, err = f.read(source, from, b.Size); err != nil || !recordbatch.Intact(b.Data) {
@@ -96,12 +98,14 @@ func (f *finder) covered(source int, position int64) (*recordbatch.Batch, error)
 	return &b, nil
 }
 
-// touches reports whether the batch at position belongs to the same file as the
+// inSameFile reports whether the batch at position belongs to the same file as the
 // newest one: it follows that one, or a damaged one of known length, or begins
 // in the sector in which that one ends.
-func (s *scanner) touches(position, offset int64) bool {
-	return position == s.held.to || position == s.bridge && offset == s.expected ||
-		position-position%sector < s.held.to && !mayHaveForeignOffset(position)
+func (s *scanner) inSameFile(position, offset int64) bool {
+	adjacent := position == s.held.to
+	afterDamagedBatch := position == s.damageEnd && offset == s.offsetAfterDamage
+	sharesSector := position-position%sector < s.held.to && !mayHaveForeignOffset(position)
+	return adjacent || afterDamagedBatch || sharesSector
 }
 
 // next handles the next batch, and adds the previous one to a run.
@@ -110,41 +114,44 @@ func (s *scanner) next(b *batch) {
 		s.held = b
 		return
 	}
-	if !s.touches(b.from, b.first) {
-		s.place(nil)
+	if !s.inSameFile(b.from, b.first) {
+		s.addHeld(nil)
 		s.finish()
 	} else {
-		s.place(b)
+		s.addHeld(b)
 	}
 	s.held = b
 }
 
-// place adds the newest batch to a run. next is the one that follows it in the
+// addHeld adds the newest batch to a run. next is the one that follows it in the
 // file; nil if there is none.
-func (s *scanner) place(next *batch) {
+func (s *scanner) addHeld(next *batch) {
 	b := s.held
 	s.held = nil
 	if s.run != nil {
-		// Another file may begin at a sector. Elsewhere, two batches that continue each
-		// other show it: a single one may have a wrong offset.
-		back := b.first <= s.run.last
-		if b.from%sector == 0 && (back || goOn(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction) ||
-			back && next != nil && next.first == b.expected() {
+		// Check whether b begins another file. At a sector boundary, a lower offset or a broken producer
+		// sequence is enough. Elsewhere, the next batch must confirm the lower offset, which may be damaged.
+		goesBack := b.first <= s.run.last
+		atSector := b.from%sector == 0
+		breaksAtSector := atSector && (goesBack || compareProducer(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction)
+		confirmedByNext := next != nil && next.first == b.expected()
+		if breaksAtSector || goesBack && confirmedByNext {
 			s.end()
 		}
 	}
 	if s.run == nil {
 		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.expected() {
-			return
+			return // the bytes of its base offset probably belong to another file
 		}
 		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended}
 	}
 	last := s.run.last
 	outOfPlace := b.first <= last
 	if next != nil && next.first > last && next.first <= b.last {
-		// One of the two has a wrong offset, unless next belongs to another
-		// file.
-		outOfPlace = outOfPlace || next.from%sector != 0 || next.first == last+1+b.last-b.first+1
+		// The two batches overlap, so one has a wrong offset, unless next begins another file. b is to blame
+		// if next isn't at a sector boundary, or if b would exactly fill the gap before next.
+		fillsGap := next.first == last+1+b.last-b.first+1
+		outOfPlace = outOfPlace || next.from%sector != 0 || fillsGap
 	}
 	s.run.add(b, outOfPlace)
 	s.finder.copies.note(int32(len(s.finder.runs)), b)
@@ -153,7 +160,7 @@ func (s *scanner) place(next *batch) {
 // finish ends the current run.
 func (s *scanner) finish() {
 	if s.held != nil {
-		s.place(nil)
+		s.addHeld(nil)
 	}
 	s.end()
 }

@@ -19,9 +19,10 @@ type Key struct {
 	partition int32
 }
 
-// coordinator reads a partition of the group or transaction coordinators, and ignores
-// others. Transaction coordinators also know producer ids that were not used yet.
-func (d *LogDir) coordinator(ctx context.Context, p *logdir.Partition) error {
+// readCoordinator collects the keys and the highest producer id in a partition of __consumer_offsets or
+// __transaction_state, and ignores other partitions. __transaction_state also has producer ids that
+// haven't written a record yet.
+func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error {
 	seen := map[string]bool{}
 	reader := topiclog.Reader{Topic: topics.ConsumerOffsets, Last: topiclog.All}
 	if p.Dir.Topic == topics.TransactionState.String() {
@@ -51,7 +52,7 @@ func (d *LogDir) coordinator(ctx context.Context, p *logdir.Partition) error {
 	return p.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, v.Logs()) })
 }
 
-// hashOf returns Utils.abs of String.hashCode.
+// hashOf returns the hash by which Kafka assigns a key to a coordinator: Utils.abs of Java's String.hashCode.
 func hashOf(s string) int32 {
 	var h int32
 	for _, unit := range utf16.Encode([]rune(s)) {
@@ -60,7 +61,7 @@ func hashOf(s string) int32 {
 	if h < 0 {
 		h = -h
 	}
-	return max(h, 0) // there is no positive value for the smallest number
+	return max(h, 0) // math.MinInt32 stays negative when negated, and Kafka maps it to 0
 }
 
 // partitionsOf returns how many partitions one of Kafka's internal topics has. The

@@ -6,52 +6,54 @@ import (
 	"slices"
 )
 
-// newest returns the copy of the metadata log to build on, or nil if none is
-// usable. held counts the directories of each topic id in the log dirs.
+// chooseBase returns the copy of the metadata log to build on, or nil if none is
+// usable. dirsByTopic counts the directories of each topic id in the log dirs.
 //
 // Within one history, the copy with the highest epoch and offset is the newest, and
 // intact copies are preferred to damaged ones. If the log was lost and started
 // again, its offsets say nothing about its age. Such a log is recognised by the
 // topics that it lacks.
-func newest(copies []*Copy, held map[UUID]int) *Copy {
+func chooseBase(copies []*Copy, dirsByTopic map[UUID]int) *Copy {
 	var best *Copy
 	for _, c := range copies {
-		if len(held) > 0 && c.knows(held) == 0 {
+		if len(dirsByTopic) > 0 && c.knownDirs(dirsByTopic) == 0 {
 			continue
 		}
-		if best == nil || c.better(best, held) {
+		if best == nil || c.better(best, dirsByTopic) {
 			best = c
 		}
 	}
 	return best
 }
 
-// knows returns how many directories belong to topics in the copy.
-func (c *Copy) knows(held map[UUID]int) (n int) {
+// knownDirs returns how many of the partition directories belong to topics that the copy has.
+func (c *Copy) knownDirs(dirsByTopic map[UUID]int) (n int) {
 	for id := range c.Topics {
-		n += held[id]
+		n += dirsByTopic[id]
 	}
 	return n
 }
 
 // better reports whether c is preferable to another copy.
-func (c *Copy) better(o *Copy, held map[UUID]int) bool {
+func (c *Copy) better(o *Copy, dirsByTopic map[UUID]int) bool {
 	if !c.SameHistory(o) {
-		return c.knows(held) > o.knows(held)
+		return c.knownDirs(dirsByTopic) > o.knownDirs(dirsByTopic)
 	}
-	switch damaged, other := len(c.Damage) > 0, len(o.Damage) > 0; {
-	case damaged == other:
+	damaged := len(c.Damage) > 0
+	otherDamaged := len(o.Damage) > 0
+	switch {
+	case damaged == otherDamaged:
 		return c.after(o)
 	case damaged:
-		return c.outdates(o, held)
+		return c.outdates(o, dirsByTopic)
 	}
-	return !o.outdates(c, held)
+	return !o.outdates(c, dirsByTopic)
 }
 
-// outdates reports whether an intact copy is so old that the rest of the damaged
-// copy c is more useful, because it has topics that the intact one lacks.
-func (c *Copy) outdates(intact *Copy, held map[UUID]int) bool {
-	return c.after(intact) && c.knows(held) > intact.knows(held)
+// outdates reports whether the damaged copy c is better than an intact one. That is so if the usable
+// part of c is newer, and has topics that the intact copy lacks.
+func (c *Copy) outdates(intact *Copy, dirsByTopic map[UUID]int) bool {
+	return c.after(intact) && c.knownDirs(dirsByTopic) > intact.knownDirs(dirsByTopic)
 }
 
 func (c *Copy) after(o *Copy) bool {
@@ -59,7 +61,7 @@ func (c *Copy) after(o *Copy) bool {
 }
 
 // SameHistory reports whether the two are copies of the same log. Topic ids are
-// random, so copies with a common one are. Copies without topics may be.
+// random, so one common id proves it. A copy without topics is assumed to be of the same log.
 func (c *Copy) SameHistory(o *Copy) bool {
 	if len(c.Topics) == 0 || len(o.Topics) == 0 {
 		return true

@@ -16,7 +16,7 @@ import (
 type Partition struct {
 	Number int32
 	*cluster.Partition
-	// Held are the replicas in the log dirs, by node. If there are none, the
+	// Held are the replicas found in the given log dirs, by node. If there are none, the
 	// restored partition is empty.
 	Held []*Replica
 	// Written is false if the state in the copy is kept.
@@ -67,13 +67,14 @@ func (r *Replica) rank() int {
 }
 
 // compare orders replicas by their records: first by the leader epoch of the last
-// one, then by the log end. A replica that doesn't load has none.
+// one, then by the log end. A replica that its broker can't load comes before all others.
 func (r *Replica) compare(o *Replica) int {
+	// Capping the rank at 1 makes a stray directory equal to one in use.
 	return cmp.Or(cmp.Compare(min(r.rank(), 1), min(o.rank(), 1)), cmp.Compare(r.Epoch, o.Epoch), cmp.Compare(r.LogEnd, o.LogEnd))
 }
 
-// complete returns the nodes that have all records.
-func complete(held []*Replica) (nodes []int32) {
+// completeReplicas returns the nodes that have all records.
+func completeReplicas(held []*Replica) (nodes []int32) {
 	if len(held) == 0 {
 		return nil
 	}
@@ -95,41 +96,41 @@ func lastEpoch(held []*Replica) int32 {
 	return epoch
 }
 
-// fresh returns the state of a partition that only the log dirs know. The order of
+// stateFromLogs returns the state of a partition that only the log dirs know. The order of
 // replicas rotates, so that not every partition prefers the same leader.
-func fresh(number int32, held []*Replica) *cluster.Partition {
-	p := &cluster.Partition{LeaderEpoch: lastEpoch(held) + 1, ISR: complete(held)}
+func stateFromLogs(number int32, held []*Replica) *cluster.Partition {
+	p := &cluster.Partition{LeaderEpoch: lastEpoch(held) + 1, ISR: completeReplicas(held)}
 	for i := range held {
 		r := held[(i+int(number))%len(held)]
 		p.Replicas = append(p.Replicas, r.Node)
 		p.Directories = append(p.Directories, r.LogDir)
 	}
-	lead(p)
+	chooseLeader(p)
 	return p
 }
 
-// revised returns the state of a partition in the copy, corrected by the logs. If
+// correctedState returns the state of a partition in the copy, corrected by the logs. If
 // they agree, it returns known itself.
 //
 // The logs take precedence if they have a leader epoch that the copy lacks, or if a replica that
 // could become the leader lacks records of another one. Nothing is known about replicas whose log
 // dir isn't available: if one of them could lead, the copy's state is kept.
-func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
-	stale := lastEpoch(held) > known.LeaderEpoch
-	if !stale { // a directory that the copy doesn't assign to its broker is a leftover
+func correctedState(known *cluster.Partition, held []*Replica) *cluster.Partition {
+	copyIsStale := lastEpoch(held) > known.LeaderEpoch
+	if !copyIsStale { // a directory that the copy doesn't assign to its broker is a leftover
 		held = slices.DeleteFunc(slices.Clone(held), func(r *Replica) bool { return !slices.Contains(known.Replicas, r.Node) })
 	}
 	candidates := electable(known)
-	all := complete(held)
-	available := !slices.ContainsFunc(candidates, func(node int32) bool {
+	all := completeReplicas(held)
+	allCandidatesGiven := !slices.ContainsFunc(candidates, func(node int32) bool {
 		return !slices.ContainsFunc(held, func(r *Replica) bool { return r.Node == node })
 	})
-	worse := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(all, node) })
+	candidateLacksRecords := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(all, node) })
 	p := *known
 	switch {
 	case len(held) == 0:
 		return known
-	case stale || available && worse:
+	case copyIsStale || allCandidatesGiven && candidateLacksRecords:
 		p.ISR = all
 	case relocated(known, held):
 		p.ISR = candidates
@@ -151,12 +152,15 @@ func revised(known *cluster.Partition, held []*Replica) *cluster.Partition {
 	}
 	p.LeaderEpoch = max(known.LeaderEpoch, lastEpoch(held)) + 1
 	p.PartitionEpoch++
-	p.Recovering, p.ELR, p.LastKnownELR = false, nil, nil
-	lead(&p)
+	p.Recovering = false
+	p.ELR = nil
+	p.LastKnownELR = nil
+	chooseLeader(&p)
 	return &p
 }
 
-// electable returns the replicas that can become the leader after startup.
+// electable returns the replicas that can become the leader after startup: the ISR or, if that is empty,
+// the eligible leader replicas (ELR).
 func electable(p *cluster.Partition) []int32 {
 	for _, nodes := range [][]int32{p.ISR, p.ELR, p.LastKnownELR} {
 		if len(nodes) > 0 {
@@ -166,28 +170,34 @@ func electable(p *cluster.Partition) []int32 {
 	return nil
 }
 
-// relocated reports whether a replica is in another log dir than in the copy, such
-// as on a new disk. Its broker would not count as having it.
+// relocated reports whether a replica is in another log dir than the copy says, for example on a new disk.
+// With the old directory id in the metadata, its broker would not count as having the replica.
 func relocated(known *cluster.Partition, held []*Replica) bool {
 	return slices.ContainsFunc(held, func(r *Replica) bool {
 		at := slices.Index(known.Replicas, r.Node)
-		return at >= 0 && at < len(known.Directories) && !known.Directories[at].ReservedDirectory() && known.Directories[at] != r.LogDir && r.LogDir != statefile.UnassignedDirectoryID
+		if at < 0 || at >= len(known.Directories) {
+			return false
+		}
+		recorded := known.Directories[at]
+		bothKnown := !recorded.ReservedDirectory() && r.LogDir != statefile.UnassignedDirectoryID
+		return bothKnown && recorded != r.LogDir
 	})
 }
 
-// lead makes the first in-sync replica the leader.
-func lead(p *cluster.Partition) {
+// chooseLeader makes the first in-sync replica the leader.
+func chooseLeader(p *cluster.Partition) {
 	p.Leader = -1
 	if at := slices.IndexFunc(p.Replicas, func(node int32) bool { return slices.Contains(p.ISR, node) }); at >= 0 {
 		p.Leader = p.Replicas[at]
 	}
 }
 
-// empty returns the state of a partition that was not found, on the nodes with
+// emptyState returns the state of a partition that no log dir has. It is placed on the nodes that have
 // another partition of its topic.
-func empty(number int32, other []*Replica) *cluster.Partition {
-	p := fresh(number, other)
-	p.LeaderEpoch, p.ISR = 0, p.Replicas
-	lead(p)
+func emptyState(number int32, other []*Replica) *cluster.Partition {
+	p := stateFromLogs(number, other)
+	p.LeaderEpoch = 0
+	p.ISR = p.Replicas
+	chooseLeader(p)
 	return p
 }

@@ -53,7 +53,7 @@ func TestFresh(t *testing.T) {
 		{0, []string{"-1:-1:0"}, 1, 0, []int32{1}, []int32{1}, nil},
 	} {
 		replicas := held(t, c.replicas...)
-		p := Partition{Number: c.number, Partition: fresh(c.number, replicas), Held: replicas}
+		p := Partition{Number: c.number, Partition: stateFromLogs(c.number, replicas), Held: replicas}
 		var truncated []int32
 		for _, r := range p.Truncated() {
 			truncated = append(truncated, r.Node)
@@ -96,7 +96,7 @@ func TestRevised(t *testing.T) {
 		"nothing at hand":                     {known(3, []int32{3}, nil), nil, nil, 0},
 		"a directory that the copy took away": {known(1, []int32{1}, nil), []string{"1:5:10", "4:5:12"}, nil, 0},
 	} {
-		got := revised(c.known, held(t, c.replicas...))
+		got := correctedState(c.known, held(t, c.replicas...))
 		if c.inSync == nil {
 			if got != c.known {
 				t.Errorf("%s: changed to %+v", name, got)
@@ -110,7 +110,7 @@ func TestRevised(t *testing.T) {
 	// A replica on a new disk: its broker can't find the old log dir.
 	moved := known(1, []int32{1, 2}, nil)
 	moved.Directories[0] = UUID{7}
-	got := revised(moved, held(t, "1:5:10", "2:5:10"))
+	got := correctedState(moved, held(t, "1:5:10", "2:5:10"))
 	if diff := cmp.Diff([]any{[]int32{1, 2}, int32(1), []UUID{dir(1), dir(2), dir(3)}}, []any{got.ISR, got.Leader, got.Directories}); diff != "" {
 		t.Error(diff)
 	}
@@ -144,7 +144,7 @@ func TestNewest(t *testing.T) {
 		"a log that was begun anew, of no use":   {[]*Copy{log(9, 900, false, 7)}, -1},
 		"the newest, though it knows less again": {[]*Copy{log(4, 900, false, 1, 2), log(2, 90, false, 1, 2, 3)}, 0},
 	} {
-		best := newest(c.copies, held)
+		best := chooseBase(c.copies, held)
 		got := -1
 		for i := range c.copies {
 			if best == c.copies[i] {
@@ -155,7 +155,7 @@ func TestNewest(t *testing.T) {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
-	if empty := log(1, 5, false); newest([]*Copy{empty}, nil) != empty {
+	if empty := log(1, 5, false); chooseBase([]*Copy{empty}, nil) != empty {
 		t.Error("a cluster without topics has no copy")
 	}
 }

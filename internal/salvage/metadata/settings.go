@@ -25,8 +25,8 @@ func settings(topic string, replicas int) map[string]string {
 	return map[string]string{"retention.ms": "-1", "retention.bytes": "-1"}
 }
 
-// minInSync returns Kafka's default if there are enough replicas for it. With two
-// replicas, it would block all writes while one of them is down.
+// minInSync returns Kafka's default min.insync.replicas of 2 if there are at least three replicas. With two
+// replicas, that value would block all writes while one of them is down.
 func minInSync(replicas int) string {
 	if replicas < 3 {
 		return "1"

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// found is a topic in the log dirs.
+// found is a topic whose partition directories were found in the brokers' log dirs.
 type found struct {
 	name       string
 	id         UUID
 	partitions map[int32][]*Replica // replicas by node
 }
 
-// directories returns the number of directories in use, and of all.
+// directories counts the topic's directories: those without the suffix -stray, and all of them.
 func (f *found) directories() (inUse, all int) {
 	for _, replicas := range f.partitions {
 		for _, r := range replicas {
@@ -26,7 +26,7 @@ func (f *found) directories() (inUse, all int) {
 	return inUse, all
 }
 
-// records returns how many offsets the directories hold.
+// records adds up the log end offsets of all directories, as a rough measure of the topic's size.
 func (f *found) records() (n int64) {
 	for _, replicas := range f.partitions {
 		for _, r := range replicas {
@@ -60,6 +60,7 @@ func gather(dirs []*LogDir) []*found {
 	topics := slices.Collect(maps.Values(byID))
 	for _, f := range topics {
 		for number, replicas := range f.partitions {
+			// Keep one directory per node: the most usable one (rank), and among those the longest.
 			slices.SortStableFunc(replicas, func(a, b *Replica) int {
 				return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(b.rank(), a.rank()), cmp.Compare(b.LogEnd, a.LogEnd))
 			})

@@ -41,7 +41,7 @@ func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change
 	if err := readFull(r, head, position); err != nil {
 		return nil, 0, "", err
 	}
-	data := make([]byte, min(size-position, 2*original(head)))
+	data := make([]byte, min(size-position, 2*maxOriginalSize(head)))
 	if err := readFull(r, data, position); err != nil {
 		return nil, 0, "", err
 	}
@@ -49,7 +49,9 @@ func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change
 	batch, n, change := UndoIn(data, &credit)
 	if batch == nil {
 		credit = mostRead
-		if batch, n, change = undo(data, search{&credit, mostEndsToName}); batch != nil && !follows(batch, data[n:]) {
+		// Search more widely. A wrong match is then more likely, so the next batch must confirm it.
+		batch, n, change = undo(data, search{&credit, mostEndsToName})
+		if batch != nil && !follows(batch, data[n:]) {
 			batch = nil
 		}
 	}
@@ -70,23 +72,24 @@ func UndoIn(data []byte, credit *int64) (batch []byte, next int, change Change) 
 }
 
 func undo(data []byte, s search) (batch []byte, next int, change Change) {
-	data = data[:min(int64(len(data)), 2*original(data[:min(len(data), headBytes)]))]
+	data = data[:min(int64(len(data)), 2*maxOriginalSize(data[:min(len(data), headBytes)]))]
 	if !s.spend(len(data)) || len(data) == 0 || recordbatch.Intact(data[:min(int64(len(data)), sizeOf(data))]) {
-		return nil, 0, "" // or nothing was converted here
+		return nil, 0, "" // the credit is used up, there is no plausible batch, or the batch is intact
 	}
-	if batch, next := s.added(data); batch != nil {
+	if batch, next := s.undoAdded(data); batch != nil {
 		return batch, next, Added
 	}
-	batch, next = s.removed(data)
+	batch, next = s.undoRemoved(data)
 	return batch, next, Removed
 }
 
 // headBytes contain the length of a batch, even if its header was converted.
 const headBytes = 2 * recordbatch.HeaderSize
 
-// original returns the largest size that a batch may have had before the conversion, or
-// 0. head is its converted header. A line feed in the base offset has moved the length.
-func original(head []byte) (want int64) {
+// maxOriginalSize returns the largest size that a batch may have had before the conversion, or
+// 0. head is its converted header. If the base offset contained a line feed, the conversion has moved
+// the length field, so the length is read in three ways.
+func maxOriginalSize(head []byte) (want int64) {
 	restored := bytes.Replace(head, lf, crlf, 1)
 	for _, size := range []int64{sizeOf(head), sizeOf(bytes.ReplaceAll(head, crlf, lf)), sizeOf(restored)} {
 		if size > recordbatch.MagicPosition && size <= mostBytes {
@@ -115,9 +118,9 @@ func sizeOf(data []byte) int64 {
 	return max(0, recordbatch.LogOverhead+int64(int32(binary.BigEndian.Uint32(data[8:]))))
 }
 
-// added removes the CR from each pair. Pairs that the batch had before were left
-// unchanged by git: up to two of them are tried.
-func (s search) added(data []byte) ([]byte, int) {
+// undoAdded removes the CR from each CR LF pair. git leaves the pairs that a batch already had unchanged,
+// so it also tries to keep the CR of up to two pairs.
+func (s search) undoAdded(data []byte) ([]byte, int) {
 	plain := bytes.ReplaceAll(data, crlf, lf)
 	want := int(sizeOf(plain))
 	if want <= recordbatch.MagicPosition {
@@ -142,8 +145,8 @@ func (s search) added(data []byte) ([]byte, int) {
 	return batch, consumed(data, len(batch), kept)
 }
 
-// consumed returns how many bytes of data result in want bytes if kept CRs are not
-// removed.
+// consumed returns how many bytes of the converted data make up an original batch of want bytes. kept is
+// the number of CR LF pairs that the original batch had.
 func consumed(data []byte, want, kept int) int {
 	n := 0
 	for out := kept; out < want; out++ {
@@ -155,8 +158,8 @@ func consumed(data []byte, want, kept int) int {
 	return n
 }
 
-// removed inserts a CR before up to two line feeds.
-func (s search) removed(data []byte) ([]byte, int) {
+// undoRemoved inserts a CR before up to two line feeds.
+func (s search) undoRemoved(data []byte) ([]byte, int) {
 	var ends []int
 	for at := 0; len(ends) < mostEnds; at++ {
 		i := bytes.IndexByte(data[at:], '\n')
@@ -182,10 +185,10 @@ func LackPairs(data []byte) bool {
 	return bytes.Count(data, []byte("\r"))*bytes.Count(data, lf) >= enoughPairs*len(data)
 }
 
-// Shortened reports whether the batch after the first one in data begins too early, by as
-// many bytes as the first may have had pairs: about as many as chance gives, or one for
-// most lines of a text. It is for more pairs than Undo finds. At the end of a log, a cut
-// would explain the same.
+// Shortened reports whether the first batch in data seems to have lost more CRs than Undo can restore. The
+// sign is that the next batch begins too early, by a plausible number of CRs: about as many pairs as occur
+// by chance, or one for most lines of a text. It can't tell for the last batch of a log, which may simply
+// be truncated.
 func Shortened(data []byte) bool {
 	var b recordbatch.Batch
 	recordbatch.ParseHeader(&b, data, 0)
