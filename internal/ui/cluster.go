@@ -18,7 +18,8 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.complain(ExitNotFound, err)
 		return
 	}
-	if p.Failed(err); result == nil {
+	p.Failed(err)
+	if result == nil {
 		return
 	}
 	switch p.Format {
@@ -26,6 +27,8 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.clusterJSON(result)
 	case Table:
 		p.Table([]string{"topic", "topicId", "partitions", "withoutLeader", "underReplicated", "configs"}, clusterTopicRows(result))
+		p.noteBelowTable(fmt.Sprintf(`These are the topics as of offset %d of the metadata log. `+
+			`"withoutLeader" and "underReplicated" count partitions, and "configs" counts the topic's own settings.`, result.LastOffset))
 	default:
 		p.clusterText(result)
 	}
@@ -39,18 +42,18 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 func clusterTopicRows(r *cluster.Result) [][]string {
 	var rows [][]string
 	for _, t := range r.SortedTopics() {
-		without, under := 0, 0
+		var withoutLeader, underReplicated int
 		for _, p := range t.Partitions {
 			if p.Leader < 0 {
-				without++
+				withoutLeader++
 			}
 			if len(p.ISR) < len(p.Replicas) {
-				under++
+				underReplicated++
 			}
 		}
 		configs := r.Configs[cluster.Resource{Type: "topic", Name: t.Name}]
 		rows = append(rows, []string{
-			t.Name, t.ID.String(), text.Int(len(t.Partitions)), text.Int(without), text.Int(under), text.Int(len(configs)),
+			t.Name, t.ID.String(), text.Int(len(t.Partitions)), text.Int(withoutLeader), text.Int(underReplicated), text.Int(len(configs)),
 		})
 	}
 	return rows
@@ -99,7 +102,7 @@ func (p *Printer) clusterText(r *cluster.Result) {
 		}
 		configs = append(configs, []string{resourceText(c.Resource), c.Name, value})
 	}
-	p.Columns("configs", []string{"of", "name", "value"}, configs)
+	p.Columns("configs", []string{"resource", "name", "value"}, configs)
 	p.clusterAccessText(r)
 }
 

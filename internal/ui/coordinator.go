@@ -24,7 +24,7 @@ type (
 	}
 )
 
-// Coordinator prints the transactional ids.
+// Coordinator prints the state of each transactional id, for kafsck transactions --coordinator.
 func (p *Printer) Coordinator(result *txnstate.Result) {
 	defer p.noteSkipped(result.Skipped)
 	if p.JSON() {
@@ -37,10 +37,27 @@ func (p *Printer) Coordinator(result *txnstate.Result) {
 	}
 	if p.Format == Table {
 		p.Table(coordinatorColumns, rows)
+		p.noteBelowTable(coordinatorSummary(result))
 	} else if len(result.Partitions) > 0 {
 		p.Columns("", coordinatorColumns, rows)
-		p.Fit("%s in %s of __transaction_state", text.Count(len(rows), "transactional id"), text.Count(len(result.Partitions), "partition"))
+		p.Wrap("", "", coordinatorSummary(result))
 	}
+}
+
+func coordinatorSummary(result *txnstate.Result) string {
+	found := "Found " + text.Count(len(result.States), "transactional id") + " in " +
+		text.Count(len(result.Partitions), "partition") + " of __transaction_state"
+	unfinished := 0
+	for i := range result.States {
+		if result.States[i].Pending() {
+			unfinished++
+		}
+	}
+	if unfinished == 0 {
+		return found + ", with no unfinished transaction."
+	}
+	return found + ", with " + text.Count(unfinished, "unfinished transaction") +
+		`. "pendingMs" is how long a transaction had been open when the newest record of that log was written.`
 }
 
 var coordinatorColumns = []string{"transactionalId", "state", "producerId", "epoch", "lastUpdate", "pendingMs", "partitions"}

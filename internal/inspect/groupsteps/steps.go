@@ -17,33 +17,37 @@ func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
-	return advice.Do("while the group's consumers are stopped, reset the group to these offsets",
+	return advice.Do("if you want to reset the group to these offsets, stop its consumers, and then run",
 		export.With(advice.Into).Args("offsets.csv"), advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
 }
 
-// IntoRange returns the step for the offsets that are out of range, or the zero step.
-// Kafka's tool moves an offset to the nearer end of the leader's log, and a shift by 0
-// changes nothing else. So the step is harmless if a replica here was only lagging.
+// IntoRange returns the step that moves a group's out-of-range offsets back into the log, or the zero
+// step if there are none. With --shift-by 0, Kafka's tool moves such an offset to the nearer end of the
+// leader's log, and leaves valid offsets alone. So the step is harmless if an offset only looked out of
+// range because kafsck read a lagging replica.
 func IntoRange(g *groups.Group) advice.Step {
-	reset, last := advice.Tools{}.ResetOffsets(g.Name), ""
-	var chosen []string // as in orders:0,3
+	var chosen []string // one entry per topic, as in orders:0,3
+	lastTopic := ""
 	for i := range g.Offsets {
 		switch o := &g.Offsets[i]; {
 		case o.Pending || !o.OutOfRange():
-		case o.Topic == last:
+		case o.Topic == lastTopic:
 			chosen[len(chosen)-1] += "," + text.Int(o.Partition)
 		default:
-			chosen, last = append(chosen, o.Topic+":"+text.Int(o.Partition)), o.Topic
+			chosen = append(chosen, o.Topic+":"+text.Int(o.Partition))
+			lastTopic = o.Topic
 		}
 	}
 	if chosen == nil {
 		return advice.Step{}
 	}
+	reset := advice.Tools{}.ResetOffsets(g.Name)
 	for _, topic := range chosen {
 		reset = reset.Flag("--topic", topic)
 	}
-	step := advice.Do("while its consumers are stopped, move these offsets to the nearest end of the log",
+	step := advice.Do("then move those offsets to the nearest valid offset",
 		reset.Args("--shift-by", "0", "--execute"))
-	step.Why = "some offsets of " + g.Name + " are out of range, so auto.offset.reset would decide where it continues"
+	step.Why = "group " + g.Name + " has committed offsets that are outside of the log, so auto.offset.reset " +
+		"would decide where its consumers continue. To avoid that, first stop the consumers"
 	return step
 }

@@ -155,7 +155,7 @@ func freedBy(files []string) (bytes int64, err error) {
 // propose collects the files of a partition that could be deleted.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
-	u.mayBeLed = !running && p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata() && mayHaveCopy(p, l.config.Topic)
+	u.mayHaveOtherLeader = !running && p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata() && mayHaveCopy(p, l.config.Topic)
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
 			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= assumed, Assumed: rank == assumed,
@@ -234,9 +234,9 @@ func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
 // mayHaveCopy is hasCopy, but also true if no metadata knows the topic.
 func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool { return t == nil || hasCopy(p, t) }
 
-// MayBeLed reports whether another broker may lead a partition of a stopped broker.
-func (r *Report) MayBeLed() bool {
-	return slices.ContainsFunc(r.Partitions, func(p *Partition) bool { return p.mayBeLed })
+// MayHaveOtherLeaders reports whether another broker may lead a partition of a stopped broker.
+func (r *Report) MayHaveOtherLeaders() bool {
+	return slices.ContainsFunc(r.Partitions, func(p *Partition) bool { return p.mayHaveOtherLeader })
 }
 
 // files returns all files of a segment.

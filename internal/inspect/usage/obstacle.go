@@ -81,32 +81,33 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 	}
 	switch r {
 	case FutureTimestamp:
-		return fmt.Sprintf("in %s, a record dated %s keeps retention from deleting its segment and all later ones", u.Partition, text.Time(u.ahead.largest)),
+		return fmt.Sprintf("a record in %s is dated %s, so neither its segment nor any later one expires", u.Partition, text.Time(u.ahead.largest)),
 			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.ahead.end))
 	case OpenTransaction:
-		return fmt.Sprintf("in %s the cleaner stops at a transaction that is open since offset %d", u.Partition, u.unstable),
-			advice.Do("end the transaction; this command shows whether it hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
+		return fmt.Sprintf("compaction of %s stops at a transaction that has been open since offset %d", u.Partition, u.unstable),
+			advice.Do("end the transaction. This command shows whether it hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
 	case CleanerBehind:
-		return "the cleaner hasn't compacted it for over a day: it waits for min.cleanable.dirty.ratio, or has marked a damaged log as uncleanable",
-			advice.Do("look for damage; the cleaner tries again after a restart", advice.Kafsck("status", "--full").Paths(u.Path))
+		return "this data has been waiting for compaction for over a day. " +
+				"Either min.cleanable.dirty.ratio isn't reached, or the log cleaner has given up on a damaged log until the next restart",
+			advice.Do("first check the log for damage", advice.Kafsck("status", "--full").Paths(u.Path))
 	case NotCleanedYet:
-		return "the cleaner hasn't compacted it yet", advice.Do("let the broker run, with room for one more segment")
+		return "this data hasn't been compacted yet", advice.Do("let the broker run, with enough free space for one more segment")
 	case Compacted:
 		return "compaction keeps the newest record of each key", advice.Do("write tombstones for the keys that you don't need")
 	case Retention:
-		return "its records haven't expired yet", configure("lower the retention once the broker is running", "retention.ms=MILLISECONDS")
+		return "the records haven't expired yet", configure("lower the retention once the broker is running", "retention.ms=MILLISECONDS")
 	case Forever:
-		return "the topic keeps everything", configure("set a retention once the broker is running", "retention.ms=MILLISECONDS")
+		return "the topic has no retention limit", configure("set a retention once the broker is running", "retention.ms=MILLISECONDS")
 	case RetentionUnknown:
-		return "its retention is unknown, or depends on a remote store",
+		return "kafsck can't tell when the records expire (the retention is unknown, or depends on tiered storage)",
 			advice.Do("first look up the retention on the running broker", tools.ShowSettings(u.name.Topic))
 	case Stray:
-		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).Because("move it to another disk")
+		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).Because("move the directory to another disk")
 	case FutureCopy:
 		return "the broker is moving the partition here from another log dir", advice.Do("finish or cancel the reassignment")
 	case Leftover:
-		return "they are backups, or files of an interrupted cleaning or repair",
-			advice.Do("list the files", advice.Kafsck("sanity-check", "--notes").Paths(u.Path))
+		return "the files are backups, or were left by an interrupted compaction or repair",
+			advice.Do("first list these files", advice.Kafsck("sanity-check", "--notes").Paths(u.Path))
 	}
-	return "the broker doesn't delete the active segment", configure("make the broker roll segments earlier once it is running", "segment.ms=MILLISECONDS")
+	return "the records are in an active segment", configure("make the broker roll segments earlier once it is running", "segment.ms=MILLISECONDS")
 }

@@ -74,8 +74,8 @@ type Partition struct {
 	name logdir.PartitionDir
 	why  shares
 	free []Proposal
-	// mayBeLed means that its broker is stopped, and another one may have the partition.
-	mayBeLed bool
+	// mayHaveOtherLeader means that its broker is stopped, and another one may have the partition.
+	mayHaveOtherLeader bool
 	// broker is the first log dir of its broker, and inherited the bytes that are only due by
 	// that broker's settings.
 	broker    *logdir.Dir
@@ -100,9 +100,9 @@ type Report struct {
 	NoMetadata bool
 	// ZooKeeper means that the settings of topics are in ZooKeeper, where kafsck can't see them.
 	ZooKeeper bool
-	// FindLed is the status command that lists the replicas which can be moved away, because other
+	// ListMovable is the status command that lists the replicas which can be moved away, because other
 	// brokers lead them.
-	FindLed advice.Step
+	ListMovable advice.Step
 
 	tools advice.Tools
 }

@@ -64,7 +64,7 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	}
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
-	s.report.FindLed = advice.Do("",
+	s.report.ListMovable = advice.Do("",
 		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
 		advice.Kafsck("status").With(from.SettingFlags()...).Args("--leaders", advice.LeadersFile).Paths(from.Named()...))
 	s.report.Disks = disksOf(from.FS(), from.Targets())
