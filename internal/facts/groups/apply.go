@@ -17,7 +17,8 @@ const (
 	groupMetadata      = 2
 )
 
-// kinds are the record types of the groups that aren't classic.
+// kinds describes the records of consumer, share and streams groups, by Kafka's number for the record type.
+// apply stores a record's value, and drop handles a tombstone.
 var kinds = map[int16]struct {
 	kind  Type
 	apply func(im *image, s *state, m *Member, v *message.Message)
@@ -42,13 +43,13 @@ var kinds = map[int16]struct {
 	23: {Streams, applyTopology, func(s *state, _ string) { s.hasTopology = false }},
 }
 
-func (im *image) offsetsTopic(r *topiclog.Record) {
+func (im *image) applyOffsetsRecord(r *topiclog.Record) {
 	switch r.TypeID {
 	case legacyOffsetCommit, offsetCommit:
-		im.commit(r)
+		im.applyCommit(r)
 		return
 	case groupMetadata:
-		im.classic(r)
+		im.applyClassicGroup(r)
 		return
 	}
 	k, ok := kinds[r.TypeID]
@@ -71,24 +72,25 @@ func (im *image) offsetsTopic(r *topiclog.Record) {
 	k.apply(im, s, m, r.Value)
 }
 
-// repeated returns the text of v, without a copy if it equals the last one.
-func repeated(v *message.Value, last *string) string {
+// reuseText returns the text of v. If that equals *last, it returns the same string, to save an allocation.
+func reuseText(v *message.Value, last *string) string {
 	if string(v.Bytes) != *last {
 		*last = v.Text()
 	}
 	return *last
 }
 
-func (im *image) commit(r *topiclog.Record) {
+func (im *image) applyCommit(r *topiclog.Record) {
 	o := Offset{
-		Topic: repeated(r.Key.Get("topic"), &im.lastTopic), Partition: int32(r.Key.Get("partition").Int),
+		Topic: reuseText(r.Key.Get("topic"), &im.lastTopic), Partition: int32(r.Key.Get("partition").Int),
 		LeaderEpoch: -1, ExpireTimestamp: -1, RecordOffset: r.Offset, ProducerID: r.Batch.ProducerID,
 	}
-	name := repeated(r.Key.Get("group"), &im.lastGroup)
+	name := reuseText(r.Key.Get("group"), &im.lastGroup)
 	key := partition{o.Topic, o.Partition}
-	if r.Value == nil {
-		o.Offset, o.CommitTimestamp = -1, r.Timestamp
-		im.remember(name, o)
+	if r.Value == nil { // a tombstone: the offset was deleted, or has expired
+		o.Offset = -1
+		o.CommitTimestamp = r.Timestamp
+		im.addToHistory(name, o)
 		im.drop(name, "", func(s *state) { im.unset(s, key) })
 		return
 	}
@@ -105,16 +107,16 @@ func (im *image) commit(r *topiclog.Record) {
 		o.TopicID = &id
 		im.topicNames[id] = o.Topic
 	}
-	if o.ProducerID >= 0 {
+	if o.ProducerID >= 0 { // a commit in a transaction only takes effect with the commit marker
 		im.pending[o.ProducerID] = append(im.pending[o.ProducerID], pendingOffset{group: name, Offset: o})
 		return
 	}
-	im.remember(name, o)
+	im.addToHistory(name, o)
 	im.set(name, &o)
 }
 
-// classic applies the metadata of a classic group, which includes its members.
-func (im *image) classic(r *topiclog.Record) {
+// applyClassicGroup applies the metadata of a classic group, which includes its members.
+func (im *image) applyClassicGroup(r *topiclog.Record) {
 	name := r.Key.Get("group").Text()
 	if r.Value == nil {
 		im.drop(name, Classic, func(s *state) { s.reset("") })
@@ -123,7 +125,9 @@ func (im *image) classic(r *topiclog.Record) {
 	s := im.group(name, Classic)
 	s.reset(Classic)
 	v := r.Value
-	s.ProtocolType, s.Protocol, s.Leader = v.Get("protocolType").Text(), v.Get("protocol").TextOrNil(), v.Get("leader").TextOrNil()
+	s.ProtocolType = v.Get("protocolType").Text()
+	s.Protocol = v.Get("protocol").TextOrNil()
+	s.Leader = v.Get("leader").TextOrNil()
 	s.Epoch, s.StateTimestamp = int32(v.Get("generation").Int), v.Get("currentStateTimestamp").Int
 	members := v.Get("members").Items
 	for i := range members {
@@ -132,7 +136,7 @@ func (im *image) classic(r *topiclog.Record) {
 		m.InstanceID = from.Get("groupInstanceId").TextOrNil()
 		m.ClientID, m.ClientHost = from.Get("clientId").Text(), from.Get("clientHost").Text()
 		if s.ProtocolType != topics.ConsumerProtocol {
-			continue
+			continue // other protocols, such as Kafka Connect's, have their own formats
 		}
 		if sub, err := topics.ReadSubscription(from.Get("subscription").Bytes); err == nil {
 			m.Subscribed, m.RackID = sub.Get("topics").Texts(), sub.Get("rackId").TextOrNil()
@@ -146,9 +150,9 @@ func (im *image) classic(r *topiclog.Record) {
 	}
 }
 
-// share applies a record of __share_group_state: a snapshot replaces the state of a
+// applyShareState applies a record of __share_group_state: a snapshot replaces the state of a
 // partition, an update changes it.
-func (im *image) share(r *topiclog.Record) {
+func (im *image) applyShareState(r *topiclog.Record) {
 	const snapshot = 0
 	name := r.Key.Get("groupId").Text()
 	key := sharePartition{uuidOf(r.Key.Get("topicId")), int32(r.Key.Get("partition").Int)}
@@ -165,6 +169,7 @@ func (im *image) share(r *topiclog.Record) {
 	if v := r.Value.Find("stateEpoch"); v != nil {
 		o.StateEpoch = int32(v.Int)
 	}
+	// In an update, −1 means that the value is unchanged.
 	if start := r.Value.Get("startOffset").Int; r.TypeID == snapshot || start != -1 {
 		o.StartOffset = start
 	}

@@ -14,7 +14,7 @@ import (
 // Type is the kind of a group, as Kafka's tools call it.
 type Type string
 
-// The types. A group with only offsets is Classic.
+// The types of groups. A group that only has committed offsets is Classic.
 const (
 	Classic  Type = "Classic"
 	Consumer Type = "Consumer"
@@ -40,8 +40,8 @@ type Group struct {
 	Members         []Member      `json:"-"`
 	Offsets         []Offset      `json:"-"`
 	ShareOffsets    []ShareOffset `json:"-"`
-	// Later is how many partitions only have commits after Options.At. Earlier
-	// ones were compacted away, or never existed.
+	// Later is how many partitions only have commits after Options.At. Their earlier
+	// commits were removed by compaction, or never existed.
 	Later int `json:"-"`
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// image is the state that results from the records. apply needs the records of each
+// image is the state of all groups so far in the replay. apply needs the records of each
 // partition of the two topics in order. A group never spans several partitions of
 // __consumer_offsets.
 type image struct {
@@ -19,21 +19,21 @@ type image struct {
 	// offsets are the committed offsets of all groups. A map for each group would
 	// take several times the memory.
 	offsets map[offsetKey]*slot
-	last    *slot // that was set last
-	// pending are offset commits of open transactions in the current log, by
-	// producer id; open are those left over from earlier logs.
+	last    *slot // the slot that was set most recently; see set
+	// pending are the offset commits of open transactions in the partition that is being replayed, by producer id.
 	pending map[int64][]pendingOffset
-	open    []pendingOffset
+	// unfinished are the offset commits whose transactions were still open at the end of their partition.
+	unfinished []pendingOffset
 	// topicNames are the names of topic ids, as far as the records contain them.
 	topicNames map[statefile.UUID]string
-	// follow is the group whose commits are kept in history.
-	follow  string
-	history []Offset
+	// historyOf is the group whose commits are collected in history.
+	historyOf string
+	history   []Offset
 	// later has the partitions of each group with commits after the requested time.
 	later map[string]map[partition]bool
 	// skipped counts records that could not be decoded or have a newer type.
 	skipped int64
-	// The names in the last commit, which the next one mostly repeats.
+	// The names in the last commit, which the next commit usually repeats.
 	lastGroup, lastTopic string
 }
 
@@ -65,25 +65,28 @@ type offsetKey struct {
 
 // slot holds the committed offset of a partition.
 type slot struct {
-	group *state // nil once it is deleted
-	next  *slot  // that was set after this one
+	group *state // nil once the offset is deleted
+	next  *slot  // the slot that was set after this one the last time
 	Offset
 }
 
-// set sets a committed offset. Consumers commit their partitions in the same order again
-// and again, which spares most lookups.
+// set sets a committed offset. Consumers usually commit their partitions in the same order each time, so set
+// first tries the slot that followed the previous slot last time. That saves most map lookups.
 func (im *image) set(group string, o *Offset) {
 	to := im.last.next
-	if to == nil || to.group == nil || to.Partition != o.Partition || to.Topic != o.Topic || to.group.Name != group {
+	guessedRight := to != nil && to.group != nil && to.Partition == o.Partition && to.Topic == o.Topic && to.group.Name == group
+	if !guessedRight {
 		key := offsetKey{im.group(group, ""), partition{o.Topic, o.Partition}}
-		if to = im.offsets[key]; to == nil {
+		to = im.offsets[key]
+		if to == nil {
 			to = &slot{group: key.group}
 			im.offsets[key] = to
 			key.group.offsets++
 		}
 		im.last.next = to
 	}
-	to.Offset, im.last = *o, to
+	to.Offset = *o
+	im.last = to
 }
 
 func (im *image) unset(s *state, p partition) {
@@ -107,7 +110,8 @@ func newImage() *image {
 	}
 }
 
-// group returns the group with that name and kind, and creates it if necessary.
+// group returns the group with that name, and creates it if necessary. If the group has another kind, it is
+// converted. The kind "" accepts any group.
 func (im *image) group(name string, kind Type) *state {
 	s := im.groups[name]
 	if s == nil {
@@ -121,14 +125,14 @@ func (im *image) group(name string, kind Type) *state {
 	return s
 }
 
-// reset changes the kind of a group, which keeps its offsets.
+// reset changes the kind of a group, and clears its members and epochs. The committed offsets are kept.
 func (s *state) reset(kind Type) {
 	s.Group = Group{Name: s.Name, Type: kind, Epoch: -1, AssignmentEpoch: -1, StateTimestamp: -1}
 	s.hasTopology, s.members = false, nil
 }
 
-// drop calls remove for a tombstone, and removes the group if it is empty
-// afterwards.
+// drop applies a tombstone by calling remove, and deletes the group if nothing is left of it. It ignores a
+// tombstone for another kind of group, unless kind is "".
 func (im *image) drop(name string, kind Type, remove func(s *state)) {
 	s := im.groups[name]
 	if s == nil || kind != "" && s.Type != kind {
@@ -155,15 +159,15 @@ func (s *state) member(id string) *Member {
 	return m
 }
 
-// remember adds an offset that took effect to the history of its group.
-func (im *image) remember(group string, o Offset) {
-	if im.follow == group && group != "" {
+// addToHistory adds an offset that took effect to the history of its group.
+func (im *image) addToHistory(group string, o Offset) {
+	if im.historyOf == group && group != "" {
 		im.history = append(im.history, o)
 	}
 }
 
-// tooLate records a commit after the requested time.
-func (im *image) tooLate(r *topiclog.Record) {
+// noteLaterCommit records a commit after the requested time.
+func (im *image) noteLaterCommit(r *topiclog.Record) {
 	if r.Err != nil || r.Value == nil || r.Topic != topics.ConsumerOffsets || r.TypeID != legacyOffsetCommit && r.TypeID != offsetCommit {
 		return
 	}
@@ -178,7 +182,7 @@ func (im *image) tooLate(r *topiclog.Record) {
 // affect its open transactions.
 func (im *image) endLog() {
 	for _, id := range slices.Sorted(maps.Keys(im.pending)) {
-		im.open = append(im.open, im.pending[id]...)
+		im.unfinished = append(im.unfinished, im.pending[id]...)
 	}
 	clear(im.pending)
 }
@@ -189,9 +193,9 @@ func (im *image) apply(r *topiclog.Record) {
 	case r.Err != nil:
 		im.skipped++
 	case r.Topic == topics.ShareGroupState:
-		im.share(r)
+		im.applyShareState(r)
 	case r.Topic == topics.ConsumerOffsets:
-		im.offsetsTopic(r)
+		im.applyOffsetsRecord(r)
 	}
 }
 
@@ -207,7 +211,7 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 		return
 	}
 	for _, p := range pending {
-		im.remember(p.group, p.Offset)
+		im.addToHistory(p.group, p.Offset)
 		key := partition{p.Topic, p.Partition}
 		s := im.group(p.group, "")
 		if old := im.offsets[offsetKey{s, key}]; old == nil || p.RecordOffset > old.RecordOffset {
@@ -216,9 +220,9 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 	}
 }
 
-// list returns the groups by name. named knows further topic ids.
+// list returns the groups, sorted by name. named looks up the topic ids whose names no record contains.
 func (im *image) list(named func(statefile.UUID) string) []Group {
-	all := func(id statefile.UUID) string {
+	topicName := func(id statefile.UUID) string {
 		if name, ok := im.topicNames[id]; ok {
 			return name
 		}
@@ -226,9 +230,9 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 	}
 	im.endLog()
 	open := map[string][]Offset{}
-	for _, p := range im.open {
+	for _, p := range im.unfinished {
 		p.Pending = true
-		im.remember(p.group, p.Offset)
+		im.addToHistory(p.group, p.Offset)
 		im.group(p.group, "") // a group may consist of only pending offsets
 		open[p.group] = append(open[p.group], p.Offset)
 	}
@@ -250,7 +254,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 			}
 		}
 		g.Offsets = append(g.Offsets, open[name]...)
-		g.resolve(all)
+		g.resolve(topicName)
 		g.sort()
 		groups = append(groups, g)
 	}
@@ -260,7 +264,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 // group returns the group with its members and the offsets of a share group.
 func (s *state) group() Group {
 	g := s.Group
-	g.State = s.name()
+	g.State = s.stateName()
 	if g.Type == "" {
 		g.Type = Classic
 		if len(s.shares) > 0 && s.offsets == 0 {
@@ -293,8 +297,8 @@ func (g *Group) resolve(name func(statefile.UUID) string) {
 	}
 }
 
-// name returns the state that a coordinator derives.
-func (s *state) name() string {
+// stateName returns the group state that a coordinator would report, such as Stable.
+func (s *state) stateName() string {
 	if len(s.members) == 0 {
 		return "Empty"
 	}
@@ -303,8 +307,8 @@ func (s *state) name() string {
 		if !s.hasTopology {
 			return "NotReady"
 		}
-	case Consumer:
-	default:
+	case Consumer: // the epochs below decide
+	default: // classic and share groups with members
 		return "Stable"
 	}
 	if s.Epoch > s.AssignmentEpoch {

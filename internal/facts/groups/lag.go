@@ -11,7 +11,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Extent is the offsets of a partition that a consumer can fetch from, both included.
+// Extent is the log start offset and the log end offset of a partition. A consumer can fetch at both.
 type Extent struct{ Start, End int64 }
 
 // OutOfRange reports whether a fetch at the committed offset fails, so that
@@ -32,12 +32,12 @@ func (o *Offset) Lag() *int64 {
 	return new(o.Log.End - int64(o.Offset))
 }
 
-// topicsAround is what the log dirs of a run know about the topics that groups read.
-type topicsAround struct {
-	store    *store.Store
-	replicas map[partition][]logdir.PartitionRef
-	leading  map[partition]replica
-	names    map[statefile.UUID]string // nil until a name is needed
+// consumedTopics looks up the topics that groups consume in the given log dirs, to compute the lag.
+type consumedTopics struct {
+	store         *store.Store
+	replicas      map[partition][]logdir.PartitionRef
+	furthestCache map[partition]replica
+	names         map[statefile.UUID]string // nil until a name is needed
 }
 
 type replica struct {
@@ -45,11 +45,12 @@ type replica struct {
 	extent  *Extent
 }
 
-func newTopicsAround(s *store.Store) *topicsAround {
-	t := &topicsAround{store: s, replicas: map[partition][]logdir.PartitionRef{}, leading: map[partition]replica{}}
+func newConsumedTopics(s *store.Store) *consumedTopics {
+	t := &consumedTopics{store: s, replicas: map[partition][]logdir.PartitionRef{}, furthestCache: map[partition]replica{}}
 	for _, d := range s.Dirs() {
 		for _, ref := range d.Partitions {
-			if key := (partition{ref.Dir.Topic, ref.Dir.Partition}); ref.Dir.Marker == logdir.NoMarker {
+			if ref.Dir.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
+				key := partition{ref.Dir.Topic, ref.Dir.Partition}
 				t.replicas[key] = append(t.replicas[key], ref)
 			}
 		}
@@ -57,7 +58,8 @@ func newTopicsAround(s *store.Store) *topicsAround {
 	return t
 }
 
-func (t *topicsAround) offsetsPartitions() int {
+// offsetsPartitions returns the number of partitions of __consumer_offsets, or 0 if no metadata log has it.
+func (t *consumedTopics) offsetsPartitions() int {
 	for _, d := range t.store.Dirs() {
 		if c := t.store.Cluster(d); c != nil {
 			if topic := c.Topic(topics.ConsumerOffsets.String(), statefile.UUID{}); topic != nil {
@@ -69,7 +71,7 @@ func (t *topicsAround) offsetsPartitions() int {
 }
 
 // name returns the name of a topic id from the partition.metadata files, or "".
-func (t *topicsAround) name(id statefile.UUID) string {
+func (t *consumedTopics) name(id statefile.UUID) string {
 	if t.names == nil {
 		t.names = map[statefile.UUID]string{}
 		for key, refs := range t.replicas {
@@ -81,8 +83,9 @@ func (t *topicsAround) name(id statefile.UUID) string {
 	return t.names[id]
 }
 
-// locate gives the offsets of a group the extents of their partitions.
-func (t *topicsAround) locate(ctx context.Context, g *Group) {
+// addLogExtents sets Offset.Log for each committed offset of a group, unless the offset belongs to a deleted
+// topic with the same name.
+func (t *consumedTopics) addLogExtents(ctx context.Context, g *Group) {
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
 		r := t.furthest(ctx, partition{o.Topic, o.Partition})
@@ -94,12 +97,12 @@ func (t *topicsAround) locate(ctx context.Context, g *Group) {
 
 // dropDeletedShares removes the offsets of a share group in topics that the cluster has deleted.
 // Their records may outlive the topic, but no coordinator shows them.
-func (t *topicsAround) dropDeletedShares(g *Group) {
+func (t *consumedTopics) dropDeletedShares(g *Group) {
 	g.ShareOffsets = slices.DeleteFunc(g.ShareOffsets, func(o ShareOffset) bool { return t.isDeleted(o.TopicID) })
 }
 
 // isDeleted reports whether there are intact copies of the metadata, and none has the topic id.
-func (t *topicsAround) isDeleted(id statefile.UUID) (deleted bool) {
+func (t *consumedTopics) isDeleted(id statefile.UUID) (deleted bool) {
 	for _, d := range t.store.Dirs() {
 		c := t.store.Cluster(d)
 		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), statefile.UUID{}) == nil {
@@ -115,8 +118,8 @@ func (t *topicsAround) isDeleted(id statefile.UUID) (deleted bool) {
 
 // furthest returns the replica that is furthest ahead. One that can't be read counts
 // as absent.
-func (t *topicsAround) furthest(ctx context.Context, key partition) replica {
-	if r, known := t.leading[key]; known {
+func (t *consumedTopics) furthest(ctx context.Context, key partition) replica {
+	if r, known := t.furthestCache[key]; known {
 		return r
 	}
 	best := topiclog.End{Epoch: -1, Offset: -1}
@@ -124,9 +127,10 @@ func (t *topicsAround) furthest(ctx context.Context, key partition) replica {
 		if p, err := ref.Open(); err == nil {
 			if end := topiclog.EndOf(ctx, p); end.After(best) {
 				start := t.store.Bounds(p).LogStart
-				best, t.leading[key] = end, replica{p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
+				best = end
+				t.furthestCache[key] = replica{p.TopicID().Value, &Extent{start, max(start, end.Offset)}}
 			}
 		}
 	}
-	return t.leading[key]
+	return t.furthestCache[key]
 }

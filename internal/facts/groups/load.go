@@ -24,8 +24,8 @@ type Result struct {
 	Missing    []error  // one for each name or pattern that chooses nothing
 	Partitions []topiclog.Replayed
 	Skipped    int64 // number of records that could not be decoded, or have a newer type
-	// Seen is how many partitions of __consumer_offsets were read, Total how many it
-	// has; 0 if no metadata log says so.
+	// Seen is how many partitions of __consumer_offsets were read. Total is how many the topic has, or 0
+	// if there is no metadata log to look that up in.
 	Seen, Total int
 }
 
@@ -44,19 +44,19 @@ var All = Options{At: typed.Newest}
 
 // Load reads the groups in log directories, or in partitions or logs of
 // __consumer_offsets and __share_group_state. It calls finding for damage. If
-// something can't be read, it returns the rest together with the error; the result is
-// nil if there is no rest.
+// something can't be read, it returns what it could read together with the error. The result is
+// nil if Options.At is an offset and there are several partitions.
 func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.Finding)) (*Result, error) {
 	logs, err := topiclog.Logs(ctx, s.Targets(), topics.ConsumerOffsets, topics.ShareGroupState)
 	im := newImage()
-	im.follow = o.History
+	im.historyOf = o.History
 	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, topiclog.Visitor{
 		Finding: finding, End: im.endLog,
 		Record: func(r *topiclog.Record) {
 			if r.Timestamp <= o.At.Time {
 				im.apply(r)
 			} else {
-				im.tooLate(r)
+				im.noteLaterCommit(r)
 			}
 		},
 		Control: func(b *recordbatch.Batch, r *recordbatch.Record, c recordbatch.Control) {
@@ -68,25 +68,26 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
 		return nil, readErr
 	}
-	around := newTopicsAround(s)
-	result := &Result{Partitions: partitions, Skipped: im.skipped, Total: around.offsetsPartitions()}
+	consumed := newConsumedTopics(s)
+	result := &Result{Partitions: partitions, Skipped: im.skipped, Total: consumed.offsetsPartitions()}
 	for i := range logs {
 		if logs[i].Topic == topics.ConsumerOffsets {
 			result.Seen++
 		}
 	}
-	result.choose(im, im.list(around.name), &o)
+	result.choose(im, im.list(consumed.name), &o)
 	for i := range result.Groups {
-		around.locate(ctx, &result.Groups[i])
+		consumed.addLogExtents(ctx, &result.Groups[i])
 		if o.At == typed.Newest {
-			around.dropDeletedShares(&result.Groups[i])
+			consumed.dropDeletedShares(&result.Groups[i])
 		}
 	}
 	return result, errors.Join(err, readErr)
 }
 
-// choose keeps what the options ask for. A group that only has later commits still
-// owns its name, which must not turn into a pattern for others.
+// choose keeps the groups that the options ask for. A name is only used as a pattern if no group has it.
+// That includes groups whose commits are all after Options.At, so that asking for such a group can't select
+// other groups by accident.
 func (r *Result) choose(im *image, all []Group, o *Options) {
 	names := slices.Concat(slices.Collect(maps.Keys(im.groups)), slices.Collect(maps.Keys(im.later)))
 	slices.Sort(names)
@@ -106,7 +107,9 @@ func (r *Result) choose(im *image, all []Group, o *Options) {
 		return !found
 	})
 	for _, name := range chosen {
-		if im.groups[name] == nil && (len(o.Groups) > 0 && len(r.Groups) == 0 || slices.Contains(o.Groups, name)) {
+		onlyLaterCommits := im.groups[name] == nil
+		nothingToShow := len(o.Groups) > 0 && len(r.Groups) == 0
+		if onlyLaterCommits && (nothingToShow || slices.Contains(o.Groups, name)) {
 			unmatched = append(unmatched, name)
 		}
 	}

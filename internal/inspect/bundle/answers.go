@@ -16,11 +16,13 @@ import (
 // A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the
 // bundle is made, and stores their JSON output. b.names removes private text from that output.
 
-// answers adds what sanity-check, recovery and status say about the target.
-func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
-	report, err := b.findings(ctx, t)
+// addCheckResults adds what sanity-check, recovery and status say about the target.
+func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
+	report, err := b.addFindings(ctx, t)
 	forecast := report
-	if err == nil && t.Partition != nil { // for a single partition, recovery assumes a crash and status doesn't
+	if err == nil && t.Partition != nil {
+		// For a single partition, recovery assumes that the broker has crashed and status doesn't, so each
+		// needs its own reading.
 		var o facts.Options
 		if b.result.Findings.Errors > 0 {
 			o.Depth = facts.Full
@@ -41,18 +43,20 @@ func (b *builder) answers(ctx context.Context, t *logdir.Target) error {
 		b.result.LeftOut = append(b.result.LeftOut, Omission{What: recoveryName + ", what a broker does at its next startup", Why: "startup can't be predicted for a single file"})
 		return nil
 	}
-	if err := b.recovery(forecast.Forecast(ctx)); err != nil {
+	if err := b.addRecovery(forecast.Forecast(ctx)); err != nil {
 		return err
 	}
 	l := b.lines(statusName, "whether the data is safe and the broker may start, for kafsck status")
 	screen := report.Screen(b.names, false)
-	screen.LogDirs = screen.LogDirs[:0] // the copy of meta.properties has the ids, as far as they are plausible
+	// Leave out the ids of the log dirs, which may be damaged. The bundle's meta.properties has the plausible ones.
+	screen.LogDirs = screen.LogDirs[:0]
 	screen.Each(l.put)
 	return l.w.end()
 }
 
-// findings adds the findings. For a log dir, the same reading gives its status.
-func (b *builder) findings(ctx context.Context, t *logdir.Target) (report *status.Report, err error) {
+// addFindings adds what sanity-check finds. For a log dir, it also returns the status report, which comes
+// from the same reading of the files.
+func (b *builder) addFindings(ctx context.Context, t *logdir.Target) (report *status.Report, err error) {
 	l := b.lines(findingsName, "what sanity-check finds, as its JSON")
 	each := func(f *finding.Finding) error {
 		_, err := l.w.Write(append(b.names.finding(f).AppendJSON(nil), '\n'))
@@ -68,7 +72,7 @@ func (b *builder) findings(ctx context.Context, t *logdir.Target) (report *statu
 	return report, cmp.Or(err, l.w.end())
 }
 
-func (b *builder) recovery(f *status.Forecast) error {
+func (b *builder) addRecovery(f *status.Forecast) error {
 	l := b.lines(recoveryName, "what a broker does with the files at its next startup, as recovery's JSON")
 	f.Each(b.names, l.put)
 	b.recoveryExit = new(f.Exit())

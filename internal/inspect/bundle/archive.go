@@ -18,13 +18,13 @@ import (
 // This file writes the .tar.gz of a support bundle. Its first member is a manifest with the size and
 // checksum of every other member, so those are collected in a temporary file first.
 
-// spool keeps the members in one file until all are known, each as its own
-// compressed stream.
+// spool is the temporary file that holds the members (the files of the archive) until all are known.
+// Each member is a separate gzip stream.
 type spool struct {
 	file    *place.File
 	zip     *gzip.Writer
 	members []Member
-	err     error // from writing; nothing works after it
+	err     error // the first write error, which all later writes return too
 }
 
 func newSpool(file *place.File) (*spool, error) {
@@ -100,7 +100,7 @@ func (s *spool) assemble(ctx context.Context, out io.Writer, manifest []byte) er
 	return errors.Join(archive.Close(), zip.Close())
 }
 
-// header returns a header without traces of the machine that writes it.
+// header returns a tar header without the user and group of the machine that writes it.
 func header(m *Member) *tar.Header {
 	return &tar.Header{Typeflag: tar.TypeReg, Name: topDir + m.Name, Size: m.Size, Mode: 0o644, ModTime: time.Unix(m.modTime, 0)}
 }

@@ -55,9 +55,9 @@ type builder struct {
 	result       Result
 }
 
-// Write writes the bundle of a store's one target to a new file, which gets its name when it is
-// complete. The error is the reason why there is no bundle; parts that could not be
-// read are in the result.
+// Write writes a support bundle of the store's only target to the new file out, which only appears once it
+// is complete. An error means that no bundle was written. If just some files could not be read, their
+// errors are in Result.Failures.
 func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result, error) {
 	target := st.Targets()[0]
 	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().Actual(target.Path)}})
@@ -74,8 +74,8 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 		return nil, err
 	}
 	b := &builder{store: st, options: &o, names: newNamer(target, o.RedactNames), spool: s, logSizes: map[string]int64{}}
-	b.result.LeftOut = never(&o)
-	if err := b.all(ctx, target); err != nil {
+	b.result.LeftOut = alwaysLeftOut(&o)
+	if err := b.addMembers(ctx, target); err != nil {
 		return nil, err
 	}
 	manifest := Manifest{
@@ -104,17 +104,17 @@ func targetKind(t *logdir.Target) string {
 	return "file"
 }
 
-// all writes the members. It stops only when the context ends or writing fails.
-func (b *builder) all(ctx context.Context, t *logdir.Target) error {
-	list := b.list(t)
-	if err := b.files(list); err != nil {
+// addMembers writes the members. It stops only when the context ends or writing fails.
+func (b *builder) addMembers(ctx context.Context, t *logdir.Target) error {
+	list := b.listFiles(t)
+	if err := b.addFileList(list); err != nil {
 		return err
 	}
-	if err := b.answers(ctx, t); err != nil {
+	if err := b.addCheckResults(ctx, t); err != nil {
 		return err
 	}
 	for i := range list {
-		err := b.item(ctx, &list[i])
+		err := b.addContent(ctx, &list[i])
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -127,30 +127,30 @@ func (b *builder) all(ctx context.Context, t *logdir.Target) error {
 	return nil
 }
 
-// item adds the content of one file, as far as it may be shown.
-func (b *builder) item(ctx context.Context, it *item) error {
+// addContent adds the content of one file, in a form that reveals no record data.
+func (b *builder) addContent(ctx context.Context, it *item) error {
 	switch kind := it.entry.File.Kind; kind {
 	case logdir.KindLog, logdir.KindKRaftCheckpoint, logdir.KindBootstrapCheckpoint:
-		return b.headers(ctx, it)
+		return b.addHeaders(ctx, it)
 	case logdir.KindOffsetIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:
-		return b.binary(it)
+		return b.addBinaryCopy(it)
 	case logdir.KindUnknown, logdir.KindLock:
 		return nil
 	}
-	return b.state(it)
+	return b.addStateFile(it)
 }
 
-// omit records a file whose content isn't in the bundle. It is no failure if the
-// file is invalid, or was deleted by a running broker after it was listed.
+// omit records a file whose content isn't in the bundle. Only a read error counts as a failure. A
+// file that is invalid, or that a running broker has deleted since it was listed, is just left out.
 func (b *builder) omit(it *item, err error) {
 	var pathErr *fs.PathError
 	why := "it is malformed, so it may contain record data"
 	switch {
-	case errors.Is(err, errStrange):
-		why = errStrange.Error()
+	case errors.Is(err, errImplausible):
+		why = errImplausible.Error()
 	case b.isGone(it.entry.Path, err):
 		why = goneSince
-	case errors.As(err, &pathErr) || isReading(err):
+	case errors.As(err, &pathErr) || isReadError(err):
 		why = b.names.Text(err.Error())
 		b.result.Failures = append(b.result.Failures, err)
 	}
@@ -178,5 +178,5 @@ func (b *builder) lines(name, what string) lines {
 	return lines{w, encoder}
 }
 
-// put writes an object; the end of the member reports any error.
+// put writes an object. A write error is returned later, by memberWriter.end.
 func (l lines) put(object any) { _ = l.encoder.Encode(object) }

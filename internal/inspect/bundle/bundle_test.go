@@ -80,9 +80,9 @@ func TestRedactedNames(t *testing.T) {
 
 func TestTexts(t *testing.T) {
 	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", Dir: &logdir.Dir{}}, true)
-	n.topic("orders")
-	n.topic("a")
-	n.topic("__consumer_offsets")
+	n.registerTopic("orders")
+	n.registerTopic("a")
+	n.registerTopic("__consumer_offsets")
 	orders, a := hashed("topic", "orders"), hashed("topic", "a")
 	for in, want := range map[string]string{
 		"/srv/kafka/data/orders-0/00.log: torn":      orders + "-0/00.log: torn",

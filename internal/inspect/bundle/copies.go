@@ -14,19 +14,19 @@ import (
 // an index is only copied into the bundle if all its entries are plausible, and a producer snapshot only
 // if it is valid.
 
-// errStrange means that a file isn't copied, because it may contain data of another
+// errImplausible means that a file isn't copied, because it may contain data of another
 // file.
-var errStrange = errors.New("has implausible bytes that may come from another file, as can happen in a file system repair")
+var errImplausible = errors.New("has implausible bytes that may come from another file, as can happen in a file system repair")
 
-// binary adds a copy of an index or a producer snapshot, without preallocated zeros
+// addBinaryCopy adds a copy of an index or a producer snapshot, without preallocated zeros
 // and without an incomplete last entry.
-func (b *builder) binary(it *item) error {
+func (b *builder) addBinaryCopy(it *item) error {
 	r, size, err := it.entry.Open()
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	used, err := b.entries(it, r, size)
+	used, err := b.usedBytes(it, r, size)
 	if err != nil {
 		return err
 	}
@@ -43,38 +43,39 @@ func (b *builder) binary(it *item) error {
 	return w.end()
 }
 
-// entries returns how many bytes of the file hold entries.
-func (b *builder) entries(it *item, r io.ReaderAt, size int64) (used int64, err error) {
+// usedBytes returns how many bytes of the file hold entries, or errImplausible if one of them looks like
+// foreign data. The limits are chosen so that bytes of text, read as a number, exceed them.
+func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, err error) {
 	base := max(it.entry.File.BaseOffset, 0)
 	switch it.entry.File.Kind {
 	case logdir.KindOffsetIndex:
 		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], 1<<29)
 		x := indexfile.NewOffsetReader(r, size, base)
-		return likely(&x.Reader, func(e *indexfile.OffsetEntry) bool {
+		return plausibleBytes(&x.Reader, func(e *indexfile.OffsetEntry) bool {
 			relative := e.Offset - base
 			return e.Position >= 0 && int64(e.Position) <= limit && relative >= 0 && (relative < 1<<29 || e.Position < 1<<29)
 		})
 	case logdir.KindTimeIndex:
 		x := indexfile.NewTimeReader(r, size, base)
-		return likely(&x.Reader, func(e *indexfile.TimeEntry) bool { return e.Offset >= base && small(e.Timestamp) })
+		return plausibleBytes(&x.Reader, func(e *indexfile.TimeEntry) bool { return e.Offset >= base && plausibleInIndex(e.Timestamp) })
 	case logdir.KindTxnIndex:
 		x := indexfile.NewTxnReader(r, size, base)
-		return likely(&x.Reader, func(e *indexfile.TxnEntry) bool {
-			return e.Version == 0 && small(e.ProducerID) && small(e.FirstOffset) && small(e.LastOffset) && small(e.LastStableOffset)
+		return plausibleBytes(&x.Reader, func(e *indexfile.TxnEntry) bool {
+			return e.Version == 0 && plausibleInIndex(e.ProducerID) && plausibleInIndex(e.FirstOffset) && plausibleInIndex(e.LastOffset) && plausibleInIndex(e.LastStableOffset)
 		})
 	}
 	info, err := statefile.ScanProducerSnapshot(r, size, func(statefile.ProducerEntry) error { return nil })
 	if err == nil && info.TrailingBytes > 0 {
-		err = errStrange
+		err = errImplausible
 	}
 	return size, err
 }
 
-// small reports whether n is in the range of clocks and counters.
-func small(n int64) bool { return n >= -1 && n < 1<<48 }
+// plausibleInIndex reports whether n is small enough to be a real timestamp, offset or producer id.
+func plausibleInIndex(n int64) bool { return n >= -1 && n < 1<<48 }
 
-// likely returns how many bytes hold entries, if all of them are plausible.
-func likely[E any](r *indexfile.Reader[E], ok func(*E) bool) (int64, error) {
+// plausibleBytes returns how many bytes hold entries, if all of them are plausible.
+func plausibleBytes[E any](r *indexfile.Reader[E], ok func(*E) bool) (int64, error) {
 	layout, err := r.Layout()
 	if err != nil {
 		return 0, err
@@ -84,7 +85,7 @@ func likely[E any](r *indexfile.Reader[E], ok func(*E) bool) (int64, error) {
 			return 0, err
 		}
 		if !ok(&e) {
-			return 0, errStrange
+			return 0, errImplausible
 		}
 	}
 	return layout.UsedBytes(), nil

@@ -32,19 +32,19 @@ type fileObject struct {
 	Link       bool   `json:"link"`
 }
 
-// list returns the files, and learns the names on the way.
-func (b *builder) list(t *logdir.Target) []item {
+// listFiles returns the files of the target, and registers the names that --redact-names must replace.
+func (b *builder) listFiles(t *logdir.Target) []item {
 	var entries []logdir.Entry
 	if t.File == nil && b.options.RedactNames {
 		if c := b.store.Cluster(t.LogDir()); c != nil { // findings may name any of its topics
 			for _, topic := range c.Topics {
-				b.names.topic(topic.Name)
+				b.names.registerTopic(topic.Name)
 			}
 		}
 	}
 	partition := func(p *logdir.Partition) {
 		if p.HasName {
-			b.names.topic(p.Dir.Topic)
+			b.names.registerTopic(p.Dir.Topic)
 		}
 		chosen := b.store.Filter().Chosen(p)
 		for _, e := range p.Files() {
@@ -58,12 +58,12 @@ func (b *builder) list(t *logdir.Target) []item {
 		entries = append(entries, *t.File)
 	case t.Partition != nil:
 		partition(t.Partition)
-		if d := t.LogDir(); d != nil { // its status covers the log dir too
-			b.learn(d)
+		if d := t.LogDir(); d != nil { // the stored status of a partition may mention other names in its log dir
+			b.registerNames(d)
 		}
 	case t.Dir != nil:
 		entries = append(entries, t.Dir.Files()...)
-		b.learn(t.Dir)
+		b.registerNames(t.Dir)
 		for _, ref := range b.store.Filter().Select(t.Dir.Partitions) {
 			p, err := ref.Open()
 			if err != nil {
@@ -77,12 +77,12 @@ func (b *builder) list(t *logdir.Target) []item {
 			}
 			partition(p)
 		}
-		b.unread(t.Dir)
+		b.noteUnreadParts(t.Dir)
 	}
 	items := make([]item, len(entries))
 	for i, e := range entries {
 		if e.File.Kind == logdir.KindUnknown {
-			b.names.name(e.Name)
+			b.names.registerName(e.Name)
 		}
 		if e.File.Kind == logdir.KindLog {
 			b.logSizes[e.Path] = e.Size
@@ -92,23 +92,23 @@ func (b *builder) list(t *logdir.Target) []item {
 	return items
 }
 
-// learn registers all names that messages about a log directory may contain.
-func (b *builder) learn(d *logdir.Dir) {
+// registerNames registers all names that messages about a log directory may contain.
+func (b *builder) registerNames(d *logdir.Dir) {
 	for _, ref := range d.Partitions {
-		b.names.topic(ref.Dir.Topic)
+		b.names.registerTopic(ref.Dir.Topic)
 	}
 	for _, e := range d.UnknownDirs {
-		b.names.name(e.Name)
+		b.names.registerName(e.Name)
 	}
 	for _, kind := range logdir.Checkpoints {
 		for _, e := range d.Checkpoint(kind).Value.Sorted() {
-			b.names.topic(e.Topic)
+			b.names.registerTopic(e.Topic)
 		}
 	}
 }
 
-// unread records which parts of a log directory aren't read.
-func (b *builder) unread(d *logdir.Dir) {
+// noteUnreadParts records which parts of a log directory aren't read.
+func (b *builder) noteUnreadParts(d *logdir.Dir) {
 	for _, e := range d.UnknownDirs {
 		b.result.LeftOut = append(b.result.LeftOut, Omission{File: b.names.Path(e.Path), What: "the directory", Why: "its name is not a partition name"})
 	}
@@ -120,8 +120,8 @@ func (b *builder) unread(d *logdir.Dir) {
 	}
 }
 
-// files adds the list of files.
-func (b *builder) files(list []item) error {
+// addFileList adds the list of files.
+func (b *builder) addFileList(list []item) error {
 	l := b.lines("files.ndjson", "the files: sizes, modes, times")
 	for i := range list {
 		e := &list[i].entry
@@ -138,9 +138,9 @@ func (b *builder) files(list []item) error {
 	return l.w.end()
 }
 
-// isReading reports whether reading itself failed, rather than the validation of
+// isReadError reports whether reading itself failed, rather than the validation of
 // the data.
-func isReading(err error) bool {
+func isReadError(err error) bool {
 	var index *indexfile.ReadError
 	return errors.As(err, &index) || errors.Is(err, statefile.ErrRead)
 }

@@ -55,8 +55,8 @@ func (m *Manifest) encode() ([]byte, error) {
 	return append(data, '\n'), err
 }
 
-// never returns the kinds of content that this bundle can't contain.
-func never(o *Options) []Omission {
+// alwaysLeftOut returns the kinds of content that this bundle can't contain.
+func alwaysLeftOut(o *Options) []Omission {
 	list := []Omission{
 		{What: "the logs themselves: keys, values and headers of records", Why: "a bundle must not contain record data"},
 		{What: "what records of Kafka's own topics say: groups, transactional ids, topic configurations, credentials, voters; status.ndjson has only the ids of brokers with other replicas", Why: "they are record data too"},

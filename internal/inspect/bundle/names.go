@@ -18,17 +18,20 @@ import (
 type namer struct {
 	base   string // the directory to which paths are relative
 	redact bool
-	// above matches the forms in which messages may contain the parent path.
-	above []*regexp.Regexp
-	// words are the names to replace where they appear as whole words; odd are
-	// those with characters that no topic name has.
-	words, odd map[string]string
+	// parentPaths match the forms in which messages may contain base: as given, absolute, or with
+	// symbolic links resolved.
+	parentPaths []*regexp.Regexp
+	// words maps names to their replacements. They are only replaced where they appear as whole words.
+	words map[string]string
+	// irregular is like words, for names with characters that no topic name has, such as spaces. They
+	// are replaced wherever they appear.
+	irregular map[string]string
 }
 
 var word = regexp.MustCompile(`[A-Za-z0-9._-]+`)
 
 func newNamer(t *logdir.Target, redact bool) *namer {
-	n := &namer{base: t.Path, redact: redact, words: map[string]string{}, odd: map[string]string{}}
+	n := &namer{base: t.Path, redact: redact, words: map[string]string{}, irregular: map[string]string{}}
 	absolute, err := filepath.Abs(t.Path)
 	if err != nil {
 		absolute = t.Path
@@ -51,25 +54,25 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
 	for _, f := range slices.Compact(forms) {
 		if f != "." && f != string(filepath.Separator) {
-			n.above = append(n.above, regexp.MustCompile(`(^|[^A-Za-z0-9._/\\-])`+regexp.QuoteMeta(f)+`(?:[/\\]+|\b|$)`))
+			n.parentPaths = append(n.parentPaths, regexp.MustCompile(`(^|[^A-Za-z0-9._/\\-])`+regexp.QuoteMeta(f)+`(?:[/\\]+|\b|$)`))
 		}
 	}
 	return n
 }
 
-// topic registers a topic, so that its name is replaced in texts.
-func (n *namer) topic(topic string) { n.learn(topic, hashed("topic", topic)) }
+// registerTopic registers a topic, so that its name is replaced in texts.
+func (n *namer) registerTopic(topic string) { n.register(topic, hashed("topic", topic)) }
 
-// name registers any other name.
-func (n *namer) name(name string) { n.learn(name, hashed("name", name)) }
+// registerName registers the name of an unknown file or directory.
+func (n *namer) registerName(name string) { n.register(name, hashed("name", name)) }
 
-func (n *namer) learn(name, shown string) {
+func (n *namer) register(name, shown string) {
 	switch {
-	case !n.redact || topics.IsInternal(name):
+	case !n.redact || topics.IsInternal(name): // the name is kept
 	case word.FindString(name) == name:
 		n.words[name] = shown
 	case name != "":
-		n.odd[name] = shown
+		n.irregular[name] = shown
 	}
 }
 
@@ -120,17 +123,17 @@ func (n *namer) partition(name string) (string, bool) {
 	}
 	shown, known := n.words[dir.Topic]
 	if !known {
-		shown, known = n.odd[dir.Topic]
+		shown, known = n.irregular[dir.Topic]
 	}
 	return shown + name[len(dir.Topic):], known
 }
 
 // Text returns a message of kafsck or Kafka as shown in the bundle.
 func (n *namer) Text(s string) string {
-	s = unquoted(s)
-	for _, above := range n.above {
-		s = above.ReplaceAllStringFunc(s, func(match string) string {
-			before := above.FindStringSubmatch(match)[1]
+	s = withoutQuotations(s)
+	for _, parent := range n.parentPaths {
+		s = parent.ReplaceAllStringFunc(s, func(match string) string {
+			before := parent.FindStringSubmatch(match)[1]
 			if strings.HasSuffix(match, "/") || strings.HasSuffix(match, `\`) {
 				return before
 			}
@@ -140,10 +143,11 @@ func (n *namer) Text(s string) string {
 	if !n.redact {
 		return s
 	}
-	for _, odd := range slices.SortedFunc(maps.Keys(n.odd), func(a, b string) int { return len(b) - len(a) }) {
-		s = strings.ReplaceAll(s, odd, n.odd[odd])
+	for _, name := range slices.SortedFunc(maps.Keys(n.irregular), func(a, b string) int { return len(b) - len(a) }) {
+		s = strings.ReplaceAll(s, name, n.irregular[name])
 	}
 	return word.ReplaceAllStringFunc(s, func(w string) string {
+		// A name may be followed by punctuation, as in "orders-0.", so also try w without trailing dots and dashes.
 		for end := len(w); ; end-- {
 			if shown, ok := n.words[w[:end]]; ok {
 				return shown + w[end:]

@@ -12,10 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// state adds a small file, such as a checkpoint or meta.properties, to a support bundle. It parses the
+// addStateFile adds a small file, such as a checkpoint or meta.properties, to a support bundle. It parses the
 // file and writes the values again, because a plain copy could leak secrets or, after damage, record data.
-func (b *builder) state(it *item) error {
-	text, err := b.decoded(&it.entry)
+func (b *builder) addStateFile(it *item) error {
+	text, err := b.reencode(&it.entry)
 	if err != nil {
 		return err
 	}
@@ -25,11 +25,11 @@ func (b *builder) state(it *item) error {
 	}
 	w := b.spool.begin(name, what)
 	w.member.modTime = it.entry.ModTime.Unix()
-	_, _ = w.Write(text) // the caller's end reports the error
+	_, _ = w.Write(text) // w.end reports a write error
 	return w.end()
 }
 
-func (b *builder) decoded(e *logdir.Entry) ([]byte, error) {
+func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
 	switch kind := e.File.Kind; {
 	case kind.IsOffsetCheckpoint():
 		c := e.Offsets()

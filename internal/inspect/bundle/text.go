@@ -23,8 +23,8 @@ var (
 	wholeLine = regexp.MustCompile(`(?s)(Malformed line in ).*`)
 )
 
-// unquoted returns a message without its quotations from a file.
-func unquoted(s string) string {
+// withoutQuotations returns a message without its quotations from a file.
+func withoutQuotations(s string) string {
 	s = wholeLine.ReplaceAllString(s, "${1}"+leftOut)
 	if strings.ContainsRune(s, '"') {
 		s = doubleQuoted.ReplaceAllString(s, leftOut)
@@ -33,7 +33,7 @@ func unquoted(s string) string {
 		s = singleQuoted.ReplaceAllString(s, "${1}"+leftOut)
 	}
 	return bigNumber.ReplaceAllStringFunc(s, func(digits string) string {
-		if n, err := strconv.ParseInt(digits, 10, 64); err != nil || !plain(n) {
+		if n, err := strconv.ParseInt(digits, 10, 64); err != nil || !plausible(n) {
 			return leftOut
 		}
 		return digits
@@ -42,21 +42,21 @@ func unquoted(s string) string {
 
 var bigNumber = regexp.MustCompile(`-?[0-9]{10,}`)
 
-// plain reports whether n is plausible as an offset, time or id. Other values may
+// plausible reports whether n is plausible as an offset, time or id. Other values may
 // be foreign data in place of a number: eight letters make a very large number, or
 // a negative one.
-func plain(n int64) bool { return n > -1<<31 && n < 1<<56 }
+func plausible(n int64) bool { return n > -1<<31 && n < 1<<56 }
 
 // Number returns x if it is plausible, or −1 for "unknown".
 func (*namer) Number(x int64) int64 {
-	if plain(x) {
+	if plausible(x) {
 		return x
 	}
 	return -1
 }
 
-// plain32 is plain for fields of four bytes that are never so large.
-func plain32(n int32) bool { return n >= -1 && n < 1<<29 }
+// plausible32 is like plausible, for a field of four bytes, such as a leader epoch or a record count.
+func plausible32(n int32) bool { return n >= -1 && n < 1<<29 }
 
 // finding returns f as shown in the bundle.
 func (n *namer) finding(f *finding.Finding) *finding.Finding {
@@ -71,7 +71,7 @@ func (n *namer) finding(f *finding.Finding) *finding.Finding {
 	}
 	// Values from a damaged file may be part of a payload.
 	for _, v := range []**int64{&shown.Detail.EntryOffset, &shown.Detail.EntryTimestamp, &shown.Detail.ProducerID, &shown.Detail.LogStart} {
-		if *v != nil && !plain(**v) {
+		if *v != nil && !plausible(**v) {
 			*v = nil
 		}
 	}

@@ -14,15 +14,15 @@ type cell struct {
 	copies       []member
 }
 
-// member is the part of a cell that a copy has.
+// member is the part of a cell that a copy has. sum.N is the number of its batches there.
 type member struct {
-	copy       int
+	copy       int // index in the list of copies
 	begin, end int64
 	sum        digest.Sum
 }
 
-// compare compares copies that cover the same part of the cell, so a replica that
-// lags or was trimmed earlier doesn't differ.
+// compare returns the first difference in the cell. It only compares copies that cover the same offsets,
+// so that a replica doesn't count as different just because it lags or has a higher log start offset.
 func (c *cell) compare() (d difference, differ bool) {
 	for len(c.copies) > 0 {
 		first := c.copies[0]
@@ -42,68 +42,78 @@ func (c *cell) compare() (d difference, differ bool) {
 	return d, false
 }
 
-// vote finds the copies that differ from most others.
+// vote finds the copies whose checksum differs from that of the majority.
 func (c *cell) vote(members []member) (d difference, differ bool) {
 	votes := map[digest.Sum]int{}
-	most, tie := members[0].sum, false
 	for _, m := range members {
 		votes[m.sum]++
 	}
 	if len(votes) == 1 {
 		return d, false
 	}
+	majority := members[0].sum
+	tie := false
 	for sum, n := range votes {
 		switch {
-		case sum == most:
-		case n > votes[most]:
-			most, tie = sum, false
-		case n == votes[most]:
+		case sum == majority:
+		case n > votes[majority]:
+			majority = sum
+			tie = false
+		case n == votes[majority]:
 			tie = true
 		}
 	}
-	d = difference{first: members[0].begin, last: members[0].end - 1, lacks: true}
 	if tie {
-		return c.pair(members), true
+		return c.breakTie(members), true
 	}
-	located := true
+	d = difference{first: members[0].begin, last: members[0].end - 1, lacks: true}
+	located := true // whether all odd copies so far lack the same single batch
 	for _, m := range members {
-		if m.sum == most {
+		if m.sum == majority {
 			continue
 		}
-		missing := most.Minus(m.sum)
-		first, last, one := missing.Locate(c.first, c.width)
-		if one && located && (len(d.odd) == 0 || d.first == first && d.last == last) {
-			d.first, d.last = first, last
+		missing := majority.Minus(m.sum)
+		first, last, singleBatch := missing.Locate(c.first, c.width)
+		sameAsOtherOddCopies := len(d.odd) == 0 || d.first == first && d.last == last
+		located = located && singleBatch && sameAsOtherOddCopies
+		if located {
+			d.first = first
+			d.last = last
 		} else {
-			d.first, d.last, located = members[0].begin, members[0].end-1, false
+			d.first = members[0].begin
+			d.last = members[0].end - 1
 		}
 		d.odd = append(d.odd, m.copy)
 		d.lacks = d.lacks && missing.N > 0
-		d.proves = d.proves || missing.N > 0 && (one || m.sum.N == 0)
+		// Fewer batches could also mean different batches, unless exactly one batch or all of them are missing.
+		d.provesLoss = d.provesLoss || missing.N > 0 && (singleBatch || m.sum.N == 0)
 	}
 	d.exact = located
 	return d, true
 }
 
-// pair compares copies without a majority. The one that lacks a batch is considered wrong. If they
-// differ otherwise, it is unknown which is wrong.
-func (c *cell) pair(members []member) difference {
+// breakTie compares copies without a majority. If there are two, and one lacks a single batch or all
+// batches, that copy is the odd one. Otherwise it is unknown which copy is wrong.
+func (c *cell) breakTie(members []member) difference {
 	d := difference{first: members[0].begin, last: members[0].end - 1}
 	if len(members) != 2 {
 		return d
 	}
 	a, b := members[0], members[1]
 	if a.sum.N < b.sum.N {
-		a, b = b, a
+		a, b = b, a // b has fewer batches
 	}
 	missing := a.sum.Minus(b.sum)
-	first, last, one := missing.Locate(c.first, c.width)
-	if one {
-		d.first, d.last, d.exact = first, last, true
+	first, last, singleBatch := missing.Locate(c.first, c.width)
+	if singleBatch {
+		d.first = first
+		d.last = last
+		d.exact = true
 	}
 	d.lacks = missing.N > 0
-	if d.lacks && (one || b.sum.N == 0) {
-		d.odd, d.proves = []int{b.copy}, true
+	if d.lacks && (singleBatch || b.sum.N == 0) {
+		d.odd = []int{b.copy}
+		d.provesLoss = true
 	}
 	return d
 }

@@ -9,7 +9,7 @@ import (
 
 // This file decides whether the copies of a partition agree, using only their digests. A digest has a
 // replica's leader epochs, and one checksum (sum) for each fixed range of offsets (cell). Copies are
-// identified by their index in the list, and "there" lists those that exist.
+// identified by their index in the list, and "present" lists those that exist.
 
 // Agreement is the result of comparing all copies of a partition.
 type Agreement string
@@ -42,82 +42,82 @@ type digestResult struct {
 	first, last int64
 	// exact means that these offsets belong to a single batch.
 	exact bool
-	// byKeys means that only the keys show the difference.
+	// byKeys means that the checksums show no difference, but comparing a compacted topic key by key does.
 	byKeys bool
 }
 
 // difference is one place where copies differ.
 type difference struct {
 	first, last int64
-	exact       bool
-	odd         []int
-	lacks       bool // the odd copies have fewer batches there than the others
-	proves      bool // only missing batches can explain it
+	exact       bool  // the offsets belong to a single batch
+	odd         []int // the copies that differ from the majority
+	lacks       bool  // the odd copies have fewer batches there than the others
+	provesLoss  bool  // only missing batches can explain the difference
 }
 
-// compareDigests compares the digests of all copies; nil means that a copy doesn't exist. known
-// are differences that were found otherwise.
-func compareDigests(copies []*digest.Partition, known []difference) digestResult {
-	var there, gone []int
+// compareDigests compares the digests of all copies; nil means that a copy doesn't exist. byKeys
+// are the differences that a comparison by record keys has found.
+func compareDigests(copies []*digest.Partition, byKeys []difference) digestResult {
+	var present, gone []int
 	for i, c := range copies {
 		if c == nil {
 			gone = append(gone, i)
 		} else {
-			there = append(there, i)
+			present = append(present, i)
 		}
 	}
-	if j, diverged := divergences(copies, there); diverged {
-		return j
+	if result, diverged := divergences(copies, present); diverged {
+		return result
 	}
-	list, cleaned := differences(copies, there)
-	inSums := len(list) > 0
-	list = append(list, known...)
-	for _, i := range there {
+	list, differInCompacted := differences(copies, present)
+	checksumsDiffer := len(list) > 0
+	list = append(list, byKeys...)
+	for _, i := range present {
 		for _, r := range copies[i].Damaged {
 			if r.Last >= copies[i].LogStart {
-				list = append(list, difference{first: r.First, last: r.Last, exact: true, odd: []int{i}, lacks: true, proves: true})
+				list = append(list, difference{first: r.First, last: r.Last, exact: true, odd: []int{i}, lacks: true, provesLoss: true})
 			}
 		}
 	}
 	switch {
 	case len(list) > 0:
-		j := summed(list)
-		j.byKeys = !inSums && len(known) > 0
-		return j
+		result := combineDifferences(list)
+		result.byKeys = !checksumsDiffer && len(byKeys) > 0
+		return result
 	case len(gone) > 0:
 		return digestResult{verdict: Lacks, odd: gone, first: -1, last: -1}
-	case cleaned:
+	case differInCompacted:
 		return digestResult{verdict: Compacted, first: -1, last: -1}
-	case len(there) > 1:
+	case len(present) > 1:
 		return digestResult{verdict: Equal, first: -1, last: -1}
 	}
 	return digestResult{verdict: Single, first: -1, last: -1}
 }
 
 // divergences compares the leader epochs of each pair.
-func divergences(copies []*digest.Partition, there []int) (j digestResult, diverged bool) {
-	j = digestResult{verdict: Diverged, first: math.MaxInt64, last: -1}
-	parts := make([]int, len(copies)) // number of others from which each copy diverges
-	for x, a := range there {
-		for _, b := range there[x+1:] {
+func divergences(copies []*digest.Partition, present []int) (result digestResult, diverged bool) {
+	result = digestResult{verdict: Diverged, first: math.MaxInt64, last: -1}
+	divergesFrom := make([]int, len(copies)) // number of others from which each copy diverges
+	for x, a := range present {
+		for _, b := range present[x+1:] {
 			d := divergence(copies[a].Epochs, copies[a].End, copies[b].Epochs, copies[b].End)
 			if d == nil || d.Offset < max(copies[a].Start, copies[b].Start) {
 				continue
 			}
 			diverged = true
-			parts[a]++
-			parts[b]++
-			j.first = min(j.first, d.Offset)
-			j.last = max(j.last, min(copies[a].End, copies[b].End)-1)
+			divergesFrom[a]++
+			divergesFrom[b]++
+			result.first = min(result.first, d.Offset)
+			result.last = max(result.last, min(copies[a].End, copies[b].End)-1)
 		}
 	}
-	j.odd = minority(parts, len(there))
-	return j, diverged
+	result.odd = minority(divergesFrom, len(present))
+	return result, diverged
 }
 
-// minority returns the copies that differ from more than half of the others, unless
-// they aren't fewer than the rest. differs has the number of others from which each
-// copy differs.
+// minority returns the copies that differ from more than half of the others. It returns nil if those are
+// half of all copies or more, because then there is no majority. differs[i] is the number of copies from
+// which copy i differs.
 func minority(differs []int, copies int) (odd []int) {
 	for i, n := range differs {
 		if 2*n > copies-1 {
@@ -130,41 +130,46 @@ func minority(differs []int, copies int) (odd []int) {
 	return odd
 }
 
-// differences compares the cells of all copies. Each copy covers its own range of offsets. cleaned
-// reports whether they differ in compacted parts of the log, where the sums prove nothing.
-func differences(copies []*digest.Partition, there []int) (list []difference, cleaned bool) {
-	shift, cleanedTo := uint8(0), int64(0)
-	for _, i := range there {
-		shift, cleanedTo = max(shift, copies[i].Cells.Shift), max(cleanedTo, copies[i].CleanedTo)
+// differences compares the cells of all copies. Differences in compacted parts of the log aren't listed,
+// because each broker compacts on its own schedule. They only set differInCompacted.
+func differences(copies []*digest.Partition, present []int) (list []difference, differInCompacted bool) {
+	var shift uint8     // cells are 1<<shift offsets wide, and all copies are converted to the widest cells
+	var cleanedTo int64 // some copy has been compacted up to this offset
+	for _, i := range present {
+		shift = max(shift, copies[i].Cells.Shift)
+		cleanedTo = max(cleanedTo, copies[i].CleanedTo)
 	}
 	cells := make([]digest.Cells, len(copies))
-	for _, i := range there {
+	for _, i := range present {
 		cells[i] = copies[i].Cells
 		cells[i].Sums = slices.Clone(cells[i].Sums)
 		cells[i].Widen(shift)
 	}
-	for _, n := range numbers(cells, there) {
+	for _, n := range cellNumbers(cells, present) {
 		c := cell{first: n << shift, width: 1 << shift}
-		for _, i := range there {
-			begin, end := max(c.first, copies[i].Start), min(c.first+c.width, copies[i].End)
-			if begin < end && !slices.ContainsFunc(copies[i].Unread, func(r digest.Range) bool { return r.First < end && r.Last >= begin }) {
+		for _, i := range present {
+			begin := max(c.first, copies[i].Start)
+			end := min(c.first+c.width, copies[i].End)
+			overlaps := func(r digest.Range) bool { return r.First < end && r.Last >= begin }
+			// If kafsck scrub hasn't read all of these offsets yet, the checksum is incomplete.
+			if begin < end && !slices.ContainsFunc(copies[i].Unread, overlaps) {
 				c.copies = append(c.copies, member{i, begin, end, cells[i].At(n)})
 			}
 		}
 		d, differ := c.compare()
 		switch {
 		case differ && c.first < cleanedTo:
-			cleaned = true
+			differInCompacted = true
 		case differ:
 			list = append(list, d)
 		}
 	}
-	return list, cleaned
+	return list, differInCompacted
 }
 
-// numbers returns the numbers of the cells that any copy has, in order.
-func numbers(cells []digest.Cells, there []int) (list []int64) {
-	for _, i := range there {
+// cellNumbers returns the numbers of the cells that any copy has, in order.
+func cellNumbers(cells []digest.Cells, present []int) (list []int64) {
+	for _, i := range present {
 		for n := range cells[i].Sums {
 			list = append(list, cells[i].First+int64(n))
 		}
@@ -173,19 +178,22 @@ func numbers(cells []digest.Cells, there []int) (list []int64) {
 	return slices.Compact(list)
 }
 
-// summed combines the differences of a partition.
-func summed(list []difference) digestResult {
-	j := digestResult{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
-	lacks, proved := true, false
+// combineDifferences derives one verdict from all differences of a partition.
+func combineDifferences(list []difference) digestResult {
+	result := digestResult{verdict: Differs, first: math.MaxInt64, last: -1, exact: len(list) == 1 && list[0].exact}
+	allLack := true
+	lossProved := false
 	for _, d := range list {
-		j.first, j.last = min(j.first, d.first), max(j.last, d.last)
-		lacks, proved = lacks && d.lacks, proved || d.proves
-		j.odd = append(j.odd, d.odd...)
+		result.first = min(result.first, d.first)
+		result.last = max(result.last, d.last)
+		allLack = allLack && d.lacks
+		lossProved = lossProved || d.provesLoss
+		result.odd = append(result.odd, d.odd...)
 	}
-	if lacks && proved {
-		j.verdict = Lacks
+	if allLack && lossProved {
+		result.verdict = Lacks
 	}
-	slices.Sort(j.odd)
-	j.odd = slices.Compact(j.odd)
-	return j
+	slices.Sort(result.odd)
+	result.odd = slices.Compact(result.odd)
+	return result
 }

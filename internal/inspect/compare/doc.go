@@ -1,11 +1,11 @@
 // Package compare compares the replicas of partitions.
 //
-// Sets compares all copies of all partitions by their digests (package digest). It makes the
-// digests by reading the files, or reads them from files made on the brokers. compareDigests
-// decides what the digests of a partition show: leader epochs reveal diverging histories, the sums
-// of cells reveal the batches that differ, and the majority reveals the odd copy. If the files are
-// available, they are read to confirm it. In compacted ranges, sums prove nothing, and package
-// align decides by the keys.
+// Sets compares all copies of all partitions by their digests, which have the leader epochs and a
+// checksum for each range of offsets (package digest). It computes a digest from the log files, or loads
+// one that was written on a broker. The leader epochs show diverging histories, the checksums show which
+// batches differ, and a majority vote shows which copy is wrong. If the log files are available, Sets
+// reads them to confirm the difference. Checksums prove nothing in compacted ranges, so package align
+// compares those by record key.
 //
 // Replicas compares two replicas by offset. It reports which ranges are equal byte
 // for byte, which hold the same records in other batches, which differ, and which
@@ -13,5 +13,5 @@
 // size of batches. Batches with the same boundaries and bytes are not decoded.
 // Otherwise records are compared one by one, up to the next common batch boundary.
 //
-// Package intact decides which batches are compared. The others count as missing.
+// Only the batches that package intact considers valid are compared. Damaged ones count as missing.
 package compare

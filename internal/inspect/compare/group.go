@@ -19,11 +19,11 @@ type cursor struct {
 	record  *recordbatch.Record // the next record; nil at the end of the group
 	open    bool                // whether the decoder is reading s.head
 	broken  int64               // batches that can't be decoded completely
-	control bool
+	control bool                // whether record is in a control batch
 }
 
-// next reads the next record. Batches that begin within the group belong to it, and
-// may extend it.
+// next reads the next record. end is the last offset of the group. A batch that begins at or before
+// end belongs to the group, and moves end forward if it reaches further.
 func (c *cursor) next(end *int64) error {
 	c.record = nil
 	for {
@@ -38,7 +38,8 @@ func (c *cursor) next(end *int64) error {
 				c.part.join(c.s.part())
 			}
 			c.s.decoder.Reset(&c.s.head.Batch)
-			c.open, c.control = true, c.s.head.Batch.IsControl()
+			c.open = true
+			c.control = c.s.head.Batch.IsControl()
 		}
 		if c.s.decoder.Next() {
 			c.record = c.s.decoder.Record()
@@ -54,16 +55,16 @@ func (c *cursor) next(end *int64) error {
 	}
 }
 
-// group compares the records of overlapping batches, up to an offset at which
+// compareRecords compares the records of overlapping batches, up to an offset at which
 // batches of both replicas end.
-func (c *comparison) group() error {
+func (c *comparison) compareRecords() error {
 	a, b := &cursor{s: c.a}, &cursor{s: c.b}
 	first := min(c.a.head.First, c.b.head.First)
 	end := max(c.a.head.Last, c.b.head.Last)
-	epochs := c.a.head.Batch.PartitionLeaderEpoch != c.b.head.Batch.PartitionLeaderEpoch
-	bounds := c.a.head.First != c.b.head.First || c.a.head.Last != c.b.head.Last
+	epochsDiffer := c.a.head.Batch.PartitionLeaderEpoch != c.b.head.Batch.PartitionLeaderEpoch
+	boundsDiffer := c.a.head.First != c.b.head.First || c.a.head.Last != c.b.head.Last
 	r := &Range{Kind: SameRecords}
-	difference := func(offset int64) {
+	noteDifference := func(offset int64) {
 		if c.summary.FirstDifference < 0 {
 			c.summary.FirstDifference = Offset(offset)
 		}
@@ -91,32 +92,36 @@ func (c *comparison) group() error {
 			continue
 		}
 		switch {
-		case b.record == nil || a.record != nil && a.record.Offset < b.record.Offset:
-			difference(a.record.Offset)
+		case b.record == nil || a.record != nil && a.record.Offset < b.record.Offset: // only a has this offset
+			noteDifference(a.record.Offset)
 			r.AloneInA++
 			a.record = nil
-		case a.record == nil || b.record.Offset < a.record.Offset:
-			difference(b.record.Offset)
+		case a.record == nil || b.record.Offset < a.record.Offset: // only b has this offset
+			noteDifference(b.record.Offset)
 			r.AloneInB++
 			b.record = nil
 		default:
 			if a.control != b.control || !align.SameRecord(a.record, b.record) {
-				difference(a.record.Offset)
+				noteDifference(a.record.Offset)
 				r.Differing++
 			}
 			a.record, b.record = nil, nil
 		}
 	}
-	r.FirstOffset, r.LastOffset, r.A, r.B = Offset(first), Offset(end), a.part, b.part
+	r.FirstOffset = Offset(first)
+	r.LastOffset = Offset(end)
+	r.A = a.part
+	r.B = b.part
 	switch {
 	case a.broken+b.broken > 0:
-		difference(first)
-		r.Kind, r.Message = Different, fmt.Sprintf("not all records can be decoded: %d batches in replica a, %d in replica b", a.broken, b.broken)
+		noteDifference(first)
+		r.Kind = Different
+		r.Message = fmt.Sprintf("not all records can be decoded: %d batches in replica a, %d in replica b", a.broken, b.broken)
 	case r.Differing+r.AloneInA+r.AloneInB > 0:
 		r.Kind = Different
-	case bounds || a.part.Batches != b.part.Batches:
+	case boundsDiffer || a.part.Batches != b.part.Batches:
 		r.Message = "the batches have different boundaries"
-	case epochs:
+	case epochsDiffer:
 		r.Message = "the leader epochs of the batches differ"
 	default:
 		r.Message = "the batches have different headers or compression"

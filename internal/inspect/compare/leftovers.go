@@ -6,15 +6,16 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// compareInUse compares the copies of a partition, without those whose divergence no longer
-// matters. A replica that is reassigned while its broker is down never truncates its log, and
-// with ZooKeeper its directory stays for good.
+// compareInUse compares the copies of a partition, and leaves out a diverged copy that its broker no longer
+// hosts. Such a leftover arises when a replica is reassigned while its broker is down: the broker never
+// truncates that log, and with ZooKeeper it never deletes the directory either.
 func (g *group) compareInUse(ctx context.Context, from *store.Store) (*Partition, error) {
 	all, err := g.compare(ctx, from)
 	if err != nil || all.Verdict != Diverged {
 		return all, err
 	}
-	inUse, leftovers := group{Name: g.Name}, []int(nil)
+	inUse := group{Name: g.Name}
+	var leftovers []int
 	for i, dir := range g.files() {
 		if dir != nil && dir.Unhosted() {
 			leftovers = append(leftovers, i)

@@ -14,9 +14,10 @@ import (
 // replica is a copy of a partition in a set.
 type replica struct {
 	set *set
-	at  int // index in the set; absent if the copy is missing
+	at  int // index in the set, or the constant absent
 }
 
+// absent means that the partition is assigned to the set's broker, but the set has no copy of it.
 const absent = -1
 
 // group is all copies of one partition.
@@ -28,6 +29,7 @@ type group struct {
 // match groups the copies of each partition by topic id. A copy without an id is
 // matched by name, if only one topic has that name. The result is sorted by name.
 func match(sets []*set) ([]group, error) {
+	// All sets must belong to the same cluster as the first one that has a cluster id.
 	known := sets[max(0, slices.IndexFunc(sets, func(s *set) bool { return s.ClusterID != "" }))]
 	for _, s := range sets {
 		if err := known.SameCluster(&s.Header); err != nil {
@@ -60,7 +62,8 @@ func match(sets []*set) ([]group, error) {
 	return list, nil
 }
 
-// topicIDs returns the topic id of each name, all zeros if it has several.
+// topicIDs returns the topic id of each topic name. The id is all zeros if several topics have that name,
+// as happens when a topic is deleted and created again.
 func topicIDs(sets []*set) map[string]statefile.UUID {
 	ids := map[string]statefile.UUID{}
 	for _, s := range sets {

@@ -35,7 +35,7 @@ type SharedLog struct {
 
 // Misplaced finds batches that are in two topics, by the headers of one copy of
 // each partition. Transaction markers are the same everywhere and don't count.
-// failed gets the errors of what could not be read; if that is all, the result is nil.
+// failed is called for each read error. If no path can be read at all, the result is nil.
 func Misplaced(ctx context.Context, from *store.Store, failed func(error)) ([]*Shared, error) {
 	sets := openSets(ctx, from, failed)
 	defer closeSets(sets)
@@ -54,7 +54,7 @@ func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, err
 	if err != nil {
 		return nil, err
 	}
-	s := &sweep{failed: failed, most: marksAtOnce}
+	s := &sweep{failed: failed, most: fingerprintsAtOnce}
 	for i := range groups {
 		files := slices.DeleteFunc(groups[i].files(), func(p *logdir.Partition) bool { return p == nil })
 		if len(files) == 0 {
@@ -75,16 +75,16 @@ func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, err
 	return s, nil
 }
 
-// mark identifies a batch. Both copies of a misplaced batch have the same time and
+// fingerprint identifies a batch. Both copies of a misplaced batch have the same time and
 // sum.
-type mark struct {
+type fingerprint struct {
 	time      int64  // time of its newest record
 	sum       uint64 // checksum and size
 	partition int
 	offset    int64
 }
 
-func (m mark) compare(o mark) int {
+func (m fingerprint) compare(o fingerprint) int {
 	return cmp.Or(cmp.Compare(m.time, o.time), cmp.Compare(m.sum, o.sum))
 }
 
@@ -97,8 +97,8 @@ type piece struct {
 }
 
 const (
-	marksAtOnce     = 2 << 20 // 64 MiB
-	batchesInAPiece = 1 << 10
+	fingerprintsAtOnce = 2 << 20 // 64 MiB
+	batchesInAPiece    = 1 << 10
 )
 
 // sweep searches for common batches from the oldest to the newest, as many at a
@@ -109,21 +109,22 @@ type sweep struct {
 	partitions []SharedLog
 	topics     []string // by partition
 	pieces     []piece
-	most       int
-	buffer     []mark // the current marks
+	most       int           // how many fingerprints fit in memory
+	buffer     []fingerprint // the current fingerprints
 }
 
 func (s *sweep) run(ctx context.Context) ([]*Shared, error) {
 	shared := map[[2]int]*Shared{}
-	after := mark{time: math.MinInt64}
+	after := fingerprint{time: math.MinInt64}
 	for more := true; more; {
-		var marks []mark
+		var fingerprints []fingerprint
 		var err error
-		if marks, more, err = s.next(ctx, after); err != nil {
+		if fingerprints, more, err = s.next(ctx, after); err != nil {
 			return nil, err
 		}
-		for i, first := 0, 0; i < len(marks); i++ {
-			a, b := marks[first], marks[i]
+		// Equal fingerprints are adjacent. first is the index at which the current run of them begins.
+		for i, first := 0, 0; i < len(fingerprints); i++ {
+			a, b := fingerprints[first], fingerprints[i]
 			if a.compare(b) != 0 {
 				first = i
 			} else if s.topics[a.partition] != s.topics[b.partition] {
@@ -136,7 +137,7 @@ func (s *sweep) run(ctx context.Context) ([]*Shared, error) {
 			}
 		}
 		if more {
-			after = marks[len(marks)-1]
+			after = fingerprints[len(fingerprints)-1]
 		}
 	}
 	// If most batches are in both topics, the producer does it on purpose.
@@ -149,16 +150,17 @@ func (s *sweep) run(ctx context.Context) ([]*Shared, error) {
 	return list, ctx.Err()
 }
 
-// next returns the oldest marks after the given one, in order, and whether there
+// next returns the oldest fingerprints after the given one, in order, and whether there
 // are more. They are valid until the next call. The first call divides the logs
 // into pieces.
-func (s *sweep) next(ctx context.Context, after mark) (marks []mark, more bool, err error) {
+func (s *sweep) next(ctx context.Context, after fingerprint) (fingerprints []fingerprint, more bool, err error) {
 	if s.buffer == nil {
-		s.buffer = make([]mark, 0, s.most)
+		s.buffer = make([]fingerprint, 0, s.most)
 	}
-	marks = s.buffer
-	last := mark{time: math.MaxInt64, sum: math.MaxUint64}
-	whole := after.time == math.MinInt64
+	fingerprints = s.buffer
+	// last is the newest fingerprint that this call returns. It moves back whenever the buffer is full.
+	last := fingerprint{time: math.MaxInt64, sum: math.MaxUint64}
+	firstPass := after.time == math.MinInt64
 	var known []piece
 	for _, p := range s.pieces {
 		if p.newest < after.time || p.oldest > last.time {
@@ -166,46 +168,53 @@ func (s *sweep) next(ctx context.Context, after mark) (marks []mark, more bool, 
 		}
 		n := 0
 		err := s.read(ctx, &p, func(b *recordbatch.Batch) {
-			if whole {
+			if firstPass {
 				if n%batchesInAPiece == 0 {
 					known = append(known, piece{partition: p.partition, log: p.log, from: b.Position, oldest: math.MaxInt64, newest: math.MinInt64})
 				}
-				now := &known[len(known)-1]
-				now.to, now.oldest, now.newest = b.EndPosition(), min(now.oldest, b.MaxTimestamp), max(now.newest, b.MaxTimestamp)
+				current := &known[len(known)-1]
+				current.to = b.EndPosition()
+				current.oldest = min(current.oldest, b.MaxTimestamp)
+				current.newest = max(current.newest, b.MaxTimestamp)
 				s.partitions[p.partition].Batches++
 				n++
 			}
-			m := mark{b.MaxTimestamp, uint64(b.CRC)<<32 | uint64(b.Size), p.partition, b.BaseOffset()}
+			m := fingerprint{b.MaxTimestamp, uint64(b.CRC)<<32 | uint64(b.Size), p.partition, b.BaseOffset()}
 			if b.IsLegacy() || b.IsControl() || m.compare(after) <= 0 || m.compare(last) > 0 {
 				return
 			}
-			if marks = append(marks, m); len(marks) < s.most {
+			fingerprints = append(fingerprints, m)
+			if len(fingerprints) < s.most {
 				return
 			}
-			if marks = sorted(marks); len(marks) > s.most/2 {
-				last, more = marks[len(marks)/2], true // the newer half comes later
-				marks = slices.DeleteFunc(marks, func(m mark) bool { return m.compare(last) > 0 })
+			fingerprints = sortUnique(fingerprints)
+			if len(fingerprints) > s.most/2 {
+				// The buffer is full, so leave the newer half for the next call.
+				last = fingerprints[len(fingerprints)/2]
+				more = true
+				fingerprints = slices.DeleteFunc(fingerprints, func(m fingerprint) bool { return m.compare(last) > 0 })
 			}
 		})
 		if err != nil {
 			return nil, false, err
 		}
 	}
-	if whole {
+	if firstPass {
 		s.pieces = known
 	}
-	return sorted(marks), more, nil
+	return sortUnique(fingerprints), more, nil
 }
 
-// sorted sorts marks, and removes those of batches that a partition repeats.
-func sorted(marks []mark) []mark {
-	slices.SortFunc(marks, func(a, b mark) int {
+// sortUnique sorts fingerprints, and removes those of batches that a partition repeats.
+func sortUnique(fingerprints []fingerprint) []fingerprint {
+	slices.SortFunc(fingerprints, func(a, b fingerprint) int {
 		return cmp.Or(a.compare(b), cmp.Compare(a.partition, b.partition), cmp.Compare(a.offset, b.offset))
 	})
-	return slices.CompactFunc(marks, func(a, b mark) bool { return a.compare(b) == 0 && a.partition == b.partition })
+	return slices.CompactFunc(fingerprints, func(a, b fingerprint) bool { return a.compare(b) == 0 && a.partition == b.partition })
 }
 
-// read visits the batches of a piece. Pieces outlive views, and begin at positions.
+// read visits the batches of a piece. It opens the file itself, because a piece is read again long after
+// the partition was listed, and may begin in the middle of the file.
 func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batch)) error {
 	f, size, err := p.log.Open()
 	if err != nil {
@@ -222,10 +231,13 @@ func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batc
 			return ctx.Err()
 		}
 		corrupt, ok := errors.AsType[*recordbatch.CorruptError](err)
+		firstPass := p.to == 0 // later passes would report the same damage again
 		switch {
 		case err == nil:
 			visit(b)
-		case p.to == 0 && (!ok || !p.log.Partition().Excuse(new(finding.FromCorrupt(corrupt)))): // report it only once, not with each piece
+		case !firstPass:
+		case ok && p.log.Partition().Excuse(new(finding.FromCorrupt(corrupt))): // a running broker is still writing here
+		default:
 			s.failed(err)
 		}
 	}

@@ -16,7 +16,7 @@ func TestMisplacedByKafka(t *testing.T) {
 	root := t.TempDir()
 	n1, n2 := filepath.Join(root, "n1"), filepath.Join(root, "n2")
 	oracle.Earlier(t, "3.9.1").Misplace(oracle.Open(t), n1, n2)
-	list := misplaced(t, marksAtOnce, n1, n2)
+	list := misplaced(t, fingerprintsAtOnce, n1, n2)
 	if len(list) == 0 {
 		t.Fatal("no batch is in two topics")
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
 
-// misplaced searches log dirs with memory for so many marks.
+// misplaced searches log dirs with memory for so many fingerprints.
 func misplaced(t *testing.T, most int, dirs ...string) []*Shared {
 	t.Helper()
 	failed := func(err error) { t.Error(err) }
@@ -64,7 +64,7 @@ func TestMisplaced(t *testing.T) {
 	for name, batches := range topics {
 		write(name, batches)
 	}
-	for _, most := range []int{marksAtOnce, 1000, 50} {
+	for _, most := range []int{fingerprintsAtOnce, 1000, 50} {
 		got := map[string]int64{}
 		for _, s := range misplaced(t, most, root) {
 			got[fmt.Sprint(s.Sides[0].Partition, " ", s.Sides[1].Partition, " ", s.Sides[0].First, " ", s.Sides[1].First)] = s.Batches
@@ -73,7 +73,7 @@ func TestMisplaced(t *testing.T) {
 			}
 		}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Errorf("with %d marks: %v, want %v", most, got, want)
+			t.Errorf("with %d fingerprints: %v, want %v", most, got, want)
 		}
 	}
 }

@@ -40,7 +40,8 @@ type Partition struct {
 	// KeepDeleted are the paths of copies that still have keys which the others have deleted: they
 	// were offline for longer than delete.retention.ms.
 	KeepDeleted []string `json:"keepDeleted"`
-	// Unproved means that missed tombstones would explain the missing records too, but nothing shows it.
+	// Unproved means that the missing records may not be lost. Their keys may have been deleted while the
+	// copy that still has them was offline, so that it missed the tombstones.
 	Unproved bool `json:"unproved"`
 	// Leftovers are the paths of diverged copies that their brokers no longer use. The verdict
 	// is about the others.
@@ -88,15 +89,27 @@ func (t *Totals) count(p *Partition) {
 	if slices.ContainsFunc(p.Sides, func(c Copy) bool { return !c.Complete }) {
 		t.Incomplete++
 	}
-	*map[Agreement]*int{Equal: &t.Equal, Single: &t.Single, Compacted: &t.Compacted, Differs: &t.Differs, Lacks: &t.Missing, Diverged: &t.Diverged}[p.Verdict]++
+	switch p.Verdict {
+	case Equal:
+		t.Equal++
+	case Single:
+		t.Single++
+	case Compacted:
+		t.Compacted++
+	case Differs:
+		t.Differs++
+	case Lacks:
+		t.Missing++
+	case Diverged:
+		t.Diverged++
+	}
 }
 
 // SetOptions configure a comparison of sets.
 type SetOptions struct {
-	// Tell gets each partition, by name.
+	// Tell is called for each partition, in the order of their names.
 	Tell func(*Partition) error
-	// Failed gets the errors of partitions that could not be read; Tell doesn't get
-	// these.
+	// Failed is called instead of Tell for a partition that could not be read.
 	Failed func(error)
 }
 
@@ -166,22 +179,27 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		})
 	}
 	p.EndsApart = g.endsApart(copies)
-	j, files := compareDigests(copies, nil), g.files()
-	if needsKeys(from, j, copies, files) {
+	result := compareDigests(copies, nil)
+	files := g.files()
+	if needsKeys(from, result, copies, files) {
 		keys, err := checkKeys(ctx, from, files)
 		if err != nil {
 			return nil, err
 		}
-		j = keys.compareDigests(copies)
-		p.KeepDeleted, p.Unproved = g.paths(keys.keepDeleted()), j.byKeys && keys.unproved()
+		result = keys.compareDigests(copies)
+		p.KeepDeleted = g.paths(keys.keepDeleted())
+		p.Unproved = result.byKeys && keys.unproved()
 	}
-	if j.verdict.Alarm() && j.first >= 0 && !j.byKeys {
+	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
 		var err error
-		if p.FirstDifference, err = j.confirm(ctx, files); err != nil {
+		if p.FirstDifference, err = result.confirm(ctx, files); err != nil {
 			return nil, err
 		}
 	}
-	p.Verdict, p.FirstOffset, p.LastOffset, p.Odd = j.verdict, Offset(j.first), Offset(j.last), g.paths(j.odd)
+	p.Verdict = result.verdict
+	p.FirstOffset = Offset(result.first)
+	p.LastOffset = Offset(result.last)
+	p.Odd = g.paths(result.odd)
 	return p, nil
 }
 
@@ -194,8 +212,8 @@ func (g *group) paths(copies []int) []string {
 	return list
 }
 
-// endsApart compares the ends of the copies on stopped brokers. The ends of the metadata log
-// always differ, and the longest one wins the election.
+// endsApart returns how far apart the log end offsets of the copies on stopped brokers are. It returns 0
+// for the metadata log, whose ends always differ harmlessly, because the longest copy wins the election.
 func (g *group) endsApart(copies []*digest.Partition) int64 {
 	var ends []int64
 	for i, c := range copies {
@@ -223,15 +241,15 @@ func (g *group) files() []*logdir.Partition {
 // confirm reads the files where digests differ, if two copies that contradict each
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
-func (j *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
-	var pair [2]*logdir.Partition // an odd copy and another
+func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
+	var pair [2]*logdir.Partition // a copy of the minority, and one of the majority
 	for i, p := range files {
 		side := 0
-		if !slices.Contains(j.odd, i) {
+		if !slices.Contains(result.odd, i) {
 			side = 1
 		}
-		if pair[side] != nil && len(j.odd) == 0 {
-			side = 0
+		if pair[side] != nil && len(result.odd) == 0 {
+			side = 0 // without a majority, take any two copies
 		}
 		if pair[side] == nil {
 			pair[side] = p
@@ -241,8 +259,8 @@ func (j *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (
 		return -1, nil
 	}
 	first, last := Offset(-1), Offset(-1)
-	o := Options{From: j.first, To: j.last, Tell: func(r *Range) error {
-		if r.Kind == Identical || r.Kind == SameRecords || int64(r.LastOffset) < j.first || int64(r.FirstOffset) > j.last {
+	o := Options{From: result.first, To: result.last, Tell: func(r *Range) error {
+		if r.Kind == Identical || r.Kind == SameRecords || int64(r.LastOffset) < result.first || int64(r.FirstOffset) > result.last {
 			return nil
 		}
 		if first < 0 {
@@ -255,8 +273,8 @@ func (j *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (
 	if err != nil || first < 0 {
 		return -1, err
 	}
-	if !j.exact {
-		j.first, j.last = int64(first), int64(last)
+	if !result.exact {
+		result.first, result.last = int64(first), int64(last)
 	}
 	return s.FirstDifference, nil
 }

@@ -17,10 +17,10 @@ import (
 // directory, whose digests are computed here.
 
 // set is the partitions at one path: a log dir, a partition directory, or a digest.
-// Directories only have the path, the header and the names of a digest file.
+// For a directory, File only has the path, the header and the partition names, and load computes the checksums.
 type set struct {
 	*digest.File
-	dirs []*logdir.Partition // directories of these names, nil for a digest
+	dirs []*logdir.Partition // the directory of each partition in File.Refs; nil for a digest
 }
 
 // openSets opens the targets of a store, and reports those that can't be read: the
@@ -44,17 +44,17 @@ func closeSets(sets []*set) {
 	}
 }
 
-// openSet joins the errors of everything that could not be read. The set has the rest.
+// openSet opens one path. If some partitions can't be read, it returns their errors, and a set with the others.
 func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error) {
 	if t.File != nil {
 		f, err := digest.Open(s.FS(), t.Path)
 		if errors.Is(err, digest.ErrNotDigest) {
-			err = fmt.Errorf("%s: compare takes log dirs, partition directories and digests", t.Path)
+			err = fmt.Errorf("%s: compare takes log dirs, partition directories and digests (the .kfd files that kafsck scrub writes)", t.Path)
 		}
 		if err != nil {
 			return nil, err
 		}
-		f.Dirs = []string{t.Path} // those of other machines have the same names
+		f.Dirs = []string{t.Path} // name the digest file in messages, because all brokers may use the same log dir path
 		return &set{File: f}, nil
 	}
 	header, err := digest.HeaderOf(cmp.Or(t.LogDir(), new(logdir.Dir)))
@@ -62,25 +62,27 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 		return nil, err
 	}
 	opened := &set{File: &digest.File{Path: t.Path, Header: *header, Closer: io.NopCloser(nil)}}
-	there := make(map[digest.Name]bool)
+	present := make(map[digest.Name]bool)
 	add := func(p *logdir.Partition, err error) error {
 		name, unread := digest.NameOf(p)
 		if err = cmp.Or(err, unread); err == nil {
-			opened.Refs, opened.dirs, there[name] = append(opened.Refs, digest.Ref{Name: name}), append(opened.dirs, p), true
+			opened.Refs = append(opened.Refs, digest.Ref{Name: name})
+			opened.dirs = append(opened.dirs, p)
+			present[name] = true
 		}
 		return err
 	}
 	if t.Dir == nil {
 		return opened, add(t.Partition, nil)
 	}
-	_, err = s.Copy(t.Dir)
+	_, err = s.Copy(t.Dir) // reads the log dir's copy of the cluster metadata
 	errs := []error{err, t.Dir.Unread(), s.DirEvidence(t.Dir).Unread()}
 	for _, ref := range t.Dir.Partitions {
 		if ref.Dir.Marker == logdir.NoMarker {
 			errs = append(errs, add(ref.Open()))
 		}
 	}
-	opened.Absent = digest.Absent(ctx, s, t.Dir, there)
+	opened.Absent = digest.Absent(ctx, s, t.Dir, present)
 	return opened, errors.Join(errs...)
 }
 

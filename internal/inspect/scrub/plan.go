@@ -20,8 +20,8 @@ import (
 type log struct {
 	digest.Log
 	key string // absolute path
-	// known is its record, nil if there is none or the file was replaced since.
-	known *record
+	// record is nil if the log was never verified, or if the file has been replaced since.
+	record *record
 	// grown means that the broker has appended to it since it was read.
 	grown bool
 }
@@ -53,86 +53,88 @@ func (s *scrub) list(ctx context.Context) error {
 
 func (s *scrub) add(v *logdir.View) error {
 	dir, err := filepath.Abs(v.Path)
-	part, logs := &partition{Partition: v.Partition}, v.Logs()
+	part := &partition{Partition: v.Partition}
+	logs := v.Logs()
 	for i := range logs {
 		l := &log{Log: digest.LogAt(logs, i), key: filepath.Join(dir, logs[i].Name)}
-		l.recall(s.state.records[l.key])
+		l.useRecord(s.state.records[l.key])
 		part.logs = append(part.logs, l)
 	}
 	s.partitions = append(s.partitions, part)
 	return err
 }
 
-// recall uses an earlier run's record, as far as it still applies to the file.
-func (l *log) recall(r *record) {
+// useRecord uses an earlier run's record, as far as it still applies to the file.
+func (l *log) useRecord(r *record) {
 	switch {
 	case r == nil:
-	case r.Size == l.Size && r.Modified == l.ModTime.UnixNano():
-		l.known = r
-	case r.Active && r.Segment != nil && r.Segment.Position < l.Size:
-		l.known, l.grown = r, true
+	case r.Size == l.Size && r.Modified == l.ModTime.UnixNano(): // the file is unchanged
+		l.record = r
+	case r.Active && r.Segment != nil && r.Segment.Position < l.Size: // the broker has appended to it
+		l.record = r
+		l.grown = true
 	}
 }
 
-// unread returns how many bytes a verification reads.
-func (l *log) unread(again bool) int64 {
-	if l.grown && !again {
-		return l.Size - l.known.Segment.Position
+// bytesToRead returns how many bytes a verification reads: the whole log, or only the appended part.
+func (l *log) bytesToRead(fromStart bool) int64 {
+	if l.grown && !fromStart {
+		return l.Size - l.record.Segment.Position
 	}
 	return l.Size
 }
 
-// open reports whether an error was found in the log, and it wasn't replaced since.
-func (l *log) open() bool { return l.known != nil && l.known.Errors > 0 }
+// hasErrors reports whether an error was found in the log, and it wasn't replaced since.
+func (l *log) hasErrors() bool { return l.record != nil && l.record.Errors > 0 }
 
-// since returns when the log was last known to be intact: when it was verified, or
+// intactSince returns when the log was last known to be intact: when it was verified, or
 // else when it was written.
-func (l *log) since() int64 {
-	if l.known == nil {
+func (l *log) intactSince() int64 {
+	if l.record == nil {
 		return l.ModTime.UnixMilli()
 	}
-	return l.known.Verified
+	return l.record.Verified
 }
 
-// old reports whether the log was never verified, or not for too long.
-func (l *log) old(now time.Time, every time.Duration) bool {
-	return l.known == nil || now.UnixMilli()-l.known.Verified >= every.Milliseconds()
+// overdue reports whether the log was never verified, or not within the last period of length every.
+func (l *log) overdue(now time.Time, every time.Duration) bool {
+	return l.record == nil || now.UnixMilli()-l.record.Verified >= every.Milliseconds()
 }
 
-// due returns the logs to read: first those with open errors, then those with
-// appended data, then those that were not verified for longest. New logs wait for
-// their turn: a broker that writes a lot would otherwise never get to old data.
+// due returns the logs to read: first those with unfixed errors, then those with appended data, and then
+// those that have gone longest without verification. New logs aren't preferred, because on a broker that
+// writes a lot, scrub would otherwise never get to the old data.
 func (s *scrub) due() []*log {
 	var list []*log
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
-			if l.grown || l.open() || l.old(s.now, s.options.Every) {
+			if l.grown || l.hasErrors() || l.overdue(s.now, s.options.Every) {
 				list = append(list, l)
 			}
 		}
 	}
 	rank := func(l *log) int {
 		switch {
-		case l.open():
+		case l.hasErrors():
 			return 0
-		case !l.old(s.now, s.options.Every):
+		case !l.overdue(s.now, s.options.Every): // only listed because it has grown
 			return 1
 		}
 		return 2
 	}
 	slices.SortStableFunc(list, func(a, b *log) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.since(), b.since()))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.intactSince(), b.intactSince()))
 	})
 	return list
 }
 
-// passed reports whether all data that existed when the current pass began has been
+// passComplete reports whether all data that existed when the current pass began has been
 // verified since.
-func (s *scrub) passed() bool {
+func (s *scrub) passComplete() bool {
 	for _, p := range s.partitions {
-		if slices.ContainsFunc(p.logs, func(l *log) bool { return l.since() < s.state.runs.Began }) {
+		if slices.ContainsFunc(p.logs, func(l *log) bool { return l.intactSince() < s.state.runs.Began }) {
 			return false
 		}
 	}
-	return !s.unread
+	return !s.hadReadError
 }

@@ -18,13 +18,13 @@ import (
 // kafsck compare check this broker against others. A "record" here is what the state file remembers about
 // the last verification of one .log file.
 
-// forget drops the records of logs that no longer exist in the listed log dirs.
+// forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
-func (s *scrub) forget() {
-	there := map[string]bool{}
+func (s *scrub) forgetDeletedLogs() {
+	present := map[string]bool{}
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
-			there[l.key] = true
+			present[l.key] = true
 		}
 	}
 	for _, d := range s.dirs {
@@ -33,7 +33,7 @@ func (s *scrub) forget() {
 			continue
 		}
 		maps.DeleteFunc(s.state.records, func(path string, _ *record) bool {
-			return strings.HasPrefix(path, dir+string(filepath.Separator)) && !there[path]
+			return strings.HasPrefix(path, dir+string(filepath.Separator)) && !present[path]
 		})
 	}
 }
@@ -69,22 +69,25 @@ func age(since time.Duration) string {
 // doesn't accept timestamps after values. It also completes the summary.
 func (s *scrub) metrics() []byte {
 	verified := map[string]int64{}
-	errors, warnings, total := int64(0), int64(0), int64(0)
+	var errors, warnings, total int64
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
-			known := int64(0)
-			if l.known != nil {
-				errors, warnings = errors+l.known.Errors, warnings+l.known.Warnings
-				if l.known.Verified > 0 {
-					known = min(l.Size, l.known.Size)
-					verified[age(s.saved.Sub(time.UnixMilli(l.known.Verified)))] += known
+			verifiedBytes := int64(0)
+			if l.record != nil {
+				errors += l.record.Errors
+				warnings += l.record.Warnings
+				if l.record.Verified > 0 {
+					verifiedBytes = min(l.Size, l.record.Size)
+					verified[age(s.saved.Sub(time.UnixMilli(l.record.Verified)))] += verifiedBytes
 				}
 			}
 			total += l.Size
-			verified["never"] += l.Size - known
+			verified["never"] += l.Size - verifiedBytes
 		}
 	}
-	s.summary.OpenErrors, s.summary.BytesTotal, s.summary.BytesNever = errors, total, verified["never"]
+	s.summary.OpenErrors = errors
+	s.summary.BytesTotal = total
+	s.summary.BytesNever = verified["never"]
 	var out bytes.Buffer
 	family := func(name, help string) { fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name) }
 	family("kafsck_findings", "Open findings in the logs that were verified.")
@@ -100,61 +103,65 @@ func (s *scrub) metrics() []byte {
 	return out.Bytes()
 }
 
-// current returns the digest of a log that has a record, nil if it no longer applies: a
-// leader may have truncated the log since, and written other records.
-func (l *log) current() *digest.Segment {
+// validChecksums returns the checksums in a log's record, or nil if they no longer apply. For example, the
+// broker may have truncated the log since, and appended other batches.
+func (l *log) validChecksums() *digest.Segment {
 	if !l.grown {
-		return l.known.Segment
+		return l.record.Segment
 	}
 	if l.Next < math.MaxInt64 {
-		return nil // closed since: its unread end would look like a gap
+		return nil // the segment has been rolled since, so its unread end would look like a gap in the log
 	}
 	f, size, err := l.Open()
 	if err != nil {
 		return nil
 	}
 	defer func() { _ = f.Close() }()
-	if !l.known.Segment.Continues(f, size) {
+	if !l.record.Segment.Continues(f, size) {
 		return nil
 	}
-	return l.known.Segment
+	return l.record.Segment
 }
 
 // digest returns the digest of all partitions in use, as far as they were read.
 func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 	var list []*digest.Partition
-	there := map[digest.Name]bool{}
+	present := map[digest.Name]bool{}
 	for _, p := range s.partitions {
 		if p.Dir.Marker != logdir.NoMarker {
 			continue
 		}
 		entries, segments := make([]logdir.Entry, len(p.logs)), make([]*digest.Segment, len(p.logs))
-		read := int64(0)
+		lastRead := int64(0)
 		for i, l := range p.logs {
 			entries[i] = *l.Entry
-			if l.known != nil {
-				segments[i], read = l.current(), max(read, l.known.Read)
+			if l.record != nil {
+				segments[i] = l.validChecksums()
+				lastRead = max(lastRead, l.record.Read)
 			}
 		}
-		d, err := s.join(p.Partition, entries, segments)
-		if s.failed(err); err == nil {
-			d.ReadAt, there[d.Name] = read, true
+		d, err := s.partitionDigest(p.Partition, entries, segments)
+		s.failed(err)
+		if err == nil {
+			d.ReadAt = lastRead
+			present[d.Name] = true
 			list = append(list, d)
 		}
 	}
 	h := *s.header
-	h.Stopped = h.Stopped && s.summary.BytesNever == 0 // else the ends may be those of an earlier run
+	// compare relies on the log end offsets of a stopped broker, but they may be outdated if data is unread.
+	h.Stopped = h.Stopped && s.summary.BytesNever == 0
 	for _, d := range s.dirs {
-		h.Absent = append(h.Absent, digest.Absent(ctx, s.store, d, there)...)
+		h.Absent = append(h.Absent, digest.Absent(ctx, s.store, d, present)...)
 	}
 	var out bytes.Buffer
 	err := digest.Write(&out, &h, list)
 	return out.Bytes(), err
 }
 
-// join reads the small files of a running broker again: leader epochs that are older than
-// the batches would look like another history.
-func (s *scrub) join(p *logdir.Partition, logs []logdir.Entry, segments []*digest.Segment) (_ *digest.Partition, err error) {
+// partitionDigest combines the checksums of a partition's segments. If the broker is running, it first lists
+// the partition again, because an outdated leader-epoch-checkpoint would look like a diverging history.
+func (s *scrub) partitionDigest(p *logdir.Partition, logs []logdir.Entry, segments []*digest.Segment) (_ *digest.Partition, err error) {
 	if p.Running() {
 		if p, err = p.Relist(); err != nil {
 			return nil, err

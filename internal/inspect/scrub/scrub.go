@@ -19,10 +19,10 @@ import (
 // Options configure a run.
 type Options struct {
 	State string // path of the state directory
-	// Every is the maximum age of a verification.
+	// Every is how often each segment should be verified.
 	Every time.Duration
-	// Bytes and For limit a run; 0 means no limit. Without either, a run reads the
-	// share that is due for the time since the last one.
+	// Bytes and For limit a run; 0 means no limit. Without either, a run reads just
+	// enough to cover all data once in the period Every.
 	Bytes int64
 	For   time.Duration
 	// Verified is called for each segment after it was recorded, Finding for each
@@ -55,16 +55,16 @@ type Summary struct {
 }
 
 type scrub struct {
-	options    Options
-	now        time.Time
-	dirs       []*logdir.Dir
-	store      *store.Store
-	header     *digest.Header
-	state      *state
-	partitions []*partition
-	summary    Summary
-	saved      time.Time // time of the last write of the metrics
-	unread     bool      // whether something could not be read
+	options      Options
+	now          time.Time
+	dirs         []*logdir.Dir
+	store        *store.Store
+	header       *digest.Header
+	state        *state
+	partitions   []*partition
+	summary      Summary
+	saved        time.Time // time of the last write of the metrics
+	hadReadError bool
 }
 
 // savePeriod is the maximum age of the metrics during a run.
@@ -73,25 +73,25 @@ const savePeriod = time.Minute
 // Run verifies a part of the log dirs of one broker. If ctx ends, the results until
 // then are kept.
 func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err error) {
-	s := &scrub{store: from, unread: len(from.Failed()) > 0, options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
+	s := &scrub{store: from, hadReadError: len(from.Failed()) > 0, options: o, now: time.Now(), saved: time.Now(), summary: Summary{Type: "scrub-summary"}}
 	if err := s.open(); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.state.dir.Close()) }()
-	listed := s.list(ctx)
-	s.failed(listed)
+	listErr := s.list(ctx)
+	s.failed(listErr)
 	runs := s.state.runs
 	if runs.Began == 0 {
 		runs.Began = s.now.UnixMilli()
 	}
 	err = s.verify(ctx)
-	if s.passed() {
+	if s.passComplete() {
 		runs.Passed = time.Now().UnixMilli()
 		runs.Began = runs.Passed
 	}
 	runs.Last = s.now.UnixMilli()
-	if listed == nil {
-		s.forget()
+	if listErr == nil { // otherwise a log that couldn't be listed would look deleted
+		s.forgetDeletedLogs()
 	}
 	return &s.summary, errors.Join(err, s.publish(context.WithoutCancel(ctx)), s.state.save())
 }
@@ -102,10 +102,11 @@ func (s *scrub) open() (err error) {
 	var sources []string
 	for _, t := range s.store.Targets() {
 		if t.Dir == nil {
-			err = errors.Join(err, fmt.Errorf("%s: isn't a log dir: scrub needs whole log dirs", t.Path))
+			err = errors.Join(err, fmt.Errorf("%s: isn't a log dir. scrub only works on whole log dirs, which contain the partition directories", t.Path))
 			continue
 		}
-		s.dirs, sources = append(s.dirs, t.Dir), append(sources, s.store.FS().Actual(t.Path))
+		s.dirs = append(s.dirs, t.Dir)
+		sources = append(sources, s.store.FS().Actual(t.Path))
 		s.failed(s.store.DirEvidence(t.Dir).Unread())
 	}
 	if len(s.dirs) == 0 {
@@ -142,30 +143,36 @@ func DigestPath(state string) string { return filepath.Join(state, digestFile) }
 // failed reports what could not be read.
 func (s *scrub) failed(err error) {
 	if err != nil {
-		s.unread = true
+		s.hadReadError = true
 		s.options.Failed(err)
 	}
 }
 
-// verify reads the logs that are due, up to the limits of the run. Without limits
-// from the user, that is the share of all data that is due since the last run. Open
-// errors and appended data don't count towards it: otherwise, a failing disk could
-// keep the rest from being verified.
+// verify reads the logs that are due, until the run reaches --bytes or --for, or else its quota.
+// Rechecking logs with errors and reading appended data don't count towards the quota, because a failing
+// disk could otherwise keep the rest from being verified.
 func (s *scrub) verify(ctx context.Context) error {
 	o := &s.options
-	limited := o.Bytes > 0 || o.For > 0
-	share, read := s.share(), int64(0)
+	userLimits := o.Bytes > 0 || o.For > 0
+	quota := s.quota()
+	var counted int64 // bytes that count towards the limit or the quota
 	for _, l := range s.due() {
-		old := l.old(s.now, o.Every)
-		bytes := l.unread(old || l.open())
-		switch {
-		case limited && s.summary.Segments > 0 && (o.Bytes > 0 && read+bytes > o.Bytes || o.For > 0 && time.Since(s.now) >= o.For),
-			!limited && read >= share:
+		overdue := l.overdue(s.now, o.Every)
+		fromStart := overdue || l.hasErrors()
+		bytes := l.bytesToRead(fromStart)
+		if userLimits {
+			overBytes := o.Bytes > 0 && counted+bytes > o.Bytes
+			overTime := o.For > 0 && time.Since(s.now) >= o.For
+			if (overBytes || overTime) && s.summary.Segments > 0 { // every run verifies at least one segment
+				return nil
+			}
+		} else if counted >= quota {
 			return nil
-		case limited || old && !l.open():
-			read += bytes
 		}
-		if err := s.log(ctx, l, old || l.open()); err != nil {
+		if userLimits || overdue && !l.hasErrors() {
+			counted += bytes
+		}
+		if err := s.verifyLog(ctx, l, fromStart); err != nil {
 			return err
 		}
 		if time.Since(s.saved) > savePeriod {
@@ -177,9 +184,9 @@ func (s *scrub) verify(ctx context.Context) error {
 	return nil
 }
 
-// share returns how many bytes are due for the time since the last run. The first
-// run reads a day's share.
-func (s *scrub) share() int64 {
+// quota returns how many bytes this run must read to stay on schedule. For example, with a period of 28
+// days, a run one day after the last one reads 1/28 of all data. The first run counts as one day.
+func (s *scrub) quota() int64 {
 	total := int64(0)
 	for _, p := range s.partitions {
 		for _, l := range p.logs {
@@ -193,13 +200,13 @@ func (s *scrub) share() int64 {
 	return max(1, int64(float64(total)*float64(since)/float64(s.options.Every)))
 }
 
-// log reads one log and records its new state. again means from the beginning. An
-// error ends the run.
-func (s *scrub) log(ctx context.Context, l *log, again bool) error {
+// verifyLog reads one log and records the result. Unless fromStart is set, it only reads what was appended
+// since the last run. An error that it returns ends the run.
+func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: l.Next == math.MaxInt64, Segment: &digest.Segment{}}
-	if !again {
-		r.Verified = l.known.Verified
-		r.Segment = l.known.Segment.Clone()
+	if !fromStart {
+		r.Verified = l.record.Verified
+		r.Segment = l.record.Segment.Clone()
 	}
 	from := r.Segment.Position
 	damaged, err := s.read(ctx, l, r)
@@ -211,16 +218,20 @@ func (s *scrub) log(ctx context.Context, l *log, again bool) error {
 	}
 	r.Read = time.Now().UnixMilli()
 	read := r.Size - from
-	if err != nil { // for a failing disk, the check of the file reports the details
-		r.Verified, r.Segment, damaged, read = 0, nil, true, 0
+	if err != nil { // the disk may be failing; reportFindings reads the file again and reports the details
+		r.Verified = 0
+		r.Segment = nil
+		damaged = true
+		read = 0
 	}
 	if damaged {
-		if err := s.find(ctx, l, r); err != nil {
+		if err := s.reportFindings(ctx, l, r); err != nil {
 			return err
 		}
 	}
-	l.known, l.grown = r, false
-	if err := s.state.note(r); err != nil {
+	l.record = r
+	l.grown = false
+	if err := s.state.appendRecord(r); err != nil {
 		return err
 	}
 	v := Verified{Type: "scrubbed", File: l.Path, Bytes: read, Findings: r.Errors + r.Warnings}
@@ -229,7 +240,7 @@ func (s *scrub) log(ctx context.Context, l *log, again bool) error {
 	return s.options.Verified(&v)
 }
 
-// read reads the log. damaged reports whether the file must be checked in detail.
+// read reads the log, and adds its checksums to r. damaged reports whether the file must be checked in detail.
 func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err error) {
 	f, size, err := l.Open()
 	if err != nil {
@@ -243,8 +254,8 @@ func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err 
 	return damaged || len(r.Segment.Damaged) > 0, errors.Join(err, f.Close())
 }
 
-// find checks the file in detail and reports the findings.
-func (s *scrub) find(ctx context.Context, l *log, r *record) error {
+// reportFindings checks the file in detail and reports the findings.
+func (s *scrub) reportFindings(ctx context.Context, l *log, r *record) error {
 	_, err := sanity.CheckFile(ctx, *l.Entry, sanity.Options{Depth: sanity.Checksums}, func(f *finding.Finding) error {
 		switch f.Severity {
 		case finding.Error:

@@ -54,14 +54,14 @@ type record struct {
 // runs has the times of all runs, in milliseconds; 0 means never. A pass ends when all
 // data that existed when it began has been verified.
 type runs struct {
-	Last   int64 `json:"Last"`
-	Began  int64 `json:"Began"`
-	Passed int64 `json:"Passed"`
+	Last   int64 `json:"Last"`   // when the last run began
+	Began  int64 `json:"Began"`  // when the current pass began
+	Passed int64 `json:"Passed"` // when the last complete pass ended
 }
 
 // state is the result of all runs so far. The file is a journal with a line for each
 // record: the CRC-32C of the record in 8 hexadecimal digits, a space, and the record
-// in JSON. The last one of a path counts.
+// in JSON. If a path has several records, the last one is valid.
 type state struct {
 	dir     *place.Dir
 	records map[string]*record
@@ -81,7 +81,7 @@ func openState(path string, sources []string) (_ *state, damaged int, err error)
 		damaged, err = s.load(data)
 	}
 	if err == nil {
-		err = s.save() // without a line that a crash has cut
+		err = s.save() // removes a last line that a crash has left incomplete
 	}
 	if err != nil {
 		return nil, 0, errors.Join(err, dir.Close())
@@ -93,17 +93,17 @@ func (s *state) load(data []byte) (damaged int, err error) {
 	now := time.Now().UnixMilli()
 	for line := range bytes.Lines(data) {
 		var r record
-		entry, whole := bytes.CutSuffix(line, []byte("\n"))
+		entry, complete := bytes.CutSuffix(line, []byte("\n"))
 		valid := len(entry) > sumLength && string(entry[:sumLength]) == sum(entry[sumLength:]) && json.Unmarshal(entry[sumLength:], &r) == nil
 		switch {
-		case !whole: // a crash has cut the last line
+		case !complete: // a crash has cut the last line
 		case r.Version > stateVersion:
 			return 0, fmt.Errorf("%s: a scrub state of version %d: this kafsck reads version %d", s.dir.Path(stateFile), r.Version, stateVersion)
 		case !valid:
 			damaged++
 		default:
 			if r.Verified > now {
-				r.Verified = 0 // the clock was wrong then, or is now
+				r.Verified = 0 // a time in the future can't be trusted, so verify the log again
 			}
 			if r.Runs != nil && r.Runs.Last <= now {
 				s.runs = r.Runs
@@ -127,8 +127,8 @@ func (r *record) line() ([]byte, error) {
 	return append([]byte(sum(data)), append(data, '\n')...), err
 }
 
-// note appends a record to the journal.
-func (s *state) note(r *record) error {
+// appendRecord appends a record to the journal.
+func (s *state) appendRecord(r *record) error {
 	s.records[r.Path] = r
 	line, err := r.line()
 	return errors.Join(err, s.dir.Append(stateFile, line, 0o600))

@@ -8,9 +8,9 @@ import "github.com/kafsck/kafsck/internal/advice"
 func (r *Report) NextStep(archived bool) advice.Step {
 	switch {
 	case r.Ghosts > 0 && !archived:
-		return r.RemoveGhosts()
+		return r.stepToRemoveGhosts()
 	case r.Open > 0:
-		return r.End(r.OpenList[0])
+		return r.stepToEnd(r.OpenList[0])
 	}
 	return advice.Step{}
 }

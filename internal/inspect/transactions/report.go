@@ -27,8 +27,8 @@ type Transaction struct {
 	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
 	Batches          int64 `json:"batches"` // number of data batches
 	Records          int64 `json:"records"`
-	// FromSnapshot is the snapshot that contains the transaction if the log
-	// doesn't, because it began earlier.
+	// FromSnapshot is set if the transaction began before the start of the log. It is the path of the
+	// producer snapshot that lists the transaction.
 	FromSnapshot *string `json:"fromSnapshot"`
 	// Abort is the command that ends an open transaction, unless it is Decided as committed.
 	Abort *string `json:"abort"`

@@ -13,33 +13,35 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// txn is a transaction in its small form, since there may be millions.
+// txn is a compact form of Transaction, because a log may have millions of them.
 type txn struct {
 	producer, first, last int64
-	holds                 int64 // the first offset that holds consumers back; −1 if the cleaner has emptied all batches
-	began                 int64 // timestamp; −1 for none
-	batches, records      int64
-	coordinatorEpoch      int32
-	epoch                 int16
-	aborted               bool
+	// blocksFrom is the first offset at which the transaction blocks read_committed consumers. It is −1
+	// if compaction has removed the records of all its batches.
+	blocksFrom       int64
+	began            int64 // timestamp; −1 for none
+	batches, records int64
+	coordinatorEpoch int32
+	epoch            int16
+	aborted          bool
 }
 
-// scan replays a log. If a marker is damaged, its transaction stays open, as it does
+// scan replays a log. If a commit or abort marker is damaged, its transaction stays open, as it does
 // for a broker.
 type scan struct {
 	source
-	report   Report
-	state    *producerstate.State
-	broker   *brokerState       // nil if startup isn't modelled
-	believes isolation.Snapshot // of that broker
-	open     map[int64]txn
-	first    int64 // offset of the log's first batch; −1 before that
-	end      int64
-	err      error
+	report         Report
+	state          *producerstate.State
+	broker         *brokerState       // the broker's state after startup; nil if that can't be predicted
+	brokerSnapshot isolation.Snapshot // the transactions that are open in that state
+	open           map[int64]txn      // the transactions that are open in the log, by producer id
+	first          int64              // offset of the log's first batch; −1 until one has been read
+	end            int64              // log end offset
+	err            error
 
-	onEnded func(txn) // may be nil
-	kept    [][]txn
-	dropped bool // there were too many to keep
+	onEnded       func(txn) // called for each committed or aborted transaction; may be nil
+	kept          [][]txn   // those transactions, in blocks; see keep
+	tooManyToKeep bool
 }
 
 func newScan(from source) *scan {
@@ -49,24 +51,24 @@ func newScan(from source) *scan {
 	return s
 }
 
-// all reads the batches of a view that begin before an offset.
-func (s *scan) all(v *logdir.View, end int64) {
+// replayView replays the batches of a partition that begin before the offset end.
+func (s *scan) replayView(v *logdir.View, end int64) {
 	file := ""
 	for b, err := range v.Batches(logdir.ScanOptions{Logs: s.logs(v), Begin: func(log *logdir.Entry) { file = log.Path }}) {
 		switch _, damage := errors.AsType[*recordbatch.CorruptError](err); {
 		case damage:
-			s.damage(file, err)
+			s.noteDamage(file, err)
 		case err != nil:
 			s.err = err
 			return
 		case b.BaseOffset() < end:
-			s.batch(file, b)
+			s.replayBatch(file, b)
 		}
 	}
 }
 
-// chunk takes the batches that the check has read.
-func (s *scan) chunk(file string, chunk *recordbatch.Chunk, err error) bool {
+// replayChunk replays batches that the check for damage has read, so that the log is only read once.
+func (s *scan) replayChunk(file string, chunk *recordbatch.Chunk, err error) bool {
 	if err != nil {
 		s.err = fmt.Errorf("%s: %w", file, err)
 		return false
@@ -74,25 +76,27 @@ func (s *scan) chunk(file string, chunk *recordbatch.Chunk, err error) bool {
 	defer chunk.Release()
 	for i := range chunk.Items {
 		if item := &chunk.Items[i]; item.Err != nil {
-			s.damage(file, item.Err)
+			s.noteDamage(file, item.Err)
 		} else {
-			s.batch(file, &item.Batch)
+			s.replayBatch(file, &item.Batch)
 		}
 	}
 	return true
 }
 
-// damage notes bytes that may have held a marker.
-func (s *scan) damage(file string, err error) {
+// noteDamage records that a part of the log is unreadable, so a marker may be lost. The zeros at the end
+// of a preallocated segment don't count.
+func (s *scan) noteDamage(file string, err error) {
 	corrupt, ok := errors.AsType[*recordbatch.CorruptError](err)
 	if !ok || !s.preallocated(finding.FromCorrupt(corrupt).Code, file) {
 		s.report.Damaged = true
 	}
 }
 
+// mostRefused limits the length of Report.Refused.
 const mostRefused = 100
 
-func (s *scan) batch(file string, b *recordbatch.Batch) {
+func (s *scan) replayBatch(file string, b *recordbatch.Batch) {
 	if s.first < 0 {
 		s.first = b.BaseOffset()
 	}
@@ -104,29 +108,33 @@ func (s *scan) batch(file string, b *recordbatch.Batch) {
 	t, open := s.open[b.ProducerID]
 	if !open && b.IsTransactional() {
 		before, _ := s.state.Producer(b.ProducerID)
-		t = txn{producer: b.ProducerID, first: b.BaseOffset(), holds: -1, began: began(b), coordinatorEpoch: before.CoordinatorEpoch}
+		t = txn{producer: b.ProducerID, first: b.BaseOffset(), blocksFrom: -1, began: began(b), coordinatorEpoch: before.CoordinatorEpoch}
 	}
-	t.epoch, t.last = b.ProducerEpoch, b.LastOffset()
-	switch outcome, thrown := s.state.Append(b); {
-	case thrown != nil:
-		if s.report.Damaged = true; len(s.report.Refused) < mostRefused {
+	t.epoch = b.ProducerEpoch
+	t.last = b.LastOffset()
+	switch outcome, refusal := s.state.Append(b); {
+	case refusal != nil: // a broker would throw an exception at this batch
+		s.report.Damaged = true
+		if len(s.report.Refused) < mostRefused {
 			s.report.Refused = append(s.report.Refused,
-				fmt.Errorf("%s: position %d offset %d: a broker does not replay this batch: %w", file, b.Position, b.BaseOffset(), thrown))
+				fmt.Errorf("%s: position %d offset %d: a broker does not replay this batch: %w", file, b.Position, b.BaseOffset(), refusal))
 		}
-	case outcome.Completed && open:
-		t.last, t.aborted = outcome.Txn.LastOffset, outcome.Txn.Aborted
-		s.completed(t)
-	case !b.IsControl() && (open || outcome.Started):
-		t.batches, t.records = t.batches+1, t.records+int64(b.Count)
-		if t.holds < 0 && s.believes.Opens(b) {
-			t.holds = b.BaseOffset()
+	case outcome.Completed && open: // a commit or abort marker
+		t.last = outcome.Txn.LastOffset
+		t.aborted = outcome.Txn.Aborted
+		s.countEnded(t)
+	case !b.IsControl() && (open || outcome.Started): // a data batch of a transaction
+		t.batches++
+		t.records += int64(b.Count)
+		if t.blocksFrom < 0 && s.brokerSnapshot.Opens(b) {
+			t.blocksFrom = b.BaseOffset()
 		}
 		s.open[b.ProducerID] = t
 	}
 }
 
-// began returns the time of a batch's first record, as far as the header contains
-// it.
+// began returns the time of a batch's first record. If the header doesn't contain that time, began
+// returns the batch's largest timestamp instead.
 func began(b *recordbatch.Batch) int64 {
 	if b.Attributes.HasDeleteHorizon() || b.TimestampType() == recordbatch.LogAppendTime || b.BaseTimestamp < 0 {
 		return b.MaxTimestamp
@@ -134,8 +142,9 @@ func began(b *recordbatch.Batch) int64 {
 	return b.BaseTimestamp
 }
 
-func (s *scan) completed(t txn) {
-	if delete(s.open, t.producer); t.aborted {
+func (s *scan) countEnded(t txn) {
+	delete(s.open, t.producer)
+	if t.aborted {
 		s.report.Aborted++
 	} else {
 		s.report.Committed++
@@ -147,16 +156,20 @@ func (s *scan) completed(t txn) {
 	}
 }
 
-// keep stores an ended transaction until the end of the log is known, because its age counts from
-// there. If there are more than half a million, Report.Ended reads the log again instead.
+// keep stores an ended transaction until the whole log has been read, because its age is relative to the
+// log's largest timestamp.
+// If there are more than half a million, Report.Ended reads the log again instead.
 func (s *scan) keep(t txn) {
 	const block, blocks = 1 << 10, 1 << 9
 	if n := len(s.kept); n == 0 || len(s.kept[n-1]) == block {
 		s.kept = append(s.kept, make([]txn, 0, block))
 	}
 	last := &s.kept[len(s.kept)-1]
-	if *last = append(*last, t); len(s.kept) > blocks {
-		s.kept, s.dropped, s.onEnded = nil, true, nil
+	*last = append(*last, t)
+	if len(s.kept) > blocks {
+		s.kept = nil
+		s.onEnded = nil
+		s.tooManyToKeep = true
 	}
 }
 
@@ -175,17 +188,18 @@ func (r *Report) Ended(ctx context.Context, visit func(*Transaction)) error {
 			each(t)
 		}
 	}
-	if !r.scan.dropped {
+	if !r.scan.tooManyToKeep {
 		return nil
 	}
 	again := newScan(r.scan.source)
 	again.onEnded = func(t txn) {
-		if each(t); len(again.open) == 0 {
-			again.state.ForgetIdle(t.last + 1) // the first scan has all producers
+		each(t)
+		if len(again.open) == 0 {
+			again.state.ForgetIdle(t.last + 1) // saves memory, since the first scan already has all producers
 		}
 	}
 	return again.partition.View(ctx, func(v *logdir.View) error {
-		again.all(v, r.scan.end)
+		again.replayView(v, r.scan.end)
 		return again.err
 	})
 }

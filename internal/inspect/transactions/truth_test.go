@@ -48,7 +48,7 @@ func scanDir(t *testing.T, dir string) told {
 		if err := report.Ended(t.Context(), func(txn *Transaction) { *list = append(*list, *txn) }); err != nil {
 			t.Fatal(err)
 		}
-		report.scan.kept, report.scan.dropped = nil, true
+		report.scan.kept, report.scan.tooManyToKeep = nil, true
 	}
 	if !reflect.DeepEqual(r.transactions, again) {
 		t.Errorf("%s: a second pass finds other transactions than were kept", dir)

@@ -11,7 +11,7 @@ type Disk struct {
 	Path string `json:"path"` // the first path on it
 	Size int64  `json:"size"`
 	Free int64  `json:"free"`
-	// Reserved is free too, but only for root.
+	// Reserved is free space that only root may use. Free doesn't include it.
 	Reserved int64 `json:"reserved"`
 	// FreeInodes is null if their number isn't limited.
 	FreeInodes jsonvalue.Offset `json:"freeInodes"`
@@ -39,7 +39,8 @@ func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 	return disks
 }
 
-// pathsOnDisks returns the targets, and a partition for each further disk of a log dir.
+// pathsOnDisks returns a path on each disk that the targets use. A log dir can span several disks, if
+// some of its partition directories are on another file system.
 func pathsOnDisks(targets []*logdir.Target) (paths []string) {
 	for _, t := range targets {
 		paths = append(paths, t.Path)

@@ -21,7 +21,7 @@ type Proposal struct {
 	Partition string           `json:"partition"`
 	Files     []string         `json:"files"`
 	Bytes     int64            `json:"bytes"`   // bytes that become free
-	Records   int64            `json:"records"` // offsets in the files
+	Records   int64            `json:"records"` // number of offsets in the files
 	Oldest    jsonvalue.Offset `json:"oldest"`  // times of these records, null if they have none
 	Newest    jsonvalue.Offset `json:"newest"`
 	// Loses means that the broker would or may have kept these records.
@@ -35,39 +35,39 @@ type Proposal struct {
 	Disproved bool `json:"disproved"`
 	Settings
 
-	// inherited means that the records have only expired by the broker's settings.
+	// inherited means that the records have only expired by settings that the topic inherits from the broker.
 	inherited bool
-	// whole means that the directory is deleted too.
-	whole bool
-	// running means that a broker uses the files: only it may delete them, by moving
-	// the log start to before.
-	running bool
-	before  int64
-	name    logdir.PartitionDir
-	path    string // of the partition
-	order   order
+	// wholeDir means that the partition directory is deleted too.
+	wholeDir bool
+	// running means that a broker is using the files. They can't be removed directly, so the command
+	// asks the broker to advance the log start offset to newLogStart.
+	running     bool
+	newLogStart int64
+	name        logdir.PartitionDir
+	path        string // of the partition
+	order       order
 }
 
-// order determines what to delete first: data without loss, unused files before
-// others, then by time. Segments of a partition keep their order.
+// order determines what to delete first: proposals are sorted by rank, and then by the time of their
+// newest record.
 type order struct {
 	rank int
 	time int64
 }
 
-// The ranks.
+// The ranks, from the safest deletion to the most harmful one.
 const (
-	unused = iota
-	due
-	assumed
-	lost
+	rankUnused  = iota // files that the broker no longer uses
+	rankDue            // segments that have expired
+	rankAssumed        // segments that have only expired if kafsck's guess about the retention is right
+	rankLosing         // segments that the broker would keep
 )
 
-// Free proposes files that free need bytes, or all that may be deleted, and returns how many they
-// free. Only unused files and segments that retention would delete anyway count as free of loss:
-// if a replica lacks its oldest segments, the others delete theirs once it leads. All other files
-// come after these. Free never proposes topics that are or may be compacted, Kafka's internal
-// topics, or the only copy of records that retention is known to keep.
+// Free proposes files to delete until need bytes are freed or no candidates are left, and returns how
+// many bytes they free. It begins with unused files and with segments that retention would delete anyway.
+// Deleting any other segment counts as a loss even if other replicas have it, because they delete their
+// copies once this replica becomes the leader. Free never proposes unexpired segments of topics that may
+// be compacted, of Kafka's internal topics, or of the only in-sync replica.
 func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 	var all []Proposal
 	for _, p := range r.Partitions {
@@ -80,7 +80,8 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 		path string
 		rank int
 	}
-	at := map[place]int{} // index of the proposal for a partition in this rank
+	// Files of the same partition and rank share one command. at has the index of that proposal in list.
+	at := map[place]int{}
 	for i := 0; i < len(all) && freed < need; i++ {
 		c := &all[i]
 		if c.Bytes, err = freedBy(c.Files); err != nil {
@@ -107,8 +108,8 @@ func (r *Report) Free(need int64) (list []Proposal, freed int64, err error) {
 func (p *Proposal) command(tools advice.Tools) advice.Command {
 	switch {
 	case p.running:
-		return tools.DeleteRecords(p.name.Topic, p.name.Partition, p.before)
-	case p.whole:
+		return tools.DeleteRecords(p.name.Topic, p.name.Partition, p.newLogStart)
+	case p.wholeDir:
 		return advice.RemoveDir(p.path)
 	case p.Reason == Deleting:
 		return advice.RemoveFiles(p.Files)
@@ -116,11 +117,11 @@ func (p *Proposal) command(tools advice.Tools) advice.Command {
 	return advice.RemoveSegments(p.Files)
 }
 
-// TrustsBroker reports whether the command is only free of loss if the broker runs with the
-// settings that kafsck saw, or with Kafka's defaults.
+// TrustsBroker reports whether the command is only safe if the broker really uses the retention that
+// kafsck found in its settings or in Kafka's defaults.
 func (p *Proposal) TrustsBroker() bool { return p.inherited && !p.Loses }
 
-// filesPerCommand keeps a command short enough for the limits of systems.
+// filesPerCommand keeps a command within the operating system's limit on arguments.
 const filesPerCommand = 1000
 
 // join adds the next files of the same partition.
@@ -130,12 +131,11 @@ func (p *Proposal) join(next *Proposal) {
 	p.Records += next.Records
 	p.Oldest = earlier(p.Oldest, next.Oldest)
 	p.Newest = max(p.Newest, next.Newest)
-	p.before = next.before
+	p.newLogStart = next.newLogStart
 	p.inherited = p.inherited || next.inherited
 }
 
-// freedBy returns how many bytes become free with these files: a file with other
-// names frees nothing.
+// freedBy returns how many bytes deleting these files frees. A file with other hard links frees nothing.
 func freedBy(files []string) (bytes int64, err error) {
 	for _, path := range files {
 		info, err := os.Lstat(path)
@@ -152,24 +152,26 @@ func freedBy(files []string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// propose collects the files of a partition that could be deleted.
+// propose collects the files of a partition that could be deleted. reasons says why each segment of l is
+// still on the disk.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
 	u.mayHaveOtherLeader = !running && p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata() && mayHaveCopy(p, l.config.Topic)
 	add := func(rank int, reason Reason, files []string, segments ...segment) {
 		c := Proposal{
-			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= assumed, Assumed: rank == assumed,
+			Type: "usage-free", Partition: u.Partition, Files: files, Reason: reason, Loses: rank >= rankAssumed, Assumed: rank == rankAssumed,
 			path: p.Path, name: p.Dir, running: running, Settings: u.Settings, Oldest: -1, Newest: -1, order: order{rank: rank},
 		}
 		for i := range segments {
 			g := &segments[i]
 			c.Records += g.offsets()
-			c.Oldest, c.Newest = earlier(c.Oldest, jsonvalue.Offset(g.oldest)), max(c.Newest, jsonvalue.Offset(g.largest))
-			c.before, c.inherited = g.end, g.inherited
+			c.Oldest = earlier(c.Oldest, jsonvalue.Offset(g.oldest))
+			c.Newest = max(c.Newest, jsonvalue.Offset(g.largest))
+			c.newLogStart = g.end
+			c.inherited = g.inherited
 		}
-		if rank != unused {
-			// If an older time follows a newer one, it must not be deleted before
-			// it.
+		if rank != rankUnused {
+			// Segments must be deleted in the order of their offsets, even if their timestamps go backwards.
 			if n := len(u.free); n > 0 {
 				c.order.time = u.free[n-1].order.time
 			}
@@ -178,38 +180,38 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		u.free = append(u.free, c)
 	}
 	if p.Dir.Marker == logdir.Delete && !running {
-		add(unused, Deleting, paths(p.Files()), l.segments...)
-		u.free[0].whole = true
+		add(rankUnused, Deleting, paths(p.Files()), l.segments...)
+		u.free[0].wholeDir = true
 		return
 	}
 	if p.Dir.Marker != logdir.NoMarker || running && p.Dir.Topic == logdir.MetadataTopic {
 		return // a stray directory may be the last copy of a topic
 	}
 	if files := unusedFiles(p); len(files) > 0 && !running {
-		add(unused, Deleting, files)
+		add(rankUnused, Deleting, files)
 	}
 	if len(p.Swapped()) > 0 {
-		return // a .swap has the name of one segment, and the records of several
+		return // a .swap file is named after one segment, but may hold the records of several
 	}
 	onlyDeletes := !l.compact && !l.unknown && !l.config.Remote.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
-	expendable := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
-	for i := range len(l.segments) - 1 {
+	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
+	for i := range len(l.segments) - 1 { // all but the active segment
 		g := &l.segments[i]
 		files := paths(g.files())
 		switch {
-		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart:
-			add(assumed, Due, files, *g)
+		case reasons[i] == Due && l.assumed && g.end > l.limits.LogStart: // below the log start, no guess is needed
+			add(rankAssumed, Due, files, *g)
 		case reasons[i] == Due:
-			add(due, Due, files, *g)
-		case expendable:
-			add(lost, reasons[i], files, *g)
+			add(rankDue, Due, files, *g)
+		case mayProposeLoss:
+			add(rankLosing, reasons[i], files, *g)
 		}
 	}
 }
 
-// unusedFiles returns the files that a broker deletes at its next startup. A .cleaned file decides
-// what happens to .swap files next to it, and must be kept.
+// unusedFiles returns the files that a broker deletes at its next startup. If there are .swap files,
+// it leaves out the .cleaned files, because those tell the broker whether to complete or discard the swap.
 func unusedFiles(p *logdir.Partition) (files []string) {
 	swaps := slices.ContainsFunc(p.Leftovers, func(e logdir.Entry) bool { return e.File.Suffix == logdir.Swap })
 	for _, e := range p.Leftovers {
@@ -234,7 +236,8 @@ func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
 // mayHaveCopy is hasCopy, but also true if no metadata knows the topic.
 func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool { return t == nil || hasCopy(p, t) }
 
-// MayHaveOtherLeaders reports whether another broker may lead a partition of a stopped broker.
+// MayHaveOtherLeaders reports whether the scanned broker is stopped, and another broker may lead one of its
+// partitions.
 func (r *Report) MayHaveOtherLeaders() bool {
 	return slices.ContainsFunc(r.Partitions, func(p *Partition) bool { return p.mayHaveOtherLeader })
 }

@@ -16,7 +16,8 @@ type Obstacle struct {
 	Reason     Reason
 	Bytes      int64
 	Partitions int
-	// Why is a sentence. Like Step, it is about the largest partition where they differ.
+	// Why says why the data is still on the disk, and Step how to free it. If they name a partition, it is
+	// the one with the most such data.
 	Why  string
 	Step advice.Step
 
@@ -28,8 +29,8 @@ func (r Reason) stuck() bool {
 	return r == FutureTimestamp || r == OpenTransaction || r == CleanerBehind
 }
 
-// Obstacles returns one obstacle for each topic and reason: first where the broker is
-// stuck, and then the largest.
+// Obstacles returns one obstacle for each topic and reason: first those where retention or
+// compaction is stuck, and active segments last. Obstacles of the same kind are sorted by size.
 func (r *Report) Obstacles() []*Obstacle {
 	type key struct {
 		topic  string
@@ -46,7 +47,8 @@ func (r *Report) Obstacles() []*Obstacle {
 			o := found[at]
 			if o == nil {
 				o = &Obstacle{Topic: at.topic, Reason: at.reason, largest: p}
-				all, found[at] = append(all, o), o
+				all = append(all, o)
+				found[at] = o
 			}
 			o.Bytes += share.Bytes
 			o.Partitions++
@@ -74,17 +76,17 @@ func (o *Obstacle) rank() int {
 	return 1
 }
 
-// remedy returns why a part of the partition stays, and what would free it.
+// remedy explains why a part of the partition is still on the disk, and returns the step that would free it.
 func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advice.Step) {
 	configure := func(reason, setting string) advice.Step {
 		return advice.Do(reason, tools.Configure(u.name.Topic, setting))
 	}
 	switch r {
 	case FutureTimestamp:
-		return fmt.Sprintf("a record in %s is dated %s, so neither its segment nor any later one expires", u.Partition, text.Time(u.ahead.largest)),
-			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.ahead.end))
+		return fmt.Sprintf("a record in %s is dated %s, so neither its segment nor any later one expires", u.Partition, text.Time(u.futureSegment.largest)),
+			advice.Do("set retention.bytes, or have the running broker delete all records of that segment", tools.DeleteRecords(u.name.Topic, u.name.Partition, u.futureSegment.end))
 	case OpenTransaction:
-		return fmt.Sprintf("compaction of %s stops at a transaction that has been open since offset %d", u.Partition, u.unstable),
+		return fmt.Sprintf("compaction of %s stops at a transaction that has been open since offset %d", u.Partition, u.firstUnstable),
 			advice.Do("end the transaction. This command shows whether it hangs, and how to abort it", advice.Kafsck("transactions").Paths(logdir.Parent(u.Path)))
 	case CleanerBehind:
 		return "this data has been waiting for compaction for over a day. " +

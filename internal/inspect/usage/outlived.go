@@ -9,7 +9,8 @@ import (
 )
 
 // kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's
-// real retention. This file looks for evidence that it doesn't, and then marks those suggestions
+// real retention. This file looks for evidence that the broker uses another retention, and then
+// marks those suggestions
 // (proposals) as losing data. "Due" segments are those that retention would delete.
 
 // Disproof is a segment that a running broker kept long after its supposed retention had
@@ -38,15 +39,17 @@ func (p *policy) ownLimits() retention.Limits {
 	return own
 }
 
-// outlived returns a segment that disproves the limits which the log inherits, or nil.
-func (l *log) outlived(dir *logdir.Dir) *Disproof {
+// findOverdueSegment looks for a segment that the running broker should have deleted, according to the
+// retention that the topic inherits from it. It returns nil if there is none.
+func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	ran := ranUntil(dir)
-	then, closed := ran.Add(-grace), 0
-	for closed < len(l.segments)-1 && l.segments[closed].Log.ModTime.Before(then) {
+	deadline := ran.Add(-grace) // the broker had time to delete whatever had expired by then
+	closed := 0                 // the number of segments that were already closed at the deadline
+	for closed < len(l.segments)-1 && l.segments[closed].Log.ModTime.Before(deadline) {
 		closed++
 	}
-	dueByOwnLimits := l.dueOf(closed, l.ownLimits(), then)
-	if l.assumed || l.dueOf(closed, l.limits, then) <= dueByOwnLimits {
+	dueByOwnLimits := l.countDue(closed, l.ownLimits(), deadline)
+	if l.assumed || l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
 		return nil
 	}
 	return &Disproof{Type: "usage-disproof", File: l.segments[dueByOwnLimits].Log.Path, RanUntil: ran.UnixMilli()}
@@ -62,15 +65,15 @@ func ranUntil(dir *logdir.Dir) (last time.Time) {
 	return last
 }
 
-// distrust withdraws the proposals that rely on the broker's retention settings. One segment that
-// has outlived these settings disproves them for all partitions that inherit them.
-func (u *Partition) distrust() {
+// distrustBrokerRetention marks the proposals that rely on the broker's retention settings as losing
+// records. One segment that has outlived these settings disproves them for all partitions that inherit them.
+func (u *Partition) distrustBrokerRetention() {
 	// The bytes that only those settings made due now have an unknown retention.
-	u.why[Due] -= u.inherited
+	u.why[Due] -= u.inheritedBytes
 	if u.why[Due] <= 0 {
 		delete(u.why, Due)
 	}
-	u.why.add(RetentionUnknown, u.inherited)
+	u.why.add(RetentionUnknown, u.inheritedBytes)
 	for _, limit := range []*Limit{&u.RetentionMs, &u.RetentionBytes} {
 		limit.Known = limit.Known && limit.Source == store.FromTopic
 	}
@@ -79,7 +82,7 @@ func (u *Partition) distrust() {
 			c.Loses = true
 			c.Assumed = true
 			c.Disproved = true
-			c.order.rank = assumed
+			c.order.rank = rankAssumed
 			c.Settings = u.Settings
 		}
 	}

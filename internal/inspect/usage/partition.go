@@ -12,8 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// partition measures a partition directory.
-func (s *scan) partition(ctx context.Context, p *logdir.Partition) {
+// measurePartition measures a partition directory.
+func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 	u := &Partition{
 		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
 		Codecs: []string{}, name: p.Dir, why: shares{},
@@ -28,25 +28,26 @@ func (s *scan) partition(ctx context.Context, p *logdir.Partition) {
 	s.fail(s.explain(ctx, u, p, sizes))
 }
 
-// explain divides the bytes of a partition by the reason why they are there. sizes
-// are those of its files by name.
+// explain divides the bytes of a partition by the reason why they are still on the disk. sizes has the
+// size of each of its files, by name.
 func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, sizes map[string]int64) error {
-	whole := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.Dir.Marker]
+	// The suffix -delete, -stray or -future explains the whole directory. dirReason is "" for a normal one.
+	dirReason := map[logdir.Marker]Reason{logdir.Delete: Deleting, logdir.Stray: Stray, logdir.Future: FutureCopy}[p.Dir.Marker]
 	for i := range p.Leftovers {
 		reason := Leftover
 		if p.Leftovers[i].File.Suffix == logdir.Deleted {
 			reason = Deleting
-		} else if whole != "" {
-			reason = whole
+		} else if dirReason != "" {
+			reason = dirReason
 		}
 		u.why.add(reason, sizes[p.Leftovers[i].Name])
 	}
-	l, err := s.log(ctx, p)
-	u.Settings = l.shown()
+	l, err := s.readLog(ctx, p)
+	u.Settings = l.settings()
 	var reasons []Reason
-	if whole == "" {
+	if dirReason == "" {
 		reasons = l.reasons()
-		s.weigh(u, p, &l)
+		s.checkRetentionEvidence(u, p, &l)
 	}
 	for i := range l.segments {
 		g := &l.segments[i]
@@ -56,21 +57,21 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 		u.Codecs = withCodecs(u.Codecs, g.codecs...)
 		u.CodecsSampled = u.CodecsSampled || g.codecsSampled
 		u.Oldest = earlier(u.Oldest, jsonvalue.Offset(g.oldest))
-		if whole == "" {
+		if dirReason == "" {
 			u.why.add(reasons[i], g.bytes)
 		}
 		if g.inherited {
-			u.inherited += g.bytes
+			u.inheritedBytes += g.bytes
 		}
 	}
 	if i := slices.Index(reasons, FutureTimestamp); i >= 0 {
-		u.ahead = l.segments[i]
+		u.futureSegment = l.segments[i]
 	}
-	u.unstable = l.unstable
-	// The small files count as part of the log as long as there is one.
+	u.firstUnstable = l.firstUnstable
+	// The bytes that are left, such as leader-epoch-checkpoint, are counted with the active segment.
 	rest := ActiveSegment
-	if whole != "" {
-		rest = whole
+	if dirReason != "" {
+		rest = dirReason
 	}
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
@@ -80,22 +81,26 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	return err
 }
 
-// weigh looks for a segment that shows that the broker runs with a longer retention than kafsck assumes.
-func (s *scan) weigh(u *Partition, p *logdir.Partition, l *log) {
+// checkRetentionEvidence looks for a segment which shows that the broker runs with a longer retention than
+// kafsck assumes. One such segment per broker is enough.
+func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
-	if u.broker = dir.Broker.Dirs[0]; s.disproved[u.broker] {
+	u.broker = dir.Broker.Dirs[0]
+	if s.disproved[u.broker] {
 		return
 	}
-	if d := l.outlived(dir.Listing); d != nil {
-		s.disproved[u.broker], s.report.Disproofs = true, append(s.report.Disproofs, d)
+	if d := l.findOverdueSegment(dir.Listing); d != nil {
+		s.disproved[u.broker] = true
+		s.report.Disproofs = append(s.report.Disproofs, d)
 	}
 }
 
-// log reads everything that determines how long the segments of a partition are kept. If something
+// readLog reads everything that determines how long the segments of a partition are kept. If something
 // can't be read, the result has the segments before it.
-func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) {
-	config, zooKeeper := s.store.Config(p), p.LogDir().Meta().Value.BrokerID != nil
-	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, unstable: endOfLog}
+func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err error) {
+	config := s.store.Config(p)
+	zooKeeper := p.LogDir().Meta().Value.BrokerID != nil // KRaft writes node.id instead of broker.id
+	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, firstUnstable: endOfLog}
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
 	} else if l.unknown && (metadata == nil || !metadata.Current()) {
@@ -110,7 +115,7 @@ func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) 
 		}
 		g, err := newSegment(&p.Segments[i])
 		if err == nil && s.options.Propose && l.limits.Expired(g.largest, l.now) {
-			g.largest, err = retention.Newest(g.Segment) // a damaged index must not get records deleted
+			g.largest, err = retention.Newest(g.Segment) // confirm it, so that a damaged time index can't cause a deletion
 		}
 		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
 			continue
@@ -120,23 +125,24 @@ func (s *scan) log(ctx context.Context, p *logdir.Partition) (l log, err error) 
 		}
 		l.segments = append(l.segments, g)
 	}
-	l.cleaned, _ = p.Checkpointed(logdir.KindCleanerOffsets)
+	l.cleanedTo, _ = p.Checkpointed(logdir.KindCleanerOffsets)
+	// The active segment may be preallocated, so its file size can be larger than its batches.
 	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
 		l.segments[n-1].size, err = retention.Size(l.segments[n-1].Segment)
 	}
 	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !p.Running() {
-		err = s.afterStart(ctx, p, &l)
+		err = s.applyStartupTruncation(ctx, p, &l)
 	}
 	l.limits.LogStart, _ = p.Checkpointed(logdir.KindLogStarts)
 	if err == nil && l.compact && p.Dir.Marker == logdir.NoMarker {
-		l.unstable, err = firstUnstable(p)
+		l.firstUnstable, err = firstUnstable(p)
 	}
 	return l, p.FS().Listed(p.Path, err)
 }
 
-// afterStart subtracts the bytes that the next startup truncates, because retention.bytes applies
-// to the rest.
-func (s *scan) afterStart(ctx context.Context, p *logdir.Partition, l *log) error {
+// applyStartupTruncation subtracts the bytes that the next startup truncates, because retention.bytes
+// applies to the rest. If startup can't be predicted or would fail, it disables the size limit.
+func (s *scan) applyStartupTruncation(ctx context.Context, p *logdir.Partition, l *log) error {
 	plan, err := startup.Partition(ctx, p, s.store.Start(p))
 	if err != nil || !plan.Loads {
 		l.limits.Bytes = -1

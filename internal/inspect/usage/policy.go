@@ -12,7 +12,7 @@ import (
 // policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {
 	config store.TopicConfig
-	// limits has only what is known or assumed to delete data.
+	// limits has only the retention limits that are known or assumed to apply. The others are −1.
 	limits          retention.Limits
 	compact, delete bool
 	// unknown means that the policy is unknown: data that the cleaner keeps must not be
@@ -28,31 +28,38 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 	own := func(s store.Setting[int64]) bool { return s.Known && s.Source == store.FromTopic }
 	ownRetention := own(c.RetentionMs) || own(c.RetentionBytes)
 	switch {
-	case name.IsMetadata(): // controllers delete it by their own rules, after a checkpoint
-		p.delete, p.limits.Ms = true, math.MaxInt64
+	case name.IsMetadata(): // retention never applies: the metadata log is trimmed after a metadata snapshot
+		p.delete = true
+		p.limits.Ms = math.MaxInt64
 		return p
 	case c.Cleaned && !(c.Cleanup.Known && c.Cleanup.Source != store.FromDefault):
-		p.compact = true // the cleaner only processes compacted topics
+		// No setting names the policy, but the log cleaner has processed the log, so the topic is compacted.
+		p.compact = true
 		return p
-	case c.Cleanup.Known:
+	case c.Cleanup.Known: // use cleanup.policy as it is
 	case !c.BrokerKnown && ownRetention:
-		// A broker that compacts by default would have cleaned the closed segments. If its
-		// settings were seen and still don't show the policy, they may hide such a default.
+		// The topic has its own retention and shows no sign of compaction, so take the policy to be delete.
+		// This doesn't apply if kafsck has seen the broker's settings and still doesn't know the policy,
+		// because a value that kafsck can't resolve may be compact.
 	case zooKeeper && (c.BrokerKnown || c.RetentionMs.Source == store.FromConfig) && !strings.HasPrefix(name.Topic, "_"):
-		p.assumed = true // internal topics always have their own settings
+		// The topic's settings are in ZooKeeper, so assume the broker's. That would be wrong for internal
+		// topics, whose names begin with "_", because they always have their own settings.
+		p.assumed = true
 	default:
 		p.unknown = true
 		return p
 	}
-	p.compact, p.delete = c.Cleanup.Value.Compact, c.Cleanup.Value.Delete
+	p.compact = c.Cleanup.Value.Compact
+	p.delete = c.Cleanup.Value.Delete
 	limit := func(s store.Setting[int64]) int64 {
-		// The log dir doesn't show which segments a remote store has.
+		// With tiered storage, no limit is applied, because the log dir doesn't show which segments were uploaded.
 		if p.delete && !c.Remote.Value && (s.Known || p.assumed) {
 			return s.Value
 		}
 		return -1
 	}
-	p.limits.Ms, p.limits.Bytes = limit(c.RetentionMs), limit(c.RetentionBytes)
+	p.limits.Ms = limit(c.RetentionMs)
+	p.limits.Bytes = limit(c.RetentionBytes)
 	return p
 }
 
@@ -62,14 +69,14 @@ type Settings struct {
 	RetentionBytes Limit `json:"retentionBytes"`
 }
 
-// Limit is a setting with its source. Unless it is known, a source that wasn't seen
-// may override it.
+// Limit is a setting with its source. If Known is false, a source that kafsck hasn't seen
+// may override the value.
 type Limit struct {
 	Value  int64        `json:"value"`
 	Source store.Source `json:"source"`
 	Known  bool         `json:"known"`
 }
 
-func (p *policy) shown() Settings {
+func (p *policy) settings() Settings {
 	return Settings{Limit(p.config.RetentionMs), Limit(p.config.RetentionBytes)}
 }

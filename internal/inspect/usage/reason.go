@@ -14,14 +14,14 @@ import (
 // kept.
 type log struct {
 	policy
-	segments []segment
-	cleaned  int64 // offset up to which the log was cleaned
-	unstable int64 // first offset of the oldest open transaction, endOfLog without one
-	now      time.Time
+	segments      []segment
+	cleanedTo     int64 // offset up to which the log was compacted
+	firstUnstable int64 // first offset of the oldest open transaction, endOfLog without one
+	now           time.Time
 }
 
-// dueOf returns how many segments a retention pass deletes if the log has only the first n.
-func (l *log) dueOf(n int, limits retention.Limits, at time.Time) int {
+// countDue returns how many segments a retention pass deletes if the log has only the first n.
+func (l *log) countDue(n int, limits retention.Limits, at time.Time) int {
 	segments := make([]retention.Segment, n)
 	for i, g := range l.segments[:n] {
 		segments[i] = retention.Segment{End: g.end, Size: g.size, Largest: g.largest}
@@ -29,15 +29,15 @@ func (l *log) dueOf(n int, limits retention.Limits, at time.Time) int {
 	return retention.Due(segments, limits, at)
 }
 
-// reasons returns the reason why each segment is still there, and marks those that are only
-// due by the broker's settings.
+// reasons returns the reason why each segment is still there, and marks the segments that have only
+// expired by settings that the topic inherits from the broker.
 func (l *log) reasons() []Reason {
-	due := l.dueOf(len(l.segments), l.limits, l.now)
-	for i := l.dueOf(len(l.segments), l.ownLimits(), l.now); i < due; i++ {
+	due := l.countDue(len(l.segments), l.limits, l.now)
+	for i := l.countDue(len(l.segments), l.ownLimits(), l.now); i < due; i++ {
 		l.segments[i].inherited = true
 	}
 	// One record with a time in the future keeps its segment and all later ones.
-	ahead := due < len(l.segments) && l.limits.Ms >= 0 && l.segments[due].largest > l.now.UnixMilli()
+	blockedByFuture := due < len(l.segments) && l.limits.Ms >= 0 && l.segments[due].largest > l.now.UnixMilli()
 	reasons := make([]Reason, len(l.segments))
 	for i := range l.segments {
 		switch {
@@ -46,12 +46,12 @@ func (l *log) reasons() []Reason {
 		case i == len(l.segments)-1:
 			reasons[i] = ActiveSegment
 		case l.compact:
-			reasons[i] = l.cleaning(i)
-		case !l.delete && !l.unknown:
+			reasons[i] = l.compactionReason(i)
+		case !l.delete && !l.unknown: // cleanup.policy is empty
 			reasons[i] = Forever
-		case l.config.Remote.Value || l.unknown:
+		case l.config.Remote.Value || l.unknown: // tiered storage, or an unknown cleanup.policy
 			reasons[i] = RetentionUnknown
-		case ahead && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
+		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
 			reasons[i] = FutureTimestamp
 		case !l.config.RetentionMs.Known && !l.assumed:
 			reasons[i] = RetentionUnknown
@@ -64,13 +64,13 @@ func (l *log) reasons() []Reason {
 	return reasons
 }
 
-// cleaning returns the reason for the state of a segment in a compacted topic.
-func (l *log) cleaning(i int) Reason {
+// compactionReason returns why segment i of a compacted topic is still on the disk.
+func (l *log) compactionReason(i int) Reason {
 	s := &l.segments[i]
 	switch {
-	case s.end <= l.cleaned:
+	case s.end <= l.cleanedTo:
 		return Compacted
-	case s.end > l.unstable:
+	case s.end > l.firstUnstable:
 		return OpenTransaction // LogCleanerManager.cleanableOffsets
 	case l.now.Sub(s.Log.ModTime) > 24*time.Hour:
 		return CleanerBehind
@@ -79,8 +79,8 @@ func (l *log) cleaning(i int) Reason {
 }
 
 // firstUnstable returns the first offset of the oldest open transaction, endOfLog
-// if there is none. The newest producer snapshot contains those that were open at
-// the last roll or stop. For markers after it, only headers are read.
+// if there is none. The newest producer snapshot lists the transactions that were open at the
+// last segment roll or shutdown. The batch headers after that snapshot show which of them have ended since.
 func firstUnstable(p *logdir.Partition) (int64, error) {
 	if len(p.Snapshots) == 0 {
 		return endOfLog, nil
@@ -93,7 +93,8 @@ func firstUnstable(p *logdir.Partition) (int64, error) {
 	open := slices.DeleteFunc(snapshot.Value.Entries, func(e statefile.ProducerEntry) bool { return !e.InTransaction() })
 	logs := p.Logs()
 	for i := range logs {
-		if len(open) > 0 && (i+1 == len(logs) || logs[i+1].File.BaseOffset > newest.File.BaseOffset) {
+		endsAfterSnapshot := i+1 == len(logs) || logs[i+1].File.BaseOffset > newest.File.BaseOffset
+		if len(open) > 0 && endsAfterSnapshot {
 			err := headers(&logs[i], endOfLog, func(b *recordbatch.Batch) {
 				if b.IsControl() && b.BaseOffset() >= newest.File.BaseOffset {
 					open = slices.DeleteFunc(open, func(e statefile.ProducerEntry) bool { return e.ProducerID == b.ProducerID })

@@ -21,7 +21,7 @@ const (
 	Due              Reason = "due"               // the broker will delete it
 	ActiveSegment    Reason = "active-segment"
 	FutureTimestamp  Reason = "future-timestamp" // held back by a record dated in the future
-	Compacted        Reason = "compacted"        // left by the cleaner
+	Compacted        Reason = "compacted"        // kept by compaction
 	NotCleanedYet    Reason = "not-cleaned-yet"
 	CleanerBehind    Reason = "cleaner-behind"   // not cleaned, and older than a day
 	OpenTransaction  Reason = "open-transaction" // the cleaner stops there
@@ -38,7 +38,7 @@ type Share struct {
 }
 
 // Topic is the disk space of a topic. Bytes are always allocated ones, and a file
-// with several names counts once.
+// with several hard links counts once.
 type Topic struct {
 	Type       string           `json:"type"` // usage-topic
 	Topic      string           `json:"topic"`
@@ -73,17 +73,17 @@ type Partition struct {
 
 	name logdir.PartitionDir
 	why  shares
-	free []Proposal
+	free []Proposal // the files that could be deleted
 	// mayHaveOtherLeader means that its broker is stopped, and another one may have the partition.
 	mayHaveOtherLeader bool
-	// broker is the first log dir of its broker, and inherited the bytes that are only due by
-	// that broker's settings.
-	broker    *logdir.Dir
-	inherited int64
-	// ahead is the segment with a future timestamp that stops retention, and unstable the
-	// offset of the transaction that stops the cleaner.
-	ahead    segment
-	unstable int64
+	// broker identifies the partition's broker by that broker's first log dir.
+	broker *logdir.Dir
+	// inheritedBytes have only expired by settings that the topic inherits from the broker.
+	inheritedBytes int64
+	// futureSegment is the segment whose future timestamp stops retention.
+	futureSegment segment
+	// firstUnstable is the first offset of the open transaction that stops compaction.
+	firstUnstable int64
 }
 
 // Report is the result of a scan. Bytes includes files outside of partitions.
@@ -93,7 +93,8 @@ type Report struct {
 	Topics     []*Topic     // largest first
 	Partitions []*Partition // largest first
 	Disks      []Disk
-	// Disproofs has at most one for each broker.
+	// Disproofs are segments which show that a broker uses another retention than kafsck has seen. There is
+	// at most one for each broker.
 	Disproofs []*Disproof
 	// NoMetadata means that the settings of topics are unknown because there is no
 	// metadata log.
@@ -158,7 +159,8 @@ func (r *Report) total() {
 		}
 	}
 	for _, t := range topics {
-		t.Partitions, t.Why = len(t.numbers), t.why.sorted()
+		t.Partitions = len(t.numbers)
+		t.Why = t.why.sorted()
 	}
 	r.Topics = slices.SortedFunc(maps.Values(topics), func(a, b *Topic) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Topic, b.Topic))

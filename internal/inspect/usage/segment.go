@@ -24,7 +24,7 @@ type segment struct {
 	codecs []string
 	// codecsSampled means that more batches follow, which may have other codecs.
 	codecsSampled bool
-	// inherited means that it is due by the broker's settings, but not by the topic's own.
+	// inherited means that the segment has expired by the broker's retention settings, but not by the topic's own.
 	inherited bool
 }
 
@@ -80,5 +80,6 @@ func headers(log *logdir.Entry, before int64, visit func(*recordbatch.Batch)) er
 	return nil
 }
 
-// endOfLog is the end of the active segment, whose real last offset isn't needed.
+// endOfLog is larger than any offset or position. It stands for the end of the active segment, whose real
+// last offset isn't needed.
 const endOfLog = math.MaxInt64

@@ -26,7 +26,7 @@ type scan struct {
 	options Options
 	store   *store.Store
 	report  Report
-	seen    map[any]bool // files with several names
+	seen    map[any]bool // files with several hard links that have already been counted
 	errs    []error
 	// disproved has the first log dir of each broker that evidently runs with other settings than
 	// kafsck has seen.
@@ -47,19 +47,19 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			break
 		}
 		if s.fail(err); err == nil {
-			s.partition(ctx, p)
+			s.measurePartition(ctx, p)
 		}
 	}
 	for _, t := range from.Targets() {
 		if t.File != nil {
 			s.fail(fmt.Errorf("%s: is a file: usage takes log dirs and partition directories", t.Path))
 		} else if t.Dir != nil {
-			s.besidePartitions(t.Dir)
+			s.measureOtherFiles(t.Dir)
 		}
 	}
 	for _, u := range s.report.Partitions {
 		if s.disproved[u.broker] {
-			u.distrust()
+			u.distrustBrokerRetention()
 		}
 	}
 	s.report.tools = from.Tools()
@@ -78,8 +78,8 @@ func (s *scan) fail(err error) {
 	}
 }
 
-// besidePartitions measures the other files of a log dir.
-func (s *scan) besidePartitions(d *logdir.Dir) {
+// measureOtherFiles measures the files of a log dir that are outside its partition directories.
+func (s *scan) measureOtherFiles(d *logdir.Dir) {
 	partitions := map[string]bool{}
 	for _, ref := range d.Partitions {
 		partitions[filepath.Base(ref.Path)] = true
@@ -105,7 +105,7 @@ func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
 }
 
 // measure returns the disk space of a file, or of all files below a directory. A
-// file with several names counts once. A file that a running broker has just
+// file with several hard links counts once. A file that a running broker has just
 // deleted counts as 0.
 func (s *scan) measure(path string, e fs.DirEntry) (bytes int64) {
 	info, err := e.Info()
