@@ -86,7 +86,7 @@ func TestALooseFolderIsNoPartitionOfABroker(t *testing.T) {
 		ask := func(command string) (out, notes string) {
 			var stdout, stderr bytes.Buffer
 			Run(t.Context(), []string{command, "top"}, Streams{Out: &stdout, Err: &stderr})
-			out, _, _ = strings.Cut(stdout.String(), "the disk of") // its free space changes
+			out, _, _ = strings.Cut(stdout.String(), "The disk that holds") // its free space changes
 			return out, stderr.String()
 		}
 		want := map[string]string{}
