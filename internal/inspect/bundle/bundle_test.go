@@ -78,6 +78,19 @@ func TestRedactedNames(t *testing.T) {
 	}
 }
 
+func TestALogDirWhoseNameIsAWord(t *testing.T) {
+	const message = "data/orders-0/00.log: the data has another checksum"
+	for redact, want := range map[bool]string{
+		false: "orders-0/00.log: the data has another checksum",
+		true:  "orders-0/00.log: the . has another checksum", // the name may be private
+	} {
+		n := newNamer(&logdir.Target{Path: "data", Dir: &logdir.Dir{}}, redact)
+		if got := n.Text(message); got != want {
+			t.Errorf("redact %v: got %q, want %q", redact, got, want)
+		}
+	}
+}
+
 func TestTexts(t *testing.T) {
 	n := newNamer(&logdir.Target{Path: "/srv/kafka/data", Dir: &logdir.Dir{}}, true)
 	n.registerTopic("orders")

@@ -53,9 +53,16 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 	}
 	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
 	for _, f := range slices.Compact(forms) {
-		if f != "." && f != string(filepath.Separator) {
-			n.parentPaths = append(n.parentPaths, regexp.MustCompile(`(^|[^A-Za-z0-9._/\\-])`+regexp.QuoteMeta(f)+`(?:[/\\]+|\b|$)`))
+		if f == "." || f == string(filepath.Separator) {
+			continue
 		}
+		// A relative path such as "data" may also be a word of the message. Unless names must be
+		// hidden, it only counts as a path if more of the path follows.
+		end := `(?:[/\\]+|\b|$)`
+		if mayBeWord := filepath.Base(f) == f; mayBeWord && !redact {
+			end = `[/\\]+`
+		}
+		n.parentPaths = append(n.parentPaths, regexp.MustCompile(`(^|[^A-Za-z0-9._/\\-])`+regexp.QuoteMeta(f)+end))
 	}
 	return n
 }
