@@ -19,10 +19,10 @@ import (
 
 // ErrRefused means that kafsck won't write to a path, because that is unsafe or would fail. Nothing
 // was changed.
-var ErrRefused = errors.New("refused")
+var ErrRefused = errors.New("refused to write")
 
 // ErrLink means that a file to replace is a link to another place.
-var ErrLink = fmt.Errorf("%w: is a symbolic link", ErrRefused)
+var ErrLink = fmt.Errorf("%w: it is a symbolic link", ErrRefused)
 
 func refuse(path, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", path, ErrRefused, fmt.Sprintf(format, args...))
@@ -36,7 +36,7 @@ func openNearestExisting(path string) (root rooted, missing []string, err error)
 		info, statErr := os.Stat(dir)
 		switch {
 		case statErr == nil && !info.IsDir():
-			return root, nil, refuse(path, "is a file, not a directory")
+			return root, nil, refuse(path, "it is a file, not a directory")
 		case statErr == nil:
 			if dir, err = filepath.EvalSymlinks(dir); err == nil {
 				root.Root, err = os.OpenRoot(dir)
@@ -108,15 +108,15 @@ func refuseInsideSource(dirAndParents []entry, path, source string) error {
 		return err
 	}
 	if device, err := entryOf(real); err == nil && onDisk(dirAndParents[0], device) {
-		return refuse(path, "is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
+		return refuse(path, "it is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
 	}
-	what := "is inside the source %s"
+	what := "it is inside the source %s"
 	if info, err := os.Stat(real); err == nil && !info.IsDir() {
 		real = filepath.Dir(real)
 		if _, partition := logdir.ParsePartitionDir(filepath.Base(real)); !partition {
 			return nil
 		}
-		what = "is in the directory of the source %s"
+		what = "it is in the directory of the source %s"
 	}
 	stat, err := entryOf(real)
 	if err != nil || slices.ContainsFunc(dirAndParents, func(e entry) bool { return same(e, stat) }) {
@@ -145,11 +145,11 @@ func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) b
 		case err != nil:
 			return refuse(path, "it is unknown whether %s is a log directory: %v", real, err)
 		case holder.Held:
-			return refuse(path, "is inside the log directory %s, which a broker is using (process %d)", real, holder.PID)
+			return refuse(path, "it is inside the log directory %s, which a broker is using (process %d)", real, holder.PID)
 		case marksPartition:
-			return refuse(path, "is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
+			return refuse(path, "it is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
 		}
-		return refuse(path, "is inside the log directory %s (it has a %s): a broker would not start with it there", real, kind)
+		return refuse(path, "it is inside the log directory %s (it has a %s): a broker would not start with it there", real, kind)
 	}
 	return nil
 }

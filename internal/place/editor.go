@@ -99,7 +99,7 @@ func Below(dir, path string) (relative string, ok bool) {
 func (e *Editor) in(dir string, change func(rooted) error) error {
 	contains := func(top string) bool { _, ok := Below(top, dir); return ok }
 	if !contains(e.own.path) && !slices.ContainsFunc(e.logDirs, contains) {
-		return refuse(dir, "is in none of the locked log directories")
+		return refuse(dir, "it is in none of the locked log directories")
 	}
 	return within(dir, func(r rooted) error {
 		if err := change(r); err != nil {

@@ -125,9 +125,9 @@ func (d *Dir) checkExistingFiles() error {
 	for _, name := range names {
 		switch {
 		case !d.own(finalName(name)):
-			return refuse(d.path, "is not empty: it holds %q", name)
+			return refuse(d.path, "it is not empty, and holds %q", name)
 		case !d.resumed:
-			return refuse(d.path, "is not empty: it holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
+			return refuse(d.path, "it is not empty, and holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
 		}
 	}
 	return nil
@@ -235,7 +235,7 @@ func (d *Dir) Drop(name string) error {
 	case d.own(name) && info.IsDir():
 		return d.removeFolder(name)
 	case !d.own(name) || !info.Mode().IsRegular():
-		return refuse(d.Path(name), "was not written by kafsck")
+		return refuse(d.Path(name), "it was not written by kafsck")
 	}
 	return d.fs.Remove(name)
 }

@@ -87,7 +87,7 @@ func (d *Dir) lockOutBrokers() error {
 func (s *Set) Replace(name string) (*File, error) {
 	dirFS := s.dir.fs
 	if !s.dir.own(name) {
-		return nil, refuse(s.Path(name), "is not a kind of file that this command replaces")
+		return nil, refuse(s.Path(name), "it is not a kind of file that this command replaces")
 	}
 	old, err := dirFS.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -109,7 +109,7 @@ func (s *Set) Replace(name string) (*File, error) {
 		return nil, err
 	}
 	if !old.Mode().IsRegular() {
-		return nil, refuse(s.Path(name), "is not a regular file")
+		return nil, refuse(s.Path(name), "it is not a regular file")
 	}
 	return s.createLike(&File{in: s.folders[0], name: name, old: old, keep: true}, name, old)
 }

@@ -62,7 +62,7 @@ func (s *Set) single(name string, replace bool) (*File, error) {
 	case !replace:
 		return nil, fmt.Errorf("%s: %w", s.Path(name), ErrThere)
 	case !old.Mode().IsRegular() || logdir.ParseName(name).Kind != logdir.KindUnknown:
-		return nil, refuse(s.Path(name), "can't be replaced, because it is one of Kafka's files or not a regular file")
+		return nil, refuse(s.Path(name), "it can't be replaced, because it is one of Kafka's files or not a regular file")
 	}
 	return s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
 }

@@ -27,7 +27,7 @@ func (d *Dir) WriteFile(name string, content []byte, mode fs.FileMode) error {
 	case err != nil:
 		return err
 	case !old.Mode().IsRegular():
-		return refuse(d.Path(name), "is not a regular file")
+		return refuse(d.Path(name), "it is not a regular file")
 	}
 	s := d.begin(ownAccess(mode))
 	f, err := s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
