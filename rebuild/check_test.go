@@ -174,6 +174,31 @@ func TestOldIndexThatShowsLostRecordsIsNoted(t *testing.T) {
 	}
 }
 
+func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(broker)
+		want   bool
+	}{
+		{"the old indexes point past the end of the log", func(broker) {}, true},
+		{"the log also has damage, which has its own report", func(b broker) {
+			b.breakChecksum(0)
+			b.spoil(b.file(0, ".index"))
+		}, false},
+		{"the old indexes are valid but denser, so the loss is left to sanity-check", func(b broker) {
+			b.mustRebuild(rebuild.Options{InPlace: true, Interval: 1})
+		}, false},
+	} {
+		// In every case the recovery point proves that the last three records are lost.
+		b := draw(t, "......")
+		b.must(os.Truncate(b.file(0, ".log"), b.partition.Segments[0].Layout.Batches[3].Position))
+		c.change(b)
+		if lost := b.mustRebuild(rebuild.Options{Prefix: true, Interval: 4096})[0].Lost; (len(lost) > 0) != c.want {
+			t.Errorf("%s: got %v", c.name, lost)
+		}
+	}
+}
+
 func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name, segment string
