@@ -22,7 +22,7 @@ func parseLookupOffset(s string) (lookup.Target, error) {
 	}
 	offset, err := typed.Number(s)
 	if err == nil && offset < 0 {
-		err = errors.New("must be 0 or more, earliest or latest")
+		err = errors.New("must be an offset (0 or more), or the word earliest or latest")
 	}
 	return lookup.Target{Offset: offset}, err
 }
@@ -36,15 +36,15 @@ func parseLookupTime(s string) (lookup.Target, string, error) {
 		}
 	}
 	if slices.Contains(tieredSpecials, word) {
-		return lookup.Target{}, "", errors.New("only a running broker knows which segments it has uploaded; earliest-local gives the first offset on this disk")
+		return lookup.Target{}, "", errors.New("only a running broker knows which segments it has uploaded to remote storage. To get the first offset on this disk, use earliest-local")
 	}
 	specials := text.List(namesOf(lookup.Specials), "or")
 	ms, note, err := typed.Time(s, time.Now())
 	switch {
 	case err != nil:
-		err = fmt.Errorf("%w; or else %s", err, specials)
+		err = fmt.Errorf("%w. You can also give %s", err, specials)
 	case ms < 0:
-		err = fmt.Errorf("must be a time from 1970 on, or else %s", specials)
+		err = fmt.Errorf("must be a time from 1970 on, or one of the words %s", specials)
 	}
 	return lookup.Target{ByTime: true, Timestamp: ms}, note, err
 }

@@ -21,7 +21,7 @@ import (
 // checkOld checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
 func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
-	offsets := segment.Index
+	offsetIndex := segment.Index
 	sparse := false
 	for i := range plan.Files {
 		if x := &plan.Files[i]; x.Identical {
@@ -29,7 +29,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 		}
 	}
 	if segment.TimeIndex != nil {
-		segment.Index = offsets // it shows where time entries were due
+		segment.Index = offsetIndex // its entries show where a broker would also have added time entries
 	}
 	if segment.Index != nil || segment.TimeIndex != nil || segment.TxnIndex != nil {
 		checked, err := run.check(&segment)
@@ -40,6 +40,8 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
 		}
+		// An index may look wrong only because its log was cut short, so look for lost records. If
+		// the log is visibly damaged, Plan.Damage reports that instead.
 		if plan.Damage == nil && len(plan.Findings) > 0 {
 			plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
 		}
@@ -51,33 +53,39 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 	for i := range plan.Files {
 		x := &plan.Files[i]
 		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
-		switch {
-		case x.Identical:
-		case x.Before == nil && x.Kind == indexfile.Txn:
-			// A recovery also lists transactions whose records the cleaner has removed.
-			if err := run.checkInPartition(plan, x); err != nil {
-				return err
-			}
-		case x.Before == nil && x.Kind == indexfile.Time && run.stillOpen(plan):
-			// A broker makes this index only at the segment's second append.
-			if err := run.checkInPartition(plan, x); err != nil {
-				return err
-			}
-		case x.Before == nil:
-			x.Damaged = x.Bytes > 0 || x.Kind == indexfile.Offset && plan.LogBytes > 0
-		case plan.Fault(x) != nil:
-			x.Damaged = true
-		case x.Kind == indexfile.Txn:
-			if err := run.checkInPartition(plan, x); err != nil {
-				return err
-			}
-		case run.isActive(plan.BaseOffset): // at startup, a broker resizes the active indexes to MaxIndexSize
-			used := int64(x.Before.Entries * x.Kind.EntrySize())
-			if run.store.Start(run.partition).Clean { // zeros count as entries then
-				used = x.Before.Bytes
-			}
-			x.Damaged = used > int64(run.settings.MaxIndexSize)
+		if err := run.markIfDamaged(plan, x); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// markIfDamaged sets x.Damaged if the old file is wrong, or is missing although a broker needs it.
+func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
+	missing := x.Before == nil
+	switch {
+	case x.Identical:
+	case missing && x.Kind == indexfile.Txn:
+		// The file may not be needed: the rebuilt one also lists transactions whose records
+		// compaction has removed.
+		return run.checkInPartition(plan, x)
+	case missing && x.Kind == indexfile.Time && run.stillOpen(plan):
+		// The file may not be due yet: a broker only creates it at the segment's second append.
+		return run.checkInPartition(plan, x)
+	case missing:
+		// An index without entries isn't needed, except for the .index of a log that has data.
+		x.Damaged = x.Bytes > 0 || x.Kind == indexfile.Offset && plan.LogBytes > 0
+	case plan.Fault(x) != nil:
+		x.Damaged = true
+	case x.Kind == indexfile.Txn:
+		return run.checkInPartition(plan, x)
+	case run.isActive(plan.BaseOffset):
+		// At startup, a broker resizes the active indexes to MaxIndexSize, and fails if the entries don't fit.
+		used := int64(x.Before.Entries * x.Kind.EntrySize())
+		if run.store.Start(run.partition).Clean { // after a clean shutdown, it counts trailing zeros as entries
+			used = x.Before.Bytes
+		}
+		x.Damaged = used > int64(run.settings.MaxIndexSize)
 	}
 	return nil
 }
@@ -109,7 +117,8 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 		run.faults = faults
 	}
 	own := run.faults[filepath.Base(x.File)]
-	plan.Findings, x.Damaged = append(plan.Findings, own...), len(own) > 0
+	plan.Findings = append(plan.Findings, own...)
+	x.Damaged = len(own) > 0
 	return nil
 }
 
@@ -124,7 +133,8 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	}
 	if plan.Damage != nil {
 		plan.Spared = true
-		plan.Notes = append(plan.Notes, fmt.Sprintf("the log is damaged or preallocated at position %d, so not all entries could be checked: run kafsck status", plan.Damage.Position))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the log is damaged or preallocated at position %d, so not all index entries could be checked. To check the log, run kafsck status", plan.Damage.Position))
 	}
-	plan.Err, plan.Damage = nil, nil
+	plan.Err = nil
+	plan.Damage = nil
 }

@@ -24,7 +24,7 @@ type Diff struct {
 // Any reports whether an entry differs.
 func (d *Diff) Any() bool { return d.FirstSlot >= 0 }
 
-// diff compares whole entries, without zero tails.
+// diff compares the entries of two indexes, which must be given without preallocated zeros at the end.
 func diff(kind indexfile.Kind, before, after []byte) *Diff {
 	size := kind.EntrySize()
 	d := &Diff{FirstSlot: -1}
@@ -38,6 +38,7 @@ func diff(kind indexfile.Kind, before, after []byte) *Diff {
 	if d.FirstSlot < 0 {
 		return d
 	}
+	// Walk through the rest of both indexes in the order of their keys, as in a merge.
 	from := d.FirstSlot * size
 	olds, news := byKey(kind, before[min(from, len(before)):]), byKey(kind, after[min(from, len(after)):])
 	for len(olds) > 0 || len(news) > 0 {
@@ -58,6 +59,7 @@ func diff(kind indexfile.Kind, before, after []byte) *Diff {
 	return d
 }
 
+// slot returns the entry at a byte position, or nil if the index ends before it.
 func slot(index []byte, at, size int) []byte {
 	if at+size > len(index) {
 		return nil
@@ -80,11 +82,11 @@ func byKey(kind indexfile.Kind, index []byte) []keyed {
 		key := int64(0)
 		switch kind {
 		case indexfile.Offset:
-			key = int64(int32(binary.BigEndian.Uint32(e[4:])))
+			key = int64(int32(binary.BigEndian.Uint32(e[4:]))) // the position
 		case indexfile.Time:
-			key = int64(binary.BigEndian.Uint64(e))
+			key = int64(binary.BigEndian.Uint64(e)) // the timestamp
 		case indexfile.Txn:
-			key = int64(binary.BigEndian.Uint64(e[18:]))
+			key = int64(binary.BigEndian.Uint64(e[18:])) // the last offset
 		}
 		entries = append(entries, keyed{key, e})
 	}

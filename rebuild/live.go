@@ -17,13 +17,14 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 		return
 	}
 	o := recordbatch.Options{File: s.segment.Log.Path, From: d.Position, Base: s.segment.BaseOffset}
+	// Only the first result of the scan matters: it is about the bytes at which the recovery stopped.
 	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
-			d.InUse = run.live && run.partition.Excuse(&f)
+			d.InUse = run.live && run.partition.Excuse(&f) // Excuse reports whether an unfinished write explains f
 			d.Tail = !run.live && f.Code.IsTail()
 		} else {
-			d.InUse = run.live && err == nil // written since
+			d.InUse = run.live && err == nil // the broker has completed the batch since the scan
 		}
 		return
 	}
@@ -39,12 +40,13 @@ func (run *partitionRun) noteChange(plan *Plan, changed error) error {
 	if plan.Damage != nil {
 		indexed = plan.Damage.Position
 	}
-	plan.Notes = append(plan.Notes, fmt.Sprintf("a broker has written to the log since: these are the indexes of its first %d bytes", indexed))
+	plan.Notes = append(plan.Notes, fmt.Sprintf("a broker has written to the log since kafsck opened it, so these indexes cover only its first %d bytes", indexed))
 	return nil
 }
 
-// gone distinguishes a file that the broker removed from one that is missing.
-func (run *partitionRun) gone(err error) error {
+// explainMissing replaces the error about a missing file with a logdir.GoneError, if a running broker
+// has removed the file since the directory was listed.
+func (run *partitionRun) explainMissing(err error) error {
 	missing, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !run.live {
 		return err

@@ -17,7 +17,7 @@ import (
 // only hashed.
 const maxCompared = 64 << 20
 
-// compare adds the existing index to the plan, and how the new one differs.
+// compare reads the existing file of a rebuilt index, and sets x.Before, x.Identical and x.Diff.
 func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	f, size, err := p.OpenFile(x.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,8 +29,9 @@ func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	defer f.Close()
 	x.Before = &Before{Bytes: size}
 	var old io.ReaderAt = f
-	if x.Identical = size == x.Bytes && readBack(f, x.content) == nil; x.Identical {
-		old = bytes.NewReader(x.content)
+	x.Identical = size == x.Bytes && readBack(f, x.content) == nil
+	if x.Identical {
+		old = bytes.NewReader(x.content) // saves reading the file again
 	}
 	if hashes {
 		if x.Before.SHA256, err = hashOf(old, size); err != nil {
@@ -41,7 +42,8 @@ func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	if err != nil {
 		return err
 	}
-	x.Before.Entries, x.Before.Preallocated = layout.Used, layout.Preallocated()
+	x.Before.Entries = layout.Used
+	x.Before.Preallocated = layout.Preallocated()
 	if layout.UsedBytes() > maxCompared {
 		return nil
 	}

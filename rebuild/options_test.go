@@ -60,7 +60,7 @@ func TestOnlyIndexesAndSnapshotsMayBeReplaced(t *testing.T) {
 		".index": true, ".timeindex": true, ".txnindex": true, ".snapshot": true, ".index.swap": true,
 		".log": false, ".log.swap": false, ".index.deleted": false, ".index.cleaned": false,
 	} {
-		if got := isIndex("00000000000000000100" + suffix); got != want {
+		if got := isRebuiltFile("00000000000000000100" + suffix); got != want {
 			t.Errorf("%s: got %t", suffix, got)
 		}
 	}
@@ -113,8 +113,8 @@ func TestWhenAGroupIsCommitted(t *testing.T) {
 		{"as many bytes as the limit", true, 2, commitBytes / 2, true},
 	} {
 		run := partitionRun{o: &Options{InPlace: c.inPlace}}
-		run.group = slices.Repeat([]*segment{{plan: &Plan{LogBytes: c.logBytes}}}, c.segments)
-		if got := run.isDue(); got != c.want {
+		run.group = slices.Repeat([]*pendingSegment{{plan: &Plan{LogBytes: c.logBytes}}}, c.segments)
+		if got := run.shouldCommit(); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 // the base offset of a batch, so a broker's recovery usually accepts it, and indexes it.
 type orderCheck struct {
 	walk *logcheck.Walk
-	// pending is the header of the latest batch. It waits for the next one, so that the walk
-	// doesn't have to read that from the file at each gap of a compacted log.
+	// pending is the header of the latest batch, which is checked once the next header is known. At a
+	// gap in the offsets, the walk needs both, and would otherwise read the next one from the file.
 	pending *recordbatch.Item
 	spare   *recordbatch.Item // takes turns with pending, so that each header is copied once
 	fault   *finding.Finding
@@ -27,6 +27,7 @@ func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
 	}
 }
 
+// visit receives the batches of the log in order.
 func (c *orderCheck) visit(b *recordbatch.Batch) error {
 	next := c.spare
 	next.Batch = *b
@@ -37,7 +38,7 @@ func (c *orderCheck) visit(b *recordbatch.Batch) error {
 	return nil
 }
 
-// end returns the fault, or nil.
+// end checks the last batch, and returns the first fault in the log, or nil.
 func (c *orderCheck) end() *finding.Finding {
 	c.checkPending(nil)
 	return c.fault

@@ -11,12 +11,12 @@ import (
 
 // runWithSnapshots returns a run on segments at 10, 20 and 30. Only an index is left at 0.
 func runWithSnapshots(offsets ...int64) *partitionRun {
-	p := &logdir.Partition{Segments: []logdir.Segment{{Index: unnamed(0, ".index")}}}
+	p := &logdir.Partition{Segments: []logdir.Segment{{Index: pendingEntry(0, ".index")}}}
 	for _, base := range []int64{10, 20, 30} {
-		p.Segments = append(p.Segments, logdir.Segment{BaseOffset: base, Log: unnamed(base, ".log")})
+		p.Segments = append(p.Segments, logdir.Segment{BaseOffset: base, Log: pendingEntry(base, ".log")})
 	}
 	for _, offset := range offsets {
-		p.Snapshots = append(p.Snapshots, *unnamed(offset, ".snapshot"))
+		p.Snapshots = append(p.Snapshots, *pendingEntry(offset, ".snapshot"))
 	}
 	return &partitionRun{o: new(Options), partition: p}
 }
@@ -35,7 +35,7 @@ func TestWhenProducersAreKnownWithoutAReplay(t *testing.T) {
 	} {
 		run := runWithSnapshots(c.snapshot)
 		run.logStart = c.logStart
-		if got := run.isCheap(c.base); got != c.want {
+		if got := run.hasStateWithoutReplay(c.base); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
 	}
@@ -61,9 +61,9 @@ func TestWhenProducersCarryOverToTheSegmentAt30(t *testing.T) {
 		run := runWithSnapshots(c.snapshots...)
 		run.logStart = c.logStart
 		run.o.OnlyDamaged = c.onlyDamaged
-		run.before = &logsegment.Before{State: producerstate.New(kafkaversion.Latest, 0)}
-		run.before.State.SetEndOffset(c.readUpTo)
-		if got := run.carries(30); got != c.want {
+		run.carriedState = &logsegment.Before{State: producerstate.New(kafkaversion.Latest, 0)}
+		run.carriedState.State.SetEndOffset(c.readUpTo)
+		if got := run.canReuseState(30); got != c.want {
 			t.Errorf("%s: got %t", c.name, got)
 		}
 	}

@@ -5,28 +5,30 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// screen is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
-// adds the others to run.passed, so that their logs are never read.
-func (run *partitionRun) screen(segments []logdir.Segment) []logdir.Segment {
+// quickCheck is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
+// adds the others to run.unread, so that their logs are never read.
+func (run *partitionRun) quickCheck(segments []logdir.Segment) []logdir.Segment {
 	suspects := sanity.Suspects(run.ctx, run.store, run.partition, segments)
 	rest := suspects
 	for _, s := range segments {
 		if len(rest) > 0 && rest[0].BaseOffset == s.BaseOffset {
-			run.partition.FS().Expect(2 * s.Log.Stored) // to build the new indexes, and to check the old ones
+			// Tell the progress display that this log is read twice: to build new indexes, and to check the old.
+			run.partition.FS().Expect(2 * s.Log.Stored)
 			rest = rest[1:]
 		} else {
-			run.passed = append(run.passed, s)
+			run.unread = append(run.unread, s)
 		}
 	}
 	return suspects
 }
 
-// passOver adds the plans of the passed segments below a base offset.
-func (run *partitionRun) passOver(base int64) {
-	for ; len(run.passed) > 0 && run.passed[0].BaseOffset < base; run.passed = run.passed[1:] {
-		s := &run.passed[0]
+// addUnreadPlans adds a plan for each segment below a base offset that passed the quick check. This
+// keeps the plans of a partition in the order of their segments.
+func (run *partitionRun) addUnreadPlans(base int64) {
+	for ; len(run.unread) > 0 && run.unread[0].BaseOffset < base; run.unread = run.unread[1:] {
+		s := &run.unread[0]
 		plan := &Plan{Log: s.Log.Path, BaseOffset: s.BaseOffset, LogBytes: s.Log.Size, Settings: run.settings, Unread: true}
-		run.group = append(run.group, &segment{plan: plan})
+		run.group = append(run.group, &pendingSegment{plan: plan})
 	}
 }
 

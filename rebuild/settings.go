@@ -24,19 +24,31 @@ type Settings struct {
 
 func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	if r.store == nil {
-		return Settings{r.o.Version, r.o.Interval, store.FromFlag, r.o.MaxIndexSize, store.FromFlag, nil, 0}
+		return Settings{
+			Version:            r.o.Version,
+			Interval:           r.o.Interval,
+			IntervalSource:     store.FromFlag,
+			MaxIndexSize:       r.o.MaxIndexSize,
+			MaxIndexSizeSource: store.FromFlag,
+		}
 	}
 	c := r.store.Config(p)
-	if r.o.Fit {
+	if r.o.Fit { // use settings that the broker also accepts while it loads the partition
 		c = r.store.WriteConfig(p)
 	}
-	return Settings{r.o.Version, c.IndexInterval.Value, c.IndexInterval.Source, int(c.MaxIndexSize.Value), c.MaxIndexSize.Source, nil, 0}
+	return Settings{
+		Version:            r.o.Version,
+		Interval:           c.IndexInterval.Value,
+		IntervalSource:     c.IndexInterval.Source,
+		MaxIndexSize:       int(c.MaxIndexSize.Value),
+		MaxIndexSizeSource: c.MaxIndexSize.Source,
+	}
 }
 
 // whySettingsMayBeMissing returns why the available metadata may lack the settings of a topic, or "".
 func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
-	case run.settings.IntervalSource == store.FromTopic:
+	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
 	case c != nil && !c.Whole:
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
@@ -45,18 +57,20 @@ func (run *partitionRun) whySettingsMayBeMissing() string {
 	return ""
 }
 
-// suggest handles an old .index that differs from the rebuilt one, which may mean that the broker
+// suggestInterval handles an old .index that differs from the rebuilt one, which may mean that the broker
 // used another index.interval.bytes. Once per partition, it derives the interval from the intact
 // indexes.
-func (run *partitionRun) suggest(plan *Plan) {
+func (run *partitionRun) suggestInterval(plan *Plan) {
 	differs := func(x Index) bool {
 		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset
 	}
-	if run.sampled || run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag || !slices.ContainsFunc(plan.Files, differs) {
+	intervalIsCertain := run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag
+	if run.intervalSampled || intervalIsCertain || !slices.ContainsFunc(plan.Files, differs) {
 		return
 	}
-	if run.sampled = true; run.whySettingsMayBeMissing() != "" {
-		plan.Notes = append(plan.Notes, run.whySettingsMayBeMissing())
+	run.intervalSampled = true
+	if why := run.whySettingsMayBeMissing(); why != "" {
+		plan.Notes = append(plan.Notes, why)
 	}
 	if interval, ok := run.store.SuggestedInterval(run.partition); ok {
 		run.settings.Suggested = &interval

@@ -20,14 +20,16 @@ import (
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.
 func (run *partitionRun) snapshots(newest logdir.Segment) {
-	w := &segment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
+	w := &pendingSegment{plan: &Plan{Log: newest.Log.Path, BaseOffset: newest.BaseOffset, LogBytes: newest.Log.Size, Settings: run.settings}}
 	run.group = append(run.group, w)
 	if err := run.replay(w, newest.Log); err != nil {
-		w.plan.Err = errors.Join(run.gone(err), w.discard())
+		w.plan.Err = errors.Join(run.explainMissing(err), w.discard())
 	}
 }
 
-func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
+// replay simulates a broker's recovery of the whole partition, and adds the snapshots that it would
+// write to the plan of w.
+func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err error) {
 	if w.source, err = openSource(run.ctx, newest, run.o); err != nil {
 		return err
 	}
@@ -64,10 +66,10 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 				x.Damaged = true
 			}
 		}
-		if err := run.place(w, x); err != nil {
+		if err := run.writeFile(w, x); err != nil {
 			return err
 		}
-		run.forget(x)
+		run.freeContent(x)
 	}
 	if !run.o.writes() {
 		return run.noteChange(w.plan, w.source.unchanged())
@@ -75,8 +77,8 @@ func (run *partitionRun) replay(w *segment, newest *logdir.Entry) (err error) {
 	return nil
 }
 
-// snapshot adds a snapshot to the plan and compares it with the existing file
-// by entries, because a broker writes them in any order.
+// snapshot makes x the snapshot of a producer state. It compares the existing file entry by entry,
+// because a broker writes the entries in any order.
 func (x *Index) snapshot(p *logdir.Partition, path string, state *producerstate.State) error {
 	content := state.File()
 	sum := sha256.Sum256(content)
@@ -89,7 +91,7 @@ func (x *Index) snapshot(p *logdir.Partition, path string, state *producerstate.
 	}
 	defer f.Close()
 	x.Before = &Before{Bytes: size}
-	var same []int64 // producers
+	var same []int64 // the ids of the producers whose old entry equals the new one
 	_, err = statefile.ScanProducerSnapshot(f, size, func(old statefile.ProducerEntry) error {
 		if e, ok := state.Producer(old.ProducerID); ok && e == old {
 			same = append(same, e.ProducerID)

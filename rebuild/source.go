@@ -19,7 +19,7 @@ type source struct {
 	r    io.ReaderAt // file, wrapped by Options.Reading
 	size int64
 	info os.FileInfo
-	tail *[sha256.Size]byte // nil in a dry run
+	tail *[sha256.Size]byte // the hash of the last tailBytes; nil in a dry run
 }
 
 // tailBytes is how many bytes at the end of a log are hashed to detect changes:

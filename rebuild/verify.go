@@ -12,13 +12,13 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// errVerify is an index with a wrong entry.
+// errVerify means that a newly written index has a wrong entry.
 var errVerify = errors.New("verify")
 
 // verify checks a written index like sanity-check: against the log or, if log
 // is nil, by itself.
 func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base int64, log *source) error {
-	index, beside := unnamed(base, kind.Suffix()), unnamed(base, ".log")
+	index, logEntry := pendingEntry(base, kind.Suffix()), pendingEntry(base, ".log")
 	segment := logdir.Segment{BaseOffset: base}
 	switch kind {
 	case indexfile.Offset:
@@ -29,21 +29,22 @@ func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base 
 		segment.TxnIndex = index
 	}
 	if log != nil {
-		segment.Log = beside
+		segment.Log = logEntry
 	}
 	var failed error
 	x, err := sanity.CheckIndexes(ctx, &logdir.Partition{Path: filepath.Dir(index.Path)}, &segment, sanity.Options{
 		Open: func(path string) (sanity.File, int64, error) {
-			if path == beside.Path {
-				return unclosed{log, &failed}, log.size, nil
+			if path == logEntry.Path {
+				return borrowedFile{log, &failed}, log.size, nil
 			}
-			return unclosed{f, &failed}, size, nil
+			return borrowedFile{f, &failed}, size, nil
 		},
 	})
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
 	for _, wrong := range x.Findings {
+		// A finding without a position is about the file as a whole, and doesn't make an entry wrong.
 		if wrong.Position >= 0 || wrong.Code.Unchecked() {
 			return fmt.Errorf("%w: slot %d: %s: %s", errVerify, wrong.Slot, wrong.Code, wrong.Message)
 		}
@@ -51,20 +52,20 @@ func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base 
 	return nil
 }
 
-// unnamed returns the entry of a file that doesn't have its final name yet. It
-// is in no log dir.
-func unnamed(base int64, suffix string) *logdir.Entry {
+// pendingEntry returns a made-up directory entry for a file that doesn't have its final name yet. The
+// check opens it through the Open option above, so the path never has to exist.
+func pendingEntry(base int64, suffix string) *logdir.Entry {
 	name := fmt.Sprintf("%020d%s", base, suffix)
 	return &logdir.Entry{Name: name, Path: filepath.Join("new", "partition-0", name), File: logdir.ParseName(name)}
 }
 
-// unclosed reads a file that its owner will close.
-type unclosed struct {
+// borrowedFile reads a file that its owner will close.
+type borrowedFile struct {
 	r      io.ReaderAt
-	failed *error // of reading
+	failed *error // receives any read error
 }
 
-func (f unclosed) ReadAt(p []byte, position int64) (int, error) {
+func (f borrowedFile) ReadAt(p []byte, position int64) (int, error) {
 	n, err := f.r.ReadAt(p, position)
 	if err != nil && !errors.Is(err, io.EOF) {
 		*f.failed = err
@@ -73,4 +74,4 @@ func (f unclosed) ReadAt(p []byte, position int64) (int, error) {
 }
 
 // Close does nothing.
-func (unclosed) Close() error { return nil }
+func (borrowedFile) Close() error { return nil }

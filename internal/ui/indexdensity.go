@@ -19,6 +19,7 @@ type density struct {
 
 const maxDensity = 1 << 16
 
+// add records a value. When the sample is full, it drops every second value and doubles the stride.
 func (d *density) add(v int64) {
 	d.stride = max(d.stride, 1)
 	if d.seen%d.stride == 0 {
@@ -77,15 +78,15 @@ func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 		}
 		line.WriteString(p.paint(gold, string(marks[(n*len(marks)-1)/most])))
 	}
-	unit, left, right := "log position", "position 0", fmt.Sprintf("position %d", hi)
+	unit, left, right := "the log", "position 0", fmt.Sprintf("position %d", hi)
 	switch kind {
 	case indexfile.Time:
 		unit, left, right = "time", text.Timestamp(lo), text.Timestamp(hi)
 	case indexfile.Txn:
-		unit, left, right = "offset", fmt.Sprintf("offset %d", lo), fmt.Sprintf("offset %d", hi)
+		unit, left, right = "the offsets", fmt.Sprintf("offset %d", lo), fmt.Sprintf("offset %d", hi)
 	}
 	p.Line("")
-	p.Fit("  distribution of the entries by %s (· none, █ %d per cell)", unit, most*d.stride)
+	p.Fit("  how the entries are spread over %s (· is no entry, █ is %s)", unit, text.Count(most*d.stride, "entry"))
 	p.Line("  %s", line.String())
 	if kind == indexfile.Time && text.Width(left+right) >= len(cells) {
 		left, right = text.Time(lo), text.Time(hi)

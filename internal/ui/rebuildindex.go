@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -24,7 +23,7 @@ import (
 // step. flags are the flags that a suggested command must repeat.
 func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
 	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
-	v.chooses = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
+	v.filtered = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
 	for plan, err := range plans {
 		switch {
 		case errors.Is(err, context.Canceled):
@@ -66,27 +65,39 @@ type rebuildView struct {
 	options  *rebuild.Options
 	fsys     *logdir.FS
 	coverage store.Coverage
-	chooses  bool // flags choose among partitions or segments
+	filtered bool // flags such as --topic or --newest select partitions or segments
 	rows     [][]string
 
 	// The current partition.
-	partition         string
-	settings          rebuild.Settings
-	headed, suggested bool
+	partition       string
+	settings        rebuild.Settings
+	settingsPrinted bool
+	intervalPrinted bool
 
-	sources                                              map[rebuild.Source]int // partitions by the source of their interval
-	partitions                                           []string
-	byInterval                                           map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
-	segments, unread, files                              int
-	identical, valid, optional, needed, written, refused int
-	// failed counts the errors that came without a plan for a segment.
-	failed     int
+	sources    map[rebuild.Source]int // partitions by the source of their interval
+	partitions []string
+	byInterval map[int64][]string // partitions to rebuild, by the interval that their intact indexes suggest
+
+	segments int
+	compared int // segments whose files were compared with rebuilt ones
+	unread   int // segments that passed the check of --quick
+	refused  int // segments that could not be rebuilt
+	failed   int // errors that came without a plan for a segment
+
+	// Each of the files is counted as one of identical, valid, optional and needed.
+	files     int
+	identical int // the old file equals the rebuilt one
+	valid     int // the old file differs from the rebuilt one, but isn't damaged
+	optional  int // there is no old file, and a broker needs none
+	needed    int // the old file must be replaced, or is missing
+
+	written    int
 	backups    bool
 	damagedLog string // the first partition with a damaged log
 
-	neededFiles []string
-	sparse      []string // the partitions with an .index that is intact, but sparse
-	unsure      bool     // a log was left alone although not all of it could be read
+	neededFiles   []string
+	sparse        []string // the partitions with an .index that is intact, but sparse
+	partlyChecked bool     // a segment kept its indexes, although its log could not be read to the end
 
 	readOnly bool                // one of the partitions is read-only
 	outFiles map[string][]string // what was written to --out-dir, by partition
@@ -94,21 +105,28 @@ type rebuildView struct {
 
 func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if dir := filepath.Dir(plan.Log); dir != v.partition {
-		v.partition, v.headed, v.suggested = dir, false, false
+		v.partition = dir
+		v.settingsPrinted = false
+		v.intervalPrinted = false
 		v.partitions = append(v.partitions, dir)
 		v.sources[plan.Settings.IntervalSource]++
-		if !v.readOnly && !v.Packed {
+		if !v.readOnly && !v.Packed { // Packed means that the input is an archive
 			v.readOnly = v.fsys.ReadOnly(dir)
 		}
 	}
-	if v.segments++; plan.Unread {
+	v.segments++
+	if len(plan.Files) > 0 {
+		v.compared++
+	}
+	if plan.Unread {
 		v.unread++
 	}
-	if v.settings = plan.Settings; !v.options.OnlyDamaged {
-		v.suggest()
+	v.settings = plan.Settings
+	if !v.options.OnlyDamaged {
+		v.printSuggestedInterval()
 	}
 	for i := range plan.Files {
-		v.file(plan, &plan.Files[i])
+		v.addFile(plan, &plan.Files[i])
 	}
 	if v.JSON() || v.Format == Table && !v.Quiet {
 		v.Show(plan.Findings...)
@@ -122,34 +140,34 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
-	v.unsure = v.unsure || plan.Spared
+	v.partlyChecked = v.partlyChecked || plan.Spared
 	for _, note := range plan.Notes {
 		v.Note("note: %s: %s", plan.Log, note)
 	}
-	v.outcome(plan)
+	v.printLogProblem(plan)
 }
 
 // noSuggestion is the interval of partitions whose indexes fit their settings.
 const noSuggestion = -1
 
-// suggest names the interval that the intact indexes of the partition suggest, once.
-func (v *rebuildView) suggest() {
-	if v.settings.Suggested == nil || v.suggested || v.Format != Text {
+// printSuggestedInterval names the interval that fits the intact indexes, once for each partition.
+func (v *rebuildView) printSuggestedInterval() {
+	if v.settings.Suggested == nil || v.intervalPrinted || v.Format != Text {
 		return
 	}
-	v.head()
+	v.printSettings()
 	hint := "the intact indexes seem to use a different interval; to match them, add --interval " + text.Int(*v.settings.Suggested)
 	if v.options.Config == "" {
-		hint += ", or --config FILE"
+		hint += ", or give the broker's server.properties with --config"
 	}
 	v.Wrap("  ", "  ", hint)
-	v.suggested = true
+	v.intervalPrinted = true
 }
 
-// need notes that a file of the partition has to be written.
-func (v *rebuildView) need() {
+// countNeeded notes that a file of the partition has to be written.
+func (v *rebuildView) countNeeded() {
 	v.needed++
-	v.suggest()
+	v.printSuggestedInterval()
 	interval := *cmp.Or(v.settings.Suggested, new(int64(noSuggestion)))
 	// The files of a partition come one after the other.
 	if list := v.byInterval[interval]; len(list) == 0 || list[len(list)-1] != v.partition {
@@ -157,13 +175,16 @@ func (v *rebuildView) need() {
 	}
 }
 
-func (v *rebuildView) file(plan *rebuild.Plan, x *rebuild.Index) {
-	needed := x.Damaged || x.Snapshot && !x.Identical && !v.options.OnlyDamaged
-	switch v.files++; {
+func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
+	// Snapshots are only checked for damage with --only-damaged. Otherwise any difference counts.
+	snapshotDiffers := x.Snapshot && !x.Identical && !v.options.OnlyDamaged
+	needed := x.Damaged || snapshotDiffers
+	v.files++
+	switch {
 	case x.Identical:
 		v.identical++
 	case needed:
-		v.need()
+		v.countNeeded()
 		v.neededFiles = append(v.neededFiles, x.File)
 	case x.Before == nil:
 		v.optional++
@@ -190,25 +211,25 @@ func (v *rebuildView) file(plan *rebuild.Plan, x *rebuild.Index) {
 		}
 		v.rows = append(v.rows, []string{x.File, rebuiltKind(x), text.Int(x.Entries), text.Int(x.Bytes), before, strconv.FormatBool(x.Identical), cmp.Or(x.Written, "-")})
 	case needed:
-		v.fault(plan, x)
+		v.printFault(plan, x)
 	}
 }
 
-// head names the partition and its settings, once.
-func (v *rebuildView) head() {
-	if v.headed {
+// printSettings names the partition and its settings, once.
+func (v *rebuildView) printSettings() {
+	if v.settingsPrinted {
 		return
 	}
 	s := &v.settings
-	line := fmt.Sprintf("%s: index.interval.bytes %d from %s", v.partition, s.Interval, s.IntervalSource.Phrase())
+	line := fmt.Sprintf("%s: using index.interval.bytes %d from %s", v.partition, s.Interval, s.IntervalSource.Phrase())
 	if s.MaxIndexSizeSource != store.FromDefault {
-		line += fmt.Sprintf(", segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
+		line += fmt.Sprintf(", and segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
 	}
 	v.Wrap("", "    ", line)
-	v.headed = true
+	v.settingsPrinted = true
 }
 
-func (v *rebuildView) fault(plan *rebuild.Plan, x *rebuild.Index) {
+func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	state, action := "is damaged", "would be rebuilt"
 	switch {
 	case x.Before == nil:
@@ -219,7 +240,7 @@ func (v *rebuildView) fault(plan *rebuild.Plan, x *rebuild.Index) {
 	if x.Written != "" {
 		action = v.paint(green, "rebuilt")
 	}
-	v.head()
+	v.printSettings()
 	v.Line("  %s %s: %s with %s", text.Quote(filepath.Base(x.File)), v.paint(red, state), action, text.Count(x.Entries, "entry"))
 	if f := plan.Fault(x); f != nil {
 		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", f.Code, f.Message))
@@ -229,11 +250,11 @@ func (v *rebuildView) fault(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 }
 
-// outcome reports a segment that was refused, or indexed only in part.
-func (v *rebuildView) outcome(plan *rebuild.Plan) {
+// printLogProblem reports a segment that was refused, or indexed only in part.
+func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 	_, gone := errors.AsType[*logdir.GoneError](plan.Err)
 	switch d := plan.Damage; {
-	case gone:
+	case gone: // a running broker has deleted the segment
 		v.Failed(plan.Err)
 	case plan.Err != nil:
 		v.refused++
@@ -254,7 +275,7 @@ func (v *rebuildView) outcome(plan *rebuild.Plan) {
 	case d != nil:
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
-		v.Note("note: %s: damaged: %v; the last %s are not indexed", plan.Log, d, text.Count(d.Left, "byte"))
+		v.Note("note: %s: the last %s are not indexed, because the log is damaged at %v", plan.Log, text.Count(d.Left, "byte"), d)
 	}
 }
 
@@ -264,44 +285,79 @@ func (v *rebuildView) summary() {
 		sources = append(sources, fmt.Sprintf("from %s for %s", source.Phrase(), text.Count(v.sources[source], "partition")))
 	}
 	if len(v.partitions) == 1 {
-		v.head()
+		v.printSettings()
 	} else if len(v.partitions) > 1 {
-		v.Wrap("", "  ", "index.interval.bytes: "+strings.Join(sources, ", "))
+		v.Wrap("", "  ", "using index.interval.bytes "+text.List(sources, "and"))
 	}
-	others := ""
-	if v.valid > 0 {
-		others = fmt.Sprintf(", %d different but valid", v.valid)
+	if v.files > 0 {
+		v.Wrap("", "  ", v.checkedFiles())
 	}
-	if v.optional > 0 {
-		others += fmt.Sprintf(", %d absent but not needed", v.optional)
-	}
-	if v.needed > 0 && v.written == 0 {
-		others += fmt.Sprintf(", %d to rebuild", v.needed)
-	}
-	trouble := ""
 	if v.refused > 0 {
-		trouble = "; refused to index " + text.Count(v.refused, "segment")
+		v.Wrap("", "  ", fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment")))
 	}
 	if v.failed > 0 {
-		trouble += "; " + text.Count(v.failed, "error")
+		v.Wrap("", "  ", fmt.Sprintf("the result is incomplete because of %s above", text.Count(v.failed, "error")))
 	}
-	v.Wrap("", "  ", fmt.Sprintf("%s, %s: %d identical%s, %d written%s",
-		text.Count(v.segments, "segment"), text.Count(v.files, "index file"), v.identical, others, v.written, trouble))
+	v.printWritten()
 	if v.unread > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("Quick check: the indexes of %s look right, so their logs were not read. To find entries that are in order but wrong, run it without --quick.", text.Count(v.unread, "segment")))
+		v.Wrap("", "  ", fmt.Sprintf("Quick check: the indexes of %s look right, so their logs were not read. "+
+			"To also find wrong entries that are in ascending order, repeat the command without --quick.", text.Count(v.unread, "segment")))
+	}
+}
+
+// checkedFiles says in what state the existing files were.
+func (v *rebuildView) checkedFiles() string {
+	noun := "index file"
+	if v.options.Snapshots {
+		noun = "file"
+	}
+	var states []string
+	if v.identical > 0 {
+		states = append(states, countIs(v.identical, "correct"))
+	}
+	if v.valid > 0 {
+		states = append(states, countIs(v.valid, "valid (although a rebuild gives other entries)"))
+	}
+	if v.optional > 0 {
+		states = append(states, countIs(v.optional, "absent but not needed"))
 	}
 	switch {
+	case v.needed > 0 && v.written > 0:
+		states = append(states, text.Number(v.needed)+" had to be rebuilt")
+	case v.needed > 0:
+		states = append(states, text.Number(v.needed)+" must be rebuilt")
+	}
+	return fmt.Sprintf("checked %s of %s: %s", text.Count(v.files, noun), text.Count(v.compared, "segment"), text.List(states, "and"))
+}
+
+// countIs returns, for example, "1 is correct" or "2 are correct".
+func countIs(n int, state string) string {
+	if n == 1 {
+		return "1 is " + state
+	}
+	return text.Number(n) + " are " + state
+}
+
+// printWritten says which files the run has changed.
+func (v *rebuildView) printWritten() {
+	files := text.Count(v.written, "file")
+	isDryRun := !v.options.InPlace && v.options.OutDir == ""
+	switch {
 	case v.backups:
-		v.Line("each old file is kept as NAME.bak-<UTC time>")
+		v.Line("wrote %s; each old file is kept as NAME.bak-<UTC time>", files)
 	case v.written > 0 && v.options.OutDir != "":
-		v.Line("the new files are in %s", text.Quote(v.options.OutDir))
-	case v.needed > 0 && !v.options.InPlace && v.options.OutDir == "":
+		v.Line("wrote %s to the directory %s, and left the original files unchanged", files, text.Quote(v.options.OutDir))
+	case v.written > 0:
+		v.Line("wrote %s", files)
+	case !isDryRun:
+		v.Line("no file was written")
+	case v.needed > 0 || v.valid > 0:
 		v.Line("this was a dry run, so no file was changed")
 	}
 }
 
 func (v *rebuildView) wholeRun() triage.RebuildRun {
-	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isWritable)
+	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
 	return triage.RebuildRun{
 		InPlace:    v.options.InPlace,
 		ToOutDir:   v.options.OutDir != "",
@@ -322,33 +378,36 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	case triage.ExamineLog:
 		return advice.Do("find out how to repair the damaged log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
 	case triage.WriteFiles:
-		return v.again(flags)
+		return v.writeStep(flags)
 	case triage.CheckAgain:
 		return advice.Do("check the result before you start the broker", v.checkAgain())
 	case triage.WriteDenser:
 		step := advice.RebuildSparseIndex()
 		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
-		step.Why = "no index is damaged, but some are sparse"
+		step.Why = "no index is damaged, but some have so few entries that lookups are slow"
 		return step
 	case triage.UseOriginals:
-		return advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
+		step := advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
+		step.Why = "kafsck can't change files that are compressed or in an archive"
+		return step
 	case triage.CopyBack:
 		return v.copyBack()
 	}
 	return advice.Step{}
 }
 
-func (v *rebuildView) isWritable(path string) bool { return !v.fsys.Packed(path) }
+// isUnpacked reports whether a file is neither compressed nor in an archive.
+func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.Packed(path) }
 
 // allClear reports that no index needs a rebuild, and how far that was checked.
 func (v *rebuildView) allClear() {
 	switch {
-	case v.Code() != ExitOK:
+	case v.Code() != ExitOK: // the errors have been printed
 	case v.segments == 0:
 		v.Line("nothing was checked: there is no log")
 	case v.unread > 0:
 		v.Line("no index looks damaged")
-	case v.coverage.Worst() >= store.Partial, v.unsure:
+	case v.coverage.Worst() >= store.Partial, v.partlyChecked:
 		v.Line("no index is damaged, as far as it could be checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
@@ -360,7 +419,8 @@ func (v *rebuildView) allClear() {
 // copyBack returns the commands that put the files of --out-dir in place. cp keeps the owner
 // and the ACL of a file that it overwrites.
 func (v *rebuildView) copyBack() advice.Step {
-	step := advice.Change("make the disk writable, and copy the new files as the broker's user")
+	step := advice.Change("copy the new files into the partition as the broker's user")
+	step.Why = "the partition is read-only, so first make its disk writable"
 	for _, partition := range v.partitions {
 		if files := v.outFiles[partition]; files != nil {
 			step.Commands = append(step.Commands, advice.Run("cp").Paths(files...).Paths(partition))
@@ -369,8 +429,8 @@ func (v *rebuildView) copyBack() advice.Step {
 	return step
 }
 
-// again returns the rebuild-index command that writes the files which this run found necessary.
-func (v *rebuildView) again(flags []advice.Word) advice.Step {
+// writeStep returns the rebuild-index command that writes the files which this run found necessary.
+func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 	step := advice.RebuildIndex()
 	switch allSnapshots := v.options.Snapshots && !v.options.OnlyDamaged; {
 	case v.readOnly && allSnapshots:
@@ -388,27 +448,28 @@ func (v *rebuildView) again(flags []advice.Word) advice.Step {
 // withIntervals completes a command with the paths and the suggested interval. Partitions
 // that suggest different intervals get a command each.
 func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.Command) {
-	oneRunOnly := v.readOnly && len(v.partitions) > 1 // all partitions share one OUT
+	oneRunOnly := v.readOnly && len(v.partitions) > 1 // separate commands would all write to the same output directory
 	if oneRunOnly || len(v.byInterval) == 0 {
 		return []advice.Command{command.Paths(v.Paths...)}
 	}
 	for _, interval := range slices.Sorted(maps.Keys(v.byInterval)) {
-		one, paths := slices.Clone(command), v.byInterval[interval]
+		next := slices.Clone(command)
+		paths := v.byInterval[interval]
 		if interval != noSuggestion {
-			one = one.Flag("--interval", text.Int(interval))
+			next = next.Flag("--interval", text.Int(interval))
 		}
 		if len(v.byInterval) == 1 {
-			paths = v.narrowed(paths)
+			paths = v.damagedPaths(paths)
 		}
-		commands = append(commands, one.Paths(paths...))
+		commands = append(commands, next.Paths(paths...))
 	}
 	return commands
 }
 
-// narrowed returns only the logs whose indexes are damaged, as the advice of sanity-check does.
+// damagedPaths returns only the logs whose indexes are damaged, as the advice of sanity-check does.
 // For several partitions, or if flags select among them, it returns the paths that the user typed.
-func (v *rebuildView) narrowed(partitions []string) []string {
-	if len(partitions) > 1 || v.options.Snapshots || v.chooses {
+func (v *rebuildView) damagedPaths(partitions []string) []string {
+	if len(partitions) > 1 || v.options.Snapshots || v.filtered {
 		return v.Paths
 	}
 	p, err := v.fsys.Partition(partitions[0])

@@ -24,7 +24,7 @@ type logDamage struct {
 	// The goroutine that scans the log writes these fields.
 	walk         *logcheck.Walk
 	lastIntact   int64 // position of the last batch without a fault
-	before       int64 // position of the batch before the first fault, −1 if there is no fault
+	before       int64 // position of the batch before the first fault, or −1 if there is no fault
 	invalidShown bool  // a batch with a wrong checksum was printed
 
 	// first is the position of the first damage that was reported, or −1.
@@ -70,8 +70,8 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 	return faults
 }
 
-// reported records a finding that was written. Kafka's tool also mentions the incomplete batch
-// that a running broker is writing.
+// reported remembers the position of the first damage that the dump has reported. An incomplete last
+// batch counts even if a running broker is still writing it, because Kafka's tool mentions it too.
 func (d *logDamage) reported(f *finding.Finding) {
 	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
 	if d.first < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
@@ -79,13 +79,14 @@ func (d *logDamage) reported(f *finding.Finding) {
 	}
 }
 
-// inKafkasWords writes what Kafka's tool says about the damage. It must be called after the
+// writeKafkaReport writes what Kafka's tool says about the damage. It must be called after the
 // scan has ended.
-func (d *logDamage) inKafkasWords(ctx context.Context) error {
+func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	r := d.run
 	if r.Format != Text || r.OnlyDamaged || r.searches() {
 		return nil
 	}
+	// Run the model of Kafka's tool only from the earliest place at which that tool would complain.
 	from := d.first
 	if from >= 0 && d.before >= 0 {
 		from = min(from, d.before)
@@ -139,8 +140,8 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 	}
 }
 
-// indexInKafkasWords writes what Kafka's tool says about an index.
-func (r *run) indexInKafkasWords(e *logdir.Entry) error {
+// writeKafkaIndexReport writes what Kafka's tool says about an index.
+func (r *run) writeKafkaIndexReport(e *logdir.Entry) error {
 	kind, segment := e.File.Kind, e.Segment()
 	needed := []*logdir.Entry{e}
 	if kind != logdir.KindTxnIndex {
@@ -156,7 +157,7 @@ func (r *run) indexInKafkasWords(e *logdir.Entry) error {
 		}
 		f, size, err := entry.Open()
 		if err != nil {
-			return nil // the check has reported it
+			return nil // the check of the index has reported this error
 		}
 		defer f.Close()
 		files = append(files, kafkatool.File{ReaderAt: f, Size: size, Path: entry.Path})

@@ -36,15 +36,15 @@ type run struct {
 	sink  sink
 	rows  []Summary
 
-	registries  registries
-	consumed    string                // with Committed: the path of the partition that consumer describes
-	served      map[string]bool       // the names of the logs that a broker serves in that partition
-	consumer    *consumer             // what a read_committed consumer gets from that partition
-	listed      map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
-	obsolete    []string              // the paths that a selection of records has left out
-	tailStarts  map[string]*tailStart // where the dump of a log begins with Tail, by path
-	suspect     []offsets.Span        // the offsets that the current partition may have lost
-	indexChecks indexChecks
+	registries   registries
+	consumerPath string                // with Committed: the partition that the next two fields describe
+	served       map[string]bool       // the names of the logs that a broker serves in that partition
+	consumer     *consumer             // what a read_committed consumer gets from that partition
+	listed       map[string]bool       // the served logs of the directory that is being dumped; nil for a named file
+	obsolete     []string              // deleted or replaced files and directories that were skipped
+	tailStarts   map[string]*tailStart // where the dump of a log begins with Tail, by path
+	gaps         []offsets.Span        // gaps in the offsets of the current partition, where records may be lost
+	indexChecks  indexChecks
 }
 
 // Run dumps the targets of a store. What can't be read is reported to out, and the
@@ -58,42 +58,44 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 		switch {
 		case r.ended() != nil:
 		case t.File != nil:
-			r.failed(r.named(t.File))
+			r.reportError(r.dumpNamedFile(t.File))
 		case t.Partition != nil:
-			r.failed(logdir.Named(r.partition(t.Partition)))
+			r.reportError(logdir.Named(r.partition(t.Partition)))
 		default:
 			r.logDir(t.Dir)
 		}
 	}
 	r.noteObsolete()
 	if n := r.sink.unverified; n > 0 {
-		out.Note("note: the output has %s whose transaction marker may be lost, and which may have been aborted; --format json marks them", text.Count(n, "record"))
+		out.Note("note: the output has %s that may have been aborted, because the transaction marker may be lost. To see which records, use --format json", text.Count(n, "record"))
 	}
-	mayPrintNothing := o.searches() || o.Format == Formatted && o.narrows()
+	mayPrintNothing := o.searches() || o.Format == Formatted && o.filtersByRange()
 	if mayPrintNothing && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
 	}
 	return r.rows, r.ended()
 }
 
+// ended returns why the dump must stop: the output has failed, or the user has interrupted it.
 func (r *run) ended() error { return cmp.Or(r.sink.err, r.ctx.Err()) }
 
-func (r *run) failed(err error) {
+func (r *run) reportError(err error) {
 	if err != nil && r.ended() == nil {
 		r.sink.failed = true
 		r.sink.out.Failed(err)
 	}
 }
 
-func (r *run) named(e *logdir.Entry) error {
+// dumpNamedFile dumps a file that the user has named, with a note if a flag doesn't apply to it.
+func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	if r.Committed && e.File.Kind == logdir.KindLog {
-		if p := e.Partition(); r.consumer == nil || r.consumed != p.Path {
-			if err := p.View(r.ctx, r.consume); err != nil {
+		if p := e.Partition(); r.consumer == nil || r.consumerPath != p.Path {
+			if err := p.View(r.ctx, r.loadConsumer); err != nil {
 				return err
 			}
 		}
 		if !r.served[e.Name] {
-			r.sink.out.Note("note: %s is left out: a broker doesn't serve this file", e.Path)
+			r.sink.out.Note("note: %s is left out, because a broker doesn't serve this file to consumers", e.Path)
 			return nil
 		}
 	}
@@ -104,26 +106,28 @@ func (r *run) named(e *logdir.Entry) error {
 	case hasBatches && r.Tail > 0:
 		r.lastRecords([]logdir.Entry{*e})
 	case !hasBatches && r.Format == Formatted:
-		r.sink.out.Note("note: %s is left out: a format string prints records, and this file has none", e.Path)
+		r.sink.out.Note("note: %s is left out, because a format string only prints records, and this file has none", e.Path)
 		return nil
 	case !hasBatches && r.Format != Overview && (r.onlyLogs() || r.Limit >= 0):
-		r.sink.out.Note("note: %s is printed whole: the filters choose only among batches and records", e.Path)
+		r.sink.out.Note("note: %s is printed whole, because the filters apply only to batches and records", e.Path)
 	}
 	return r.file(e)
 }
 
+// logDir dumps the files of a log dir itself, such as its checkpoints, and then its partitions.
 func (r *run) logDir(d *logdir.Dir) {
+	// Flags that select records leave out the log dir's own files, except for a mere range of offsets.
 	isPlainRange := r.byOffset() && !r.searches() && !r.Committed && r.Tail == 0 && r.Format != Formatted
 	if !r.onlyLogs() || isPlainRange {
-		// The store has made targets of the segments among them.
+		// Segment files directly in the log dir are separate targets, so they are skipped here.
 		r.files(slices.DeleteFunc(d.Files(), func(e logdir.Entry) bool { return e.File.Kind.IsSegment() && e.File.Suffix == logdir.NoSuffix }))
 	}
-	r.failed(d.Unread())
+	r.reportError(d.Unread())
 	for _, ref := range r.store.Filter().Select(d.Partitions) {
 		if r.ended() != nil {
 			return
 		}
-		if r.onlyLogs() && ref.Dir.Marker != logdir.NoMarker {
+		if r.onlyLogs() && ref.Dir.Marker != logdir.NoMarker { // the name ends in -delete, -future or -stray
 			if !r.Committed {
 				r.obsolete = append(r.obsolete, ref.Path)
 			}
@@ -133,14 +137,14 @@ func (r *run) logDir(d *logdir.Dir) {
 		if err == nil {
 			err = r.partition(p)
 		}
-		r.failed(err)
+		r.reportError(err)
 	}
 }
 
 func (r *run) partition(p *logdir.Partition) error {
 	return p.View(r.ctx, func(v *logdir.View) error {
 		if r.Committed {
-			if err := r.consume(v); err != nil {
+			if err := r.loadConsumer(v); err != nil {
 				return err
 			}
 		}
@@ -164,15 +168,15 @@ func (r *run) partition(p *logdir.Partition) error {
 	})
 }
 
-// files dumps listed files, and skips files of unknown kinds. A name such as server.log has no
-// offset: if such a file is a segment, the store has made a target of it.
+// files dumps listed files, and skips files of unknown kinds. It also skips a name without an
+// offset, such as server.log: if that file is a segment, it is dumped as a separate target.
 func (r *run) files(list []logdir.Entry) {
 	for i := range list {
 		e := &list[i]
 		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
 		if r.ended() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
-			r.failed(e.FS().Listed(e.Path, r.file(e)))
-			r.failed(r.checkWaitingIndex(e))
+			r.reportError(e.FS().Listed(e.Path, r.file(e)))
+			r.reportError(r.checkWaitingIndex(e))
 		}
 	}
 }
@@ -181,6 +185,7 @@ func (r *run) files(list []logdir.Entry) {
 // tool ignores such a file with a message.
 var errUnknownKind = errors.New("unknown kind of file: a broker writes no file with such a name")
 
+// file dumps one file of any kind.
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open
 	r.rows = append(r.rows, r.newSummary(e))
@@ -195,7 +200,7 @@ func (r *run) file(e *logdir.Entry) error {
 	}
 	defer f.Close()
 	if kind.IsIndex() && !e.File.HasOffset {
-		r.sink.out.Note("note: %s: neither its name nor a .log shows the base offset: the offsets are relative to it", e.Path)
+		r.sink.out.Note("note: %s: the offsets below are relative to the segment's base offset, which neither the file name nor a .log shows", e.Path)
 	}
 	r.sink.summary.Bytes = size
 	shown := javaPath(e.Path)
@@ -204,7 +209,7 @@ func (r *run) file(e *logdir.Entry) error {
 	}
 	switch {
 	case kind.HasBatches() && !e.File.HasOffset && packed.Sniff(e.FS(), e.Path) == packed.Text:
-		err = errors.New("the name has no offset in front, and the content is text")
+		err = errors.New("this is not a Kafka segment: it contains text, and its name has no offset")
 	case kind == logdir.KindUnknown:
 		err = errUnknownKind
 	case kind.HasBatches():
@@ -212,7 +217,7 @@ func (r *run) file(e *logdir.Entry) error {
 	case kind.IsSegment():
 		err = r.index(e, shown, f, size)
 	case kind.About().Content != nil:
-		err = r.state(e, f, size)
+		err = r.stateFile(e, f, size)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", e.Path, err)

@@ -285,7 +285,7 @@ func render(t *testing.T, d *logDump, w *renderer, data []byte, emit func(*rende
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.render(d, work{&share{chunk: chunk}, 0, len(chunk.Items)}, emit)
+		w.render(d, work{&sharedChunk{chunk: chunk}, 0, len(chunk.Items)}, emit)
 		chunk.Release()
 	}
 }
@@ -376,7 +376,7 @@ func TestRenderingAllocatesNothing(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				in := work{&share{chunk: chunk}, 0, len(chunk.Items)}
+				in := work{&sharedChunk{chunk: chunk}, 0, len(chunk.Items)}
 				emit := func(r *rendered) bool { r.release(); return true }
 				got := testing.AllocsPerRun(5, func() { w.render(&d, in, emit) })
 				// The garbage collector may empty some pools meanwhile.

@@ -10,7 +10,7 @@ import (
 // filesOf returns the files of a partition that may hold what is asked for.
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	if !r.onlyLogs() {
-		// The damage in a backup was repaired, so it is only dumped if it is named.
+		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.
 		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.File.Suffix == logdir.Backup })
 	}
 	served, others := v.Logs(), unservedLogs(v)
@@ -23,10 +23,10 @@ func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	}
 	for _, e := range others {
 		switch {
-		case e.File.Suffix == logdir.Backup, r.Committed:
+		case e.File.Suffix == logdir.Backup, r.Committed: // left out without a note
 		case isObsolete(v, &e):
 			r.obsolete = append(r.obsolete, e.Path)
-		case !r.needsOffsets():
+		case !r.needsOffsets(): // for example, a search also looks into KRaft snapshots
 			files = append(files, e)
 		}
 	}
@@ -58,7 +58,7 @@ func isObsolete(v *logdir.View, e *logdir.Entry) bool {
 	})
 }
 
-// noteObsolete says which files and directories a selection of records has left out.
+// noteObsolete says which deleted or replaced files and directories the dump has skipped.
 func (r *run) noteObsolete() {
 	if len(r.obsolete) == 0 {
 		return
@@ -67,5 +67,5 @@ func (r *run) noteObsolete() {
 	if more := len(r.obsolete) - 1; more > 0 {
 		paths += " and " + text.Number(more) + " more"
 	}
-	r.sink.out.Note("note: left out %s, because a broker doesn't serve deleted or replaced data; to read it, give its path", paths)
+	r.sink.out.Note("note: left out %s, because a broker doesn't serve deleted or replaced data. To dump such a file, name it as a PATH", paths)
 }

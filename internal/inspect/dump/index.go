@@ -46,8 +46,10 @@ type indexKind[E comparable] struct {
 	reader  *indexfile.Reader[E]
 	size    finding.Code // for a file whose size isn't a whole number of entries
 	padding E            // a zero slot after decoding
-	check   func(used int64) error
-	// fault returns the code for a failed check, given the last entry; nil if it isn't checked.
+	// check runs Kafka's own sanity check on the first bytes of the file.
+	check func(used int64) error
+	// fault returns the finding code for a failed check, given the last entry. It is nil for a
+	// .txnindex, to which --index-sanity-check doesn't apply.
 	fault func(last E) finding.Code
 	text  func(dst []byte, e E) []byte
 	json  func(dst []byte, e E) []byte
@@ -147,9 +149,8 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	if d.OnlyDamaged {
 		return nil
 	}
-	// The zero tail of a preallocated file holds no entries. Kafka's tool stops at
-	// a later entry at the base offset, which it takes for such a tail; of a file
-	// of only zeros it prints the first slot.
+	// The zeros at the end of a preallocated file are not entries. But if a file has only zeros, Kafka's
+	// tool prints its first slot (the space for one entry). It never prints a later slot of zeros.
 	last := layout.Entries
 	if last == 0 && layout.Slots > 0 && d.Format == Text {
 		last = 1
@@ -163,7 +164,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		hole := slot > 0 && e == kind.padding && layout.Kind != indexfile.Txn
 		line = line[:0]
 		switch {
-		case d.VerifyIndexOnly && layout.Kind != indexfile.Txn: // Kafka's tool does so too
+		case d.VerifyIndexOnly && layout.Kind != indexfile.Txn: // like Kafka's tool, print no entries
 		case d.Format == JSON:
 			line = append(append(line, `{"type":"`...), objectTypes[layout.Kind]...)
 			line = append(append(line, `","file":`...), d.fileJSON...)
@@ -180,9 +181,9 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	return nil
 }
 
-// shape reports that Kafka's check fails at what follows the entries: an incomplete entry, or
-// else zeros, which only the check of a .timeindex notices.
-func (d *indexDump) shape(layout *indexfile.Layout, sizeCode finding.Code, thrown error) error {
+// reportBadEnd reports that Kafka's check fails because of the bytes after the last entry. These are
+// either an incomplete entry or zeros; Kafka only notices zeros in a .timeindex.
+func (d *indexDump) reportBadEnd(layout *indexfile.Layout, sizeCode finding.Code, thrown error) error {
 	f := finding.At(sizeCode, d.file)
 	f.Position, f.EndPosition = layout.FileBytes-int64(layout.Remainder), layout.FileBytes
 	if layout.Remainder == 0 {
@@ -192,14 +193,14 @@ func (d *indexDump) shape(layout *indexfile.Layout, sizeCode finding.Code, throw
 	return d.sink.finding(&f)
 }
 
-// checkEnds reports the result of Kafka's own check. In an active segment it is applied to the
-// used entries, because the zero tail of a preallocated file is no fault. JSON only has the
-// findings.
+// checkEnds reports the result of Kafka's own check. In an active segment the check is applied only to
+// the entries, because zeros after them are normal there. JSON output has no line for a passed check.
 func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.Layout) error {
 	failure := kind.check(layout.UsedBytes())
 	if failure == nil && (layout.Remainder > 0 || d.trimmed && layout.Preallocated()) {
-		if failure = kind.check(layout.FileBytes); errors.As(failure, new(*indexfile.KafkaError)) {
-			return d.shape(layout, kind.size, failure)
+		failure = kind.check(layout.FileBytes)
+		if errors.As(failure, new(*indexfile.KafkaError)) {
+			return d.reportBadEnd(layout, kind.size, failure)
 		}
 	}
 	switch {

@@ -13,38 +13,45 @@ import (
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {
-	view    *logdir.View // nil for a file that was named by itself
-	waiting *logdir.Entry
-	row     int // of the waiting index
+	view    *logdir.View  // nil for a file that was named by itself
+	waiting *logdir.Entry // the index whose check waits for the dump of its log, or nil
+	row     int           // the index in run.rows of the summary of the waiting index
 
-	log      *logdir.Entry // the log of the segment that was checked last
-	findings []finding.Finding
+	log      *logdir.Entry     // the log of the segment that was checked last
+	findings []finding.Finding // about the indexes of that segment
 	damage   []finding.Finding // of that log
-	reverts  bool              // see indexcheck.Convention
+	// mixesConventions means that the .index has an entry with the first offset of its batch (as before
+	// Kafka 2.0) after one with the last offset. That is harmless, but Kafka's tool reports it.
+	mixesConventions bool
 }
 
 // checkIndexSoon reports what is wrong with an index, now or after its log.
 func (r *run) checkIndexSoon(e *logdir.Entry) error {
-	if j := &r.indexChecks; j.view != nil && !j.view.Live && j.waiting == nil && r.MaxBytes < 0 && r.Limit < 0 {
-		if log := j.view.SegmentOf(e).Log; log != nil && e.Name < log.Name {
-			j.waiting, j.row = e, len(r.rows)-1
+	checks := &r.indexChecks
+	dumpsWholeLogs := r.MaxBytes < 0 && r.Limit < 0
+	// If a broker is running (Live), the log may change between the dumps of the two files.
+	if checks.view != nil && !checks.view.Live && checks.waiting == nil && dumpsWholeLogs {
+		// Files are dumped in the order of their names, so the .log is still to come only for an .index.
+		if log := checks.view.SegmentOf(e).Log; log != nil && e.Name < log.Name {
+			checks.waiting = e
+			checks.row = len(r.rows) - 1
 			return nil
 		}
 	}
 	return r.checkIndexNow(e)
 }
 
-func (j *indexChecks) waitsFor(log *logdir.Entry) bool {
-	return j.waiting != nil && j.view.SegmentOf(j.waiting).Log.Path == log.Path
+func (checks *indexChecks) waitsFor(log *logdir.Entry) bool {
+	return checks.waiting != nil && checks.view.SegmentOf(checks.waiting).Log.Path == log.Path
 }
 
 // checkedChunks yields the log for which an index waits, and checks its indexes meanwhile.
 func (r *run) checkedChunks(yield func(*recordbatch.Chunk, error) bool) {
-	j := &r.indexChecks
-	segment := j.view.SegmentOf(j.waiting)
-	if sanity.TapSegment(r.ctx, r.store, j.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
-		j.log, j.findings, j.damage = segment.Log, nil, nil
-		j.reverts = false
+	checks := &r.indexChecks
+	segment := checks.view.SegmentOf(checks.waiting)
+	if sanity.TapSegment(r.ctx, r.store, checks.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
+		checks.log, checks.findings, checks.damage = segment.Log, nil, nil
+		checks.mixesConventions = false
 	}
 }
 
@@ -61,14 +68,15 @@ func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
 
 // checkIndexNow reports what is wrong with an index, by itself and compared with its log.
 func (r *run) checkIndexNow(e *logdir.Entry) error {
-	j, p := &r.indexChecks, e.Partition()
+	checks, p := &r.indexChecks, e.Partition()
 	segment := p.SegmentOf(e)
-	if j.view == nil {
+	if checks.view == nil {
 		segment = p.SegmentOfNamed(e).Only(e.File.Kind)
 	}
-	if j.view == nil || segment.Log == nil || segment.Log != j.log {
+	alreadyChecked := checks.view != nil && segment.Log != nil && segment.Log == checks.log
+	if !alreadyChecked {
 		check := sanity.CheckSegment
-		if j.view != nil && e.File.Suffix == logdir.NoSuffix {
+		if checks.view != nil && e.File.Suffix == logdir.NoSuffix {
 			check = sanity.CheckWholeSegment
 		}
 		x, err := check(r.ctx, r.store, p, &segment, r.Workers)
@@ -76,24 +84,24 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 			return err
 		}
 		r.sink.out.Findings(x.Missing(&segment)...)
-		j.log, j.findings, j.damage = segment.Log, x.Findings, x.Damage
-		j.reverts = x.Offsets != nil && x.Offsets.Convention.Reverts
+		checks.log, checks.findings, checks.damage = segment.Log, x.Findings, x.Damage
+		checks.mixesConventions = x.Offsets != nil && x.Offsets.Convention.Reverts
 	}
-	faults := slices.DeleteFunc(slices.Clone(j.findings), func(f finding.Finding) bool {
+	faults := slices.DeleteFunc(slices.Clone(checks.findings), func(f finding.Finding) bool {
 		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
 	})
 	r.sink.faults(faults)
-	logIsDumped := j.view != nil || r.store.IsNamed(segment.Log)
+	logIsDumped := checks.view != nil || r.store.IsNamed(segment.Log)
 	if r.VerifyIndexOnly && !logIsDumped {
-		for i := range j.damage {
-			p.Excuse(&j.damage[i])
+		for i := range checks.damage {
+			p.Excuse(&checks.damage[i]) // lowers the severity if a running broker is still writing there
 		}
-		r.sink.out.Findings(j.damage...)
+		r.sink.out.Findings(checks.damage...)
 	}
-	logIsDamaged := slices.ContainsFunc(j.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
-	hasOddEntry := j.reverts && e.File.Kind == logdir.KindOffsetIndex
+	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
+	hasOddEntry := checks.mixesConventions && e.File.Kind == logdir.KindOffsetIndex
 	if r.Format == Text && (len(faults) > 0 || logIsDamaged || hasOddEntry) {
-		return cmp.Or(r.sink.err, r.indexInKafkasWords(e))
+		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e))
 	}
 	return r.sink.err
 }

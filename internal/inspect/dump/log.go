@@ -35,12 +35,15 @@ type logDump struct {
 	damage *logDamage
 }
 
+// A log is dumped in a pipeline. One goroutine scans it in chunks of batches, and splits each chunk into
+// units of work. Workers render the units to text in parallel, and the text is written in order.
+
 // rendered is the output of a worker for one unit of work, or for a part of it.
 type rendered struct {
 	text     []byte
 	findings []placedFinding
 	shown    int64 // records that passed the filters
-	// unverified counts records whose marker may be lost, if the format can't mark them.
+	// unverified counts the records whose transaction marker may be lost, if the format can't flag them.
 	unverified int64
 }
 
@@ -78,18 +81,18 @@ const unitSize = 128 << 10
 
 // work is the part of a chunk of batches that one worker renders.
 type work struct {
-	*share
+	*sharedChunk
 	from, to int // items of the chunk
 }
 
-// share is a chunk that several workers use.
-type share struct {
+// sharedChunk is a chunk that several workers use.
+type sharedChunk struct {
 	chunk  *recordbatch.Chunk
-	faults map[int]*finding.Finding // by item
+	faults map[int]*finding.Finding // by the index of the batch in chunk.Items
 	users  atomic.Int32
 }
 
-func (s *share) release() {
+func (s *sharedChunk) release() {
 	if s.users.Add(-1) == 0 {
 		s.chunk.Release()
 	}
@@ -130,30 +133,31 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	}
 	d.start = r.tailStarts[e.Path]
 	r.sink.summary.Read = true
-	first := "KRaft bootstrap snapshot"
+	heading := "KRaft bootstrap snapshot"
 	switch e.File.Kind {
 	case logdir.KindLog:
-		first = fmt.Sprintf("Log starting offset: %d", d.base)
+		heading = fmt.Sprintf("Log starting offset: %d", d.base)
 	case logdir.KindKRaftCheckpoint:
-		first = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
+		heading = fmt.Sprintf("Snapshot end offset: %d, epoch: %d", e.File.BaseOffset, e.File.Epoch)
 		if !e.File.HasOffset {
-			first = "KRaft snapshot; its name has no end offset"
+			heading = "KRaft snapshot; its name has no end offset"
 		}
 	}
 	if r.Format == Text {
-		r.sink.title("%s\n", first)
+		r.sink.title("%s\n", heading)
 	}
 	from, end := d.seek(e, f, size), size
 	if d.MaxBytes >= 0 {
 		end = min(end, d.MaxBytes)
 	}
 	if size == 0 {
-		r.logEnds(e, d.base)
+		r.noteGapsAround(e, d.base)
 	}
 	if from >= end {
 		return nil
 	}
 	d.damage = r.newLogDamage(e, f, size, from)
+	// If an index waits to be checked against this log, the check and the dump share one scan.
 	chunks := r.checkedChunks
 	if !r.indexChecks.waitsFor(e) {
 		chunks = recordbatch.NewScanner(f, size, recordbatch.Options{File: d.file, From: from, To: end, Base: max(d.base, 0)}).Chunks()
@@ -166,7 +170,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		return err
 	}
 	if endOffset, ok := d.damage.walk.EndOffset(); ok && !d.reachedLimit() {
-		r.logEnds(e, endOffset)
+		r.noteGapsAround(e, endOffset)
 	}
 	return nil
 }
@@ -198,7 +202,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return nil
 		}
 	}
-	return d.damage.inKafkasWords(ctx)
+	return d.damage.writeKafkaReport(ctx)
 }
 
 func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.left <= 0 }
@@ -231,8 +235,8 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 				yield(work{}, err)
 				return
 			}
-			w := &share{chunk: chunk, faults: d.damage.inChunk(chunk)}
-			isLast := w.isAfter(d.ToOffset) // units releases the chunk
+			w := &sharedChunk{chunk: chunk, faults: d.damage.inChunk(chunk)}
+			isLast := w.isAfter(d.ToOffset) // ask now, because d.units releases the chunk
 			if !d.units(w, yield) || isLast {
 				return
 			}
@@ -240,15 +244,15 @@ func (d *logDump) sequence(chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq
 	}
 }
 
-// isAfter reports whether the whole chunk comes after an offset. With a fault, its offsets prove
-// nothing about the rest of the log.
-func (s *share) isAfter(offset int64) bool {
+// isAfter reports whether the whole chunk comes after an offset, so that the dump can stop. If the
+// chunk has a fault, its offsets may be wrong, and the dump must go on.
+func (s *sharedChunk) isAfter(offset int64) bool {
 	items := s.chunk.Items
 	return len(s.faults) == 0 && len(items) > 0 && items[0].Batch.BaseOffset() > offset
 }
 
 // units splits a chunk into units of work.
-func (d *logDump) units(s *share, yield func(work, error) bool) bool {
+func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	defer s.release()
 	s.users.Store(1)
 	items := s.chunk.Items

@@ -112,7 +112,7 @@ func (w *recordWriter) headers(dst []byte, r *recordbatch.Record) []byte {
 		comma = ","
 		dst = w.content(dst, `{"key":`, h.Key, true, ValueDecoded, `,"keyEncoding":`)
 		dst = w.content(dst, `,"value":`, h.Value, h.HasValue && w.PrintData, w.ValueFormat, `,"encoding":`)
-		dst = w.room(append(dst, '}'))
+		dst = w.flushIfFull(append(dst, '}'))
 	}
 	return dst
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// rawText prints bytes as they are. It splits between characters, because a terminal gets
-// the parts quoted.
+// rawText prints bytes as they are. A long value is split only between characters, because on a
+// terminal each part is escaped separately.
 var rawText = Decoder{append: func(dst, b []byte) []byte { return append(dst, b...) }, cut: javatext.Boundary}
 
 // boundTemplate is a Template that is ready for the records of one file.
@@ -80,7 +80,7 @@ func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) [
 	t := &w.template
 	for i := range t.parts {
 		part := &t.parts[i]
-		if len(part.text) == 1 { // as most separators; a longer text needs a call
+		if len(part.text) == 1 { // most separators are one byte, which is faster to append than a string
 			dst = append(dst, part.text[0])
 		} else if part.text != "" {
 			dst = append(dst, part.text...)
@@ -118,26 +118,26 @@ func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) [
 
 // formattedKey appends the decoded key, or else its bytes.
 func (w *recordWriter) formattedKey(dst []byte, r *recordbatch.Record, d decoded) []byte {
-	meaning := cmp.Or(d.schema, &noSchema).Key.JSON
+	decodedText := cmp.Or(d.schema, &noSchema).Key.JSON
 	if d.internal != nil && d.internal.Err == nil {
 		w.part, _ = d.internal.AppendKey(w.part[:0])
-		meaning = w.part
+		decodedText = w.part
 	}
-	if len(meaning) > 0 {
-		return w.value(dst, meaning, &w.template.plain)
+	if len(decodedText) > 0 {
+		return w.value(dst, decodedText, &w.template.plain)
 	}
 	return w.value(dst, r.Key, &w.template.key)
 }
 
 // formattedValue appends the decoded value, or else its bytes.
 func (w *recordWriter) formattedValue(dst []byte, r *recordbatch.Record, d decoded) []byte {
-	meaning := cmp.Or(d.schema, &noSchema).Value.JSON
+	decodedText := cmp.Or(d.schema, &noSchema).Value.JSON
 	if d.internal != nil && d.internal.Err == nil {
 		w.part, _ = d.internal.AppendPayload(w.part[:0])
-		meaning = w.part
+		decodedText = w.part
 	}
-	if len(meaning) > 0 {
-		return w.value(dst, meaning, &w.template.plain)
+	if len(decodedText) > 0 {
+		return w.value(dst, decodedText, &w.template.plain)
 	}
 	return w.value(dst, r.Value, &w.template.value)
 }
@@ -157,7 +157,7 @@ func (w *recordWriter) formattedHeaders(dst []byte, r *recordbatch.Record) []byt
 		} else {
 			dst = append(dst, "NULL"...)
 		}
-		dst = w.room(dst)
+		dst = w.flushIfFull(dst)
 		comma = ","
 	}
 	return dst

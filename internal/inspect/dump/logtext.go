@@ -17,9 +17,9 @@ func appendBool(dst []byte, label string, v bool) []byte {
 
 // batchLine writes the lines of batches as DumpLogSegments of 4.4.0 prints them.
 type batchLine struct {
-	of   batchTraits
-	line *numbers
-	// earlier saves making a line again where data and markers take turns.
+	traits batchTraits // of the previous batch
+	line   *numbers    // the text for those traits, in which only the numbers change
+	// earlier keeps the lines for other traits, because data batches and markers often alternate.
 	earlier map[batchTraits]*numbers
 }
 
@@ -30,17 +30,20 @@ type batchTraits struct {
 }
 
 func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
-	if traits := (batchTraits{b.Attributes &^ b.Attributes.Unknown(), b.Magic}); l.line == nil || l.of != traits {
+	if traits := (batchTraits{b.Attributes &^ b.Attributes.Unknown(), b.Magic}); l.line == nil || l.traits != traits {
 		if l.earlier == nil {
 			l.earlier = make(map[batchTraits]*numbers)
 		}
-		if l.of, l.line = traits, l.earlier[traits]; l.line == nil {
+		l.traits = traits
+		l.line = l.earlier[traits]
+		if l.line == nil {
 			l.line = newNumbers(batchLabels(b)...)
 			l.earlier[traits] = l.line
 		}
 	}
 	values := make([]int64, 0, 12)
-	if values = append(values, b.Offset); !b.IsLegacy() {
+	values = append(values, b.Offset)
+	if !b.IsLegacy() {
 		values = append(values, b.LastOffset(), int64(b.Count), int64(b.BaseSequence), int64(b.LastSequence()),
 			b.ProducerID, int64(b.ProducerEpoch), int64(b.PartitionLeaderEpoch))
 	}
@@ -48,7 +51,8 @@ func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
 		values = append(values, ms)
 	}
 	dst = l.line.append(dst, append(values, b.Position, b.MaxTimestamp, b.Size)...)
-	if dst = appendNumber(dst, int64(b.CRC)); b.Valid() {
+	dst = appendNumber(dst, int64(b.CRC))
+	if b.Valid() {
 		return append(dst, " isvalid: true\n"...)
 	}
 	return append(dst, " isvalid: false\n"...)
@@ -77,6 +81,7 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		line := w.line(b.TimestampType())
 		dst = line.append(dst, r.Offset, r.Timestamp, int64(r.KeySize()), int64(r.ValueSize()), int64(r.Sequence))
 		if r.Legacy {
+			// A message from before Kafka 0.11 has no sequence or headers, so cut the line after valueSize.
 			dst = dst[:len(dst)-len(line.text)+line.values[3].last+1]
 			dst = appendBool(dst, " isValid: ", r.Valid())
 			dst = appendInt(dst, " crc: ", int64(r.CRC))
@@ -97,13 +102,13 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 		if r.HasKey {
 			dst = append(dst, prefix...)
 			dst = append(dst, "key: "...)
-			dst = w.side(dst, r.Key, &w.keyText, &s.Key)
+			dst = w.keyOrValue(dst, r.Key, &w.keyText, &s.Key)
 			prefix = " "
 		}
 		if r.HasValue {
 			dst = append(dst, prefix...)
 			dst = append(dst, "payload: "...)
-			dst = w.side(dst, r.Value, &w.valueText, &s.Value)
+			dst = w.keyOrValue(dst, r.Value, &w.valueText, &s.Value)
 		}
 	}
 	if s.Failed() {
@@ -122,7 +127,7 @@ func (w *recordWriter) headerKeys(dst []byte, r *recordbatch.Record) []byte {
 			dst = append(dst, ',')
 		}
 		first = false
-		dst = w.room(w.value(dst, h.Key, &w.headerText))
+		dst = w.flushIfFull(w.value(dst, h.Key, &w.headerText))
 	}
 	return dst
 }

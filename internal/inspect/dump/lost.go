@@ -7,14 +7,14 @@ import (
 )
 
 // A missing segment, or one that is cut between two batches, leaves no damaged bytes to report. So a
-// dump collects gaps in the offsets in r.suspect, and then asks the store whether records were lost
+// dump collects gaps in the offsets in r.gaps, and then asks the store whether records were lost
 // there.
 
-// logEnds remembers the gaps around a log that was read up to its end. end is the offset after its
+// noteGapsAround remembers the gaps around a log that was read up to its end. end is the offset after its
 // last batch. A file that was named by itself is dumped without its neighbours, as by Kafka's tool.
-func (r *run) logEnds(log *logdir.Entry, end int64) {
+func (r *run) noteGapsAround(log *logdir.Entry, end int64) {
 	if r.listed[log.Name] {
-		r.suspect = append(r.suspect, evidence.GapsAround(log.Partition(), log.File.BaseOffset, end)...)
+		r.gaps = append(r.gaps, evidence.GapsAround(log.Partition(), log.File.BaseOffset, end)...)
 	}
 }
 
@@ -22,13 +22,13 @@ func (r *run) logEnds(log *logdir.Entry, end int64) {
 // been lost.
 func (r *run) reportLosses(p *logdir.Partition) {
 	wanted := offsets.Span{First: r.FromOffset, Last: r.ToOffset}
-	suspect := offsets.Union(r.suspect...).Within(wanted)
-	r.suspect = nil
-	if len(suspect) == 0 || r.ended() != nil {
+	gaps := offsets.Union(r.gaps...).Within(wanted)
+	r.gaps = nil
+	if len(gaps) == 0 || r.ended() != nil {
 		return
 	}
 	for _, f := range r.store.LostRecords(p, wanted) {
-		if suspect.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
+		if gaps.Touches(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
 			r.sink.out.Findings(f)
 		}
 	}

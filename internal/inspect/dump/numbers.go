@@ -7,9 +7,10 @@ import (
 	"strconv"
 )
 
-// numbers is a part of a line that contains numbers. Most of them are the same as in the
-// previous line, or slightly larger. So it copies an earlier text, and writes only the last
-// digit of each number. The earlier text changes when a number leaves its group of ten.
+// numbers quickly formats a part of a line that has fixed labels and changing numbers. Most numbers are
+// the same as in the previous line, or slightly larger, so it copies a cached text and writes only the
+// last digit of each number. For example, the cached "offset: 1234" serves for 1230 to 1239. The cached
+// text is only updated when a number leaves such a group of ten.
 type numbers struct {
 	labels []string // the text before each number, and after the last
 	text   []byte
@@ -19,13 +20,12 @@ type numbers struct {
 // number describes one number in the text.
 type number struct {
 	value int64
-	// The text fits count values from first on, apart from its last digit, which is
-	// lastDigit for the first. For 1234 these are 10 values from 1230 on; a negative
-	// number fits only itself.
+	// The cached digits are right for count values from first on, except for the last digit. For
+	// 1234, first is 1230, count is 10 and lastDigit is '0'. For a negative number, count is 1.
 	first     int64
 	count     uint64
 	lastDigit byte
-	// from and to are the values that are as long; none for a negative one.
+	// The values in [from, to) have as many digits as this one. The range is empty for a negative number.
 	from, to int64
 	last     int // the position of the last digit
 }

@@ -88,20 +88,21 @@ func (o *Options) byOffset() bool {
 
 func (o *Options) byTime() bool { return o.FromTime > math.MinInt64 || o.ToTime < math.MaxInt64 }
 
-// narrows reports whether records are chosen by their offset, time or producer.
-func (o *Options) narrows() bool { return o.byOffset() || o.byTime() || o.HasProducerID }
+// filtersByRange reports whether records are chosen by their offset, time or producer.
+func (o *Options) filtersByRange() bool { return o.byOffset() || o.byTime() || o.HasProducerID }
 
-// needsOffsets reports whether records are chosen by their place in the partition, which
-// only those in its segments have.
+// needsOffsets reports whether records are chosen by their place in the partition's log. Records in
+// other files, such as KRaft snapshots, have no such place.
 func (o *Options) needsOffsets() bool { return o.byOffset() || o.Committed || o.Tail > 0 }
 
-// onlyLogs reports whether records are chosen in a way that says nothing about a
-// directory's other files. These are only dumped if they are named.
+// onlyLogs reports whether the flags select records. A dump of a directory then leaves out its
+// indexes, snapshots and checkpoints, which have no records.
 func (o *Options) onlyLogs() bool {
-	return o.searches() || o.narrows() || o.needsOffsets() || o.Format == Formatted
+	return o.searches() || o.filtersByRange() || o.needsOffsets() || o.Format == Formatted
 }
 
-// unfiltered returns the options with which an overview reads each log: all of it counts.
+// unfiltered returns the options with which an overview reads each log. It counts every batch, so it
+// ignores the filters.
 func (o *Options) unfiltered() *Options {
 	all := DefaultOptions()
 	all.Format = o.Format

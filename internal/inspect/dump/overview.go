@@ -54,6 +54,7 @@ func Groups(files []Summary) (groups []Group) {
 func (r *run) newSummary(e *logdir.Entry) Summary {
 	s := Summary{File: e.Path, Figures: noFigures()}
 	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
+	// r.listed has the logs that a broker serves in the directory. It is nil for a file that was named.
 	isServed := r.listed == nil && e.File.Suffix == logdir.NoSuffix || r.listed[e.Name]
 	if isSegment && isServed {
 		s.Partition = e.Partition().Path

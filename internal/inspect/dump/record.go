@@ -16,9 +16,10 @@ type recordWriter struct {
 	// full takes a full piece of text, and returns an empty buffer.
 	full func(text []byte) []byte
 
+	// A numbers value is a reusable piece of text in which only the numbers change.
 	lines  [3]*numbers // the start of a line, by timestamp type
 	object *numbers    // the start of an object in JSON
-	part   []byte      // of a value, as text
+	part   []byte      // a scratch buffer for the text of a value
 
 	markerMayBeLost bool // damage hides whether the current batch was committed
 }
@@ -32,8 +33,8 @@ func (w *recordWriter) line(t recordbatch.TimestampType) *numbers {
 	return *n
 }
 
-// room passes dst on if it holds a full piece.
-func (w *recordWriter) room(dst []byte) []byte {
+// flushIfFull passes dst on if it has reached pieceSize, and returns the buffer to continue with.
+func (w *recordWriter) flushIfFull(dst []byte) []byte {
 	if len(dst) >= pieceSize {
 		return w.full(dst)
 	}
@@ -47,15 +48,15 @@ const longValue = 64 << 10
 func (w *recordWriter) value(dst, b []byte, t *Decoder) []byte {
 	for len(b) > longValue && t.cut != nil {
 		n := t.cut(b, longValue)
-		dst = w.room(t.append(dst, b[:n]))
+		dst = w.flushIfFull(t.append(dst, b[:n]))
 		b = b[n:]
 	}
 	return t.append(dst, b)
 }
 
 // content appends the fields for a key or a value: a string if it is UTF-8,
-// otherwise base64, and a second field that names the encoding. name and encoding
-// are the names of the two, with their quotes, commas and colons.
+// otherwise base64, and a second field that names the encoding. The parameters name
+// and encoding are the JSON text before these two fields, such as `,"value":`.
 func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, format ValueFormat, encoding string) []byte {
 	dst = append(dst, name...)
 	switch {
@@ -64,7 +65,7 @@ func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, 
 	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
 		t := format.text(StringText)
 		return w.quoted(dst, b, &t)
-	case format == ValueBase64:
+	case format == ValueBase64: // handled below, like bytes that are not UTF-8
 	case len(b) > longValue:
 		if utf8.Valid(b) {
 			return w.quoted(dst, b, nil)
@@ -102,7 +103,7 @@ func (w *recordWriter) quoted(dst, b []byte, t *Decoder) []byte {
 		if b = b[n:]; len(b) == 0 {
 			return append(dst, '"')
 		}
-		dst = w.room(dst)
+		dst = w.flushIfFull(dst)
 	}
 }
 

@@ -29,9 +29,9 @@ func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position i
 	return max(position, segment.Position(log, size, d.FromOffset))
 }
 
-// seekTime returns a position before which all batches are older than a time. An entry
-// of the time index has the largest timestamp so far, so its batch must have exactly
-// that one, and no batch on the way to it a larger one.
+// seekTime returns a position before which all batches are older than a time. It takes the last
+// earlier entry of the time index, and confirms it in the log: the entry's batch must have exactly the
+// entry's timestamp, and no batch that is scanned before it may have a larger one.
 func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
 	entry := logdir.Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (last indexfile.TimeEntry, _ error) {
 		index := indexfile.NewTimeReader(r, size, s.BaseOffset)
@@ -47,7 +47,7 @@ func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
 	if position == 0 {
 		return 0
 	}
-	legacy := false // such messages may have no timestamp that could confirm the entry
+	legacy := false // messages from before Kafka 0.11 may have no timestamp that could confirm the entry
 	probe := indexcheck.Probe{Log: log, Size: size, Visit: func(b *recordbatch.Batch) { legacy = legacy || b.IsLegacy() }}
 	if fits := probe.TimeFits(entry, position); !fits || legacy {
 		return 0

@@ -17,23 +17,26 @@ type sink struct {
 	err      error // of the first write that failed
 	failed   bool  // something could not be read
 	matches  int64 // records that were shown
-	// unverified counts records whose marker may be lost, if the format can't mark them.
+	// unverified counts the records whose transaction marker may be lost, if the format can't flag them.
 	unverified int64
 
 	entry   *logdir.Entry
 	summary *Summary
-	search  bool   // a file without a match prints nothing
+	search  bool   // print nothing for this file, not even its title, unless something in it matches
 	titles  []byte // the lines that wait for the first match
 	// isNamed reports whether the user has named a file.
 	isNamed func(*logdir.Entry) bool
 }
 
 func (s *sink) begin(e *logdir.Entry, summary *Summary, search bool) {
-	s.out.Flush() // the next file may take long
-	s.entry, s.summary, s.search, s.titles = e, summary, search, nil
+	s.out.Flush() // show the output so far, because the next file may take a long time
+	s.entry = e
+	s.summary = summary
+	s.search = search
+	s.titles = nil
 }
 
-// title writes a line that introduces a file. An error comes again with the next write.
+// title writes a line that introduces a file. It ignores a write error, which the next write returns.
 func (s *sink) title(format string, args ...any) {
 	if s.search {
 		s.titles = fmt.Appendf(s.titles, format, args...)
@@ -81,7 +84,7 @@ func (s *sink) excuseLeftover(f *finding.Finding) {
 	}
 }
 
-// faults reports the faults of an index, which count as one.
+// faults reports the faults of an index. Together they count as one error in the file's summary.
 func (s *sink) faults(list []finding.Finding) {
 	for i := range list {
 		s.excuseLeftover(&list[i])

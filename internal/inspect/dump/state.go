@@ -13,9 +13,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// state dumps one of the small files that hold neither batches nor index entries.
-// Kafka's tool only reads .snapshot files of these.
-func (r *run) state(e *logdir.Entry, f io.ReaderAt, size int64) error {
+// stateFile dumps one of the small files that hold neither batches nor index entries.
+// Of these, Kafka's tool can only read .snapshot files.
+func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	content, sink := e.File.Kind.About().Content, &r.sink
 	err := content.Scan(f, size, func(entry any) error {
 		switch {
@@ -38,8 +38,8 @@ func (r *run) state(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	return sink.finding(&found)
 }
 
-// appendProducer appends an entry of a producer snapshot as Kafka's tool prints it:
-// the last batch only if there is one.
+// appendProducer appends an entry of a producer snapshot as Kafka's tool prints it. The
+// fields of the producer's last batch are left out if it has none.
 func appendProducer(line []byte, p *statefile.ProducerEntry) []byte {
 	line = appendInt(line, "producerId: ", p.ProducerID)
 	line = appendInt(line, " producerEpoch: ", int64(p.ProducerEpoch))

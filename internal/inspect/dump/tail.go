@@ -13,8 +13,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// place is a record in a log: the position of its batch, and its offset. The offset alone
-// would not do, because a damaged log can have it twice.
+// place identifies a record in a log by the position of its batch and its offset. The offset alone
+// isn't enough, because a damaged log can have the same offset twice.
 type place struct {
 	position, offset int64
 }
@@ -38,14 +38,14 @@ func (t *tailStart) skipsRecord(b *recordbatch.Batch, r *recordbatch.Record) boo
 }
 
 // lastRecords returns the .log files of a partition that hold the last Options.Tail records,
-// and enters the first of these in r.tailStarts. It counts only records that pass the
+// and stores the place of the first of these records in r.tailStarts. It counts only records that pass the
 // filters, and no transaction markers. Damage is reported later, when the logs are dumped.
 func (r *run) lastRecords(logs []logdir.Entry) []logdir.Entry {
 	r.tailStarts = map[string]*tailStart{}
 	search := tailSearch{run: r, missing: r.Tail}
 	search.renderer.decoder.Within(r.ctx)
 	for i := range slices.Backward(logs) {
-		start, err := search.in(&logs[i])
+		start, err := search.inLog(&logs[i])
 		if err != nil {
 			// The records before an unreadable log are not the last ones. Its dump reports the error.
 			return logs[i:]
@@ -71,11 +71,11 @@ type window struct {
 	from, to int64
 }
 
-// in searches one log. It returns nil if records are still missing afterwards.
+// inLog searches one log. It returns nil if records are still missing afterwards.
 //
 // A log can only be read forwards, so the search takes the part after the last index entry,
 // and then the parts before it, each twice as many offsets long as the one before.
-func (s *tailSearch) in(e *logdir.Entry) (start *tailStart, err error) {
+func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 	f, size, err := e.Open()
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func (w window) firstOffset() int64 {
 	return 0
 }
 
-// after returns the place of the record in a window that follows the first n.
+// after skips the first n selected records of a window, and returns the place of the next one.
 func (s *tailSearch) after(w window, n int64) (place, error) {
 	for p, err := range s.selected(w) {
 		if err != nil || n == 0 {

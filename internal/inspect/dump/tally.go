@@ -23,9 +23,9 @@ type tally struct {
 	exact   bool // decompress every batch
 	decoder recordbatch.Decoder
 
-	compressed int64 // bytes of all compressed batches so far
-	measured   int64 // bytes of those that were decompressed
-	ratios     map[recordbatch.Codec]float64
+	compressed int64                         // bytes of all compressed batches so far
+	measured   int64                         // bytes of those that were decompressed
+	ratios     map[recordbatch.Codec]float64 // of the last batch that was measured
 }
 
 // observe passes on the chunks of a scan, and counts their intact batches.
@@ -57,7 +57,7 @@ func (t *tally) count(b *recordbatch.Batch) {
 	switch {
 	case b.Codec() == recordbatch.CodecNone && b.IsLegacy():
 		records = 1
-	case b.IsLegacy(): // the header of a wrapper has neither its first offset nor a count
+	case b.IsLegacy(): // before Kafka 0.11, the header of a compressed batch has neither its first offset nor a count
 		in, _ := t.decoder.Inspect(b)
 		first = in.FirstOffset
 		records = int64(in.Count)

@@ -81,9 +81,9 @@ func DecoderByName(name string) (Decoder, error) {
 		return t, nil
 	}
 	if strings.HasPrefix(name, "io.confluent.") {
-		return Decoder{}, errors.New("kafsck loads no classes: decode Avro, Protobuf and JSON with --schemas")
+		return Decoder{}, errors.New("kafsck can't load Java classes. Decode Avro, Protobuf or JSON records with --schemas instead")
 	}
-	return Decoder{}, fmt.Errorf("unknown class; there are: %s", strings.Join(DecoderNames(), ", "))
+	return Decoder{}, fmt.Errorf("kafsck can't load Java classes, and has only these built-in decoders: %s", strings.Join(DecoderNames(), ", "))
 }
 
 // DecoderNames lists what DecoderByName accepts.

@@ -22,7 +22,8 @@ import (
 // visit calls read for each chosen partition of a store with its chosen segments, and
 // for each named file with its segment. It stops when read or failed returns false.
 func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdir.View, []logdir.Segment) bool, failed func(error) bool) {
-	view := func(t *logdir.Target, p *logdir.Partition, unlisted error) bool {
+	// view reads one partition, and reports whether to continue. openErr is the error of listing it.
+	view := func(t *logdir.Target, p *logdir.Partition, openErr error) bool {
 		more := true
 		err := p.View(ctx, func(v *logdir.View) error {
 			if t.File != nil {
@@ -32,12 +33,14 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 			more = read(t, v, s.Filter().Segments(v.Loaded().Segments))
 			return v.Unread()
 		})
-		err = cmp.Or(unlisted, err)
+		err = cmp.Or(openErr, err)
 		return more && ctx.Err() == nil && (err == nil || failed(err))
 	}
 	for _, t := range s.Targets() {
 		switch {
-		case t.File != nil && !view(t, t.File.Partition(), nil), t.Partition != nil && !view(t, t.Partition, nil):
+		case t.File != nil && !view(t, t.File.Partition(), nil):
+			return
+		case t.Partition != nil && !view(t, t.Partition, nil):
 			return
 		case t.Dir != nil:
 			for _, ref := range s.Filter().Select(t.Dir.Partitions) {
@@ -52,11 +55,11 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 // Drawn chooses the segment that --html shows, and returns how many there were to choose from. For
 // a file, that is its own segment. For a partition, it is the largest segment that has one of the
 // faults, or the largest of all if none has.
-func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment logdir.Segment, of int, err error) {
+func Drawn(s *store.Store, t *logdir.Target, faults []finding.Finding) (segment logdir.Segment, candidates int, err error) {
 	var segments []logdir.Segment
 	switch {
 	case t.Dir != nil:
-		return segment, 0, fmt.Errorf("%s: is a log directory; --html needs a partition or a .log of it", t.Path)
+		return segment, 0, fmt.Errorf("%s is a log dir, but --html draws one segment: name a partition directory or a .log", t.Path)
 	case t.File != nil:
 		segments = []logdir.Segment{t.File.Segment()}
 	default:

@@ -15,8 +15,8 @@ func (l *lookup) reportIndexFaults() {
 	}
 }
 
-// checkedIndexes checks the indexes of the open segment, once. It returns nil if they
-// are not used, or the run has ended.
+// checkedIndexes checks the indexes of the open segment, once. It returns nil with
+// Options.NoIndex, or if the context was cancelled.
 func (l *lookup) checkedIndexes() *sanity.Indexes {
 	f := l.open
 	if f.checked == nil && !l.options.NoIndex {
@@ -31,7 +31,9 @@ func (l *lookup) checkIndexes() *sanity.Indexes {
 		segment.TimeIndex = l.open.segment.TimeIndex
 	}
 	listing := l.partition.listing
-	if segment.Log.File.Suffix == logdir.Swap { // even if it was named, it doesn't overlap what it replaces
+	// A .swap file has the same offsets as the segments that it replaces. Leave those out of the listing,
+	// so that the check doesn't report an overlap when the user has named the .swap file.
+	if segment.Log.File.Suffix == logdir.Swap {
 		listing = new(*listing)
 		listing.Segments = l.partition.Segments
 	}

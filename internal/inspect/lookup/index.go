@@ -26,9 +26,9 @@ type index[E any] struct {
 	reader  *indexfile.Reader[E]
 	key     func(E) int64 // the value by which entries are ordered
 	state   IndexState
-	entries int
-	zeros   int
-	stale   int
+	entries int // slots with a current entry
+	zeros   int // slots of zeros at the end
+	stale   int // slots with an entry from before a truncation
 }
 
 type offsetIndex struct {
@@ -41,36 +41,40 @@ type timeIndex struct {
 	r *indexfile.TimeReader
 }
 
-// offsets opens the .index of the open segment.
-func (l *lookup) offsets() *offsetIndex {
+// offsetIndex opens the .index of the open segment.
+func (l *lookup) offsetIndex() *offsetIndex {
 	f := l.open
 	if f.index != nil {
 		return f.index
 	}
 	x := new(offsetIndex)
-	x.kind, x.file, x.key = indexfile.Offset, f.segment.Index, func(e indexfile.OffsetEntry) int64 { return e.Offset }
+	x.kind = indexfile.Offset
+	x.file = f.segment.Index
+	x.key = func(e indexfile.OffsetEntry) int64 { return e.Offset }
 	f.index = x
 	if x.openFile(l) {
 		x.r = indexfile.NewOffsetReader(x.source, x.size, f.segment.BaseOffset)
-		if x.count(l, &x.r.Reader) {
+		if maybeStale := x.countEntries(l, &x.r.Reader); maybeStale {
 			x.excludeStale(l, l.offsetFits)
 		}
 	}
 	return x
 }
 
-// times opens the .timeindex of the open segment.
-func (l *lookup) times() *timeIndex {
+// timeIndex opens the .timeindex of the open segment.
+func (l *lookup) timeIndex() *timeIndex {
 	f := l.open
 	if f.times != nil {
 		return f.times
 	}
 	x := new(timeIndex)
-	x.kind, x.file, x.key = indexfile.Time, f.segment.TimeIndex, func(e indexfile.TimeEntry) int64 { return e.Timestamp }
+	x.kind = indexfile.Time
+	x.file = f.segment.TimeIndex
+	x.key = func(e indexfile.TimeEntry) int64 { return e.Timestamp }
 	f.times = x
 	if x.openFile(l) {
 		x.r = indexfile.NewTimeReader(x.source, x.size, f.segment.BaseOffset)
-		if x.count(l, &x.r.Reader) {
+		if maybeStale := x.countEntries(l, &x.r.Reader); maybeStale {
 			x.excludeStale(l, l.timeFits)
 		}
 	}
@@ -90,32 +94,33 @@ func (x *index[E]) openFile(l *lookup) bool {
 		return false
 	case x.file == nil:
 		x.state = IndexMissing
-		// Logs without timestamps have no .timeindex, which largest handles.
+		// A log without timestamps needs no .timeindex, so largestTimestamp reports that file once it
+		// has seen a timestamp.
 		if l.open.size > 0 && x.kind != indexfile.Time {
-			l.missing(x.kind)
+			l.reportMissing(x.kind)
 		}
 		return false
 	}
 	var err error
 	if x.source, x.size, err = x.file.Open(); err != nil {
-		x.unreadable(l, err)
+		x.reportUnreadable(l, err)
 		return false
 	}
 	l.open.files = append(l.open.files, x.source)
 	return true
 }
 
-// missing reports a missing index.
-func (l *lookup) missing(kind indexfile.Kind) {
+// reportMissing reports a missing index.
+func (l *lookup) reportMissing(kind indexfile.Kind) {
 	if l.open.segment.Log.File.Suffix == logdir.Swap {
-		return // the cleaner renames its files one by one
+		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
 	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
 	l.report(f)
 }
 
-func (x *index[E]) unreadable(l *lookup, err error) {
+func (x *index[E]) reportUnreadable(l *lookup, err error) {
 	x.state = IndexUnreadable
 	code := finding.IOError
 	if errors.Is(err, indexfile.ErrTooLarge) {
@@ -126,9 +131,9 @@ func (x *index[E]) unreadable(l *lookup, err error) {
 	l.report(f)
 }
 
-// count determines how many slots are entries. It only needs to read the file if
-// that ends in zeros. In that case some entries may be stale.
-func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale bool) {
+// countEntries determines how many slots are entries. It only reads the whole file if the last
+// slot is zero, which means that the file is preallocated. Only such a file can have stale entries.
+func (x *index[E]) countEntries(l *lookup, reader *indexfile.Reader[E]) (maybeStale bool) {
 	reader.File = x.file.Path
 	x.reader, x.entries = reader, reader.Slots()
 	if x.reader.Remainder() != 0 {
@@ -145,7 +150,7 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 			x.entries, x.zeros = layout.Entries, layout.Tail.Slots
 		}
 		if err != nil {
-			x.unreadable(l, err)
+			x.reportUnreadable(l, err)
 			return false
 		}
 	}
@@ -161,10 +166,10 @@ func (x *index[E]) count(l *lookup, reader *indexfile.Reader[E]) (maybeStale boo
 func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	last, err := x.reader.Entry(x.entries - 1)
 	if err != nil {
-		x.unreadable(l, err)
+		x.reportUnreadable(l, err)
 		return
 	}
-	if l.partition.listing.Running() { // the index may have entries for batches that are newer than the view
+	if l.partition.listing.Running() { // the index may have entries for batches that were appended after the log was opened
 		l.open.size = l.open.log.Grow()
 	}
 	if fits(last) {
@@ -186,11 +191,10 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	}
 }
 
-// search finds the entry to start from with find, a search of package indexfile,
-// and returns what it compared. none is the entry that a broker uses if there is
-// none.
-func (x *index[E]) search(l *lookup, target int64, none E, find func(target int64, entries int, compared []int32) (indexfile.Search[E], error)) Search[E] {
-	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: none}
+// search runs find, which is a binary search from package indexfile, and records the entries that it
+// compared. fallback is what a broker uses if no entry is at or before the target.
+func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, compared []int32) (indexfile.Search[E], error)) Search[E] {
+	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: fallback}
 	if x.file != nil {
 		t.File = x.file.Path
 	}
@@ -199,7 +203,7 @@ func (x *index[E]) search(l *lookup, target int64, none E, find func(target int6
 	}
 	s, err := find(target, x.entries, nil)
 	if err != nil {
-		x.unreadable(l, err)
+		x.reportUnreadable(l, err)
 		t.State = x.state
 		return t
 	}
@@ -208,20 +212,20 @@ func (x *index[E]) search(l *lookup, target int64, none E, find func(target int6
 	for _, slot := range s.Compared {
 		e, err := x.reader.Entry(int(slot))
 		if err != nil {
-			x.unreadable(l, err)
+			x.reportUnreadable(l, err)
 			t.State = x.state
 			return t
 		}
 		t.Read = append(t.Read, Read[E]{int(slot), e})
 	}
-	if !x.rises(t.Read) {
+	if !x.inOrder(t.Read) {
 		l.reportIndexFaults()
 	}
 	return t
 }
 
-// rises reports whether the entries read are in order.
-func (x *index[E]) rises(read []Read[E]) bool {
+// inOrder reports whether the entries read are in order.
+func (x *index[E]) inOrder(read []Read[E]) bool {
 	bySlot := slices.Clone(read)
 	slices.SortFunc(bySlot, func(a, b Read[E]) int { return cmp.Compare(a.Slot, b.Slot) })
 	for i := 1; i < len(bySlot); i++ {
@@ -235,19 +239,19 @@ func (x *index[E]) rises(read []Read[E]) bool {
 
 // searchOffset searches the .index for the entry to start from.
 func (l *lookup) searchOffset(target int64) Search[indexfile.OffsetEntry] {
-	x := l.offsets()
+	x := l.offsetIndex()
 	return x.search(l, target, indexfile.OffsetEntry{Offset: l.open.segment.BaseOffset}, x.r.Lookup)
 }
 
 // searchTime searches the .timeindex.
 func (l *lookup) searchTime(target int64) Search[indexfile.TimeEntry] {
-	x := l.times()
+	x := l.timeIndex()
 	return x.search(l, target, indexfile.TimeEntry{Timestamp: indexfile.NoTimestamp, Offset: l.open.segment.BaseOffset}, x.r.Lookup)
 }
 
-// start returns the position from a search: 0 if there is no entry, or if it is
-// wrong.
-func (l *lookup) start(s *Search[indexfile.OffsetEntry], target int64) int64 {
+// startPosition returns the log position at which the scan begins after a search. That is 0 if the
+// search found no entry, or a wrong one; a wrong entry is also reported.
+func (l *lookup) startPosition(s *Search[indexfile.OffsetEntry], target int64) int64 {
 	if !s.Used() {
 		return 0
 	}
@@ -265,7 +269,7 @@ func (l *lookup) offsetFits(e indexfile.OffsetEntry) bool { return l.probe().Off
 // timeFits reports whether an entry of the .timeindex fits the log.
 func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
 	s := l.searchOffset(e.Offset)
-	from := l.start(&s, e.Offset)
+	from := l.startPosition(&s, e.Offset)
 	return l.probe().TimeFits(e, from)
 }
 

@@ -7,17 +7,17 @@ import (
 )
 
 // A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp.
-// This file has the last step, which decodes that batch and "lands" on the record.
+// This file has the last step, which decodes that batch and finds the record in it.
 
-// withBatch reads the whole batch of a header and calls use with it; its bytes are
-// only valid during the call. use is not called if not even the size of the batch
-// can be read. Damage is reported.
+// withBatch reads the whole batch of a header, and passes it to the function use. Its bytes are only
+// valid during that call. Damage is reported, and if the content of the batch can't be read, the function
+// isn't called.
 func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Batch)) error {
 	f := l.open
 	options := recordbatch.Options{File: f.segment.Log.Path, From: b.Position, To: b.EndPosition(), Base: f.segment.BaseOffset}
 	for whole, err := range recordbatch.NewScanner(f.log, f.size, options).Batches() {
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.damaged(e)
+			l.reportCorruption(e)
 		} else if err != nil {
 			return err
 		}
@@ -29,11 +29,11 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 	return nil
 }
 
-// land decodes a batch up to the first record for which match returns true, and
-// returns how many records it decoded. found is nil if all records were decoded and
-// none matches; after damage, found has no record.
-func (l *lookup) land(b *recordbatch.Batch, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
-	landing := &Found{BatchPosition: b.Position, BatchSize: b.Size, BatchBaseOffset: b.Offset, BatchLastOffset: b.LastOffset()}
+// findRecord decodes a batch up to the first record for which match returns true, and
+// returns how many records it decoded. The result found is nil if all records were decoded and
+// none matches. If the batch is damaged, found describes the batch, but no record.
+func (l *lookup) findRecord(b *recordbatch.Batch, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
+	result := &Found{BatchPosition: b.Position, BatchSize: b.Size, BatchBaseOffset: b.Offset, BatchLastOffset: b.LastOffset()}
 	readable := false
 	err = l.withBatch(b, func(whole *recordbatch.Batch) {
 		d := &l.decoder
@@ -41,32 +41,34 @@ func (l *lookup) land(b *recordbatch.Batch, match func(r *recordbatch.Record) bo
 		for d.Next() {
 			r := d.Record()
 			decoded++
-			if b.IsLegacy() && decoded == 1 {
-				landing.BatchBaseOffset = r.Offset
+			if b.IsLegacy() && decoded == 1 { // an old header doesn't have the first offset
+				result.BatchBaseOffset = r.Offset
 			}
 			if !match(r) {
 				continue
 			}
-			landing.HasRecord, landing.Offset, landing.Timestamp = true, r.Offset, r.Timestamp
-			landing.Control = b.IsControl()
+			result.HasRecord = true
+			result.Offset = r.Offset
+			result.Timestamp = r.Timestamp
+			result.Control = b.IsControl()
 			readable = true
 			return
 		}
 		readable = d.Err() == nil
 		if e, ok := errors.AsType[*recordbatch.CorruptError](d.Err()); ok {
 			e.File = l.open.segment.Log.Path
-			l.damaged(e)
+			l.reportCorruption(e)
 		}
 	})
-	if err != nil || readable && !landing.HasRecord {
+	if err != nil || readable && !result.HasRecord {
 		return nil, decoded, err
 	}
-	return landing, decoded, nil
+	return result, decoded, nil
 }
 
-// records returns the number of records in a batch that is skipped. A wrapper of
-// old messages must be decoded for that.
-func (l *lookup) records(b *recordbatch.Batch) (n int64, err error) {
+// countRecords returns the number of records in a batch that is skipped. Before Kafka 0.11, compressed
+// messages were stored inside one wrapper message, which must be decoded to count them.
+func (l *lookup) countRecords(b *recordbatch.Batch) (n int64, err error) {
 	if !b.IsLegacy() {
 		return max(int64(b.Count), 0), nil
 	}
@@ -80,8 +82,8 @@ func (l *lookup) records(b *recordbatch.Batch) (n int64, err error) {
 	return n, err
 }
 
-// firstOffset returns the base offset of a batch; for a wrapper of old messages it
-// is inside.
+// firstOffset returns the base offset of a batch. The header of a wrapper message only has its last
+// offset, so the wrapper is decoded.
 func (l *lookup) firstOffset(b *recordbatch.Batch) int64 {
 	first := b.Offset
 	if !b.IsLegacy() || b.Codec() == recordbatch.CodecNone {

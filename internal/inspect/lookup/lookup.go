@@ -39,7 +39,7 @@ func (p *Partition) Lookup(ctx context.Context, target Target, o Options) (*Resu
 	if err == nil && o.Verify {
 		err = l.verify()
 	}
-	return &l.result, l.inLog(err)
+	return &l.result, l.withLogPath(err)
 }
 
 func (p *Partition) newLookup(ctx context.Context, target Target, o Options) *lookup {
@@ -48,10 +48,9 @@ func (p *Partition) newLookup(ctx context.Context, target Target, o Options) *lo
 	return l
 }
 
-// inLog adds the path of the log to a read error. If the log was truncated
-// meanwhile, it also advises to look up again, because the previous results prove
-// nothing.
-func (l *lookup) inLog(err error) error {
+// withLogPath adds the path of the log to a read error. If the log was truncated during the
+// lookup, it also advises repeating the lookup, because the steps so far saw a different log.
+func (l *lookup) withLogPath(err error) error {
 	switch {
 	case err == nil || l.ctx.Err() != nil || l.open == nil:
 		return err
@@ -67,7 +66,7 @@ type lookup struct {
 	partition *Partition
 	options   Options
 	result    Result
-	reported  map[fault][]int // where the findings are in result; nil until needed
+	reported  map[fault][]int // the indexes in result.Findings of each kind of finding; nil until needed
 
 	open    *segmentFiles // the segment that is being searched
 	decoder recordbatch.Decoder
@@ -94,7 +93,8 @@ func (l *lookup) report(f finding.Finding) {
 		if l.reported == nil {
 			l.reported = map[fault][]int{}
 		}
-		l.reported[kind], l.result.Findings = append(known, len(all)), append(all, f)
+		l.reported[kind] = append(known, len(all))
+		l.result.Findings = append(all, f)
 	}
 }
 
@@ -104,10 +104,12 @@ type fault struct {
 	file string
 }
 
-// damaged reports damage of the log.
-func (l *lookup) damaged(e *recordbatch.CorruptError) { l.brokenBytes(finding.FromCorrupt(e)) }
+// reportCorruption reports damage of the log.
+func (l *lookup) reportCorruption(e *recordbatch.CorruptError) {
+	l.reportLogDamage(finding.FromCorrupt(e))
+}
 
-func (l *lookup) brokenBytes(f finding.Finding) {
+func (l *lookup) reportLogDamage(f finding.Finding) {
 	f.Broker = cmp.Or(f.Broker, "a fetch that gets here fails, and so does a search by timestamp")
 	l.report(f)
 }
@@ -130,8 +132,8 @@ type segmentFiles struct {
 	checked *sanity.Indexes // nil until they are checked
 }
 
-// use opens the log of a segment. Indexes are opened when they are needed.
-func (l *lookup) use(s *logdir.Segment) (*segmentFiles, error) {
+// openSegment opens the log of a segment. Indexes are opened when they are needed.
+func (l *lookup) openSegment(s *logdir.Segment) (*segmentFiles, error) {
 	if l.open != nil && l.open.segment == s {
 		return l.open, nil
 	}
@@ -154,9 +156,9 @@ func (l *lookup) close() {
 	l.open = nil
 }
 
-// headers visits the headers of the open log from position on, also after damage,
-// until visit returns false.
-func (l *lookup) headers(from int64, visit func(b *recordbatch.Batch) (bool, error)) error {
+// scanHeaders calls visit for each batch header of the open log from a position on, until visit returns
+// false. It reports damage and batches with misplaced offsets, and continues after them.
+func (l *lookup) scanHeaders(from int64, visit func(b *recordbatch.Batch) (bool, error)) error {
 	f := l.open
 	scanner := recordbatch.NewScanner(f.log, f.size, recordbatch.Options{
 		File: f.segment.Log.Path, From: from, Base: f.segment.BaseOffset})
@@ -165,11 +167,12 @@ func (l *lookup) headers(from int64, visit func(b *recordbatch.Batch) (bool, err
 	walk := logcheck.NewWalk(logcheck.SegmentOf(f.segment.Log, listing), f.log, f.size, from, mayBeCompacted)
 	n := 0
 	for b, err := range scanner.Headers() {
-		if n++; n%1024 == 0 && l.ctx.Err() != nil {
+		n++
+		if n%1024 == 0 && l.ctx.Err() != nil {
 			return l.ctx.Err()
 		}
 		if e, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
-			l.brokenBytes(walk.Damage(e))
+			l.reportLogDamage(walk.Damage(e))
 		} else if err != nil {
 			return err
 		} else if misplaced := walk.Batch(b, nil); misplaced != nil {

@@ -8,8 +8,9 @@ import (
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
 // return a later record. This file detects that case, and reports the lost offsets.
 
-// offsetBeforeAnswer returns an offset whose record would have changed the answer, if that may
-// have been lost between two segments or at an end of the log.
+// offsetBeforeAnswer returns an offset that the lookup has skipped, and whose record would have changed
+// the answer. It only does so between two segments or at an end of the log, where a loss leaves no
+// damaged bytes.
 func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 	byOffset := !r.Target.ByTime && r.Target.Special == NotSpecial
 	switch {
@@ -17,7 +18,7 @@ func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 		return r.Target.Offset, true
 	case r.Found == nil:
 		return r.LogEnd, r.LogEnd >= 0
-	case r.Found.BatchPosition > 0:
+	case r.Found.BatchPosition > 0: // the answer is in the middle of a segment
 		return 0, false
 	case byOffset:
 		return r.Target.Offset, r.Target.Offset < r.Found.BatchBaseOffset
@@ -28,7 +29,7 @@ func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 // addLosses adds a finding if the answer is wrong because the partition has lost records.
 func (p *Partition) addLosses(r *Result) {
 	offset, ok := offsetBeforeAnswer(r)
-	if !ok || !evidence.HasReached(p.listing, offset) {
+	if !ok || !evidence.HasReached(p.listing, offset) { // no file shows that the offset was ever written
 		return
 	}
 	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})

@@ -38,27 +38,27 @@ func (l *lookup) byOffset() error {
 // walkOffset searches one segment and adds the walk to the result. It returns the
 // last offset that it read.
 func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err error) {
-	f, err := l.use(s)
+	f, err := l.openSegment(s)
 	if err != nil {
 		return 0, err
 	}
 	w := Walk{Segment: s, LogSize: f.size, FromOffset: target, FetchPosition: -1}
 	w.Offset = l.searchOffset(target)
-	w.StartPosition = l.start(&w.Offset, target)
+	w.StartPosition = l.startPosition(&w.Offset, target)
 	w.EndPosition = w.StartPosition
 	last = s.BaseOffset - 1
-	err = l.headers(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
-		w.pass(b)
+	err = l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
+		w.countBatch(b)
 		last = max(last, b.LastOffset())
 		if b.LastOffset() < target {
-			n, err := l.records(b)
+			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err
 		}
 		if w.FetchPosition < 0 {
 			w.FetchPosition = b.Position
 		}
-		found, decoded, err := l.land(b, func(r *recordbatch.Record) bool { return r.Offset >= target })
+		found, decoded, err := l.findRecord(b, func(r *recordbatch.Record) bool { return r.Offset >= target })
 		w.Records += decoded
 		l.result.Found = found
 		return found == nil, err
@@ -70,8 +70,8 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	return last, err
 }
 
-// pass counts a batch whose header was read.
-func (w *Walk) pass(b *recordbatch.Batch) {
+// countBatch counts a batch whose header was read.
+func (w *Walk) countBatch(b *recordbatch.Batch) {
 	w.Batches++
 	if len(w.Scanned) < maxScanned {
 		w.Scanned = append(w.Scanned, b.Position)

@@ -42,40 +42,49 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	switch {
 	case in.Dir != nil:
 		chosen := s.Filter().Select(in.Dir.Partitions)
-		if served := slices.DeleteFunc(slices.Clone(chosen), func(ref logdir.PartitionRef) bool { return ref.Dir.Marker != logdir.NoMarker }); len(served) > 0 {
+		// Prefer the directory that a broker serves to one that ends in -delete, -future or -stray.
+		hasMarker := func(ref logdir.PartitionRef) bool { return ref.Dir.Marker != logdir.NoMarker }
+		if served := slices.DeleteFunc(slices.Clone(chosen), hasMarker); len(served) > 0 {
 			chosen = served
 		}
-		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !s.FS().Packed(in.Path) {
-			return nil, nil, fmt.Errorf("%s: is a log directory; lookup needs one partition of it: name it, or use --topic and --partition", in.Path)
+		// An archive with a single partition needs no --topic or --partition.
+		isArchive := s.FS().Packed(in.Path)
+		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !isArchive {
+			return nil, nil, fmt.Errorf("%s is a log dir, but lookup needs one partition of it. Name the partition directory, or add --topic and --partition", in.Path)
 		}
 		if listing, err = chosen[0].Open(); err != nil {
 			return nil, nil, err
 		}
-	case in.File == nil:
+	case in.File == nil: // a partition directory
 	case in.File.File.Kind.IsIndex():
-		return nil, nil, fmt.Errorf("%s: lookup needs its .log, which isn't beside it", in.Path)
+		return nil, nil, fmt.Errorf("%s: lookup needs the .log of this index, and that file isn't in the same directory", in.Path)
 	case in.File.File.Kind != logdir.KindLog || !in.File.File.HasOffset:
 		return nil, nil, fmt.Errorf("%s: lookup needs a partition directory or a .log named by its base offset", in.Path)
 	default:
 		listing = in.File.Partition()
 	}
-	gone := listing.View(ctx, func(v *logdir.View) error {
+	// ErrChanged asks View to repeat the function if a running broker may have changed the files.
+	viewErr := listing.View(ctx, func(v *logdir.View) error {
 		if p, err = partitionOf(s, v, in.File); err != nil {
 			return logdir.ErrChanged
 		}
 		r, err = p.Lookup(ctx, target, o)
-		alarms := err != nil
+		hasProblem := err != nil
 		for i := range r.Findings {
 			f := &r.Findings[i]
-			alarms = !v.Excuse(f) || f.Code.Unchecked() || alarms
+			explainedByBroker := v.Excuse(f) // for example, a batch that is still being written
+			if !explainedByBroker || f.Code.Unchecked() {
+				hasProblem = true
+			}
 		}
-		if alarms {
+		if hasProblem {
 			return logdir.ErrChanged
 		}
 		return nil
 	})
-	if err = cmp.Or(logdir.Named(gone), err); err == nil {
-		p.remote(s, r)
+	err = cmp.Or(logdir.Named(viewErr), err)
+	if err == nil {
+		p.markRemote(s, r)
 		r.Unread = s.Narrow(p.passedOver(r))
 		if in.File == nil && len(r.Unread) == 0 {
 			p.addLosses(r)
@@ -112,19 +121,19 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	return p, nil
 }
 
-// remote marks a result that remote storage may change. Only a lookup at the start of
-// the log pays for reading the metadata.
-func (p *Partition) remote(s *store.Store, r *Result) {
+// markRemote marks a result that may differ on a broker, because the topic has older segments in remote
+// storage. Finding that out means reading the metadata log, so it is only done where it can matter.
+func (p *Partition) markRemote(s *store.Store, r *Result) {
 	empty := len(p.Segments) == 1 && p.Segments[0].Log.Size == 0
 	anywhere := r.Target.Special == MaxTimestamp // the largest timestamp may be in any segment
 	atStart := empty || r.Found != nil && r.Found.Offset <= p.LogStart
-	first := r.Target.ByTime && (anywhere || atStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
-	if r.Why != BeforeStart && !first {
+	remoteMayMatch := r.Target.ByTime && (anywhere || atStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
+	if r.Why != BeforeStart && !remoteMayMatch {
 		return
 	}
 	if bounds := s.Bounds(p.listing); bounds.Tiered() {
 		r.Tiered = &bounds
-		if first && empty || r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset) {
+		if remoteMayMatch && empty || r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset) {
 			r.Why = Remote
 		}
 	}
@@ -148,7 +157,7 @@ func (p *Partition) EndedIn(r *Result) logdir.Segment {
 	return p.Segments[len(p.Segments)-1]
 }
 
-// floor returns the number of the segment with the greatest base offset ≤ offset,
+// floor returns the index in Segments of the segment with the greatest base offset ≤ offset,
 // or −1.
 func (p *Partition) floor(offset int64) int {
 	return sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > offset }) - 1

@@ -22,7 +22,7 @@ type Result struct {
 	Target Target
 
 	// Considered are the segments whose largest timestamps were compared with the
-	// target, in order; if Chosen, the last one was chosen. It is empty for a
+	// target, in order. Only the last one can be Chosen. It is empty for a
 	// lookup by offset, which chooses the segment by its base offset.
 	Considered []Considered
 
@@ -56,7 +56,7 @@ type Result struct {
 	Truthful *bool
 	// Verified names the indexes that Truthful is about.
 	Verified []string
-	// Unverified means that their logs are damaged, so not every entry could be compared.
+	// Unverified means that the logs of those indexes are damaged, so not every entry could be compared.
 	Unverified bool
 
 	// Findings are the problems found: damage, missing indexes, wrong entries.
@@ -120,19 +120,19 @@ const (
 type Search[E any] struct {
 	File    string
 	State   IndexState
-	Entries int // valid entries, without a zero or stale tail
-	Zeros   int // slots of a zero tail
+	Entries int // current entries, not counting Zeros and Stale
+	Zeros   int // preallocated slots at the end of the file; a slot is the space for one entry
 	Stale   int // slots left over from a truncation
 
 	Read []Read[E] // entries compared, in order
 	Warm bool      // whether the search ended in the warm section
-	// WarmFirstSlot is the first slot of the warm section.
+	// WarmFirstSlot is the first slot of the warm section: the last 8 KiB, which a broker searches first.
 	WarmFirstSlot int
 	Slot          int // slot of the resulting entry; −1 for none
 	Entry         E   // that entry
 }
 
-// Used reports whether the entry was used.
+// Used reports whether the search found an entry, and the scan could start from it.
 func (s *Search[E]) Used() bool { return s.State == IndexUsed && s.Slot >= 0 }
 
 // Read is an entry that a search compared with the target.

@@ -74,7 +74,7 @@ func (l *lookup) logEnd() (int64, error) {
 // maxTimestamp returns the largest timestamp of all segments, or 0 if none has any.
 func (l *lookup) maxTimestamp() (largest int64, err error) {
 	for i := range l.partition.Segments {
-		c, err := l.largest(&l.partition.Segments[i], math.MaxInt64)
+		c, err := l.largestTimestamp(&l.partition.Segments[i], math.MaxInt64)
 		if err != nil {
 			return 0, err
 		}

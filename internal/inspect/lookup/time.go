@@ -6,18 +6,20 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// byTime finds the first record at or after the target time, as a broker does for a ListOffsets request.
+// It searches only the first segment whose largest timestamp reaches the target.
 func (l *lookup) byTime() error {
 	p, target := l.partition, l.result.Target.Timestamp
 	largest := int64(-1)
 	for i := range p.Segments {
 		s := &p.Segments[i]
-		c, err := l.largest(s, target)
+		c, err := l.largestTimestamp(s, target)
 		if err != nil {
 			return err
 		}
 		// When it looks for the largest timestamp, a broker ignores the modification times of files.
-		counts := c.Source != FromModTime || l.result.Target.Special != MaxTimestamp
-		c.Chosen = counts && c.Timestamp >= target
+		eligible := c.Source != FromModTime || l.result.Target.Special != MaxTimestamp
+		c.Chosen = eligible && c.Timestamp >= target
 		l.result.Considered = append(l.result.Considered, c)
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)
@@ -46,7 +48,7 @@ func (l *lookup) findMissed(later []logdir.Segment) error {
 	defer func() { l.result.Walks, l.result.Found = walks, nil }() // the result shows what a broker does
 	for i := range later {
 		s := &later[i]
-		c, err := l.largest(s, target)
+		c, err := l.largestTimestamp(s, target)
 		if err == nil && c.Source != FromModTime && c.Timestamp >= target {
 			err = l.walkTime(s, target)
 		}
@@ -62,7 +64,7 @@ func (l *lookup) findMissed(later []logdir.Segment) error {
 }
 
 // lowestOffset returns the offset below which a lookup by time ignores records. For the
-// largest timestamp, a broker also considers deleted records that are still on its disk.
+// largestTimestamp timestamp, a broker also considers deleted records that are still on its disk.
 func (l *lookup) lowestOffset() int64 {
 	if l.result.Target.Special == MaxTimestamp {
 		return l.partition.Segments[0].BaseOffset
@@ -70,20 +72,20 @@ func (l *lookup) lowestOffset() int64 {
 	return l.partition.LogStart
 }
 
-// largest returns the largest timestamp of a segment, or one that is large enough.
-// It combines the last entry of the .timeindex, if it matches the log, with the
-// rest of the log after it (LogSegment.largestTimestamp, loadLargestTimestamp).
-func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
+// largestTimestamp returns the largest timestamp of a segment, but stops early at one that reaches the
+// target. It uses the last entry of the .timeindex, if that matches the log, and scans the log after that
+// entry (Kafka's LogSegment.largestTimestamp and loadLargestTimestamp).
+func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, error) {
 	c := Considered{Segment: s, Timestamp: -1, Source: FromLog}
-	if _, err := l.use(s); err != nil {
+	if _, err := l.openSegment(s); err != nil {
 		return c, err
 	}
 	from, indexed := int64(0), false
-	if x := l.times(); x.state == IndexUsed {
+	if x := l.timeIndex(); x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
 		switch {
 		case err != nil:
-			x.unreadable(l, err)
+			x.reportUnreadable(l, err)
 		case !l.timeFits(e):
 			l.reportIndexFaults()
 		default:
@@ -92,10 +94,10 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 				return c, nil
 			}
 			search := l.searchOffset(e.Offset)
-			from = l.start(&search, e.Offset)
+			from = l.startPosition(&search, e.Offset)
 		}
 	}
-	err := l.headers(from, func(b *recordbatch.Batch) (bool, error) {
+	err := l.scanHeaders(from, func(b *recordbatch.Batch) (bool, error) {
 		if b.MaxTimestamp > c.Timestamp {
 			c.Timestamp, c.Source = b.MaxTimestamp, FromLog
 		}
@@ -104,10 +106,12 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 	listing := l.partition.listing
 	closed := listing.Next(s.BaseOffset) >= 0 || listing.Closed()
 	if indexed && closed && c.Timestamp >= target {
-		l.reportIndexFaults() // a broker goes by the last entry of a closed segment, and skips it
+		// The log has a later timestamp than its .timeindex. For a closed segment, a broker trusts the
+		// index, and would wrongly skip the segment.
+		l.reportIndexFaults()
 	}
-	if c.Timestamp >= 0 && l.times().state == IndexMissing {
-		l.missing(indexfile.Time)
+	if c.Timestamp >= 0 && l.timeIndex().state == IndexMissing {
+		l.reportMissing(indexfile.Time)
 	}
 	if c.Timestamp < 0 {
 		c.Timestamp, c.Source = s.Log.ModTime.UnixMilli(), FromModTime
@@ -117,7 +121,7 @@ func (l *lookup) largest(s *logdir.Segment, target int64) (Considered, error) {
 
 // walkTime searches one segment and adds the walk to the result.
 func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
-	f, err := l.use(s)
+	f, err := l.openSegment(s)
 	if err != nil {
 		return err
 	}
@@ -125,9 +129,10 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	w := Walk{Segment: s, LogSize: f.size, Time: &search}
 	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())
 	w.Offset = l.searchOffset(w.FromOffset)
-	w.StartPosition = l.start(&w.Offset, w.FromOffset)
-	needsProof := search.Used() && search.Entry.Offset >= l.lowestOffset()
-	if needsProof && !l.probe().TimeFits(search.Entry, w.StartPosition) {
+	w.StartPosition = l.startPosition(&w.Offset, w.FromOffset)
+	// An entry below the log start offset doesn't decide where the scan begins, so it isn't checked.
+	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()
+	if startsAtEntry && !l.probe().TimeFits(search.Entry, w.StartPosition) {
 		l.reportIndexFaults()
 		search.State = IndexLies
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
@@ -142,17 +147,17 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 // scanTime scans from w.StartPosition until it finds the record.
 func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
-	err := l.headers(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
-		w.pass(b)
+	err := l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
+		w.countBatch(b)
 		if b.MaxTimestamp < target {
-			n, err := l.records(b)
+			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err
 		}
 		if w.FetchPosition < 0 {
 			w.FetchPosition = b.Position
 		}
-		found, decoded, err := l.land(b, func(r *recordbatch.Record) bool {
+		found, decoded, err := l.findRecord(b, func(r *recordbatch.Record) bool {
 			return r.Timestamp >= target && r.Offset >= l.lowestOffset()
 		})
 		w.Records += decoded

@@ -10,9 +10,10 @@ import (
 // verify checks the indexes of the segments that were searched, and repeats the lookup without
 // indexes. If the two results differ, it keeps the second.
 func (l *lookup) verify() error {
-	truthful, checked := true, false
+	indexesMatch := true
+	checked := false // whether there was any index to check
 	for i := range l.result.Walks {
-		if _, err := l.use(l.result.Walks[i].Segment); err != nil {
+		if _, err := l.openSegment(l.result.Walks[i].Segment); err != nil {
 			return err
 		}
 		l.reportIndexFaults()
@@ -21,20 +22,22 @@ func (l *lookup) verify() error {
 		l.noteVerified(x)
 	}
 	for i := range l.result.Findings {
-		if f := &l.result.Findings[i]; f.Slot >= 0 && f.Severity == finding.Error {
-			truthful = false
+		if f := &l.result.Findings[i]; f.Slot >= 0 && f.Severity == finding.Error { // a wrong index entry
+			indexesMatch = false
 		}
 	}
-	plain := l.partition.newLookup(l.ctx, l.result.Target, Options{NoIndex: true})
-	defer plain.close()
-	if err := plain.run(); err != nil {
+	unindexed := l.partition.newLookup(l.ctx, l.result.Target, Options{NoIndex: true})
+	defer unindexed.close()
+	if err := unindexed.run(); err != nil {
 		return err
 	}
-	for _, f := range plain.result.Findings {
-		l.report(f) // damage before the position from the index
+	for _, f := range unindexed.result.Findings {
+		l.report(f) // only this scan sees damage before the position that the index gave
 	}
-	if with, without := l.result.Found, plain.result.Found; !same(with, without) {
-		truthful = false
+	with := l.result.Found
+	without := unindexed.result.Found
+	if !same(with, without) {
+		indexesMatch = false
 		f := finding.At(finding.IndexOffsetMismatch, l.partition.Path)
 		if l.result.Target.ByTime {
 			f.Code = finding.TimeIndexMismatch
@@ -42,12 +45,12 @@ func (l *lookup) verify() error {
 		f.Message = fmt.Sprintf("with the index the lookup lands %s, without it %s", with.where(), without.where())
 		f.Broker = "a broker uses the index, and so returns the wrong result"
 		l.report(f)
-		l.result.Found, l.result.Why = without, plain.result.Why
-		l.result.Missed = plain.result.Missed
-		l.result.LogEnd, l.result.LargestTimestamp = plain.result.LogEnd, plain.result.LargestTimestamp
+		l.result.Found, l.result.Why = without, unindexed.result.Why
+		l.result.Missed = unindexed.result.Missed
+		l.result.LogEnd, l.result.LargestTimestamp = unindexed.result.LogEnd, unindexed.result.LargestTimestamp
 	}
-	if checked || !truthful {
-		l.result.Truthful = &truthful
+	if checked || !indexesMatch {
+		l.result.Truthful = &indexesMatch
 	}
 	return nil
 }
@@ -75,6 +78,7 @@ func same(a, b *Found) bool {
 	return *a == *b
 }
 
+// where describes a result for a message. f may be nil.
 func (f *Found) where() string {
 	if f == nil {
 		return "nowhere"

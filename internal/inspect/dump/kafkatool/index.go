@@ -23,7 +23,8 @@ func OffsetIndex(ctx context.Context, index, log File, base int64) (report Repor
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return Report{}, err
 		}
-		if slot++; slot > 1 && e.Offset == base { // the tool takes it for preallocated space
+		slot++
+		if slot > 1 && e.Offset == base { // the tool takes it for preallocated space
 			break
 		}
 		position := int64(e.Position)
@@ -68,12 +69,13 @@ func TimeIndex(ctx context.Context, index, offsetIndex, log File, base int64) (r
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return Report{}, err
 		}
-		if slot++; slot > 1 && e.Offset == base { // the tool takes it for preallocated space
+		slot++
+		if slot > 1 && e.Offset == base { // the tool takes it for preallocated space
 			break
 		}
 		thrown, err := check.entry(e)
 		if err == nil && thrown == nil && slot == 1 {
-			// The tool reads the rest of the log for every entry. Once is enough to meet its damage.
+			// The tool reads the rest of the log for every entry. Doing so once finds the same damage.
 			thrown, err = check.skipRest()
 		}
 		if err != nil {
@@ -101,6 +103,7 @@ type timeCheck struct {
 	mismatches, outOfOrder, notFound summary
 }
 
+// entry compares one entry with the log, and returns the exception at which the tool would stop, or nil.
 func (c *timeCheck) entry(e indexfile.TimeEntry) (*indexfile.KafkaError, error) {
 	previous := c.previous
 	c.previous = e.Timestamp
@@ -145,6 +148,7 @@ func (c *timeCheck) batchWith(offset int64) (*recordbatch.Batch, *indexfile.Kafk
 	return b, thrown, err
 }
 
+// skipRest reads the remaining headers of the log, and returns the exception that Kafka would throw.
 func (c *timeCheck) skipRest() (*indexfile.KafkaError, error) {
 	for {
 		if b, thrown, err := c.headers.Next(); b == nil {

@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// avroWriters walk a record. The library only parses the schema: it would build the whole
-// record in memory before a limit could apply, not say at which byte it failed, and take
-// many times as long.
+// avroWriters convert a value of each Avro type to JSON. The Avro library is only used to parse the schema.
+// Its decoder would build the whole record in memory before a limit could apply, wouldn't say at which byte
+// it failed, and is much slower.
 var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"null":    func(w *writer, _ *avroType) *Error { w.literal("null"); return nil },
 	"boolean": (*writer).avroBoolean,
@@ -32,7 +32,7 @@ func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 		return t.name, w.logicalBytes(w.data[w.at:], t.logical)
 	}
 	err := t.write(w, t)
-	w.unused = w.at < len(w.data)
+	w.hasExtraBytes = w.at < len(w.data)
 	return t.name, err
 }
 
@@ -45,6 +45,7 @@ func (w *writer) take(n int) ([]byte, *Error) {
 	return w.data[w.at-n : w.at], nil
 }
 
+// long reads a zigzag varint.
 func (w *writer) long() (int64, *Error) {
 	u, n := binary.Uvarint(w.data[w.at:])
 	if n == 0 {
@@ -203,7 +204,7 @@ func (w *writer) avroBlocks(t *avroType, opening, closing byte) *Error {
 func (w *writer) blockCount() (int, *Error) {
 	start := w.at
 	count, err := w.long()
-	if err == nil && count < 0 { // the size of the block follows
+	if err == nil && count < 0 { // a negative count means that the block's size in bytes follows
 		count = -count
 		_, err = w.long()
 	}

@@ -38,7 +38,8 @@ func (r *Registry) compile(s *stored) *compiled {
 		return c
 	}
 	all := closure{registry: r, seen: map[string]bool{}}
-	switch c.err = all.add(fmt.Sprint("schema ", s.ID), s); {
+	c.err = all.add(fmt.Sprint("schema ", s.ID), s)
+	switch {
 	case c.err != nil:
 	case s.Format == formatAvro:
 		c.codec, c.err = compileAvro(all.sources)
@@ -52,7 +53,8 @@ func (r *Registry) compile(s *stored) *compiled {
 	return c
 }
 
-// closure collects a schema after all that it refers to.
+// closure collects a schema and all schemas that it refers to, directly or not. In sources, each schema
+// comes after those that it refers to.
 type closure struct {
 	registry *Registry
 	seen     map[string]bool
@@ -61,7 +63,8 @@ type closure struct {
 }
 
 func (c *closure) add(name string, s *stored) error {
-	if c.size += len(s.Text); c.size > maxSchemaText || len(c.seen) > maxReferences {
+	c.size += len(s.Text)
+	if c.size > maxSchemaText || len(c.seen) > maxReferences {
 		return fmt.Errorf("it exceeds kafsck's limit of %d MiB or %d references", maxSchemaText>>20, maxReferences)
 	}
 	for _, ref := range s.References {
@@ -101,7 +104,7 @@ func (c jsonCodec) decode(w *writer, _ []int64) (string, *Error) {
 	}
 	out := bytes.NewBuffer(w.out)
 	if err := json.Compact(out, data); err != nil {
-		// Only Unmarshal reports the place.
+		// Unlike Compact, Unmarshal reports at which byte the error is.
 		if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); ok {
 			w.at += max(int(syntax.Offset)-1, 0)
 		}

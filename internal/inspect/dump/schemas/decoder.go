@@ -6,7 +6,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The first byte of a frame says how it names the schema.
+// Confluent's serializers put a frame before the data, or into a record header. Its first byte says
+// whether an id or a GUID of the schema follows.
 const (
 	magicID   = 0
 	magicGUID = 1
@@ -21,10 +22,10 @@ type Decoder struct {
 // sideDecoder decodes the keys or the values.
 type sideDecoder struct {
 	registry *Registry
-	subject  string // such as "orders-value"
-	expected bool   // whether data without a schema is an error
-	last     *stored
-	indexes  []int64
+	subject  string  // such as "orders-value"
+	expected bool    // whether data without a schema is an error
+	last     *stored // the schema that was last found by id, which the next record usually has too
+	indexes  []int64 // for Protobuf, the path to the message type in the schema
 	writer
 }
 
@@ -33,12 +34,12 @@ type sideDecoder struct {
 // always must. Other data is decoded only if every byte fits a known schema.
 func (r *Registry) Decoder(topic string, allValues bool) *Decoder {
 	return &Decoder{
-		key:   sideDecoder{registry: r, subject: topic + "-key", expected: r.has(topic + "-key")},
-		value: sideDecoder{registry: r, subject: topic + "-value", expected: allValues || r.has(topic+"-value")},
+		key:   sideDecoder{registry: r, subject: topic + "-key", expected: r.hasSubject(topic + "-key")},
+		value: sideDecoder{registry: r, subject: topic + "-value", expected: allValues || r.hasSubject(topic+"-value")},
 	}
 }
 
-// Decode decodes a record. It returns nil if neither side has a schema or should
+// Decode decodes a record. It returns nil if neither its key nor its value has a schema or should
 // have one. The result is valid until the next call.
 func (d *Decoder) Decode(r *recordbatch.Record) *Record {
 	var keyHeader, valueHeader recordbatch.Header
@@ -68,7 +69,8 @@ func (d *Decoder) Decode(r *recordbatch.Record) *Record {
 // decode decodes data, whose frame is in header if that has a value.
 func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) {
 	guess := !d.expected && !header.HasValue
-	// Many a plain long is also a frame and a small record.
+	// If nothing says that the data has a schema, skip data that can't be a frame. Also skip 8 bytes: a
+	// plain 64-bit integer often looks like a frame with a small record.
 	if guess && (len(data) < 5 || len(data) == 8 || data[0] > magicGUID) {
 		return
 	}
@@ -80,11 +82,11 @@ func (d *sideDecoder) decode(to *Side, data []byte, header *recordbatch.Header) 
 		to.Name, err = d.body(s)
 	}
 	switch {
-	case guess && (err != nil || d.unused):
+	case guess && (err != nil || d.hasExtraBytes): // the data only happened to look like a frame
 		*to = Side{}
 	case err != nil:
 		to.Err = err
-	case s.gone:
+	case s.hardDeleted:
 		d.at = 0
 		to.JSON, to.Err = d.out, d.fail("schema %d was deleted permanently, so consumers can't get it", s.ID)
 	default:
@@ -119,13 +121,17 @@ func (d *sideDecoder) frame() (s *stored, err *Error) {
 		if d.last == nil || d.last.ID != id {
 			d.last = d.registry.find(id, d.subject)
 		}
-		if s, d.at = d.last, 1; s == nil {
+		s = d.last
+		d.at = 1
+		if s == nil {
 			return nil, d.fail("schema %d is not among the schemas", id)
 		}
 		d.at += 4
 	case b[0] == magicGUID && len(b) > len(guid{}):
 		id := guid(b[1:])
-		if s, d.at = pick(d.registry.byGUID[id], func(*stored) bool { return true }), 1; s == nil {
+		s = pick(d.registry.byGUID[id], func(*stored) bool { return true })
+		d.at = 1
+		if s == nil {
 			return nil, d.fail("schema %v is not among the schemas", id)
 		}
 		d.at += len(id)

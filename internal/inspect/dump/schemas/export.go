@@ -56,8 +56,8 @@ func (r *Registry) importPage(entries *json.Decoder) (n int, err error) {
 	return n, err
 }
 
-// entryReader fails if a decoder wants more than the limit for one entry: a decoder
-// buffers a whole value before it looks at it.
+// entryReader limits the size of one entry of an export. The limit must apply while reading, because a
+// json.Decoder buffers a whole value before it returns anything.
 type entryReader struct {
 	r       io.Reader
 	entries *json.Decoder

@@ -40,7 +40,8 @@ type rule struct {
 	Disabled                    bool
 }
 
-// guid returns the stated GUID, or computes it as the registry's Schema.updateHash.
+// guid returns the GUID that is stored with the schema. If there is none, it computes the GUID as the
+// registry's Schema.updateHash does.
 func (s *stored) guid() guid {
 	stated, _ := hex.DecodeString(strings.ReplaceAll(s.GUID, "-", ""))
 	for _, b := range [][]byte{s.MD5, stated} {

@@ -13,14 +13,14 @@ type compiled struct {
 	size  int // an estimate of its memory
 }
 
-// inUse holds the schemas that are compiled, oldest first.
+// inUse is the cache of compiled schemas, oldest first.
 type inUse struct {
 	mutex   sync.Mutex
 	schemas []*stored
 	size    int
 }
 
-// codecOf compiles a schema unless it is in use, and drops the oldest ones to make room.
+// codecOf returns a compiled schema from the cache, or compiles it and evicts the oldest ones to make room.
 // Only one schema is compiled at a time, since that takes far more memory than the result.
 func (r *Registry) codecOf(s *stored) (codec, error) {
 	if c := s.compiled.Load(); c != nil {
@@ -32,8 +32,10 @@ func (r *Registry) codecOf(s *stored) (codec, error) {
 	c := s.compiled.Load()
 	if c == nil {
 		c = r.compile(s)
-		for u.size += c.size; u.size > maxInUse && len(u.schemas) > 0; u.schemas = u.schemas[1:] {
+		u.size += c.size
+		for u.size > maxInUse && len(u.schemas) > 0 {
 			u.size -= u.schemas[0].compiled.Swap(nil).size
+			u.schemas = u.schemas[1:]
 		}
 		s.compiled.Store(c)
 		u.schemas = append(u.schemas, s)

@@ -13,14 +13,14 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// dynamicpb and protojson define the JSON of a message, but they have no limit on
-// memory, don't say where data is wrong, and take many times as long as a dump
-// without them. So every message is first walked with protowire, which finds the
-// faults and already gives that JSON for a plain message. The two write the others:
-// well-known types, and messages in which a later value replaces an earlier one.
+// This file converts Protobuf messages to JSON. The libraries dynamicpb and protojson define that JSON, but
+// they have no limit on memory, don't say where the data is wrong, and are slow. So this file reads every
+// message itself with protowire, which finds the faults and gives the same JSON for an ordinary message.
+// It uses the libraries only for well-known types, and for messages in which a later value of a field
+// replaces an earlier one.
 
 const (
-	maxDynamic = 256 << 10 // bytes for dynamicpb, which needs hundreds of times as many
+	maxDynamic = 256 << 10 // the largest message for dynamicpb, which needs hundreds of times that much memory
 	maxSpans   = 1 << 20   // values that wait to be written
 )
 
@@ -28,7 +28,7 @@ const (
 type protobufState struct {
 	schema   *protoSchema
 	spans    []span // of all messages that are open
-	dynamic  bool   // dynamicpb will write a message around this one
+	dynamic  bool   // an enclosing message will be written again by dynamicpb
 	unpacked int    // bytes of JSON that it will write for the contents of Any values
 }
 
@@ -52,7 +52,8 @@ func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
 // message writes the message that is in the bytes of whole.
 func (w *writer) message(m *protoMessage, whole span) *Error {
 	p, start := &w.protobuf, len(w.out)
-	open, inside := len(p.spans), p.dynamic
+	open := len(p.spans)
+	inside := p.dynamic // an enclosing message goes to dynamicpb, and includes this one
 	defer func() { p.spans, p.dynamic = p.spans[:open], inside }()
 	spans, replaced, err := w.split(m, whole)
 	if err != nil || m.name == "google.protobuf.Timestamp" && w.timestamp(spans) {
@@ -104,10 +105,10 @@ func (w *writer) tryAny(spans []span, keep bool) *Error {
 	return err
 }
 
-// rewrite replaces the text from start on with that of protojson. The plain fields
-// stay if there is none, as for an Any of an unknown type: consumers read those.
+// rewrite replaces the text from start on with the JSON that protojson gives for the message. If
+// protojson fails, as for an Any of an unknown type, the text with the message's plain fields stays.
 func (w *writer) rewrite(m *protoMessage, data []byte, start int) {
-	defer func() { _ = recover() }() // protojson trusts a schema that defines a well-known type itself
+	defer func() { _ = recover() }() // protojson can panic if a schema has its own definition of a well-known type
 	value := dynamicpb.NewMessage(m.descriptor)
 	if proto.Unmarshal(data, value) != nil {
 		return
@@ -133,7 +134,8 @@ func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool
 		s, err := w.wireValue(number, wire, whole.end)
 		i, known := slices.BinarySearch(m.numbers, number)
 		if !known {
-			if w.unused = true; err != nil {
+			w.hasExtraBytes = true
+			if err != nil {
 				return nil, false, err
 			}
 			continue
@@ -144,16 +146,18 @@ func (w *writer) split(m *protoMessage, whole span) (spans []span, replaced bool
 		case err != nil:
 			return nil, false, err.in(f.name)
 		case s.packed && (wire != protowire.BytesType || !f.list || f.message != nil):
-			w.unused = true // a value of another wire type is an unknown field
+			w.hasExtraBytes = true // a value of another wire type is an unknown field
 			continue
 		case len(p.spans) == maxSpans:
 			return nil, false, w.fail("it exceeds kafsck's limit of %d values", maxSpans)
 		}
-		replaced, oneofs = replaced || oneofs&f.oneof != 0, oneofs|f.oneof
+		replaced = replaced || oneofs&f.oneof != 0 // a second field of the same oneof replaces the first
+		oneofs |= f.oneof
 		sorted = sorted && (len(p.spans) == first || p.spans[len(p.spans)-1].field <= s.field)
 		p.spans = append(p.spans, s)
 	}
-	if spans = p.spans[first:]; !sorted {
+	spans = p.spans[first:]
+	if !sorted {
 		slices.SortStableFunc(spans, func(a, b span) int { return cmp.Compare(a.field, b.field) })
 	}
 	for i := 1; i < len(spans) && !replaced; i++ {
@@ -194,7 +198,7 @@ func (w *writer) wireValue(number protowire.Number, wire protowire.Type, end int
 }
 
 // fields writes a message as an object. A field that is absent has its default,
-// unless the schema distinguishes the two.
+// unless the schema distinguishes an absent field from its default.
 func (w *writer) fields(m *protoMessage, spans []span) *Error {
 	if err := w.open('{'); err != nil {
 		return err
@@ -273,7 +277,7 @@ func (w *writer) entry(m *protoMessage, whole span) *Error {
 	var pair [2]span
 	key, open := len(w.out), len(w.protobuf.spans)-len(spans)
 	for i, s := range spans {
-		if err == nil && i > 0 && spans[i-1].field == s.field { // what is replaced must be valid too
+		if err == nil && i > 0 && spans[i-1].field == s.field { // a value that a later one replaces must be valid too
 			err = w.value(&m.fields[s.field], pair[s.field])
 			w.out = w.out[:key]
 		}
@@ -286,7 +290,7 @@ func (w *writer) entry(m *protoMessage, whole span) *Error {
 	if err != nil {
 		return err
 	}
-	if w.out[key] != '"' {
+	if w.out[key] != '"' { // a JSON key must be a string, even if the map's key is a number
 		w.out = append(slices.Insert(w.out, key, '"'), '"')
 	}
 	w.literal(":")

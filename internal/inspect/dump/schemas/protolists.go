@@ -9,22 +9,24 @@ var protoToken = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//.
 //
 //	(confluent.field_meta).tags = ["PII", "PRIVATE"]
 //
-// by a 0. The registry's parser accepts and writes such lists, but protoc's grammar has
-// none, and no option that kafsck needs is one. All positions stay as they are.
+// by a 0. The registry's parser accepts and writes such lists, but protoc's grammar doesn't
+// allow them, and kafsck needs none of these options. The text keeps its length, so that the positions
+// in error messages stay right.
 func withoutOptionLists(text string) string {
 	out := []byte(text)
 	previous, depth, start := "", 0, 0
 	for _, at := range protoToken.FindAllStringIndex(text, -1) {
 		token := text[at[0]:at[1]]
 		switch {
-		case token[0] == '/':
+		case token[0] == '/': // a comment
 			continue
 		case token == "[" && depth > 0:
 			depth++
 		case token == "[" && previous == "=":
 			depth, start = 1, at[0]
 		case token == "]" && depth > 0:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				blank(out[start:at[1]])
 				out[start] = '0'
 			}

@@ -22,11 +22,11 @@ import (
 
 // protoSchema is a compiled Protobuf schema.
 type protoSchema struct {
-	top      []*protoMessage // those that the first message index counts
+	top      []*protoMessage // the top-level messages of the file
 	messages map[protoreflect.FullName]*protoMessage
 	files    protoregistry.Files
 	types    *dynamicpb.Types
-	spelled  map[protoreflect.FullName]bool // entries of maps that the text has as messages
+	spelled  map[protoreflect.FullName]bool // the map entry types that the schema's text spells out as messages
 }
 
 // protoMessage is what decoding needs of a message's descriptor, looked up once.
@@ -89,9 +89,9 @@ func compileProtobuf(sources []source) (codec, error) {
 	return s, nil
 }
 
-// parse parses a file without the options that don't change how it is read: the
-// registry accepts any, defined or not. It accepts the entry of a map
-// as a message with the option map_entry, as older registries wrote it.
+// parse parses a file, and drops the options that don't affect decoding, because the registry accepts
+// even undefined ones. It also accepts a map's entry type that is written as a message with the option
+// map_entry, as older registries wrote it.
 func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto, err error) {
 	defer func() { // the parser panics on some texts; the compiler guards it likewise
 		if p := recover(); p != nil {
@@ -227,9 +227,9 @@ func (s *protoSchema) field(d protoreflect.FieldDescriptor) protoField {
 	return f
 }
 
-// choose returns the message that the indexes of a frame lead to, or nil. Java counts
-// nested messages in the text; other clients count in the descriptor, which has a
-// hidden message for each map. Java's count wins if it leads anywhere.
+// choose returns the message type that a record names, or nil. The indexes are a path: [1, 0] is the first
+// message nested in the second top-level message. The Java client counts the messages in the schema's text.
+// Other clients count in the descriptor, which has a hidden message for each map. Java's way is tried first.
 func (s *protoSchema) choose(indexes []int64) (m *protoMessage) {
 	written, nested := s.top, s.top
 	for _, i := range indexes {

@@ -16,7 +16,8 @@ func (w *writer) value(f *protoField, s span) *Error {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
 		return w.message(f.message, s)
 	case protoreflect.StringKind:
-		if w.at = int(s.start); f.utf8 && !utf8.Valid(w.data[s.start:s.end]) {
+		w.at = int(s.start)
+		if f.utf8 && !utf8.Valid(w.data[s.start:s.end]) {
 			return w.fail("the string is not UTF-8")
 		}
 		return w.text(w.data[s.start:s.end])
@@ -60,7 +61,7 @@ func (w *writer) enum(d protoreflect.EnumDescriptor, n protoreflect.EnumNumber) 
 // timestamp writes a google.protobuf.Timestamp, the one well-known type that most
 // records have. It reports whether the time is valid.
 func (w *writer) timestamp(spans []span) bool {
-	var parts [2]uint64
+	var parts [2]uint64 // the fields seconds and nanos
 	for _, s := range spans {
 		parts[s.field%2] = s.number
 	}
@@ -68,6 +69,7 @@ func (w *writer) timestamp(spans []span) bool {
 	if seconds < firstSecond || seconds > lastSecond || fraction < 0 || fraction >= unit {
 		return false
 	}
+	// Print 0, 3, 6 or 9 decimals, as protojson does.
 	for unit > 1 && fraction%1000 == 0 {
 		fraction, unit = fraction/1000, unit/1000
 	}

@@ -11,8 +11,8 @@ import (
 // Record is the decoded key and value of a record.
 type Record struct{ Key, Value Side }
 
-// Side is a key or a value. It has both JSON and Err if its schema was deleted for
-// good: kafsck can read it, and consumers can't.
+// Side is a key or a value. It has both JSON and Err if its schema was deleted
+// permanently: kafsck can still decode it, but consumers can't.
 type Side struct {
 	JSON   []byte // one line; nil if it wasn't decoded
 	ID     int32  // of the schema
@@ -66,10 +66,11 @@ func (r *Record) Failure() string {
 	return strings.Join(parts, "; ")
 }
 
-// Redact removes all that comes from the contents. Errors keep their places.
+// Redact removes everything that could reveal the record's contents. An error keeps its byte and field.
 func (r *Record) Redact() {
 	for _, s := range []*Side{&r.Key, &r.Value} {
-		if s.JSON = nil; s.Err != nil {
+		s.JSON = nil
+		if s.Err != nil {
 			s.Err.Reason = "undecodable"
 		}
 	}

@@ -36,12 +36,12 @@ type stored struct {
 	Format     string      `json:"schemaType"`
 	Text       string      `json:"schema"`
 	References []reference `json:"references"`
-	Deleted    bool        `json:"deleted"` // softly: the id still works
+	Deleted    bool        `json:"deleted"` // soft-deleted: consumers can still get the schema by its id
 	identity
 
-	subject  subject
-	gone     bool                     // deleted for good: the registry no longer knows it
-	compiled atomic.Pointer[compiled] // nil unless it is in use
+	subject     subject
+	hardDeleted bool                     // deleted permanently: the registry no longer knows it
+	compiled    atomic.Pointer[compiled] // nil unless the schema is in the cache of compiled schemas
 }
 
 type reference struct {
@@ -100,7 +100,7 @@ func (r *Registry) Apply(key, value []byte) bool {
 	switch {
 	case value == nil:
 		if old := r.versions[named][k.Version]; old != nil && k.Type == "SCHEMA" {
-			old.gone = true
+			old.hardDeleted = true
 		}
 	case k.Type == "SCHEMA" && s.Text != "":
 		s.Subject, s.Version = k.Subject, k.Version
@@ -116,13 +116,13 @@ func (r *Registry) Apply(key, value []byte) bool {
 	return false
 }
 
-// clear deletes for good what was deleted softly: in a subject, in a whole context
-// if the subject has no name, or everywhere.
+// clear permanently deletes the soft-deleted versions of a subject. If the subject has no name, it does
+// so for the whole context, and with everywhere for all contexts.
 func (r *Registry) clear(named subject, everywhere bool) {
 	for s, versions := range r.versions {
 		if everywhere || s == named || named.name == "" && s.context == named.context {
 			for _, old := range versions {
-				old.gone = old.gone || old.Deleted
+				old.hardDeleted = old.hardDeleted || old.Deleted
 			}
 		}
 	}
@@ -138,11 +138,11 @@ const entryOverhead = 1 << 10
 // add adds an entry whose JSON has this size.
 func (r *Registry) add(s *stored, size int64) {
 	s.subject, s.Format = parseSubject(s.Subject), cmp.Or(s.Format, formatAvro)
-	if old := r.living(s.subject.context, s.ID); old != nil && old.Text != s.Text {
-		return // the registry ignores a second schema under a living id
+	if old := r.current(s.subject.context, s.ID); old != nil && old.Text != s.Text {
+		return // the registry ignores a second schema under an id that is in use
 	}
 	if old := r.versions[s.subject][s.Version]; old != nil && old.ID == s.ID && old.Text == s.Text {
-		old.Deleted, old.gone = s.Deleted, false
+		old.Deleted, old.hardDeleted = s.Deleted, false
 		return
 	}
 	r.size += size + entryOverhead
@@ -160,11 +160,13 @@ func (r *Registry) add(s *stored, size int64) {
 	r.byName[s.subject.name] = append(r.byName[s.subject.name], s)
 }
 
-// pick returns the first living schema that fits, or else the last deleted one.
+// pick returns the first schema that fits and wasn't deleted permanently. If all that fit were, it
+// returns the last of them.
 func pick(list []*stored, fits func(*stored) bool) (found *stored) {
 	for _, s := range list {
 		if fits(s) {
-			if found = s; !s.gone {
+			found = s
+			if !s.hardDeleted {
 				break
 			}
 		}
@@ -172,19 +174,19 @@ func pick(list []*stored, fits func(*stored) bool) (found *stored) {
 	return found
 }
 
-// living returns the schema that has an id in a context now, or nil.
-func (r *Registry) living(context string, id int32) *stored {
-	return pick(r.byID[id], func(s *stored) bool { return !s.gone && s.subject.context == context })
+// current returns the schema that has an id in a context now, or nil.
+func (r *Registry) current(context string, id int32) *stored {
+	return pick(r.byID[id], func(s *stored) bool { return !s.hardDeleted && s.subject.context == context })
 }
 
-// has reports whether any context has a subject of that name.
-func (r *Registry) has(name string) bool {
-	return slices.ContainsFunc(r.byName[name], func(s *stored) bool { return !s.gone })
+// hasSubject reports whether any context has a subject of that name.
+func (r *Registry) hasSubject(name string) bool {
+	return slices.ContainsFunc(r.byName[name], func(s *stored) bool { return !s.hardDeleted })
 }
 
 // find returns the schema that a consumer gets for an id under a subject's name, or
-// nil. Ids repeat across contexts; the first three places are those of the
-// registry's getSchemaKeyUsingContexts.
+// nil. Different contexts can use the same id, so it tries the same three places, in order, as
+// the registry's getSchemaKeyUsingContexts.
 func (r *Registry) find(id int32, name string) *stored {
 	list := r.byID[id]
 	s := cmp.Or(
@@ -192,14 +194,14 @@ func (r *Registry) find(id int32, name string) *stored {
 		pick(list, func(s *stored) bool { return s.subject.name == name }),
 		pick(list, func(s *stored) bool { return s.subject.context == "" }),
 	)
-	// Clients that name subjects after records have their context in the registry's
-	// address. It is known if only one context has the id.
-	if s == nil && len(list) > 0 && !r.has(name) &&
+	// A client that names subjects after record types, and not after topics, chooses its context in the
+	// registry's URL. kafsck can only infer that context if no other one has the id.
+	if s == nil && len(list) > 0 && !r.hasSubject(name) &&
 		!slices.ContainsFunc(list, func(s *stored) bool { return s.subject.context != list[0].subject.context }) {
 		s = list[len(list)-1]
 	}
-	if s != nil && s.gone {
-		return cmp.Or(r.living(s.subject.context, id), s)
+	if s != nil && s.hardDeleted {
+		return cmp.Or(r.current(s.subject.context, id), s)
 	}
 	return s
 }

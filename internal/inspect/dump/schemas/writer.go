@@ -12,17 +12,21 @@ import (
 // writer turns one key or value into JSON, within the limits. It keeps its memory
 // for the next one.
 type writer struct {
-	data   []byte
-	at     int // the next byte of data, or the one that is wrong
-	out    []byte
-	depth  int
-	unused bool // the schema doesn't explain every byte
+	data          []byte
+	at            int // the next byte of data, or the one that is wrong
+	out           []byte
+	depth         int
+	hasExtraBytes bool // the data has bytes that the schema doesn't explain
 
 	protobuf protobufState
 }
 
 func (w *writer) reset(data []byte) {
-	w.data, w.at, w.out, w.depth, w.unused = data, 0, w.out[:0], 0, false
+	w.data = data
+	w.at = 0
+	w.out = w.out[:0]
+	w.depth = 0
+	w.hasExtraBytes = false
 }
 
 func (w *writer) fail(format string, args ...any) *Error {
@@ -35,15 +39,16 @@ func (w *writer) tooLong() *Error {
 
 // open begins an object or an array.
 func (w *writer) open(bracket byte) *Error {
-	if w.depth++; w.depth > maxDepth {
+	w.depth++
+	if w.depth > maxDepth {
 		return w.fail("it exceeds kafsck's limit of %d levels", maxDepth)
 	}
 	w.out = append(w.out, bracket)
 	return nil
 }
 
-// next ends a member or an item. Items that take no bytes still give text, so the
-// limit on text also bounds the time.
+// next ends a member or an item. Even an item that takes no bytes of input, such as null, adds
+// text, so the limit on text also stops an array that claims billions of them.
 func (w *writer) next() *Error {
 	if len(w.out) > maxText {
 		return w.tooLong()

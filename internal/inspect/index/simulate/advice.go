@@ -25,7 +25,7 @@ func (s *Simulation) advice() Advice {
 		return TooSparse
 	case s.Entries == 0:
 		return NoEntries
-	case s.Batches > 8 && s.Entries*10 > s.Batches*9:
+	case s.Batches > 8 && s.Entries*10 > s.Batches*9: // more than 90 % of the batches have an entry
 		return EveryBatch
 	}
 	return Balanced

@@ -42,11 +42,10 @@ type Simulator struct {
 	position int64 // position of the last entry in the segment, else 0
 	batches  int64 // batches since that position, before the next one
 
-	// equal has the number of lookups for the offset of each entry of the segment,
-	// and between the number of lookups between it and the next entry. before counts
-	// the lookups before all entries.
-	equal, between []int64
-	before         int64
+	// These count the lookups in the current segment by where their offset falls in its index.
+	equal   []int64 // equal[i]: exactly on entry i
+	between []int64 // between[i]: after entry i, and before the next entry
+	before  int64   // before the first entry
 }
 
 // New starts a simulation.
@@ -73,21 +72,22 @@ func (s *Simulator) Append(b Batch) {
 	r.Bytes += b.Size
 	offsets := max(b.LastOffset-b.FirstOffset+1, 1)
 	if p.Entry {
-		// Lookups of all offsets but the last start from the previous entry.
-		s.lookups(offsets-1, p.Position+b.Size-s.position, s.batches+1)
-		s.gap(offsets - 1)
+		// The new entry has the batch's last offset, so lookups of its other offsets start from the
+		// previous entry.
+		s.addScans(offsets-1, p.Position+b.Size-s.position, s.batches+1)
+		s.addBetween(offsets - 1)
 		s.equal, s.between = append(s.equal, 1), append(s.between, 0)
 		s.position, s.batches = p.Position, 0
-		s.lookups(1, b.Size, 1)
+		s.addScans(1, b.Size, 1)
 	} else {
-		s.lookups(offsets, p.Position+b.Size-s.position, s.batches+1)
-		s.gap(offsets)
+		s.addScans(offsets, p.Position+b.Size-s.position, s.batches+1)
+		s.addBetween(offsets)
 	}
 	s.batches++
 }
 
-// lookups counts n lookups that scan so many bytes and batches.
-func (s *Simulator) lookups(n, bytes, batches int64) {
+// addScans counts n lookups, each of which scans the given number of bytes and batches.
+func (s *Simulator) addScans(n, bytes, batches int64) {
 	if n <= 0 {
 		return
 	}
@@ -99,8 +99,8 @@ func (s *Simulator) lookups(n, bytes, batches int64) {
 	s.scans.add(bytes, n)
 }
 
-// gap counts n lookups of offsets after the last entry.
-func (s *Simulator) gap(n int64) {
+// addBetween counts n lookups of offsets after the last entry.
+func (s *Simulator) addBetween(n int64) {
 	if k := len(s.between); k > 0 {
 		s.between[k-1] += n
 		return
@@ -122,20 +122,20 @@ func (s *Simulator) endSegment() {
 	s.equal, s.between, s.before = s.equal[:0], s.between[:0], 0
 }
 
-// searches returns the number of comparisons of all lookups in n entries: the first
-// of the warm section, entry 0 unless that one was below the target, then the
-// midpoints.
+// searches returns the total number of comparisons of all lookups in an index of n entries. A broker first
+// compares the target with the first entry of the warm section (the last 8 KiB). If the target is later,
+// it does a binary search there. Otherwise it compares entry 0, and then searches the earlier entries.
 func (s *Simulator) searches(n int) int64 {
-	hot := indexfile.Offset.WarmFirstSlot(n)
-	warm := s.tree(hot, n-1, 1, true, n)
-	return warm + s.tree(0, hot, 2, false, hot) + 2*s.before
+	firstWarm := indexfile.Offset.WarmFirstSlot(n)
+	warm := s.comparisons(firstWarm, n-1, 1, true, n)
+	return warm + s.comparisons(0, firstWarm, 2, false, firstWarm) + 2*s.before
 }
 
-// tree returns the number of comparisons of the lookups whose binary search has
-// narrowed to lo…hi after compared comparisons. A lookup of an entry's own offset
-// ends when that entry is compared; if loDone, those of lo have ended. Lookups
-// after entry end are counted elsewhere.
-func (s *Simulator) tree(lo, hi int, compared int64, loDone bool, end int) int64 {
+// comparisons returns the total number of comparisons of all lookups whose binary search has narrowed to
+// the entries lo to hi. Each of them has made the number in compared so far. A lookup of an entry's own
+// offset ends when that entry is compared, and loDone says that this has happened for entry lo. Lookups
+// of offsets after the entry with the index end are left to the caller.
+func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int) int64 {
 	if lo == hi {
 		n := int64(0)
 		if !loDone {
@@ -148,7 +148,7 @@ func (s *Simulator) tree(lo, hi int, compared int64, loDone bool, end int) int64
 	}
 	compared++
 	mid := (lo + hi + 1) / 2
-	return s.tree(lo, mid-1, compared, loDone, end) + s.equal[mid]*compared + s.tree(mid, hi, compared, true, end)
+	return s.comparisons(lo, mid-1, compared, loDone, end) + s.equal[mid]*compared + s.comparisons(mid, hi, compared, true, end)
 }
 
 // Result ends the simulation and returns its result.

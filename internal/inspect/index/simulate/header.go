@@ -2,13 +2,13 @@ package simulate
 
 import "github.com/kafsck/kafsck/recordbatch"
 
-// BatchOf returns the fields of a batch that the rules need. last is the last
-// offset of the previous batch, −1 if there is none. The header of a wrapper of old
-// messages only has its last offset, so it is assumed to begin after last.
-func BatchOf(b *recordbatch.Batch, last int64) Batch {
+// BatchOf returns the fields of a batch that the rules need. previousLast is the last offset of the
+// previous batch, or −1 if there is none. Before Kafka 0.11, the header of a compressed batch only has
+// its last offset, so such a batch is assumed to begin right after the previous one.
+func BatchOf(b *recordbatch.Batch, previousLast int64) Batch {
 	batch := Batch{Size: b.Size, FirstOffset: b.Offset, LastOffset: b.LastOffset(), MaxTimestamp: b.MaxTimestamp}
-	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone && last >= 0 {
-		batch.FirstOffset = min(last+1, b.Offset)
+	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone && previousLast >= 0 {
+		batch.FirstOffset = min(previousLast+1, b.Offset)
 	}
 	return batch
 }

@@ -9,11 +9,12 @@ import (
 // each further power of two. A bucket represents its largest value.
 type quantiles struct {
 	small  []int64
-	octave [64][]int64 // by number of bits
+	octave [64][]int64 // the buckets for larger values, by the bit length of the value
 }
 
 const quantileBits = 16
 
+// add counts the value v, n times.
 func (q *quantiles) add(v, n int64) {
 	if v < 1<<(quantileBits+1) {
 		if more := int(max(v, 0)) + 1 - len(q.small); more > 0 {
@@ -29,8 +30,7 @@ func (q *quantiles) add(v, n int64) {
 	q.octave[length][v>>(length-1-quantileBits)&(1<<quantileBits-1)] += n
 }
 
-// at returns the smallest value that is at least as large as a share p of all total
-// values.
+// at returns the quantile p, such as 0.99. total is the number of values that were added.
 func (q *quantiles) at(p float64, total int64) int64 {
 	rank := max(int64(math.Ceil(p*float64(total))), 1)
 	for v, n := range q.small {

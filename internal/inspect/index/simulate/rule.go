@@ -31,7 +31,7 @@ type Rule struct {
 type Appender struct {
 	rule Rule
 
-	open        bool
+	open        bool  // a segment has been started
 	base        int64 // base offset of the segment
 	size        int64
 	since       int64 // bytes since the last entry
@@ -48,8 +48,8 @@ type Roll uint8
 const (
 	NotRolled Roll = iota
 	RolledBySize
-	RolledByOffset // its relative offset would not fit 31 bits
-	RolledByIndex  // an index is full: earlier than segment.bytes requires
+	RolledByOffset // the batch's offset relative to the segment would not fit into 31 bits
+	RolledByIndex  // an index is full, although the log is smaller than segment.bytes
 )
 
 // Placed describes where a batch was appended.
@@ -57,7 +57,7 @@ type Placed struct {
 	Roll       Roll // why a new segment was begun for it
 	BaseOffset int64
 	Position   int64 // position in the segment
-	Entry      bool  // whether it got an index entry: (its last offset, Position)
+	Entry      bool  // whether the batch got an index entry, which has its last offset and Position
 }
 
 // Append places the next batch.
