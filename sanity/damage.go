@@ -59,7 +59,7 @@ func (s *segmentCheck) joins(f *finding.Finding) bool {
 	}
 	last.finding.EndPosition = f.EndPosition
 	if last.finding.Count() == 1 { // otherwise the message is about the first one
-		last.finding.Message += "; then " + decimal(f.EndPosition-f.Position) + " bytes, the rest of a batch"
+		last.finding.Message += ", followed by the last " + decimal(f.EndPosition-f.Position) + " bytes of a batch"
 	}
 	return true
 }

@@ -16,21 +16,21 @@ func (s *Store) Notes() (notes []string) {
 	notes = slices.Concat(s.newerNotes(), s.journalNotes())
 	for _, a := range s.archives {
 		if n := a.Unpacked.AppleFiles; n > 0 {
-			notes = append(notes, fmt.Sprintf("%s: %s of macOS skipped; keep them off a broker's disk", a.Path, text.Count(n, "._ file")))
+			notes = append(notes, fmt.Sprintf("%s: skipped %s that macOS added; don't copy such files to a broker's disk", a.Path, text.Count(n, "._ file")))
 		}
 		if n := a.Unpacked.LeftOut; n > 0 {
-			notes = append(notes, fmt.Sprintf("%s: %s left out", a.Path, text.Count(n, "link or device")))
+			notes = append(notes, fmt.Sprintf("%s: skipped %s that kafsck can't unpack", a.Path, text.Count(n, "link or device")))
 		}
 	}
 	notes = append(notes, s.unpacker.notes()...)
 	notes = append(notes, s.strayNotes()...)
 	if len(s.foreign) > 0 {
-		notes = append(notes, "not Kafka's, so left out: "+firstFew(s.foreign))
+		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.foreign))
 	}
 	notes = append(notes, s.fileNotes()...)
 	if s.properties != nil {
 		for _, p := range s.Unparsed() {
-			notes = append(notes, fmt.Sprintf("%s: %s=%s is not a value that kafsck can read: the setting is unknown", s.options.Config, p.Key, p.Value))
+			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
@@ -74,10 +74,10 @@ func (s *Store) strayNotes() (notes []string) {
 			}
 		}
 		if len(segments) > 0 {
-			notes = append(notes, fmt.Sprintf("%s: loose segments in it are not read: %s", root, firstFew(segments)))
+			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which were skipped: %s", root, firstFew(segments)))
 		}
 		if len(others) > 0 && s.options.Archives {
-			notes = append(notes, fmt.Sprintf("%s: archives in it are only read if you name them: %s", root, firstFew(others)))
+			notes = append(notes, fmt.Sprintf("%s has archives or renamed logs, which are only read if you pass them as PATHs: %s", root, firstFew(others)))
 		}
 	}
 	return notes
@@ -98,7 +98,7 @@ func (s *Store) fileNotes() (notes []string) {
 	if len(s.targets) == 0 || slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.File == nil }) {
 		return nil
 	}
-	const anyway = ": a file that you name is always read"
+	const anyway = ", so they have no effect on the files that you named"
 	if s.Filter().ChoosesPartitions() {
 		notes = append(notes, "--topic and --partition choose only within a log dir"+anyway)
 	}
@@ -120,7 +120,7 @@ func (s *Store) allPartitions() (all []logdir.PartitionRef) {
 
 // unchosen returns why a target has nothing to read, or why the filter doesn't apply.
 func (s *Store) unchosen(t *logdir.Target) string {
-	const nothingNew = "no segment in it was written since then"
+	const nothingNew = "all segments were skipped, because they are older than --modified-since"
 	f, p := s.Filter(), t.Partition
 	switch {
 	case t.Stray:
@@ -133,13 +133,13 @@ func (s *Store) unchosen(t *logdir.Target) string {
 		}
 	case p == nil, p.Unread() != nil: // reported when it is read
 	case len(p.Files()) == 0 && len(p.Issues) > 0:
-		return "no file is in it: there is nothing to look at"
+		return "the directory has no regular files, so there is nothing to read"
 	case len(p.Files()) == 0:
-		return "an empty directory: there is nothing to look at"
+		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
 	case p.HasName && !f.Match(p.Dir):
-		return "is read because it was named: --topic and --partition choose only within a log dir"
+		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""
 }

@@ -101,7 +101,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.counts:
 		return fmt.Sprintf("%s: %s. This file may belong to another broker, so its settings are used, but never to delete records", s.options.Config, f.mismatch)
 	default:
-		return fmt.Sprintf("%s: %s: its settings are not used", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
 	}
 }
 

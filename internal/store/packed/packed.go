@@ -198,9 +198,9 @@ func (u *unpacker) unpack(in io.Reader) error {
 	case isZip(head):
 		return u.archive(stem, content, u.zip)
 	case codecOf(head) != nil:
-		return refusal("is compressed twice: decompress it once")
+		return refusal("is compressed twice; decompress it once yourself, and pass the result")
 	case namedArchive, u.file != nil && head[0] != 0: // a log begins with an offset
-		return errors.New("it doesn't begin as its name promises")
+		return errors.New("its content doesn't match its file extension")
 	}
 	return u.single(stem, content)
 }
@@ -216,7 +216,7 @@ func (u *unpacker) single(name string, content *bufio.Reader) error {
 			return refusal("has no files and no batch: did the command that wrote it fail?")
 		}
 		if isIndex(head) {
-			return refusal("has an index, not a log: give that file by its name, beside its .log")
+			return refusal("is an index, but kafsck can only read a log or an archive from a pipe. Put the index next to its .log, and pass its path instead")
 		}
 		name = logdir.FileName(baseOffsetOf(head), logdir.KindLog)
 	}
