@@ -2,6 +2,7 @@ package store
 
 import (
 	"slices"
+	"sort"
 	"sync"
 
 	"github.com/kafsck/kafsck/internal/check/evidence"
@@ -20,16 +21,21 @@ import (
 func (s *Store) LostRecords(p *logdir.Partition, span offsets.Span) (lost []finding.Finding) {
 	k := s.known.Load()
 	all := first(k, k.losses, p.Path, sync.OnceValue(func() []finding.Finding { return s.findLosses(p.Path) }))
-	for _, f := range all() {
-		if span.Overlaps(offsets.Span{First: f.Offset, Last: f.LastOffset}) {
-			lost = append(lost, f)
-		}
-	}
-	return lost
+	return append(lost, lossesIn(all(), span)...)
 }
 
-// findLosses lists the partition again, because it may need several attempts beside a running
-// broker, and the caller can't repeat its output. Files that can't be read prove no loss.
+// lossesIn returns the losses that overlap span. The losses must be in offset order, and must not
+// overlap each other. It uses a binary search, because callers ask once for each gap, and a
+// partition may have lost thousands of segments.
+func lossesIn(losses []finding.Finding, span offsets.Span) []finding.Finding {
+	from := sort.Search(len(losses), func(i int) bool { return losses[i].LastOffset >= span.First })
+	rest := losses[from:]
+	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Offset > span.Last })]
+}
+
+// findLosses returns the losses of a partition in offset order. It lists the partition again, because it
+// may need several attempts while a broker is running, and the caller can't repeat its output. Files that
+// can't be read prove no loss.
 func (s *Store) findLosses(path string) (lost []finding.Finding) {
 	p, err := s.fs.Partition(path)
 	if err != nil {
