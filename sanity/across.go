@@ -11,13 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// across finds the faults that no single partition shows: partitions of one topic with different
+// crossCheck finds the faults that no single partition shows: partitions of one topic with different
 // topic ids, and a partition that is in two log dirs of one broker. It is given the result of each
 // checked partition or log dir in turn.
-type across struct {
+type crossCheck struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one
-	apart      bool                    // each directory is compared only with itself
+	apart      bool                    // partitions are compared only within one log dir
 }
 
 // owner is a broker as identified by meta.properties. Topic ids and partitions
@@ -41,8 +41,8 @@ type partitionKey struct {
 	partition string
 }
 
-func newAcross(apart bool) *across {
-	return &across{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, apart: apart}
+func newCrossCheck(apart bool) *crossCheck {
+	return &crossCheck{topics: map[topicKey]seenTopic{}, partitions: map[partitionKey]string{}, apart: apart}
 }
 
 // ownerOf returns the broker that a partition belongs to. Directories without a
@@ -55,20 +55,22 @@ func ownerOf(d *logdir.Dir) owner {
 	return o
 }
 
-func (a *across) see(r *unitResult) {
+func (a *crossCheck) see(r *unitResult) {
 	switch {
 	case r.partition != nil:
 		a.topic(r)
 		a.duplicate(r)
-	case r.dir != nil && a.apart:
-		*a = *newAcross(true)
+	case r.dir != nil && a.apart: // a new log dir begins, so forget the previous one
+		*a = *newCrossCheck(true)
 	}
 }
 
 // topic compares the topic's id with the id in the partitions seen before.
-func (a *across) topic(r *unitResult) {
+func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
-	if !p.p.HasName || p.topicID == statefile.ZeroUUID || p.p.Metadata == nil || p.env.marker.SetAside() {
+	hasTopicID := p.p.HasName && p.topicID != statefile.ZeroUUID && p.p.Metadata != nil
+	deletedOrStray := p.env.marker.SetAside()
+	if !hasTopicID || deletedOrStray {
 		return
 	}
 	if p.partitionState != nil && p.partitionState.Topic != nil && p.partitionState.Topic.Name == p.p.Dir.Topic {
@@ -77,7 +79,7 @@ func (a *across) topic(r *unitResult) {
 		return
 	}
 	k := topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}
-	if !r.member {
+	if !r.viaLogDir {
 		// Partitions given alone are compared only with those in the same
 		// directory.
 		k.cluster = filepath.Join(p.p.Path, "..")
@@ -116,10 +118,10 @@ func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 }
 
 // duplicate reports a partition that a broker has twice.
-func (a *across) duplicate(r *unitResult) {
+func (a *crossCheck) duplicate(r *unitResult) {
 	p := r.partition
 	// Partitions that were named one by one may be a copy and its original.
-	if !p.p.HasName || !r.member || p.env.marker != logdir.NoMarker {
+	if !p.p.HasName || !r.viaLogDir || p.env.marker != logdir.NoMarker {
 		return
 	}
 	k := partitionKey{ownerOf(p.p.LogDir()), p.p.Dir.String()}

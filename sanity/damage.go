@@ -19,22 +19,22 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	p := s.partition
 	p.trust.lose(damaged)
 	s.indexes.damage(e.Position, e.EndPosition)
-	if s.joins(&f) {
+	if s.joinToZeroHole(&f) {
 		return
 	}
-	// Recovery reads a magic above 2 as v2 and keeps the batch. If a smaller
-	// magic replaces 2, the checksum no longer matches. The same is true for
-	// any magic above 1 before there was v2.
-	keeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.c.reads.before(0, 11)
+	// Recovery reads a magic above 2 as v2, so the checksum matches and it keeps the batch. With a
+	// smaller wrong magic, or in a release without v2 (before 0.11), the checksum doesn't match.
+	recoveryKeeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.c.release.before(0, 11)
 	switch {
 	case f.Code.IsTail():
-		s.place.RateTail(&f, logcheck.Broker{Running: p.env.live, CleanShutdown: p.env.closedCleanly, Deletes: p.env.marker == logdir.Delete})
+		s.rules.RateTail(&f, logcheck.Broker{Running: p.env.live, CleanShutdown: p.env.closedCleanly, Deletes: p.env.marker == logdir.Delete})
 	case s.next < 0 && p.env.live && p.p.Excuse(&f):
 		// The zeros were preallocated, and the broker was writing over them.
-	case keeps:
+	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"
 	}
-	if added := s.fold.add(f); !keeps {
+	added := s.combiner.add(f)
+	if !recoveryKeeps {
 		s.cutAt(added)
 	}
 }
@@ -47,9 +47,9 @@ func (s *segmentCheck) cutAt(f *finding.Finding) {
 	}
 }
 
-// joins reports whether the bytes are the rest of a batch whose start is the
-// previous damage: if zeros end inside a batch, garbage follows them.
-func (s *segmentCheck) joins(f *finding.Finding) bool {
+// joinToZeroHole adds garbage to the finding about the zeros directly before it, and reports whether it
+// did. If zeros end inside a batch, the rest of that batch looks like garbage, but is the same damage.
+func (s *segmentCheck) joinToZeroHole(f *finding.Finding) bool {
 	if f.Code != finding.LogGarbage || len(s.partition.cuts) == 0 {
 		return false
 	}

@@ -16,7 +16,7 @@ type epochCheck struct {
 // batch checks the leader epoch of cur against the checkpoint and the neighbouring batches. next is
 // nil if the following batch is unknown. Epochs never decrease, so without a checkpoint the
 // sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
-func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
+func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
 	}
@@ -24,7 +24,7 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 		return // the usual case: the batch continues the newest epoch
 	}
 	if cur.epoch < 0 {
-		f := s.of(cur, finding.EpochUnknown, "the batch has leader epoch %d, but the smallest valid epoch is -1", cur.epoch)
+		f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but the smallest valid epoch is -1", cur.epoch)
 		f.Broker = "followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
@@ -39,7 +39,7 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 		if spike {
 			around = "the next batch has " + decimal(int64(next.epoch))
 		}
-		f := s.of(cur, finding.EpochDecreased, "the batch has leader epoch %d, but %s", cur.epoch, around)
+		f := s.aboutBatch(cur, finding.EpochDecreased, "the batch has leader epoch %d, but %s", cur.epoch, around)
 		f.Broker = "recovery accepts the epoch; followers that compare epochs may truncate at the wrong offset"
 		s.fault(f)
 		return
@@ -48,8 +48,8 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *fact) {
 }
 
 // unknown reports a batch whose epoch differs from the checkpoint's entry for its offset.
-func (e *epochCheck) unknown(s *segmentCheck, cur *fact, entry statefile.EpochEntry) {
-	f := s.of(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
+func (e *epochCheck) unknown(s *segmentCheck, cur *batchSummary, entry statefile.EpochEntry) {
+	f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
 	if newest := e.checkpoint[len(e.checkpoint)-1]; s.partition.env.live && entry == newest && cur.epoch > newest.Epoch {
 		f.Severity = finding.Info // LeaderEpochFileCache writes it in the background
 	}

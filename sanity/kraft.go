@@ -87,7 +87,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		return
 	}
 	defer f.Close()
-	p.looked(size)
+	p.countFile(size)
 	fold := newCombiner(p.report)
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
@@ -96,9 +96,9 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		fold.add(x)
 	}
 	prober := p.c.takeProber(e.Path)
-	defer p.c.giveProber(prober)
+	defer p.c.returnProber(prober)
 	prober.decoder.Within(p.ctx)
-	k := kraftWalk{header: true}
+	k := kraftWalk{awaitsHeader: true}
 	scanner := recordbatch.NewScanner(f, size, recordbatch.Options{File: e.Path})
 	for b, err := range scanner.Batches() {
 		if damage := corruptOf(err); damage != nil {
@@ -114,14 +114,14 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 			return
 		}
 		var out probe
-		prober.look(b, &out)
+		prober.check(b, &out)
 		p.report.summary.Batches++
 		p.report.summary.Records += out.records
 		for i := range out.faults {
 			bad(b.Position, "%s: %s", out.faults[i].Code, out.faults[i].Message)
 			k.damaged = true
 		}
-		if what := p.c.reads.kraftUnknown(b, &out); what != "" {
+		if what := p.c.release.kraftUnknown(b, &out); what != "" {
 			bad(b.Position, "%s", what)
 		}
 		k.batch(b, e, prober, bad)
@@ -130,18 +130,18 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	case k.damaged:
 	case k.batches == 0:
 		bad(0, "the snapshot has no batches")
-	case !k.footer:
+	case !k.endsWithFooter:
 		bad(size, "the last record isn't a SNAPSHOT_FOOTER: the snapshot is incomplete")
 	}
 }
 
 // kraftWalk is the state of the check of a KRaft snapshot between two batches.
 type kraftWalk struct {
-	header  bool // the header record has not been read yet
-	footer  bool // the last record was a footer
-	damaged bool
-	batches int
-	next    int64
+	awaitsHeader   bool // the header record has not been read yet
+	endsWithFooter bool // the last record was a footer
+	damaged        bool
+	batches        int
+	next           int64
 }
 
 func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober, bad func(int64, string, ...any)) {
@@ -153,33 +153,33 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 	if e.File.Epoch >= 0 && b.PartitionLeaderEpoch != e.File.Epoch {
 		bad(b.Position, "the epoch is %d, but the file's name has %d", b.PartitionLeaderEpoch, e.File.Epoch)
 	}
-	k.footer = false
+	k.endsWithFooter = false
 	for r, err := range prober.decoder.Records(b) {
 		if err != nil {
 			return
 		}
 		if !b.IsControl() {
-			if k.header && !k.damaged {
+			if k.awaitsHeader && !k.damaged {
 				bad(b.Position, "the first record isn't a SNAPSHOT_HEADER")
 			}
-			k.header = false
+			k.awaitsHeader = false
 			return
 		}
 		c, err := recordbatch.ParseControl(r)
 		if err != nil {
 			return
 		}
-		if k.header && c.Type != recordbatch.ControlSnapshotHeader && !k.damaged {
+		if k.awaitsHeader && c.Type != recordbatch.ControlSnapshotHeader && !k.damaged {
 			bad(b.Position, "the first record isn't a SNAPSHOT_HEADER")
 		}
-		k.header = false
-		k.footer = c.Type == recordbatch.ControlSnapshotFooter
+		k.awaitsHeader = false
+		k.endsWithFooter = c.Type == recordbatch.ControlSnapshotFooter
 	}
 }
 
-// replayed reports the records at which a node's replay of its metadata log fails
+// metadataReplay reports the records at which a node's replay of its metadata log fails
 // (MetadataLoader, QuorumController.replay), unless other damage explains them.
-func (p *partitionCheck) replayed() {
+func (p *partitionCheck) metadataReplay() {
 	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
 		return
 	}
@@ -190,6 +190,7 @@ func (p *partitionCheck) replayed() {
 	f := own.Damage[0]
 	switch {
 	case slices.ContainsFunc(p.report.findings, func(o *finding.Finding) bool { return o.File == f.File && o.Severity == finding.Error }):
+		// The file already has an error, which explains the failure.
 	case f.Code == finding.RecordMalformed:
 		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
 		p.report.add(f)

@@ -84,8 +84,8 @@ func (m *memory) checkWith(live bool, o Options) ([]*finding.Finding, Summary) {
 	c := newChecker(s, o)
 	c.parallelFrom = 0
 	r := c.partition(tight(), s.Targets()[0].Partition, false)
-	c.reads.addConsequences(r)
-	return r.report.sorted(), r.report.summary
+	c.release.addConsequences(r)
+	return r.report.finish(), r.report.summary
 }
 
 // through returns the findings about the files that open gives.

@@ -26,7 +26,7 @@ func (p *partitionCheck) names() {
 		if isSubfolder && !p.c.isForBroker(p.p.LogDir()) {
 			continue
 		}
-		if issue.Kind != logdir.NotAFile || !p.opens(issue.Path) {
+		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
 			p.report.issue(issue, p.env.live)
 			continue
 		}
@@ -43,7 +43,8 @@ func (p *partitionCheck) names() {
 	}
 	for i := range p.p.Other {
 		e := &p.p.Other[i]
-		if e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment() || p.misnamedSnapshot(e) {
+		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment()
+		if harmless || p.misnamedSnapshot(e) { // snapshotNames has reported a misnamed snapshot
 			continue
 		}
 		f := finding.At(finding.FileName, e.Path)
@@ -77,19 +78,19 @@ func (p *partitionCheck) names() {
 	}
 }
 
-// opens reports whether path has the name of an index of one of the logs.
-func (p *partitionCheck) opens(path string) bool {
+// isIndexOfLog reports whether path has the name of an index of one of the logs.
+func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
 	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.Next(name.BaseOffset-1) == name.BaseOffset
 }
 
-// directoryName reports what the directory's name shows.
+// directoryName reports a directory that ends in -delete, -future or -stray, or whose name is invalid.
 func (p *partitionCheck) directoryName() {
 	if !p.p.HasName {
 		return
 	}
 	d := p.p.Dir
-	switch reads := p.c.reads; {
+	switch reads := p.c.release; {
 	case reads.refusesMarker(d.Marker):
 		p.report.add(reads.refusedName(p.p.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
 	case d.Marker != logdir.NoMarker:

@@ -15,15 +15,15 @@ import (
 
 // probe is the result of decoding one batch; workers produce it.
 type probe struct {
-	records       int64 // decoded, or according to the header at a lower depth
-	first         int64 // offset of the first record, −1 unknown
-	last          int64 // offset of the last record, −1 unknown
-	marker        recordbatch.ControlType
-	hasMarker     bool // the batch holds an end-of-transaction marker
-	kraft         bool // ... a control record of the kinds that came with kraft.version 1
-	coordinator   int32
-	faults        []finding.Finding // nil for a healthy batch
-	lastDisproved bool              // the header's last offset is smaller than a record's
+	records        int64 // decoded, or according to the header at a lower depth
+	first          int64 // offset of the first record, −1 unknown
+	last           int64 // offset of the last record, −1 unknown
+	marker         recordbatch.ControlType
+	hasMarker      bool // the batch holds an end-of-transaction marker
+	hasKRaftRecord bool // the batch has a KRAFT_VERSION or KRAFT_VOTERS control record
+	coordinator    int32
+	faults         []finding.Finding // nil for a healthy batch
+	lastDisproved  bool              // the header's last offset is smaller than a record's
 }
 
 // prober decodes batches. Each worker has one.
@@ -33,9 +33,10 @@ type prober struct {
 	decoder recordbatch.Decoder
 }
 
-// look checks a batch by itself: its attributes, counts and records.
-func (p *prober) look(b *recordbatch.Batch, out *probe) {
+// check checks a batch by itself: its attributes, counts and records.
+func (p *prober) check(b *recordbatch.Batch, out *probe) {
 	*out = probe{first: -1, last: -1, records: 1}
+	// This is a fast path for the common batch with one valid record.
 	if p.depth == Records && b.LastOffsetDelta == 0 && b.Attributes.Unknown() == 0 && !b.IsControl() {
 		if r := p.decoder.Single(b); r != nil && r.Offset == b.Offset && r.Offset >= 0 && r.Timestamp == b.MaxTimestamp {
 			out.first, out.last = r.Offset, r.Offset
@@ -108,7 +109,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	if out.records > 0 {
 		out.last = before
 	}
-	if p.broken(b, d.Err(), out) {
+	if p.reportDecodeError(b, d.Err(), out) {
 		return
 	}
 	if f := logcheck.HeaderEndsEarly(p.file, b, before); f != nil && !out.lastDisproved {
@@ -122,8 +123,8 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	}
 }
 
-// broken reports why the records ended early, if they did.
-func (p *prober) broken(b *recordbatch.Batch, err error, out *probe) bool {
+// reportDecodeError adds a fault for the error that ended the decoding. It returns false if err is nil.
+func (p *prober) reportDecodeError(b *recordbatch.Batch, err error, out *probe) bool {
 	if err == nil {
 		return false
 	}
@@ -157,7 +158,7 @@ func (p *prober) control(b *recordbatch.Batch, r *recordbatch.Record, out *probe
 		f.Offset, f.LastOffset = r.Offset, r.Offset
 		return
 	}
-	out.kraft = out.kraft || c.Type == recordbatch.ControlKRaftVersion || c.Type == recordbatch.ControlKRaftVoters
+	out.hasKRaftRecord = out.hasKRaftRecord || c.Type == recordbatch.ControlKRaftVersion || c.Type == recordbatch.ControlKRaftVoters
 	if c.IsEndTransaction {
 		out.hasMarker, out.marker, out.coordinator = true, c.Type, c.CoordinatorEpoch
 	}

@@ -61,7 +61,7 @@ func (r *release) addConsequences(u *unitResult) {
 		return f.Code == finding.TimeIndexMissing && !releaseReads(logdir.KindTimeIndex, r.version)
 	})
 	for _, f := range u.report.findings {
-		if r.unread(f) {
+		if r.downgradeIfIgnored(f) {
 			continue
 		}
 		rules := r.consequences[f.Code]
@@ -81,9 +81,9 @@ func releaseReads(kind logdir.Kind, v kafkaversion.Version) bool {
 	return kind.About().Releases.Has(v)
 }
 
-// unread reports whether the release ignores the file of the finding. If so, it
+// downgradeIfIgnored reports whether the release ignores the file of the finding. If so, it
 // makes the finding an info.
-func (r *release) unread(f *finding.Finding) bool {
+func (r *release) downgradeIfIgnored(f *finding.Finding) bool {
 	if f.Code.Unchecked() || f.Code == finding.FileLeftover || f.Code == finding.FileName {
 		return false
 	}

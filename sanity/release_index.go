@@ -34,14 +34,14 @@ func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 		failed = failed || err == nil && last.Offset <= s.base
 	}
 	if failed {
-		s.failing = append(s.failing, x.File)
+		s.failingIndexes = append(s.failingIndexes, x.File)
 	}
 }
 
 // loadTimes applies the release's load-time check to a .timeindex.
 func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
 	if r.loadsIndexes() && !r.before(0, 10, 1) && failsLoad(x.KafkaSanity(x.File)) {
-		s.failing = append(s.failing, x.File)
+		s.failingIndexes = append(s.failingIndexes, x.File)
 	}
 }
 
@@ -50,10 +50,10 @@ func failsLoad(err error) bool {
 	return errors.As(err, &thrown) && strings.HasSuffix(thrown.Class, ".CorruptIndexException")
 }
 
-// reload updates the findings about a segment's indexes if one of them fails the load-time check: the
+// applyLoadCheck updates the findings about a segment's indexes if one of them fails the load-time check: the
 // release then either rebuilds them or does not start.
-func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
-	if len(s.failing) == 0 {
+func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
+	if len(s.failingIndexes) == 0 {
 		return
 	}
 	var files []string
@@ -67,11 +67,13 @@ func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 	// that are being deleted don't matter.
 	recovered := env.live || s.next < 0 && !env.closedCleanly || env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
-		fails := slices.Contains(s.failing, f.File)
+		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
+		harmless := padding && (recovered || !fails) || !padding && f.Severity < finding.Error
+		preventsStartup := r.before(0, 9) && (!recovered || f.Code == finding.IndexSize && r.before(0, 8, 1))
 		switch {
-		case !slices.Contains(files, f.File), padding && (recovered || !fails), !padding && f.Severity < finding.Error:
-		case r.before(0, 9) && (!recovered || f.Code == finding.IndexSize && r.before(0, 8, 1)):
+		case !slices.Contains(files, f.File), harmless:
+		case preventsStartup:
 			f.Severity = finding.Error
 			f.Broker = "the broker does not start: the index fails the check of " + r.name()
 		case fails:
@@ -79,7 +81,7 @@ func (r *release) reload(s *segmentCheck, segment *logdir.Segment) {
 			f.Broker = "the index fails the check of " + r.name() + ", which then recovers the segment and rebuilds its indexes"
 		default:
 			f.Severity = finding.Warning
-			f.Broker = "the next startup rebuilds this index, because " + baseName(s.failing[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
+			f.Broker = "the next startup rebuilds this index, because " + baseName(s.failingIndexes[0]) + " fails the check of " + r.name() + ", which then recovers the segment"
 		}
 	}
 }

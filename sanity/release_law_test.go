@@ -77,7 +77,7 @@ func TestRefusedBatchesCostNothing(t *testing.T) {
 	recordbatch.ParseHeader(&b, data, 0)
 	var none probe
 	step := func() {
-		c.reads.read(s, &b, &none)
+		c.release.checkBatch(s, &b, &none)
 		b.Position += b.Size
 	}
 	step()

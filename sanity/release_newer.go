@@ -8,10 +8,10 @@ import (
 
 var errNewerFormat = errors.New("a file may have the format of a newer Kafka")
 
-// excuseNewer reports what a newer Kafka may have written as unsupported. What the checks
-// have concluded from such a file is void: a batch that kafsck can't read looks like lost
-// records, a wrong index and a log that startup truncates.
-func (c *checker) excuseNewer(u *unitResult) {
+// markNewerFormats changes the findings that may be a format of a newer Kafka to "unsupported". It also
+// drops the findings that may only follow from them, because a batch that kafsck can't read looks like
+// lost records, a wrong index and a log that startup truncates.
+func (c *checker) markNewerFormats(u *unitResult) {
 	excused := make(map[string]bool) // by file; one finding says all about each
 	u.report.drop(func(f *finding.Finding) bool {
 		if !c.store.Unsupported(f) {
@@ -24,14 +24,14 @@ func (c *checker) excuseNewer(u *unitResult) {
 	if len(excused) == 0 || u.dir != nil { // the files of a log dir are checked one by one
 		return
 	}
-	u.report.drop(func(f *finding.Finding) bool { return !provesItself(f) })
+	u.report.drop(func(f *finding.Finding) bool { return !isSelfContained(f) })
 	if p := u.partition; p != nil {
 		p.plan, p.planErr = nil, errNewerFormat
 	}
 }
 
-// provesItself reports whether a finding holds whatever the files around it contain.
-func provesItself(f *finding.Finding) bool {
+// isSelfContained reports whether a finding is true regardless of what the other files contain.
+func isSelfContained(f *finding.Finding) bool {
 	switch f.Code {
 	case finding.BatchCRCMismatch, finding.LogZeroHole, finding.LogZeroTail, finding.SnapshotCRCMismatch, finding.CheckpointMalformed,
 		finding.PartitionMetadataMalformed, finding.QuorumStateMalformed, finding.OwnerMismatch, finding.FileLeftover:

@@ -74,14 +74,13 @@ func (r *report) unreadable(file string, position int64, err error) {
 	r.add(f)
 }
 
-// alarms reports whether there is a finding above info.
-func (r *report) alarms() bool {
+// hasProblems reports whether there is a finding above info.
+func (r *report) hasProblems() bool {
 	return slices.ContainsFunc(r.findings, func(f *finding.Finding) bool { return f.Severity > finding.Info })
 }
 
-// sorted finishes the report and returns its findings, by file, position, slot
-// and code.
-func (r *report) sorted() []*finding.Finding {
+// finish sorts the findings by file, position, slot and code, counts them, and returns them. Call it once.
+func (r *report) finish() []*finding.Finding {
 	slices.SortStableFunc(r.findings, func(a, b *finding.Finding) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Position, b.Position),
 			cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.Code, b.Code))

@@ -66,7 +66,7 @@ func TestWhatCountsAsUnreadable(t *testing.T) {
 	}
 	for _, live := range []bool{false, true} {
 		var r report
-		if r.issue(logdir.Issue{Kind: logdir.Vanished, Err: fs.ErrNotExist}, live); r.alarms() == live {
+		if r.issue(logdir.Issue{Kind: logdir.Vanished, Err: fs.ErrNotExist}, live); r.hasProblems() == live {
 			t.Errorf("a file vanished, and running is %v: %d findings", live, len(r.findings))
 		}
 	}

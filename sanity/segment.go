@@ -16,30 +16,30 @@ import (
 // segmentCheck reads one .log. It receives the batches in order and holds one back, so that both
 // neighbors are known when it checks that batch's offsets. Then it passes the batch to the observers:
 // the checks of leader epochs, producers and indexes. They share only partition.trust, which records
-// damage and compaction. A fact is the summary of a batch.
+// damage and compaction.
 type segmentCheck struct {
-	partition *partitionCheck
-	file      string
-	base      int64 // base offset, from the name
-	next      int64 // base offset of the next segment, −1 if this is the newest
-	size      int64
-	fold      *combiner
-	place     logcheck.Segment  // the same place, for the rules about offsets and the end
-	around    [3]logcheck.Batch // memory for the window of those rules
+	partition     *partitionCheck
+	file          string
+	base          int64 // base offset, from the name
+	next          int64 // base offset of the next segment, −1 if this is the newest
+	size          int64
+	combiner      *combiner
+	rules         logcheck.Segment  // applies the rules about offsets and about the end of the log
+	windowBatches [3]logcheck.Batch // memory for the window of those rules
 
-	facts  [3]fact // memory for spare, held and before, which rotate so that no fact is copied
-	spare  *fact
-	held   *fact // waits for its successor
-	before *fact // the batch before held
-	holds  bool
-	faulty bool // held has a fault
+	summaries [3]batchSummary // memory for spare, held and before, which rotate so that no summary is copied
+	spare     *batchSummary
+	held      *batchSummary // waits for its successor
+	before    *batchSummary // the batch before held
+	isHolding bool
+	faulty    bool // held has a fault
 
 	indexes   indexes
 	log       logFacts
 	misplaced []indexcheck.Span // offsets of batches that are in the wrong place
 
-	refused map[*batchRule]refusal // by rules of the release that is going to read the log
-	failing []string               // index files that fail the release's check when it loads them
+	refused        map[*batchRule]refusal // by rules of the release that is going to read the log
+	failingIndexes []string               // index files that fail the release's check when it loads them
 }
 
 // logFacts is what the whole log of a segment shows.
@@ -52,9 +52,9 @@ type logFacts struct {
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
 	p.trust.segment = 0
-	s := &segmentCheck{partition: p, file: file, base: base, next: next, fold: newCombiner(p.report), log: logFacts{maxTimestamp: -1}}
-	s.place = logcheck.Segment{File: file, Base: base, Next: next}
-	s.spare, s.held, s.before = &s.facts[0], &s.facts[1], &s.facts[2]
+	s := &segmentCheck{partition: p, file: file, base: base, next: next, combiner: newCombiner(p.report), log: logFacts{maxTimestamp: -1}}
+	s.rules = logcheck.Segment{File: file, Base: base, Next: next}
+	s.spare, s.held, s.before = &s.summaries[0], &s.summaries[1], &s.summaries[2]
 	return s
 }
 
@@ -66,8 +66,8 @@ func (s *segmentCheck) at(code finding.Code, position, end int64, format string,
 	return f
 }
 
-// of returns a new finding about a batch.
-func (s *segmentCheck) of(cur *fact, code finding.Code, format string, args ...any) finding.Finding {
+// aboutBatch returns a new finding about a batch.
+func (s *segmentCheck) aboutBatch(cur *batchSummary, code finding.Code, format string, args ...any) finding.Finding {
 	f := s.at(code, cur.position, cur.end, format, args...)
 	f.Offset, f.LastOffset = cur.base, cur.last
 	return f
@@ -75,7 +75,7 @@ func (s *segmentCheck) of(cur *fact, code finding.Code, format string, args ...a
 
 func (s *segmentCheck) fault(f finding.Finding) *finding.Finding {
 	s.faulty = true
-	return s.fold.add(f)
+	return s.combiner.add(f)
 }
 
 // tooLarge reports a log that is too large for a broker to open (FileRecords).
@@ -103,26 +103,26 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 			s.partition.trust.partition |= damaged // it may have ended a transaction
 		}
 	}
-	if reads := s.partition.c.reads; reads != nil {
-		reads.read(s, &item.Batch, p)
+	if reads := s.partition.c.release; reads != nil {
+		reads.checkBatch(s, &item.Batch, p)
 	}
 	s.log.batches++
 	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
 	s.partition.report.summary.Batches++
 	s.partition.report.summary.Records += p.records
-	s.held, s.spare, s.holds = f, s.held, true
+	s.held, s.spare, s.isHolding = f, s.held, true
 }
 
 // releaseHeld passes the batch held back to the observers. next is its successor, or
 // nil.
-func (s *segmentCheck) releaseHeld(next *fact) {
-	if !s.holds {
+func (s *segmentCheck) releaseHeld(next *batchSummary) {
+	if !s.isHolding {
 		return
 	}
-	s.holds = false
+	s.isHolding = false
 	cur, p := s.held, s.partition
 	if cur.unopened {
-		cur.base = s.place.WrapperFirst(p.last, cur.last)
+		cur.base = s.rules.WrapperFirst(p.last, cur.last)
 	}
 	if next == nil {
 		s.correctLast(cur)
@@ -147,7 +147,7 @@ func (s *segmentCheck) releaseHeld(next *fact) {
 		p.trust.here = disordered
 	}
 	if !s.faulty {
-		s.fold.endAllSeries()
+		s.combiner.endAllSeries()
 	}
 	s.faulty = false
 }
@@ -156,7 +156,7 @@ func (s *segmentCheck) releaseHeld(next *fact) {
 func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
 	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
-		p.lacksOffsets()
+		p.checkPolicyForGap()
 	}
 	s.indexes.end(s)
 }
@@ -166,15 +166,15 @@ func (s *segmentCheck) end() {
 func (s *segmentCheck) stop() {
 	s.partition.trust.lose(damaged)
 	reached := s.before.end
-	if s.holds {
+	if s.isHolding {
 		reached = s.held.end
 	}
 	s.partition.report.summary.Bytes -= s.size - reached
 }
 
-// growing reports whether a running broker, or recovery at the next startup, will
-// trim the indexes of the newest segment.
-func (p *partitionCheck) growing() bool {
+// activeIndexesUntrimmed reports whether the indexes of the newest segment may still be preallocated,
+// because a running broker or the next recovery has yet to trim them.
+func (p *partitionCheck) activeIndexesUntrimmed() bool {
 	// The metadata log isn't trimmed at a clean shutdown, and doesn't need it. The
 	// same is true for partitions that are being deleted, and for strays.
 	topic, marker := p.p.Dir.Topic, p.p.Dir.Marker

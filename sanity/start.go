@@ -14,44 +14,47 @@ import (
 // The model's prediction is called the plan. A survey is a check for kafsck's other commands, which
 // use the plan too.
 
-// start checks with the model of a broker whether the partition loads. A failed
+// predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
-func (p *partitionCheck) start() {
-	reportsFailure := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.walking || p.c.survey.Quick)
+func (p *partitionCheck) predictStartup() {
+	reportsFailure := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.hasReadLogs || p.c.survey.Quick)
 	if !reportsFailure && !p.c.surveying {
 		return
 	}
 	o := p.c.store.Start(p.p)
-	o.Brief, o.Clean = !p.c.surveying, o.Clean && !p.unclean()
-	if p.crashed || p.c.survey.NoRecoveryPoint {
+	o.Brief = !p.c.surveying // a plain check doesn't need the details of the prediction
+	o.Clean = o.Clean && !p.unclean()
+	if p.assumeCrash || p.c.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
 	if !o.Clean && !p.c.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
 	// Unreadable files are reported where they were read.
-	if p.plan, p.planErr = startup.Partition(p.ctx, p.p, o); reportsFailure && p.planErr == nil && !p.plan.Loads {
+	p.plan, p.planErr = startup.Partition(p.ctx, p.p, o)
+	if reportsFailure && p.planErr == nil && !p.plan.Loads {
 		p.loadFails(p.plan)
 	}
 }
 
 // unclean reports whether the clean-shutdown marker is to be ignored.
-func (p *partitionCheck) unclean() bool { return p.crashed || p.c.survey.Unclean }
+func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.c.survey.Unclean }
 
 // recoversUnchanged reports whether the check has seen every batch, and nothing at which
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
-	whole := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
-	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.odd && !p.trust.partition.any(crowded)
-	if !whole || !plain || p.report.alarms() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
+	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
+	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
+	if !sawEveryBatch || !plain || p.report.hasProblems() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
 		return false
 	}
+	// Recovery also fails if a log needs more entries than an index can hold.
 	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - 2
 	return !slices.ContainsFunc(p.p.Logs(), func(log logdir.Entry) bool { return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots })
 }
 
-// planAlarms reports whether the model has found more than an incomplete last batch.
-func (p *partitionCheck) planAlarms() bool {
+// planShowsProblems reports whether the model has found more than an incomplete last batch.
+func (p *partitionCheck) planShowsProblems() bool {
 	return p.planErr != nil || p.plan != nil && (!p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any())
 }
 
@@ -65,7 +68,7 @@ func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	}
 	for _, f := range p.report.findings {
 		switch {
-		case !plan.FailsAt(f):
+		case !plan.FailsAt(f): // unrelated to the failure
 		case f.Severity == finding.Error && f.File != fails.File:
 			f.Broker = broker
 			return

@@ -92,10 +92,10 @@ func TestPredictionsThatRaiseAnAlarm(t *testing.T) {
 		"records after the end": func(p *startup.Prediction) { p.PastEnd.Records, p.PastEnd.Bytes = 1, 70 },
 	} {
 		p := partitionCheck{plan: &startup.Prediction{Loads: true}}
-		if p.planAlarms() {
+		if p.planShowsProblems() {
 			t.Fatal("an intact log raises an alarm")
 		}
-		if change(p.plan); !p.planAlarms() {
+		if change(p.plan); !p.planShowsProblems() {
 			t.Errorf("%s raises none", name)
 		}
 	}

@@ -11,16 +11,16 @@ import (
 )
 
 // This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and
-// quorum-state. p.c.reads adds the rules of the Kafka release that the user has named, if any.
+// quorum-state. p.c.release adds the rules of the Kafka release that the user has named, if any.
 
 // checkState reports what is wrong with a small file, and returns whether it is intact. broker says
 // what a broker does if the file is malformed.
 func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Code, broker string) bool {
 	switch {
 	case file.OK():
-		p.looked(file.Size)
+		p.countFile(file.Size)
 	case errors.As(file.Err, new(*statefile.Error)):
-		p.looked(file.Size)
+		p.countFile(file.Size)
 		p.report.stateFault(code, file.Path, file.Err, broker)
 	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)): // issues come with the listing
 		p.cantOpen(file.Path, file.Err)
@@ -40,7 +40,7 @@ func (p *partitionCheck) smallFiles() {
 func (p *partitionCheck) partitionMetadata(m logdir.Parsed[statefile.PartitionMetadata]) {
 	if checkState(p, m, finding.PartitionMetadataMalformed, loadFails) {
 		p.topicID = m.Value.TopicID
-		p.c.reads.partitionMetadata(p.report, m.Path, &m.Value)
+		p.c.release.partitionMetadata(p.report, m.Path, &m.Value)
 	}
 }
 
@@ -66,8 +66,8 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 	}
 }
 
-// epochsBeyond reports leader epochs that begin after the log's end.
-func (p *partitionCheck) epochsBeyond() {
+// epochsPastEnd reports leader epochs that begin after the log's end.
+func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
 	if p.endOffset < 0 || p.trust.partition.any(damaged) || len(entries) == 0 || p.p.LeaderEpochs == nil {
 		return
@@ -102,6 +102,6 @@ func (p *partitionCheck) mayAwaitBatchAfterGap() bool {
 
 func (p *partitionCheck) quorum(q logdir.Parsed[statefile.QuorumState]) {
 	if checkState(p, q, finding.QuorumStateMalformed, "the controller does not start") {
-		p.c.reads.quorumState(p.report, q.Path, &q.Value)
+		p.c.release.quorumState(p.report, q.Path, &q.Value)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // enabled in its configuration, and leader-epoch-checkpoint covers their offsets. This file checks
 // both.
 
-// tiered reports what cuts a broker off from the remote offsets of a partition.
+// tiered reports what keeps a broker from serving the remote offsets of a partition.
 func (p *partitionCheck) tiered() {
 	if p.env.live || p.env.marker != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
@@ -30,7 +30,7 @@ func (p *partitionCheck) tiered() {
 	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
 		f.Broker = "the broker moves the log start past the remote offsets"
-	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent():
+	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent(): // nothing is remote, or the damaged file has its own finding
 		return
 	case len(entries) == 0, listed && p.env.closedCleanly && entries[0].StartOffset > bounds.LogStart:
 		if len(entries) > 0 {

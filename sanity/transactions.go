@@ -12,9 +12,9 @@ import (
 )
 
 // At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks
-// one (p.forgetful), aborted records can become visible. If it has one whose end the broker will never
-// see (a "ghost"), read_committed consumers stop there. The plan is the prediction of what startup
-// does with the partition.
+// an open transaction (p.forgetfulSnapshots), aborted records can become visible. If it has a
+// transaction whose end the broker will never see (a "ghost"), read_committed consumers stop there.
+// The plan is the prediction of what startup does with the partition.
 
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
@@ -25,9 +25,9 @@ func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	}
 	plan, err := p.planAtCheckpoint()
 	if err != nil || !plan.Loads {
-		return // reported by start
+		return // predictStartup has reported it
 	}
-	for _, f := range p.forgetful {
+	for _, f := range p.forgetfulSnapshots {
 		if f.File == plan.TrustedSnapshot.Path {
 			f.Severity = finding.Error
 			f.Broker = "the next startup loads it and forgets an open transaction, whose records become visible even if it is aborted"
@@ -46,10 +46,10 @@ func hidesBatches(f *finding.Finding) bool {
 // forecast for a named partition recovers all segments instead, which loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	o := p.c.store.Start(p.p)
-	if !p.crashed || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
+	if !p.assumeCrash || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
 	}
-	o.Brief = true
+	o.Brief = true // skip the details that only the recovery command shows
 	return startup.Partition(p.ctx, p.p, o)
 }
 

@@ -101,7 +101,7 @@ func TestOnlyIdleProducersAreForgotten(t *testing.T) {
 	var p producers
 	p.add(0)
 	for id := int64(1); id <= mostProducers; id++ {
-		p.begin(p.add(id), &fact{base: id}, "")
+		p.begin(p.add(id), &batchSummary{base: id}, "")
 	}
 	if p.get(0) != nil || p.add(0) != nil || p.earliestOpen() != 1 {
 		t.Errorf("%d producers; the earliest transaction begins at %d", len(p.byID), p.earliestOpen())
@@ -111,7 +111,7 @@ func TestOnlyIdleProducersAreForgotten(t *testing.T) {
 func TestALateEntryMustBeForItsMarker(t *testing.T) {
 	s, p := openPartition(t, "aA")
 	c, index := newIndexCheck(t.Context(), s, p, Options{}), p.Segments[0].TxnIndex.Path
-	if !c.appended(index, 1) || c.appended(index, 3) {
+	if !c.txnIndexHas(index, 1) || c.txnIndexHas(index, 3) {
 		t.Error("only the marker at offset 1 has an entry")
 	}
 }

@@ -28,7 +28,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 	if p.env.live {
 		size = f.Grow() // the indexes show what was appended since the view began
 	}
-	p.looked(size)
+	p.countFile(size)
 	return &file{f, size}
 }
 
@@ -36,7 +36,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCheck {
 	s := newSegmentCheck(p, segment.Log.Path, segment.BaseOffset, next)
 	if segment.Log.File.Suffix == logdir.NoSuffix {
-		s.place.Partition = p.p
+		s.rules.Partition = p.p
 	}
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
@@ -56,7 +56,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 		p.trust.lose(damaged)
 	}
 	s.end()
-	p.c.reads.reload(s, segment)
+	p.c.release.applyLoadCheck(s, segment)
 	p.missingIndexes(segment, s.size, s.log)
 	return s
 }
@@ -91,7 +91,7 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	}
 	defer func() {
 		for _, prober := range probers {
-			p.c.giveProber(prober)
+			p.c.returnProber(prober)
 		}
 	}()
 	work := func(ctx context.Context, worker int, chunk *recordbatch.Chunk) *probed {
@@ -104,19 +104,19 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 		r.probes = r.probes[:len(chunk.Items)]
 		for i := range chunk.Items {
 			if item := &chunk.Items[i]; item.Err == nil {
-				probers[worker].look(&item.Batch, &r.probes[i])
+				probers[worker].check(&item.Batch, &r.probes[i])
 			}
 		}
 		return r
 	}
 	for r, err := range ordered.Map(p.ctx, workers, scanner.Chunks(), work, (*probed).release) {
 		if err != nil {
-			return p.pass(s.file, nil, err)
+			return p.passToTap(s.file, nil, err)
 		}
 		for i := range r.chunk.Items {
 			s.item(&r.chunk.Items[i], &r.probes[i])
 		}
-		if err := p.pass(s.file, r, nil); err != nil {
+		if err := p.passToTap(s.file, r, nil); err != nil {
 			return err
 		}
 	}

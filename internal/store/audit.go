@@ -122,7 +122,7 @@ func (a *audit) file(t *logdir.Target) {
 	switch {
 	case e.File.Kind == logdir.KindLog:
 		a.log(p, &segment)
-		a.indexesBeside(p, &segment)
+		a.indexesOfNamedLog(p, &segment)
 	case segment.Log == nil:
 		a.orphan(p, e, !t.Stray)
 	default:
@@ -133,8 +133,8 @@ func (a *audit) file(t *logdir.Target) {
 	}
 }
 
-// indexesBeside audits the indexes of a log that is a target by itself.
-func (a *audit) indexesBeside(p *logdir.Partition, segment *logdir.Segment) {
+// indexesOfNamedLog audits the indexes of a log that is a target by itself.
+func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) {
 	unnamed := slices.DeleteFunc(segment.Indexes(), a.store.IsNamed)
 	for _, e := range unnamed {
 		a.index(p, segment, e, true)

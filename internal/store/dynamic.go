@@ -19,7 +19,7 @@ func (l layer) keys(topics string, synonyms []string) []string {
 	switch {
 	case l.dynamic():
 		return synonyms[:min(1, len(synonyms))]
-	case l.broker:
+	case l.brokerKeys:
 		return synonyms
 	}
 	return []string{topics}

@@ -42,7 +42,7 @@ func (s *Store) takeInventory() {
 		search.adoptBelow(root)
 	}
 	if s.options.SkipForeign {
-		s.setForeignFoldersAside()
+		s.skipForeignFolders()
 	}
 	for _, t := range s.targets {
 		if p := t.Partition; p != nil && !p.HasName && p.LogDir() == nil {
@@ -69,17 +69,17 @@ func (s *Store) watchOpens() {
 	s.fs.OnOpen(func(path string, err error) {
 		// A file that has vanished is an error of its reader, unless a running broker deleted it.
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			v.raise(path, unreadable)
+			v.record(path, unreadable)
 		} else {
-			v.raise(path, opened)
+			v.record(path, opened)
 		}
 	})
 }
 
 func (v *inventory) key(path string) uint64 { return maphash.String(v.seed, filepath.Clean(path)) }
 
-// raise records the state of a file, unless a worse one is known.
-func (v *inventory) raise(path string, state fileState) {
+// record records the state of a file, unless a worse one is known.
+func (v *inventory) record(path string, state fileState) {
 	v.mutex.Lock()
 	defer v.mutex.Unlock()
 	if v.states != nil {
@@ -99,9 +99,9 @@ func (v *inventory) state(e *logdir.Entry) fileState {
 func (s *Store) LogFault(f *finding.Finding) {
 	switch {
 	case f.Code.Unchecked():
-		s.inventory.raise(f.File, unreadable)
+		s.inventory.record(f.File, unreadable)
 	case f.Severity == finding.Error:
-		s.inventory.raise(f.File, damaged)
+		s.inventory.record(f.File, damaged)
 	}
 }
 

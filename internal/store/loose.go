@@ -28,7 +28,7 @@ func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 // neither the name nor the small files of a partition.
 func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 	p := folder.Partition
-	if p == nil || p.HasName || slices.Contains(s.named, folder.Path) {
+	if p == nil || p.HasName || slices.Contains(s.givenPaths, folder.Path) {
 		return s.isFolderOfLogDirs(folder)
 	}
 	besideLogDir := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool { return t.Dir != nil })
@@ -39,7 +39,7 @@ func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 // one will. Otherwise it is a folder of fixtures, in which a name that would stop a broker is
 // no fault. d may be nil.
 func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
-	return d.OfBroker() || d != nil && s.properties != nil && s.configured(d)
+	return d.OfBroker() || d != nil && s.properties != nil && s.isConfigured(d)
 }
 
 // isStrayDir reports whether a log dir was only found by the search for stray files, for example in

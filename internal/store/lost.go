@@ -19,8 +19,8 @@ import (
 // the cluster's metadata and the end of every log, so call it only for a partition that is
 // suspect, for example with a gap from [evidence.GapsAround].
 func (s *Store) LostRecords(p *logdir.Partition, span offsets.Span) (lost []finding.Finding) {
-	k := s.known.Load()
-	all := first(k, k.losses, p.Path, sync.OnceValue(func() []finding.Finding { return s.findLosses(p.Path) }))
+	k := s.cache.Load()
+	all := loadOrStore(k, k.losses, p.Path, sync.OnceValue(func() []finding.Finding { return s.findLosses(p.Path) }))
 	return append(lost, lossesIn(all(), span)...)
 }
 

@@ -34,9 +34,9 @@ func (s *Store) logFor(path string) string {
 	return path
 }
 
-// setForeignAside drops the targets that are not Kafka's, such as the README that the pattern
+// skipForeignFiles drops the targets that are not Kafka's, such as the README that the pattern
 // fixtures/* finds. If there is nothing else, they stay, and the command refuses them.
-func (s *Store) setForeignAside() {
+func (s *Store) skipForeignFiles() {
 	var kept []*logdir.Target
 	var foreign []string
 	for _, t := range s.targets {
@@ -52,13 +52,13 @@ func (s *Store) setForeignAside() {
 	}
 }
 
-// setForeignFoldersAside does the same for directories, such as expected/ beside the partitions
+// skipForeignFolders does the same for directories, such as expected/ beside the partitions
 // of fixtures/*. Beside a log dir, a directory without Kafka's files may be a disk that isn't
 // mounted, and so it stays an error.
-func (s *Store) setForeignFoldersAside() {
+func (s *Store) skipForeignFolders() {
 	s.failed = slices.DeleteFunc(s.failed, func(err error) bool {
 		failed, _ := errors.AsType[*PathError](err)
-		if !holdsOtherFiles(err) {
+		if !isForeignFolder(err) {
 			return false
 		}
 		besideFixture := slices.ContainsFunc(s.targets, func(t *logdir.Target) bool {
@@ -72,9 +72,9 @@ func (s *Store) setForeignFoldersAside() {
 	})
 }
 
-// holdsOtherFiles reports whether a directory could not be opened only because it is neither a
+// isForeignFolder reports whether a directory could not be opened only because it is neither a
 // log dir nor a partition.
-func holdsOtherFiles(err error) bool {
+func isForeignFolder(err error) bool {
 	_, otherFormat := errors.AsType[logdir.TransformedError](err)
 	return errors.Is(err, logdir.ErrNotKafka) && !errors.Is(err, logdir.ErrEmpty) && !otherFormat
 }

@@ -42,7 +42,7 @@ func (s *Store) Notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("--topic %s: no topic here has that name, so it chooses the partition", name))
 	}
 	for _, t := range s.targets {
-		if why := s.unchosen(t); why != "" {
+		if why := s.targetNote(t); why != "" {
 			notes = append(notes, t.Path+": "+why)
 		}
 	}
@@ -118,17 +118,18 @@ func (s *Store) allPartitions() (all []logdir.PartitionRef) {
 	return all
 }
 
-// unchosen returns why a target has nothing to read, or why the filter doesn't apply.
-func (s *Store) unchosen(t *logdir.Target) string {
+// targetNote returns why a target has nothing to read, or why the filter doesn't apply.
+func (s *Store) targetNote(t *logdir.Target) string {
 	const nothingNew = "all segments were skipped, because they are older than --modified-since"
 	f, p := s.Filter(), t.Partition
 	switch {
-	case t.Stray:
+	case t.Stray: // the user didn't name it
 	case t.Dir != nil:
-		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.Dir.Partitions), func(ref logdir.PartitionRef) bool {
+		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()
 			return err != nil || len(f.Segments(p.Segments)) > 0
-		}) {
+		}
+		if !f.ModifiedSince.IsZero() && !slices.ContainsFunc(f.Select(t.Dir.Partitions), mayHaveNewSegment) {
 			return nothingNew
 		}
 	case p == nil, p.Unread() != nil: // reported when it is read

@@ -16,26 +16,29 @@ import (
 
 // siblings are the paths that were named in one directory.
 type siblings struct {
-	names                 map[string]bool
-	partition, log        bool // one of them has such a name
-	ofLogDir, ofPartition bool // one is a small file of a log dir, or of a partition
+	names                           map[string]bool
+	hasPartition, hasLog            bool
+	hasLogDirFile, hasPartitionFile bool // such as meta.properties, or partition.metadata
 }
 
 func (g *siblings) add(name string) {
 	g.names[name] = true
 	_, partition := logdir.ParsePartitionDir(name)
 	kind := logdir.ParseName(name).Kind
-	g.partition, g.log = g.partition || partition, g.log || kind == logdir.KindLog
-	g.ofLogDir = g.ofLogDir || kind.About().InLogDir
-	g.ofPartition = g.ofPartition || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
+	g.hasPartition = g.hasPartition || partition
+	g.hasLog = g.hasLog || kind == logdir.KindLog
+	g.hasLogDirFile = g.hasLogDirFile || kind.About().InLogDir
+	g.hasPartitionFile = g.hasPartitionFile || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
 }
 
-// fill reports whether the names are exactly what a shell expands DIR/* to, in a partition or a log
+// isWholeDir reports whether the names are exactly what a shell expands DIR/* to, in a partition or a log
 // dir. Segment files alone don't count, because they may be a capture that never had the other
 // files.
-func (g *siblings) fill(dir string) bool {
+func (g *siblings) isWholeDir(dir string) bool {
 	_, named := logdir.ParsePartitionDir(filepath.Base(dir))
-	if brokers := g.partition && g.ofLogDir || g.ofPartition && (g.log || named && len(g.names) > 1); !brokers {
+	isLogDir := g.hasPartition && g.hasLogDirFile
+	isPartition := g.hasPartitionFile && (g.hasLog || named && len(g.names) > 1)
+	if !isLogDir && !isPartition {
 		return false
 	}
 	entries, err := os.ReadDir(dir)
@@ -57,15 +60,16 @@ func (s *Store) foldPatterns(paths []string) (folded []string) {
 	}
 	whole, added := map[string]bool{}, map[string]bool{}
 	for dir, g := range byDir {
-		whole[dir] = g.fill(dir)
+		whole[dir] = g.isWholeDir(dir)
 	}
 	for _, path := range paths {
 		switch dir, name := logdir.Parent(path), filepath.Base(path); {
 		case whole[dir] && !packed.NamedArchive(name) && (s.options.ConfigDirs || !s.fs.Foreign(path)):
 			if !added[dir] {
-				added[dir], folded = true, append(folded, dir)
+				added[dir] = true
+				folded = append(folded, dir)
 			}
-		case s.options.SmallFiles || !byDir[dir].partition || !logdir.ParseName(name).Kind.About().InLogDir:
+		case s.options.SmallFiles || !byDir[dir].hasPartition || !logdir.ParseName(name).Kind.About().InLogDir:
 			folded = append(folded, path)
 		}
 	}

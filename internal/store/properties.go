@@ -33,7 +33,7 @@ func (s *Store) Unparsed() []statefile.Property {
 	if s.properties == nil {
 		return nil
 	}
-	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, broker: true}})
+	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, brokerKeys: true}})
 }
 
 // readProperties reads the file of --config, which may be a pipe, such as the output of kubectl.
@@ -70,7 +70,7 @@ func (s *Store) readProperties() error {
 	return fmt.Errorf("%s: not the server.properties of a broker: it has neither log.dirs, nor process.roles, nor zookeeper.connect", path)
 }
 
-// byteOrderMark is, to Kafka, a part of the first key.
+// byteOrderMark begins some UTF-8 files. Kafka reads it as a part of the first key, and so ignores that setting.
 const byteOrderMark = "\ufeff"
 
 // firstLogSetting returns the key on the first line if topics inherit its value, or "".
@@ -88,8 +88,8 @@ func firstLogSetting(data []byte) string {
 
 // fit says whether the server.properties of --config belongs to a log dir's broker.
 type fit struct {
-	counts   bool   // their values are used
-	mismatch string // why the broker may have other values; "" if it hasn't
+	used     bool   // the settings in the file are used
+	mismatch string // why the broker may have other settings; "" if the file is certainly its own
 }
 
 // Misfit returns a message that says why server.properties may not apply to the log dir's broker,
@@ -98,7 +98,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	switch f := s.fit(d); {
 	case f.mismatch == "":
 		return ""
-	case f.counts:
+	case f.used:
 		return fmt.Sprintf("%s: %s. This file may belong to another broker, so its settings are used, but never to delete records", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
@@ -109,9 +109,9 @@ func (s *Store) fit(d *logdir.Dir) fit {
 	if s.properties == nil {
 		return fit{}
 	}
-	k := s.known.Load()
-	return first(k, k.fits, d, sync.OnceValue(func() fit {
-		f := s.compare(d)
+	k := s.cache.Load()
+	return loadOrStore(k, k.fits, d, sync.OnceValue(func() fit {
+		f := s.matchProperties(d)
 		if f.mismatch == "" && s.ignoredKey != "" {
 			f.mismatch = "a broker ignores " + s.ignoredKey + " after a byte order mark"
 		}
@@ -119,10 +119,10 @@ func (s *Store) fit(d *logdir.Dir) fit {
 	}))()
 }
 
-// compare decides whether the properties belong to a log dir, allowing for a disk that is mounted
+// matchProperties decides whether the properties belong to a log dir, allowing for a disk that is mounted
 // elsewhere. An equal node id alone proves little: it is 1 in Kafka's sample files and on most
 // single brokers.
-func (s *Store) compare(d *logdir.Dir) fit {
+func (s *Store) matchProperties(d *logdir.Dir) fit {
 	p := s.properties
 	if d == nil {
 		return fit{true, "the partition is in no log dir"}
@@ -134,8 +134,8 @@ func (s *Store) compare(d *logdir.Dir) fit {
 	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
 		return fit{false, fmt.Sprintf("it is a controller's, and %s has a broker's partitions", d.Path)}
 	}
-	if s.configured(d) {
-		return fit{counts: true}
+	if s.isConfigured(d) {
+		return fit{used: true}
 	}
 	if p.Dirs() == nil {
 		return fit{true, "a variable or another file decides its log dirs"}
@@ -143,7 +143,7 @@ func (s *Store) compare(d *logdir.Dir) fit {
 	sameNode := node >= 0 && node == p.NodeID
 	if p.Settings["log.dirs"] == "" && p.Settings["log.dir"] == "" {
 		if sameNode {
-			return fit{counts: true}
+			return fit{used: true}
 		}
 		return fit{true, "neither its node id nor its log.dirs show that it is for " + d.Path}
 	}
@@ -155,18 +155,19 @@ func (s *Store) compare(d *logdir.Dir) fit {
 		case *own.ClusterID != *other.ClusterID || own.ID() != other.ID():
 			return fit{false, fmt.Sprintf("it is for %s, and %s belongs to another broker", path, d.Path)}
 		default:
-			return fit{counts: true} // a copy
+			return fit{used: true} // d has the same ids as a configured log dir, so it is a copy
 		}
 	}
+	// A disk may be mounted below another root, as /mnt/var/lib/kafka for /var/lib/kafka.
 	absolute, _ := filepath.Abs(d.Path)
 	if sameNode && slices.ContainsFunc(p.Dirs(), func(path string) bool {
 		tail := strings.TrimPrefix(filepath.Clean(path), string(filepath.Separator))
 		return strings.HasSuffix(absolute, string(filepath.Separator)+tail)
 	}) {
-		return fit{counts: true}
+		return fit{used: true}
 	}
 	return fit{true, "its log.dirs don't name " + d.Path}
 }
 
-// configured reports whether the properties name the log dir.
-func (s *Store) configured(d *logdir.Dir) bool { return among(s.properties.Dirs(), d.Path) }
+// isConfigured reports whether the properties name the log dir.
+func (s *Store) isConfigured(d *logdir.Dir) bool { return containsPath(s.properties.Dirs(), d.Path) }

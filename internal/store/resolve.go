@@ -20,10 +20,10 @@ import (
 
 // layer is one source of settings.
 type layer struct {
-	source Source
-	values map[string]string
-	broker bool // the keys are the broker's synonyms
-	seen   bool // values is known to be complete
+	source     Source
+	values     map[string]string
+	brokerKeys bool // the keys are the broker's synonyms
+	complete   bool // values is known to be complete
 }
 
 // layers are sources of settings in Kafka's order of precedence.
@@ -67,15 +67,15 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 	return nil
 }
 
-// dynamic returns the settings in the metadata log. loading, if not nil, replaces the dynamic
+// dynamicLayers returns the settings in the metadata log. loading, if not nil, replaces the dynamic
 // broker settings.
-func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
+func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
 	if metadata == nil {
 		return l
 	}
 	if topic != nil {
-		l[0].values, l[0].seen = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
+		l[0].values, l[0].complete = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
 	}
 	brokers := *cmp.Or(loading, &metadata.Configs)
 	return append(l,
@@ -83,18 +83,18 @@ func dynamic(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loadi
 		layer{FromCluster, brokers[cluster.Resource{Type: "broker"}], true, true})
 }
 
-// static returns the settings that the broker of a log dir is started with.
-func (s *Store) static(d *logdir.Dir) layers {
-	file := layer{source: FromConfig, broker: true}
+// staticLayers returns the settings that the broker of a log dir is started with.
+func (s *Store) staticLayers(d *logdir.Dir) layers {
+	file := layer{source: FromConfig, brokerKeys: true}
 	f := s.fit(d)
-	if f.counts {
-		file.values, file.seen = s.properties.Settings, f.mismatch == ""
+	if f.used {
+		file.values, file.complete = s.properties.Settings, f.mismatch == ""
 	}
 	retention := s.options.Typed.BrokerRetention
 	if retention == nil {
 		return layers{file}
 	}
-	file.seen = file.seen || !f.counts
+	file.complete = file.complete || !f.used // the user's flag stands in for a missing server.properties
 	ms := retention.Milliseconds()
 	if *retention < 0 {
 		ms = -1
@@ -109,12 +109,12 @@ type resolver struct {
 }
 
 // resolve returns the first value of a topic's key or of the broker's synonyms for it. A value that
-// can't be parsed, such as one from a config provider, is unknown. kafkas is Kafka's default.
-func resolve[T any](r *resolver, kafkas T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
+// can't be parsed, such as one from a config provider, is unknown. fallback is Kafka's default.
+func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
 	known := true
 	for _, layer := range r.layers {
 		for _, key := range layer.keys(key, synonyms) {
-			known = known && layer.seen
+			known = known && layer.complete
 			text, ok := layer.values[key]
 			if !ok {
 				continue
@@ -123,10 +123,11 @@ func resolve[T any](r *resolver, kafkas T, parse func(key, text string) (T, bool
 				refusable := layer.dynamic() && r.layers.mayBeRefused()
 				return Setting[T]{value, layer.source, known && !refusable}
 			}
-			known, r.unparsed = false, append(r.unparsed, statefile.Property{Key: key, Value: text})
+			known = false
+			r.unparsed = append(r.unparsed, statefile.Property{Key: key, Value: text})
 		}
 	}
-	return Setting[T]{kafkas, FromDefault, known}
+	return Setting[T]{fallback, FromDefault, known}
 }
 
 func between(least, most int64) func(_, text string) (int64, bool) {
@@ -141,7 +142,7 @@ func milliseconds(key, text string) (int64, bool) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	unit := int64(1)
 	switch {
-	case n == 0 && strings.HasPrefix(key, "log."): // only a topic may have it
+	case n == 0 && strings.HasPrefix(key, "log."): // 0 is valid for a topic, but not for a broker
 		return 0, false
 	case n < 0:
 		return -1, err == nil

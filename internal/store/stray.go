@@ -30,7 +30,7 @@ type stray struct {
 // strayFacts are the facts that decide whether the store opens a stray.
 type strayFacts struct {
 	index  bool
-	packed bool
+	packed bool // it is compressed, or an archive
 	// backup means that it has a segment's file name with something appended, such as .orig.
 	backup bool
 	// duplicate means that its partition has a log with the same base offset.
@@ -75,10 +75,10 @@ type straySearch struct {
 	// unchosen has the partitions of log dirs that the filter leaves out.
 	unchosen map[string]bool
 	real     map[string]bool // see isRead; nil until it is needed
-	// seen has the strays without links, because one PATH may be below another.
+	// seen has the real paths of the strays found so far, because one PATH may be below another.
 	seen  map[string]bool
 	root  string
-	depth int // in archives that were found
+	depth int // how many nested archives the search is in
 }
 
 func (s *Store) newStraySearch() *straySearch {
@@ -149,7 +149,8 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 		if s.covered[file.path] != nil {
 			continue
 		}
-		if file.form = formOf(s.cluesOf(dir, name, names)); file.form == notKafkas {
+		file.form = formOf(s.cluesOf(dir, name, names))
+		if file.form == notKafkas {
 			continue
 		}
 		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || parsed.HasOffset && s.isRead(dir)
@@ -182,13 +183,14 @@ func (s *Store) straysByName() (strays []stray) {
 	return strays
 }
 
-// adoptBelow searches a PATH. If that is a folder with nothing but strays, it is no error.
+// adoptBelow searches a PATH for strays. A folder with only strays has failed to open as a log dir or a
+// partition, so that error is removed.
 func (s *straySearch) adoptBelow(root string) {
 	failedAt := slices.IndexFunc(s.failed, func(err error) bool {
 		failed, _ := errors.AsType[*PathError](err)
 		return failed.Path == root
 	})
-	if failedAt >= 0 && !holdsOtherFiles(s.failed[failedAt]) {
+	if failedAt >= 0 && !isForeignFolder(s.failed[failedAt]) {
 		return
 	}
 	s.root = root
@@ -255,7 +257,7 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 		facts.inLogDir = s.IsLogDirOfBroker(t.LogDir())
 	}
 	if s.options.Scope.AsBroker && facts.inPartition && !facts.index {
-		facts.duplicate = s.place(file, dir)
+		facts.duplicate = s.narrowToGap(file, dir)
 	}
 	return facts
 }
@@ -272,9 +274,9 @@ func (s *straySearch) enclosing(path string) string {
 	}
 }
 
-// place narrows the offsets of a stray log to the gap that it may fill in a partition. It reports
+// narrowToGap narrows the offsets of a stray log to the gap that it may fill in a partition. It reports
 // whether the partition has a log with the same base offset.
-func (s *straySearch) place(file *stray, partition string) (duplicate bool) {
+func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool) {
 	t, err := s.fs.OpenLog(file.path)
 	if err != nil || t.File == nil || !t.File.File.HasOffset {
 		return false

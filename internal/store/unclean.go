@@ -21,7 +21,7 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 	}
 	for _, node := range metadata.PossibleControllers() {
 		values := metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
-		all = append(all, layer{source: FromController, values: values, broker: true, seen: true})
+		all = append(all, layer{source: FromController, values: values, brokerKeys: true, complete: true})
 	}
 	return all
 }

@@ -22,12 +22,12 @@ func TestUncleanElectionsFollowEveryController(t *testing.T) {
 	} {
 		ofBroker := layers{
 			{source: FromTopic, values: settings(c.topic)},
-			{source: FromBroker, values: settings(c.broker), broker: true},
-			{source: FromCluster, values: settings(c.cluster), broker: true},
+			{source: FromBroker, values: settings(c.broker), brokerKeys: true},
+			{source: FromCluster, values: settings(c.cluster), brokerKeys: true},
 		}
 		var controllers layers
 		for _, values := range c.controllers {
-			controllers = append(controllers, layer{source: FromController, values: settings(values), broker: true})
+			controllers = append(controllers, layer{source: FromController, values: settings(values), brokerKeys: true})
 		}
 		var config TopicConfig
 		config.resolve(ofBroker)

@@ -64,7 +64,7 @@ func (s *Store) unpackInPlace(root string) {
 				ofBroker[filepath.Clean(dir)] = true
 				return
 			}
-			if hasFreePlace(name, names) {
+			if canStandIn(name, names) {
 				compressed = append(compressed, filepath.Join(dir, name))
 			}
 		}
@@ -77,9 +77,9 @@ func (s *Store) unpackInPlace(root string) {
 	})
 }
 
-// hasFreePlace reports whether name is a compressed form of a broker's file, and the first name
+// canStandIn reports whether name is a compressed form of a broker's file, and the first name
 // that decompresses to that file. names must be sorted.
-func hasFreePlace(name string, names []string) bool {
+func canStandIn(name string, names []string) bool {
 	stem := packed.Stem(name)
 	if stem == name || packed.NamedArchive(name) || !logdir.ParseName(stem).Canonical {
 		return false

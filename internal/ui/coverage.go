@@ -12,7 +12,7 @@ import (
 // checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {
 	p.LeftOut(s)
-	if p.JSON() || p.Packed || p.Quiet {
+	if p.JSON() || p.Packed || p.Quiet { // Packed means that the input is an archive, which can't be repaired
 		return
 	}
 	if step := triage.Next(s, p.faults); len(step.Commands) > 0 {
@@ -54,8 +54,8 @@ func (p *Printer) noteLeftOut(c store.Coverage) {
 	p.reportedCoverage = true
 	for _, t := range c.ForPeople() {
 		switch weight := t.Reading.Weight(); {
-		case weight == store.Asked:
-		case weight == store.Unproven, !p.Quiet:
+		case weight == store.Asked: // the user excluded these files
+		case weight == store.Unproven, !p.Quiet: // Unproven files fail the run
 			p.asideWrapped("kafsck: ", leftOutText(t))
 		}
 	}

@@ -91,13 +91,13 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 // metadata may name the wrong disk, so unless all of the broker's disks were given, the decision
 // rests on this log dir's own checkpoint.
 func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
-	switch placed := d.placed(topic.Partitions[n]); {
+	switch placed := d.hasAssignedDir(topic.Partitions[n]); {
 	case d.Offsets(topic.Name, n).HighWatermark >= 0:
 		return true
 	case allDisks:
 		return placed || len(d.Broker.Dirs) == 1
 	default:
-		return placed && !used(d.Listing) // it has lost its checkpoints too
+		return placed && !wasUsedByBroker(d.Listing) // it has lost its checkpoints too
 	}
 }
 
@@ -110,9 +110,9 @@ func (d *Dir) seesAllDisks() bool {
 	return len(d.Elsewhere()) == 0 && !metadataAlone
 }
 
-// names returns the partitions in the broker's log dirs, also those that are being moved
+// partitionNames returns the partitions in the broker's log dirs, also those that are being moved
 // or deleted. A stray may be of any age, and so doesn't count.
-func (b *Broker) names() map[string]bool {
+func (b *Broker) partitionNames() map[string]bool {
 	names := make(map[string]bool)
 	for _, d := range b.Dirs {
 		for _, ref := range d.Partitions {
@@ -133,7 +133,7 @@ func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 		}
 		for _, topic := range d.Cluster.SortedTopics() {
 			for _, n := range slices.Sorted(maps.Keys(topic.Partitions)) {
-				if d.has(topic.Partitions[n]) && !yield(topic, n) {
+				if d.belongsHere(topic.Partitions[n]) && !yield(topic, n) {
 					return
 				}
 			}
@@ -141,15 +141,15 @@ func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 	}
 }
 
-// has reports whether a partition belongs in this log dir. If the metadata
+// belongsHere reports whether a partition belongs in this log dir. If the metadata
 // doesn't name a directory, it may: then only the checkpoints can show it.
-func (d *Dir) has(p *cluster.Partition) bool {
+func (d *Dir) belongsHere(p *cluster.Partition) bool {
 	at := slices.Index(p.Replicas, d.Node())
-	return at >= 0 && (!d.placed(p) || p.Directories[at] == *d.Meta.DirectoryID)
+	return at >= 0 && (!d.hasAssignedDir(p) || p.Directories[at] == *d.Meta.DirectoryID)
 }
 
-// placed reports whether the metadata names the log dir of this broker's replica.
-func (d *Dir) placed(p *cluster.Partition) bool {
+// hasAssignedDir reports whether the metadata names the log dir of this broker's replica.
+func (d *Dir) hasAssignedDir(p *cluster.Partition) bool {
 	at := slices.Index(p.Replicas, d.Node())
 	return at >= 0 && d.Meta.DirectoryID != nil && at < len(p.Directories) && !p.Directories[at].ReservedDirectory()
 }

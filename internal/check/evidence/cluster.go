@@ -25,9 +25,9 @@ type Cluster struct {
 	// Damage is what is wrong with the newest checkpoint, the log after it, and quorum-state.
 	Damage []finding.Finding
 
-	names      map[string]*cluster.Topic
-	short      bool // other files of the copy prove later records
-	summarised bool // it comes from a digest, which has the state but not the records
+	topicsByName map[string]*cluster.Topic
+	lostEnd      bool // other files of the copy prove later records
+	summarised   bool // it comes from a digest, which has the state but not the records
 }
 
 // Clusters are the available copies of metadata logs. They may come from several nodes, and even from
@@ -80,7 +80,7 @@ const mostDamage = 100
 // Replay reads a copy of the metadata log. If a part can't be read, it returns the rest
 // together with the error.
 func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
-	c := &Cluster{Whole: true, names: make(map[string]*cluster.Topic)}
+	c := &Cluster{Whole: true, topicsByName: make(map[string]*cluster.Topic)}
 	var err error
 	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
 		c.Whole = c.Whole && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
@@ -97,16 +97,16 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	}
 	a := &stateBuilder{PartitionState: &PartitionState{End: c.LastOffset + 1, Epochs: p.ValidEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
 	a.missing()
-	c.short = len(a.Missing) > 0
+	c.lostEnd = len(a.Missing) > 0
 	for _, t := range c.Topics {
-		c.names[t.Name] = t
+		c.topicsByName[t.Name] = t
 	}
 	return c, err
 }
 
 // Current reports whether the copy has no damage, and no other file shows that it was
 // longer. Otherwise it may lack the last change of a setting.
-func (c *Cluster) Current() bool { return c.Whole && !c.short }
+func (c *Cluster) Current() bool { return c.Whole && !c.lostEnd }
 
 // Topic returns the topic with the id or, if the id is zero, with the name. It
 // returns nil if the cluster has no such topic.
@@ -114,5 +114,5 @@ func (c *Cluster) Topic(name string, id statefile.UUID) *cluster.Topic {
 	if id != statefile.ZeroUUID {
 		return c.Topics[id]
 	}
-	return c.names[name]
+	return c.topicsByName[name]
 }

@@ -26,7 +26,7 @@ type fit struct {
 	*Dir
 }
 
-const noStart = "the broker does not start"
+const brokerDoesNotStart = "the broker does not start"
 
 // Fit repeats the checks that a broker makes at startup before it loads the logs
 // (KafkaRaftServer.initializeLogDirs, KafkaServer.startup), and when it registers with the
@@ -37,13 +37,13 @@ func (d *Dir) Fit() Fit {
 		f.journal()
 		return f.Fit
 	}
-	f.NoLogDir = !f.level() || !f.nested()
+	f.NoLogDir = !f.isAtRightLevel() || !f.nested()
 	if f.NoLogDir {
 		return f.Fit
 	}
 	if !d.Live {
-		f.twice()
-		f.leftOut()
+		f.listedTwice()
+		f.notListed()
 		f.access()
 		f.room()
 		f.formatted()
@@ -79,5 +79,5 @@ func (f *fit) report(sure bool, code finding.Code, file, broker, format string, 
 	}
 }
 
-// first reports whether this log dir gets the findings that concern its whole broker.
-func (f *fit) first() bool { return f.Broker.Dirs[0] == f.Listing }
+// isFirstLogDir reports whether this log dir gets the findings that concern its whole broker.
+func (f *fit) isFirstLogDir() bool { return f.Broker.Dirs[0] == f.Listing }

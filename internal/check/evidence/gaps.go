@@ -72,7 +72,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 	if a.cleanersTraces(g, 0).compacted {
 		return evidence, compactedEarlier
 	}
-	if held, ok := a.heldByProducer(g); ok {
+	if held, ok := a.producerEvidence(g); ok {
 		return append(evidence, held), ""
 	}
 	if a.cleanedElsewhere(g) {
@@ -87,7 +87,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 		return nil, ""
 	}
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
-	held, wasHeld := a.heldByProducer(g)
+	held, wasHeld := a.producerEvidence(g)
 	switch {
 	case wasHeld:
 		return []finding.Claim{unreached, held}, ""
@@ -124,7 +124,7 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
 		if a.Ends[s.BaseOffset].Next > from && !t.compacted {
-			a.open(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
+			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
 		}
 	}
 	return t
@@ -149,11 +149,11 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 	}
 }
 
-// heldByProducer returns the proof that this very replica once had a batch in the gap: the
+// producerEvidence returns the proof that this very replica once had a batch in the gap: the
 // producer snapshot after it names that batch. A follower that fetched the gap never saw one.
-func (a *stateBuilder) heldByProducer(g gap) (held finding.Claim, ok bool) {
+func (a *stateBuilder) producerEvidence(g gap) (held finding.Claim, ok bool) {
 	snapshot := g.after.Snapshot
-	a.open(snapshot, func(r io.ReaderAt, size int64) {
+	a.withFile(snapshot, func(r io.ReaderAt, size int64) {
 		_, err := statefile.ScanProducerSnapshot(r, size, func(e statefile.ProducerEntry) error {
 			if g.has(e.LastOffset) && e.LastOffset >= held.LastOffset {
 				held = finding.Claim{File: snapshot.Path, Says: fmt.Sprintf("producer %d wrote offset %d", e.ProducerID, e.LastOffset), LastOffset: e.LastOffset}

@@ -65,7 +65,7 @@ func (d *Dir) PastMetadata() *Cluster {
 // OnUnseenDisks returns the partitions that the metadata assigns to log dirs of the broker that
 // weren't given.
 func (d *Dir) OnUnseenDisks() (names []string) {
-	here := d.Broker.names()
+	here := d.Broker.partitionNames()
 	for _, id := range d.Elsewhere() {
 		for name := range d.Cluster.partitionsOn(id) {
 			if !here[name] {

@@ -20,24 +20,26 @@ import (
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
-// used reports whether a broker has run on a log dir: it isn't just a place with copies
+// wasUsedByBroker reports whether a broker has run on a log dir: it isn't just a place with copies
 // of partitions.
-func used(d *logdir.Dir) bool { return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean() }
+func wasUsedByBroker(d *logdir.Dir) bool {
+	return d.RecoveryPoints != nil || d.HighWatermarks != nil || d.Clean()
+}
 
 // formatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
 // and treats any empty directory as a new disk.
 func (f *fit) formatted() {
-	empty := len(f.Listing.Partitions) == 0 && !used(f.Listing)
+	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent():
 	case b.Mode == KRaft:
-		f.report(b.Config != nil || used(f.Listing), finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties", f.Path)
+		f.report(b.Config != nil || wasUsedByBroker(f.Listing), finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft):
-		f.report(true, finding.LogDirUnformatted, f.Path, noStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
+		f.report(true, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
 		f.report(false, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.report(false, finding.LogDirUnformatted, f.Path, noStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
+		f.report(false, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
 	}
 }
 
@@ -46,15 +48,15 @@ func (f *fit) formatted() {
 func (f *fit) nodeID() {
 	node := f.Node()
 	if b := &f.Broker; f.Meta == nil || node < 0 {
-		if b.generatesID() && f.first() && len(b.names()) > 0 {
+		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
 			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
 		}
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
 	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), noStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
+		f.report(true, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
 }
 
@@ -110,7 +112,7 @@ func (f *fit) clusterID() {
 	own := ClusterID(f.Listing)
 	for _, o := range f.setup.Dirs {
 		other := ClusterID(o)
-		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.prevails(other, own) {
+		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}
 		same := shareTopic(f.Listing, o)
@@ -138,9 +140,9 @@ func (s *Setup) expects(clusterID string, node int32) bool {
 	})
 }
 
-// prevails reports whether more nodes have the cluster id a than b. Among equals, the
+// isMoreCommon reports whether more nodes have the cluster id a than b. Among equals, the
 // one that was named first prevails.
-func (s *Setup) prevails(a, b string) bool {
+func (s *Setup) isMoreCommon(a, b string) bool {
 	nodes := map[string]map[int32]bool{a: {}, b: {}}
 	first := ""
 	for _, d := range slices.Backward(s.Dirs) {
@@ -245,14 +247,14 @@ func (f *fit) lostID() {
 // wiped reports a log dir without partitions and checkpoints, although it should hold the only
 // replica of some partitions. No file is left to prove how many records they had.
 func (f *fit) wiped() {
-	if used(f.Listing) || hasTopics(f.Listing) {
+	if wasUsedByBroker(f.Listing) || hasTopics(f.Listing) {
 		return
 	}
-	here := f.Broker.names()
+	here := f.Broker.partitionNames()
 	var lost []string
 	for topic, n := range f.Assigned() {
 		p, name := topic.Partitions[n], logdir.PartitionDir{Topic: topic.Name, Partition: n}.String()
-		if len(p.Replicas) == 1 && !here[name] && (f.placed(p) || !f.OnlyMetadata()) {
+		if len(p.Replicas) == 1 && !here[name] && (f.hasAssignedDir(p) || !f.OnlyMetadata()) {
 			lost = append(lost, name)
 		}
 	}

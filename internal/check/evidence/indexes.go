@@ -14,9 +14,9 @@ import (
 // turns such entries into evidence of a loss, unless other files confirm that the log ends where it
 // should.
 
-// indexed returns the evidence from a segment's indexes for offsets after the end of its log. Only
+// indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence.
-func (a *stateBuilder) indexed(s *logdir.Segment, end End) []finding.Claim {
+func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
 		return nil
 	}
@@ -42,13 +42,13 @@ func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64
 	if hasBatches && (endIsConfirmed || len(end.Damage) > 0) {
 		return 0, false
 	}
-	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
+	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		if !hasBatches {
 			offset, ok = indexcheck.LastTimedOffset(entries)
 			return
 		}
-		a.open(s.Log, func(log io.ReaderAt, _ int64) {
+		a.withFile(s.Log, func(log io.ReaderAt, _ int64) {
 			offset, ok = indexcheck.TimedOffsetPast(entries, log, end.Position, end.Next, nextBase)
 		})
 	})
@@ -58,7 +58,7 @@ func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64
 // lastOffset returns the offset of the last entry of an .index, if its batch is
 // past the end of the log.
 func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
-	a.open(s.Index, func(r io.ReaderAt, size int64) {
+	a.withFile(s.Index, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		ask := func(log io.ReaderAt, _ int64) {
 			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.Next)
@@ -66,9 +66,9 @@ func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok 
 		if end.Position == 0 {
 			ask(nil, 0)
 		} else {
-			a.open(s.Log, ask)
+			a.withFile(s.Log, ask)
 		}
-		if ok && s.Log != nil && a.endsAt(s, end) {
+		if ok && s.Log != nil && a.endIsConfirmed(s, end) {
 			first, err := entries.Entry(0)
 			ok = err == nil && int64(first.Position) < end.Position
 		}
@@ -76,16 +76,16 @@ func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok 
 	return offset, ok
 }
 
-// endsAt reports whether other files agree with the end of a segment's log. That
+// endIsConfirmed reports whether other files agree with the end of a segment's log. That
 // outweighs an .index without an entry in the log, which may be another segment's.
-func (a *stateBuilder) endsAt(s *logdir.Segment, end End) bool {
+func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	if end.Position > 0 && a.closedAt(end.Next) {
 		return true
 	}
 	// A broker gives both indexes their first entry together, and trims them together.
 	newest := a.p.Next(s.BaseOffset) < 0
 	agrees := !newest && a.p.Cleaned() && end.Position == 0 && s.TimeIndex != nil && s.TimeIndex.Size == 0
-	a.open(s.TimeIndex, func(r io.ReaderAt, size int64) {
+	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
@@ -101,8 +101,8 @@ func (a *stateBuilder) closedAt(next int64) bool {
 	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()
 }
 
-// open calls read with a listed file. It ignores files that can't be opened.
-func (a *stateBuilder) open(e *logdir.Entry, read func(io.ReaderAt, int64)) {
+// withFile calls read with a listed file. It ignores files that can't be opened.
+func (a *stateBuilder) withFile(e *logdir.Entry, read func(io.ReaderAt, int64)) {
 	if e == nil || e.Size == 0 {
 		return
 	}

@@ -13,28 +13,28 @@ import (
 // whether it proves that. After a crash, the checkpoint may predate a truncation, or refer to a
 // "namesake": a deleted topic of the same name.
 
-// line is a partition's entry in a checkpoint of its log dir.
-type line struct {
+// checkpointLine is a partition's entry in a checkpoint of its log dir.
+type checkpointLine struct {
 	file   string
 	says   string // a format string that takes the offset
 	offset int64
 	listed bool
 }
 
-func (a *stateBuilder) line(kind logdir.Kind, says string) line {
+func (a *stateBuilder) line(kind logdir.Kind, says string) checkpointLine {
 	checkpoint := a.dir.Listing.Checkpoint(kind)
 	offset, listed := checkpoint.Value.Lookup(a.p.Dir.Topic, a.p.Dir.Partition)
-	return line{checkpoint.Path, says, offset, listed}
+	return checkpointLine{checkpoint.Path, says, offset, listed}
 }
 
-func (l line) past(end int64) bool { return l.listed && l.offset > end }
+func (l checkpointLine) past(end int64) bool { return l.listed && l.offset > end }
 
-func (l line) evidence() finding.Claim {
+func (l checkpointLine) evidence() finding.Claim {
 	return finding.Claim{File: l.file, Says: fmt.Sprintf(l.says, l.offset), LastOffset: l.offset - 1}
 }
 
 // evidencePast returns the checkpoint lines that name an offset past the end of a log.
-func evidencePast(end int64, lines ...line) (evidence []finding.Claim) {
+func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim) {
 	for _, l := range lines {
 		if l.past(end) {
 			evidence = append(evidence, l.evidence())
@@ -73,7 +73,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 
 // mayHaveFollowedUncleanLeader reports whether the replica may have truncated committed records just
 // before a crash. A truncation rewrites the recovery points at once, but not the high watermarks.
-func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed line, end int64) bool {
+func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end int64) bool {
 	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
 		return false
 	}
@@ -108,7 +108,7 @@ func (a *stateBuilder) endsInDamage() bool {
 
 // mayHaveHadNamesake reports whether the directory may have replaced another one of its name
 // just before a crash, when the broker hadn't yet rewritten its checkpoints.
-func (a *stateBuilder) mayHaveHadNamesake(flushed line) bool {
+func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 	if slices.ContainsFunc(a.p.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled
 	}
@@ -119,7 +119,7 @@ func (a *stateBuilder) mayHaveHadNamesake(flushed line) bool {
 		return setAside
 	}
 	// A broker records a leader epoch before it appends the first batch.
-	neverWritten := !a.holds() && len(a.Epochs) == 0 && a.p.LeaderEpochs != nil
+	neverWritten := !a.hasBatches() && len(a.Epochs) == 0 && a.p.LeaderEpochs != nil
 	// The deletion of a partition removes its recovery point at once, but not its high watermark.
 	recoveryPoints := a.dir.Listing.Checkpoint(logdir.KindRecoveryPoints).Value
 	unlisted := !flushed.listed && len(recoveryPoints.Lines) > 0

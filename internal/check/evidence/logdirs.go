@@ -11,9 +11,9 @@ import (
 // This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is
 // listed twice, and one that is left out. f.report(true, ...) adds an error.
 
-// level checks that a path in log.dirs is the log dir itself, and not a directory above or below
+// isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path.
-func (f *fit) level() bool {
+func (f *fit) isAtRightLevel() bool {
 	d := f.Listing
 	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
 		return true
@@ -23,7 +23,7 @@ func (f *fit) level() bool {
 		near = []string{logdir.Parent(d.Path)}
 	}
 	for _, path := range near {
-		if o := d.FS().Dir(path); o.Meta().OK() && !f.setup.names(o) {
+		if o := d.FS().Dir(path); o.Meta().OK() && !f.setup.isConfigured(o) {
 			f.report(true, finding.LogDirsWrong, f.Path, "the broker finds none of its partitions", "the configuration names %s, but the log dir is %s", f.Path, path)
 			return false
 		}
@@ -31,9 +31,9 @@ func (f *fit) level() bool {
 	return true
 }
 
-// twice reports a directory that the configuration has under two names, even if they differ
+// listedTwice reports a directory that the configuration has under two names, even if they differ
 // only by a slash (MetaPropertiesEnsemble.verify, LogManager.createAndValidateLogDirs).
-func (f *fit) twice() {
+func (f *fit) listedTwice() {
 	b := &f.Broker
 	if !b.Configured {
 		return
@@ -46,14 +46,14 @@ func (f *fit) twice() {
 		names = slices.Concat(names, b.Config.Repeated)
 	}
 	if names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) }); len(names) > 1 {
-		f.report(true, finding.LogDirsWrong, f.Path, noStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
+		f.report(true, finding.LogDirsWrong, f.Path, brokerDoesNotStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
 	}
 }
 
-// leftOut reports a given log dir that is missing from log.dirs, if there are no directory ids
+// notListed reports a given log dir that is missing from log.dirs, if there are no directory ids
 // that would show it. A log dir that shares partitions with a configured one is only a copy.
-func (f *fit) leftOut() {
-	i := slices.IndexFunc(f.Broker.Dirs, f.setup.names)
+func (f *fit) notListed() {
+	i := slices.IndexFunc(f.Broker.Dirs, f.setup.isConfigured)
 	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {
 		return
 	}

@@ -49,11 +49,11 @@ func (a *stateBuilder) missing() {
 			open = a.between(gap{before, s, next}, open, compaction)
 		}
 		if open != nil {
-			a.close(open, s.BaseOffset-1)
+			a.reportMissing(open, s.BaseOffset-1)
 		}
 		end := a.Ends[s.BaseOffset]
 		before, next, open = s, max(next, end.Next), nil
-		if evidence := a.indexed(s, end); len(evidence) > 0 {
+		if evidence := a.indexEvidence(s, end); len(evidence) > 0 {
 			open = a.gapAt(end.Next)
 			open.Evidence = evidence
 		}
@@ -64,7 +64,7 @@ func (a *stateBuilder) missing() {
 // withoutLog handles a segment that has indexes but no log. It adds their evidence to open, the
 // missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
-	evidence := a.indexed(s, End{Next: s.BaseOffset})
+	evidence := a.indexEvidence(s, End{Next: s.BaseOffset})
 	if len(evidence) == 0 || a.p.Interrupted(s.BaseOffset) {
 		return open
 	}
@@ -135,7 +135,7 @@ func (a *stateBuilder) logAt(base int64) string {
 // evidence.
 func (a *stateBuilder) tail(m *Missing, next int64) {
 	if next < 0 {
-		next = a.begin()
+		next = a.firstOffset()
 		if m != nil {
 			m.First = min(m.First, next)
 		}
@@ -170,7 +170,7 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 	case evidence != nil && m.Evidence == nil:
 		a.reportUnverified(m, evidence, caveat)
 	}
-	a.close(m, math.MaxInt64)
+	a.reportMissing(m, math.MaxInt64)
 }
 
 // mayHaveCrashedBeforeGap reports whether some leader epochs past the end of the log may belong to
@@ -192,8 +192,8 @@ func (a *stateBuilder) newest() *logdir.Segment {
 	return nil
 }
 
-// begin returns the first offset that a lost log had.
-func (a *stateBuilder) begin() int64 {
+// firstOffset returns the first offset that a lost log had.
+func (a *stateBuilder) firstOffset() int64 {
 	if len(a.Epochs) > 0 {
 		return max(a.Epochs[0].StartOffset, a.logStart())
 	}
@@ -217,9 +217,9 @@ func (a *stateBuilder) limitToEvidence(m *Missing, most int64) bool {
 	return m.First <= m.Last
 }
 
-// close ends a gap at the latest offset that is proved, up to most. It reports
+// reportMissing ends a gap at the latest offset that is proved, up to most. It reports
 // the gap if any offset in it is missing.
-func (a *stateBuilder) close(m *Missing, most int64) {
+func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	if !a.limitToEvidence(m, most) {
 		return
 	}

@@ -53,7 +53,7 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 		}
 		// Partitions alone are a log dir too, if the one around them has no topic.
 		replacesOuter := hasTopics(inner) && !hasTopics(d.Listing)
-		if inner.MetaProperties != nil || used(inner) || replacesOuter {
+		if inner.MetaProperties != nil || wasUsedByBroker(inner) || replacesOuter {
 			inside.LogDir = cmp.Or(inside.LogDir, at)
 			inside.MayBeNewer = inside.MayBeNewer || !d.HasHistory() || !d.Broker.reaches(inner)
 		}

@@ -149,8 +149,8 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	return a.PartitionState, errors.Join(errs...)
 }
 
-// holds reports whether a log has a batch.
-func (a *stateBuilder) holds() bool {
+// hasBatches reports whether a log has a batch.
+func (a *stateBuilder) hasBatches() bool {
 	for base, end := range a.Ends {
 		if end.Next > base {
 			return true

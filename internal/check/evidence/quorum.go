@@ -40,16 +40,16 @@ func (f *fit) staticVoters() {
 		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
 	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0:
 	case len(changed) > 0 && b.Release.Before(3, 8):
-		f.report(true, finding.QuorumMismatch, f.Path, noStart, differ, now, before)
+		f.report(true, finding.QuorumMismatch, f.Path, brokerDoesNotStart, differ, now, before)
 	case len(changed) > 1 && b.Role == RoleController: // after one change, an old and a new majority still overlap
 		f.report(false, finding.QuorumMismatch, f.Path, "nodes without the newest metadata may elect a leader", differ, now, before)
 	}
 }
 
-// forgottenLead checks a controller that has lost its quorum-state file. Such a node exits if
+// forgottenLeadership checks a controller that has lost its quorum-state file. Such a node exits if
 // another voter tells it that it is the leader (KafkaRaftClient.maybeTransition). witness is such
 // a voter, or −1. unseen means that the files of some voters weren't given.
-func (d *Dir) forgottenLead() (witness int32, unseen bool) {
+func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 	own := d.ownCopy()
 	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
 		return -1, false
@@ -68,7 +68,7 @@ func (d *Dir) forgottenLead() (witness int32, unseen bool) {
 const endsAsLeader = "the node exits as soon as another voter names it as the leader"
 
 func (f *fit) quorumState() {
-	if _, unseen := f.forgottenLead(); unseen && len(f.ownCopy().Damage) == 0 {
+	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownCopy().Damage) == 0 {
 		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
 	}
 }
@@ -77,7 +77,7 @@ func (a *stateBuilder) quorumState() {
 	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
 		return
 	}
-	if witness, _ := a.dir.forgottenLead(); witness >= 0 {
+	if witness, _ := a.dir.forgottenLeadership(); witness >= 0 {
 		f := finding.At(finding.QuorumStateMalformed, filepath.Join(a.p.Path, logdir.KindQuorumState.String()))
 		f.Message, f.Broker = fmt.Sprintf("the file is missing, and node %d remembers this node as the leader", witness), endsAsLeader
 		a.Findings = append(a.Findings, f)

@@ -71,7 +71,7 @@ func (c *Cluster) assigns(r cluster.Replica) bool {
 // broker's directories, which shows that the broker ran with this metadata.
 func (d *Dir) knowsOtherPartitions() bool {
 	known := func(ref logdir.PartitionRef) bool {
-		if d.Cluster.names[ref.Dir.Topic] == nil {
+		if d.Cluster.topicsByName[ref.Dir.Topic] == nil {
 			return false
 		}
 		p, err := ref.Open()

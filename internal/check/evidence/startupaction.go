@@ -18,12 +18,12 @@ import (
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
 func (a *stateBuilder) findStartupAction() {
-	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.holds() {
+	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
 		return
 	}
 	switch a.p.Dir.Marker {
 	case logdir.Stray:
-		a.strayed()
+		a.reportStrayDir()
 		return
 	case logdir.Delete:
 		a.StartupAction = Delete
@@ -36,7 +36,7 @@ func (a *stateBuilder) findStartupAction() {
 		a.Findings = append(a.Findings, f)
 		return
 	}
-	why := a.unknown()
+	why := a.strayReason()
 	if why == "" {
 		a.misnamed()
 		return
@@ -94,9 +94,9 @@ func (a *stateBuilder) at(code finding.Code) finding.Finding {
 	return f
 }
 
-// unknown returns why the cluster doesn't know the partition, or "" if it does
+// strayReason returns why the cluster doesn't know the partition, or "" if it does
 // or the answer is unknown.
-func (a *stateBuilder) unknown() string {
+func (a *stateBuilder) strayReason() string {
 	d := a.dir
 	node := d.Node()
 	switch {
@@ -160,9 +160,9 @@ func (d *Dir) onlyOwnCopy() bool {
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
 }
 
-// strayed reports the records that an earlier startup has set aside, unless other brokers have the
+// reportStrayDir reports the records that an earlier startup has set aside, unless other brokers have the
 // partition. That is an error unless somebody may have deleted the topic.
-func (a *stateBuilder) strayed() {
+func (a *stateBuilder) reportStrayDir() {
 	f := a.at(finding.StrayRecords)
 	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
 	f.Broker = "the broker keeps the directory, but consumers can't read its records"

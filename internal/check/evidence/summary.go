@@ -65,7 +65,7 @@ func (c *Cluster) Summary() *Summary {
 
 // Cluster returns the copy that a node has summarised in the file at path.
 func (s *Summary) Cluster(path, clusterID string, node int32) *Cluster {
-	c := &Cluster{Whole: true, summarised: true, names: make(map[string]*cluster.Topic), Result: &cluster.Result{
+	c := &Cluster{Whole: true, summarised: true, topicsByName: make(map[string]*cluster.Topic), Result: &cluster.Result{
 		Path: path, ClusterID: &clusterID, NodeID: &node, LastEpoch: s.Epoch, LastOffset: s.Offset, IntactOffset: s.Offset, LastTimestamp: s.Timestamp,
 		QuorumState: s.Quorum,
 		Image: &cluster.Image{
@@ -84,7 +84,7 @@ func (s *Summary) Cluster(path, clusterID string, node int32) *Cluster {
 		for number, p := range t.States {
 			t.Partitions[number] = &p
 		}
-		c.Topics[t.ID], c.names[t.Name] = &t.Topic, &t.Topic
+		c.Topics[t.ID], c.topicsByName[t.Name] = &t.Topic, &t.Topic
 	}
 	for _, config := range s.Configs {
 		c.Configs[config.Resource] = config.Values

@@ -64,10 +64,10 @@ func (x *Txns) endAhead(end *End) {
 	}
 }
 
-// hiding reports the first entry that is ahead of a later aborted transaction.
+// hiddenAborts reports the first entry that is ahead of a later aborted transaction.
 // TransactionIndex.collectAbortedTxns stops there for a fetch that ends before
 // its last stable offset.
-func (x *Txns) hiding() (all []finding.Finding) {
+func (x *Txns) hiddenAborts() (all []finding.Finding) {
 	earliest := int64(math.MaxInt64)
 	for slot, s := range slices.Backward(x.states) {
 		e := &x.entries[slot]

@@ -17,10 +17,10 @@ import (
 // A slot is the number of an entry in the file. The field whole has the facts about the segment's
 // log, and whole.Size is negative if there is no log.
 
-// landing returns the keys whose search ends in a slot: from low to high, none
+// keysEndingAt returns the keys whose search ends in a slot: from low to high, none
 // if low is above high. The search is AbstractIndex.indexSlotRangeFor: the warm
 // section at the end first, then the rest; an equal key ends it.
-func (s *slots) landing(slot int, key func(slot int) int64) (low, high int64) {
+func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int64) {
 	high = math.MaxInt64
 	lo, hi := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
 	hit := false // the search for the slot's own key ends there
@@ -55,7 +55,7 @@ func (s *slots) landing(slot int, key func(slot int) int64) (low, high int64) {
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
-	if s.whole.Newest && s.whole.Growing || len(s.states) < s.Layout.Entries {
+	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
 	}
 	return s.Layout.Slots
@@ -89,7 +89,7 @@ func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (
 	for i := range all {
 		switch f := &all[i]; {
 		case f.Broker != "":
-		case s.whole.Size < 0:
+		case s.logEnd.Size < 0:
 			f.Broker = "without the log, kafsck can't tell how this affects consumers"
 		default:
 			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), misdirected)
@@ -115,11 +115,11 @@ func (x *Offsets) misdirected(slot int) (low, high int64) {
 	if e.position <= 0 { // LogSegment.translateOffset begins at 0 then
 		return 0, -1
 	}
-	low, high = x.landing(slot, x.key)
+	low, high = x.keysEndingAt(slot, x.key)
 	if e.atBatch() {
 		high = min(high, x.base+int64(e.before))
 	}
-	return max(low, x.base), min(high, x.whole.LastOffset)
+	return max(low, x.base), min(high, x.logEnd.LastOffset)
 }
 
 // beforeLog returns the offsets whose lookup ends at an entry with a negative
@@ -128,8 +128,8 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 	if x.entries[slot].position >= 0 {
 		return 0, -1
 	}
-	low, high = x.landing(slot, x.key)
-	return max(low, x.base), min(high, x.whole.LastOffset)
+	low, high = x.keysEndingAt(slot, x.key)
+	return max(low, x.base), min(high, x.logEnd.LastOffset)
 }
 
 // explain sets the consequence of a finding. h is only valid if harmful is true.
@@ -162,9 +162,9 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 // failure describes a fetch that starts at the position of a wrong entry.
 func (x *Offsets) failure(e *offsetEntry) string {
 	switch {
-	case int64(e.position) >= x.whole.Size && x.whole.Newest:
+	case int64(e.position) >= x.logEnd.Size && x.logEnd.Newest:
 		return "start past the end of the log and find nothing: consumers hang"
-	case int64(e.position) >= x.whole.Size:
+	case int64(e.position) >= x.logEnd.Size:
 		return "start past the end of the log and find nothing: consumers skip to the next segment"
 	case !e.atBatch():
 		return "start inside a batch and fail, or miss their records"
@@ -175,7 +175,7 @@ func (x *Offsets) failure(e *offsetEntry) string {
 // losesLogEnd reports whether LogSegment.readNextOffset finds no batch. It
 // looks up the offset of the last entry.
 func (x *Offsets) losesLogEnd() bool {
-	end, target := &x.whole, x.key(x.searched()-1)
+	end, target := &x.logEnd, x.key(x.searched()-1)
 	if !end.Newest || x.Batches == 0 || end.Damaged {
 		return false
 	}
@@ -183,7 +183,7 @@ func (x *Offsets) losesLogEnd() bool {
 		if int64(x.entries[slot].position) < end.Size {
 			return 0, -1
 		}
-		low, high = x.landing(slot, x.key)
+		low, high = x.keysEndingAt(slot, x.key)
 		return max(low, target), min(high, target)
 	})
 	return past || target > end.LastOffset
@@ -199,7 +199,7 @@ func (x *Times) key(slot int) int64 {
 // misdirected returns the times whose lookup ends at an entry whose offset is past
 // their record.
 func (x *Times) misdirected(slot int) (low, high int64) {
-	low, high = x.landing(slot, x.key)
+	low, high = x.keysEndingAt(slot, x.key)
 	return max(low, 0), min(high, x.entries[slot].before)
 }
 

@@ -91,7 +91,7 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	indexedLater := x.whole.Unindexed > max(x.due, 1)
+	indexedLater := x.logEnd.Unindexed > max(x.due, 1)
 	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)
 	f.Severity = lastTimeSeverity(use, indexedLater, looksClosed)

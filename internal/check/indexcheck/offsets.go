@@ -23,13 +23,13 @@ type Offsets struct {
 	base    int64
 	entries []offsetEntry
 
-	waiting []int32 // slots whose offset belongs to a later batch
-	byName  int     // the first slot whose offset the log has not reached, in the order of the file
+	waiting      []int32 // slots whose offset belongs to a later batch
+	nextByOffset int     // the first slot whose offset the log has not reached, in the order of the file
 
-	last    int32 // last offset so far, relative; −1 before the first batch
-	size    int32 // of the last batch, bytes
-	end     int64 // of the last batch
-	damaged int64 // end of the last damaged range
+	last      int32 // last offset so far, relative; −1 before the first batch
+	size      int32 // of the last batch, bytes
+	end       int64 // of the last batch
+	damageEnd int64 // end of the last damaged range
 
 	Batches      int   // intact ones
 	Displaced    int64 // entries that are wrong because of damage of the log
@@ -44,7 +44,7 @@ type offsetEntry struct {
 	first, last      int32 // of the batch that begins at position; 0, −1 if none does
 	before           int32 // last offset before position
 	sizeBefore       int32 // of the batch before it, bytes
-	real             int32 // position of the batch that the offset belongs to, −1 unknown
+	truePosition     int32 // position of the batch that the offset belongs to, −1 unknown
 }
 
 func (e *offsetEntry) atBatch() bool { return e.last >= e.first }
@@ -61,19 +61,19 @@ func NewOffsets(r *indexfile.OffsetReader) (*Offsets, error) {
 		if x.entries == nil {
 			x.entries = make([]offsetEntry, len(x.states))
 		}
-		x.entries[slot] = offsetEntry{offset: e.RelativeOffset, position: e.Position, last: -1, before: -1, real: -1}
+		x.entries[slot] = offsetEntry{offset: e.RelativeOffset, position: e.Position, last: -1, before: -1, truePosition: -1}
 		return int64(e.Position)
 	})
 	return x, err
 }
 
-// impossible returns the fault of an entry that can't be right in any log.
-func (e *offsetEntry) impossible() state {
+// intrinsicFault returns the fault of an entry that can't be right in any log.
+func (e *offsetEntry) intrinsicFault() state {
 	switch {
 	case e.offset == 0 && e.position == 0:
 		return zero
 	case e.position <= 0: // no release writes an entry for the first batch
-		return outside
+		return outsideLog
 	case e.offset < 0:
 		return offsetRange
 	}
@@ -85,16 +85,16 @@ func (x *Offsets) Batch(b *Batch) {
 	if len(x.waiting) > 0 {
 		x.resolve(b)
 	}
-	for slot, ok := x.head(); ok && int64(x.entries[slot].position) <= b.Position; slot, ok = x.head() {
+	for slot, ok := x.nextSlot(); ok && int64(x.entries[slot].position) <= b.Position; slot, ok = x.nextSlot() {
 		x.next++
-		x.states[slot] = x.meet(&x.entries[slot], int32(slot), b)
+		x.states[slot] = x.checkEntry(&x.entries[slot], int32(slot), b)
 	}
-	for ; x.byName < len(x.states); x.byName++ {
-		e := &x.entries[x.byName]
-		if offset := x.base + int64(e.offset); offset > b.Last || offset >= b.First && (b.Suspect || !b.names(offset)) {
+	for ; x.nextByOffset < len(x.states); x.nextByOffset++ {
+		e := &x.entries[x.nextByOffset]
+		if offset := x.base + int64(e.offset); offset > b.Last || offset >= b.First && (b.Suspect || !b.mayBeIndexedAs(offset)) {
 			break
 		} else if offset >= b.First {
-			e.real = clamp(b.Position)
+			e.truePosition = clamp(b.Position)
 		}
 	}
 	x.Batches++
@@ -102,26 +102,26 @@ func (x *Offsets) Batch(b *Batch) {
 	x.last, x.size, x.end = max(x.last, clamp(b.Last-x.base)), clamp(b.End-b.Position), b.End
 }
 
-// meet checks an entry that points at b, or before it.
-func (x *Offsets) meet(e *offsetEntry, slot int32, b *Batch) state {
+// checkEntry checks an entry that points at b, or before it.
+func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	offset := x.base + int64(e.offset)
 	if int64(e.position) == b.Position {
 		e.first, e.last, e.before, e.sizeBefore = clamp(b.First-x.base), clamp(b.Last-x.base), x.last, x.size
 	}
-	switch fault := e.impossible(); {
+	switch fault := e.intrinsicFault(); {
 	case fault != unchecked:
 		return fault
-	case int64(e.position) < x.damaged:
+	case int64(e.position) < x.damageEnd:
 		return unchecked
 	case int64(e.position) < b.Position:
-		return inside
+		return insideBatch
 	}
 	switch {
-	case b.Suspect, b.Unreliable && !b.names(offset):
+	case b.Suspect, b.Unreliable && !b.mayBeIndexedAs(offset):
 		return unchecked
 	case offset < b.First:
 		return mismatch
-	case b.names(offset):
+	case b.mayBeIndexedAs(offset):
 		x.Convention.observe(b, offset)
 		return right
 	case offset <= b.Last:
@@ -146,7 +146,7 @@ func (x *Offsets) resolve(b *Batch) {
 		case offset > b.Last:
 			kept = append(kept, slot)
 		case b.endsAppend(offset):
-			x.states[slot] = later
+			x.states[slot] = rightLater
 		}
 	}
 	x.waiting = kept
@@ -164,19 +164,19 @@ func (x *Offsets) giveUp() {
 // into it aren't checked.
 func (x *Offsets) Damage(from, to int64) {
 	x.giveUp()
-	for slot, ok := x.head(); ok && int64(x.entries[slot].position) < from; slot, ok = x.head() {
+	for slot, ok := x.nextSlot(); ok && int64(x.entries[slot].position) < from; slot, ok = x.nextSlot() {
 		x.next++
 		e := &x.entries[slot]
-		if x.states[slot] = e.impossible(); x.states[slot] == unchecked && int64(e.position) >= x.damaged {
-			x.states[slot] = inside
+		if x.states[slot] = e.intrinsicFault(); x.states[slot] == unchecked && int64(e.position) >= x.damageEnd {
+			x.states[slot] = insideBatch
 		}
 	}
-	x.damaged = max(x.damaged, to)
+	x.damageEnd = max(x.damageEnd, to)
 }
 
 // End checks the remaining entries, and compares the entries with each other.
 func (x *Offsets) End(end *End) []finding.Finding {
-	x.whole = *end
+	x.logEnd = *end
 	for _, slot := range x.waiting {
 		switch offset := x.base + int64(x.entries[slot].offset); {
 		case end.Damaged:
@@ -185,7 +185,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 			x.states[slot] = offsetRange
 		}
 	}
-	for slot, ok := x.head(); ok; slot, ok = x.head() {
+	for slot, ok := x.nextSlot(); ok; slot, ok = x.nextSlot() {
 		x.next++
 		x.states[slot] = x.pastBatches(&x.entries[slot], end)
 	}
@@ -196,11 +196,11 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	}
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
-		appendsOverlap := x.states[a] == later && eb.atBatch() && ea.offset > eb.before
+		appendsOverlap := x.states[a] == rightLater && eb.atBatch() && ea.offset > eb.before
 		return eb.offset <= ea.offset || eb.position <= ea.position || appendsOverlap
 	})
-	x.forgiveTail(end, x.due())
-	x.shifted(end)
+	x.markStaleTail(end, x.overdue())
+	x.markShiftedSeries(end)
 	all := x.report(end, x.describe)
 	x.consequences(all, x.misdirected, x.explain)
 	return all
@@ -210,15 +210,15 @@ func (x *Offsets) End(end *End) []finding.Finding {
 // batch.
 func (x *Offsets) pastBatches(e *offsetEntry, end *End) state {
 	position := int64(e.position)
-	switch fault := e.impossible(); {
+	switch fault := e.intrinsicFault(); {
 	case fault != unchecked:
 		return fault
-	case end.Damaged && position >= x.end, position < x.damaged:
+	case end.Damaged && position >= x.end, position < x.damageEnd:
 		return unchecked
 	case position < end.Size:
-		return inside
+		return insideBatch
 	case x.base+int64(e.offset) <= end.LastOffset && x.Batches > 0:
-		return outside
+		return outsideLog
 	}
 	return pastLog
 }
@@ -227,7 +227,7 @@ func (x *Offsets) pastBatches(e *offsetEntry, end *End) state {
 // distance between two adjacent right ones.
 func (x *Offsets) spacing() (last, distance int64) {
 	for i, s := range x.states {
-		if s == right || s == later {
+		if s == right || s == rightLater {
 			at := int64(x.entries[i].position)
 			last, distance = at, max(distance, at-last)
 		}
@@ -250,9 +250,9 @@ func (x *Offsets) Unindexed() int64 {
 	return last + 1
 }
 
-// due reports whether an appending broker must have added an entry between the
+// overdue reports whether an appending broker must have added an entry between the
 // last right one and the log's end, because it wrote enough there.
-func (x *Offsets) due() bool {
+func (x *Offsets) overdue() bool {
 	last, distance := x.spacing()
 	return EntryRequired(x.end-last, distance, x.LargestBatch)
 }
@@ -275,7 +275,7 @@ func (x *Offsets) Gap() (position, length int64) {
 		last = to
 	}
 	for i, s := range x.states {
-		if s == right || s == later {
+		if s == right || s == rightLater {
 			step(int64(x.entries[i].position))
 		}
 	}
@@ -301,7 +301,7 @@ func (x *Offsets) Interval() (low, high int64) {
 func (x *Offsets) steps(yield func(Spacing) bool) {
 	before := -1
 	for i, s := range x.states {
-		if s != right && s != later {
+		if s != right && s != rightLater {
 			continue
 		}
 		if e := &x.entries[i]; before >= 0 {
@@ -339,16 +339,16 @@ func (x *Offsets) describe(f *finding.Finding, slot int) {
 // shift returns by how many bytes the position of a wrong entry is too small.
 func (x *Offsets) shift(slot int) int64 {
 	e := &x.entries[slot]
-	if s := x.states[slot]; !s.wrong() || s == zero || s == notRising || e.real < 0 {
+	if s := x.states[slot]; !s.wrong() || s == zero || s == notRising || e.truePosition < 0 {
 		return 0
 	}
-	return int64(e.real) - int64(e.position)
+	return int64(e.truePosition) - int64(e.position)
 }
 
-// shifted looks for series of entries whose positions are wrong by the same
+// markShiftedSeries looks for series of entries whose positions are wrong by the same
 // number of bytes: that many bytes were inserted into the log, or removed from
 // it.
-func (x *Offsets) shifted(end *End) {
+func (x *Offsets) markShiftedSeries(end *End) {
 	for i := 0; i < len(x.states); i++ {
 		by, first := x.shift(i), i
 		if by == 0 {
@@ -360,13 +360,13 @@ func (x *Offsets) shifted(end *End) {
 		if i == first && !end.Displaced {
 			continue
 		}
-		if first > 0 && x.states[first-1] == mismatch && x.entries[first-1].real < 0 {
+		if first > 0 && x.states[first-1] == mismatch && x.entries[first-1].truePosition < 0 {
 			// The entry of the removed batch.
 			first--
-			x.entries[first].real = clamp(int64(x.entries[first].position) + by)
+			x.entries[first].truePosition = clamp(int64(x.entries[first].position) + by)
 		}
 		for slot := first; slot <= i; slot++ {
-			x.states[slot] = inside
+			x.states[slot] = insideBatch
 			if end.Displaced {
 				x.states[slot] = unchecked
 				x.Displaced++
@@ -384,7 +384,7 @@ func describeShift(position int32, by int64) string {
 
 // why describes what is wrong with an entry.
 func (x *Offsets) why(slot int) string {
-	end := &x.whole
+	end := &x.logEnd
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
 	switch x.states[slot] {
@@ -395,7 +395,7 @@ func (x *Offsets) why(slot int) string {
 			return fmt.Sprintf("the relative offset is %d, below the segment's base offset", e.offset)
 		}
 		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
-	case outside:
+	case outsideLog:
 		if e.position < 0 {
 			return fmt.Sprintf("the position is %d, which is negative", e.position)
 		}
@@ -405,7 +405,7 @@ func (x *Offsets) why(slot int) string {
 		return fmt.Sprintf("the position is %d, but the log has only %d bytes", e.position, end.Size)
 	case pastLog:
 		return fmt.Sprintf("offset %d points to position %d, but the log ends at position %d", offset, e.position, end.Size)
-	case inside:
+	case insideBatch:
 		if by := x.shift(slot); by != 0 && slot+1 < len(x.states) && x.shift(slot+1) == by {
 			return describeShift(e.position, by)
 		}
@@ -413,7 +413,7 @@ func (x *Offsets) why(slot int) string {
 	case mismatch:
 		return fmt.Sprintf("no broker would index offset %d here: the batch at position %d holds offsets %d to %d", offset, e.position, x.base+int64(e.first), x.base+int64(e.last))
 	}
-	if before := x.slots.before(slot); before >= 0 {
+	if before := x.slots.lastValidBefore(slot); before >= 0 {
 		b := &x.entries[before]
 		return fmt.Sprintf("offset %d at position %d follows offset %d at position %d", offset, e.position, x.base+int64(b.offset), b.position)
 	}

@@ -24,11 +24,11 @@ type point struct{ offset, value int64 }
 // entries) at its boundary is unusual, or it shares fewer offsets with the segment's other index
 // than the neighbouring pages do.
 type pages struct {
-	width int // of an entry, bytes
-	slots int // entries so far
-	last  point
-	all   []page
-	seams []seam
+	width      int // of an entry, bytes
+	slots      int // entries so far
+	last       point
+	all        []page
+	boundaries []boundary
 }
 
 // page describes the entries that begin in one page.
@@ -39,8 +39,8 @@ type page struct {
 	least, most point // steps between its entries
 }
 
-// seam is a step between two entries that aren't within one page.
-type seam struct {
+// boundary is a step between two entries that aren't within one page.
+type boundary struct {
 	slot int // of the later entry
 	page int // the later one
 	step point
@@ -59,7 +59,7 @@ func (p *pages) add(at point) {
 	switch step := (point{at.offset - p.last.offset, at.value - p.last.value}); {
 	case p.slots == 0:
 	case (begin-p.width)/pageSize != endsIn:
-		p.seams = append(p.seams, seam{p.slots, endsIn, step})
+		p.boundaries = append(p.boundaries, boundary{p.slots, endsIn, step})
 	default:
 		own.least = point{min(own.least.offset, step.offset), min(own.least.value, step.value)}
 		own.most = point{max(own.most.offset, step.offset), max(own.most.value, step.value)}
@@ -78,11 +78,11 @@ func (p *pages) sample() []int {
 	}
 	slots := []int{0, p.slots - 1}
 	for number := range p.all {
-		if len(p.all) <= fewPages || p.lonely(number) {
+		if len(p.all) <= fewPages || p.sharesTooFew(number) {
 			slots = append(slots, p.all[number].lastWhole)
 		}
 	}
-	for _, s := range p.seams {
+	for _, s := range p.boundaries {
 		if len(p.all) > fewPages && !p.usual(s) {
 			slots = append(slots, s.slot-1, s.slot)
 		}
@@ -92,16 +92,16 @@ func (p *pages) sample() []int {
 }
 
 // usual reports whether the pages on both sides of a seam have steps like it.
-func (p *pages) usual(s seam) bool {
+func (p *pages) usual(s boundary) bool {
 	a, b := &p.all[s.page-1], &p.all[min(s.page, len(p.all)-1)]
 	offsetFits := min(a.least.offset, b.least.offset) <= s.step.offset && s.step.offset <= max(a.most.offset, b.most.offset)
 	valueFits := min(a.least.value, b.least.value) <= s.step.value && s.step.value <= max(a.most.value, b.most.value)
 	return offsetFits && valueFits
 }
 
-// lonely reports whether a page shares clearly fewer offsets with the other index than a
+// sharesTooFew reports whether a page shares clearly fewer offsets with the other index than a
 // page next to it. A few shared offsets say nothing.
-func (p *pages) lonely(number int) bool {
+func (p *pages) sharesTooFew(number int) bool {
 	const telling = 32
 	own := &p.all[number]
 	return slices.ContainsFunc(p.all[max(0, number-1):min(number+2, len(p.all))], func(near page) bool {

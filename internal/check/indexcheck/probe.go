@@ -30,7 +30,7 @@ func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
 	return position > 0 && p.batchFits(position, e.Offset, func(header *recordbatch.Batch, _ int64) bool {
 		b := p.batchOf(header)
 		if header.Position == position {
-			return b.names(e.Offset)
+			return b.mayBeIndexedAs(e.Offset)
 		}
 		return b.endsAppend(e.Offset)
 	})

@@ -2,9 +2,9 @@ package indexcheck
 
 // The rules for single entries. The checks of whole indexes and the Probe both use them.
 
-// names reports whether an .index of any Kafka release may have offset in an entry that points
+// mayBeIndexedAs reports whether an .index of any Kafka release may have offset in an entry that points
 // at this batch.
-func (b *Batch) names(offset int64) bool {
+func (b *Batch) mayBeIndexedAs(offset int64) bool {
 	return offset == b.First || b.endsAppend(offset)
 }
 

@@ -86,8 +86,8 @@ func TestOffsetEntry(t *testing.T) {
 func TestCompactedBatchHasAnyOfItsOffsets(t *testing.T) {
 	b := Batch{First: 10, Last: 19, AllowsAnyOffset: true}
 	for offset, want := range map[int64]bool{9: false, 10: true, 15: true, 19: true, 20: false} {
-		if b.names(offset) != want || b.endsAppend(offset) != want {
-			t.Errorf("offset %d: names %v, endsAppend %v, want %v", offset, b.names(offset), b.endsAppend(offset), want)
+		if b.mayBeIndexedAs(offset) != want || b.endsAppend(offset) != want {
+			t.Errorf("offset %d: names %v, endsAppend %v, want %v", offset, b.mayBeIndexedAs(offset), b.endsAppend(offset), want)
 		}
 	}
 }

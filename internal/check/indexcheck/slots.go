@@ -33,17 +33,17 @@ type state uint8
 const (
 	unchecked state = iota
 	right
-	later // right, with the offset of a later batch than the one at its position
+	rightLater // right, with the offset of a later batch than the one at its position
 	stale
 	// The faults.
 	zero        // all bytes are zero, and used slots follow
 	offsetRange // no offset of the segment
-	outside     // no position in the log
-	inside      // a position where no batch begins
+	outsideLog  // no position in the log
+	insideBatch // a position where no batch begins
 	mismatch    // differs from the log
 	notRising   // not above the previous entry
 	pastLog     // offset and position are past the end of the log
-	version     // has an unknown version
+	badVersion  // has an unknown version
 )
 
 func (s state) wrong() bool { return s > stale }
@@ -63,19 +63,19 @@ func (s state) status() EntryStatus {
 // kindCodes are the codes for the faults of one kind of index.
 type kindCodes struct {
 	size, preallocated, staleTail finding.Code
-	faults                        [version + 1]finding.Code
+	faults                        [badVersion + 1]finding.Code
 }
 
 var codes = [...]kindCodes{
-	indexfile.Offset: {finding.IndexSize, finding.IndexPreallocated, finding.IndexStaleTail, [version + 1]finding.Code{
-		zero: finding.IndexZeroHole, offsetRange: finding.IndexOffsetOutOfRange, outside: finding.IndexPositionOutOfRange,
-		inside: finding.IndexPositionNotABatch, mismatch: finding.IndexOffsetMismatch, notRising: finding.IndexNotIncreasing, pastLog: finding.IndexBeyondLog,
+	indexfile.Offset: {finding.IndexSize, finding.IndexPreallocated, finding.IndexStaleTail, [badVersion + 1]finding.Code{
+		zero: finding.IndexZeroHole, offsetRange: finding.IndexOffsetOutOfRange, outsideLog: finding.IndexPositionOutOfRange,
+		insideBatch: finding.IndexPositionNotABatch, mismatch: finding.IndexOffsetMismatch, notRising: finding.IndexNotIncreasing, pastLog: finding.IndexBeyondLog,
 	}},
-	indexfile.Time: {finding.TimeIndexSize, finding.TimeIndexPreallocated, finding.TimeIndexStaleTail, [version + 1]finding.Code{
+	indexfile.Time: {finding.TimeIndexSize, finding.TimeIndexPreallocated, finding.TimeIndexStaleTail, [badVersion + 1]finding.Code{
 		zero: finding.TimeIndexZeroHole, offsetRange: finding.TimeIndexOffsetOutOfRange, mismatch: finding.TimeIndexMismatch, notRising: finding.TimeIndexNotIncreasing,
 	}},
-	indexfile.Txn: {size: finding.TxnIndexSize, faults: [version + 1]finding.Code{
-		mismatch: finding.TxnIndexMismatch, notRising: finding.TxnIndexNotIncreasing, version: finding.TxnIndexVersion,
+	indexfile.Txn: {size: finding.TxnIndexSize, faults: [badVersion + 1]finding.Code{
+		mismatch: finding.TxnIndexMismatch, notRising: finding.TxnIndexNotIncreasing, badVersion: finding.TxnIndexVersion,
 	}},
 }
 
@@ -90,11 +90,11 @@ type slots struct {
 	Kind   indexfile.Kind
 	Layout indexfile.Layout
 
-	states []state
-	order  []int32 // slots by key, if they are out of order; else nil
-	next   int     // in that order: the first one that the log has not reached
-	read   error   // the error that ended the reading of the index
-	whole  End     // what is known of the log
+	states  []state
+	order   []int32 // slots by key, if they are out of order; else nil
+	next    int     // in that order: the first one that the log has not reached
+	readErr error   // the error that ended the reading of the index
+	logEnd  End     // what is known of the log
 }
 
 // load reads the entries to compare. If they are out of order in the file, it
@@ -111,7 +111,7 @@ func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key
 	slot, last := 0, int64(0)
 	for e, err := range r.EntriesBetween(0, n) {
 		if err != nil {
-			s.states, s.read = s.states[:slot], err
+			s.states, s.readErr = s.states[:slot], err
 			break
 		}
 		key := keep(slot, e)
@@ -141,8 +141,8 @@ func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key
 	return nil
 }
 
-// head returns the next slot that the log has not reached; false at the end.
-func (s *slots) head() (int, bool) {
+// nextSlot returns the next slot that the log has not reached; false at the end.
+func (s *slots) nextSlot() (int, bool) {
 	if s.next >= len(s.states) {
 		return 0, false
 	}
@@ -158,7 +158,7 @@ func (s *slots) head() (int, bool) {
 // only as the offset of a later batch.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
 	counts := func(i int) bool {
-		return s.states[i] == right || s.states[i] == later || withoutLog && s.states[i] == unchecked
+		return s.states[i] == right || s.states[i] == rightLater || withoutLog && s.states[i] == unchecked
 	}
 	before := -1
 	for i := range s.states {
@@ -171,7 +171,7 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 			for next < min(len(s.states), i+64) && !counts(next) {
 				next++
 			}
-			if s.states[before] == later && s.states[i] == right ||
+			if s.states[before] == rightLater && s.states[i] == right ||
 				next < min(len(s.states), i+64) && conflict(before, next) && !conflict(i, next) {
 				culprit = before
 			}
@@ -187,25 +187,25 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 // lastRight returns the last right slot, −1 if there is none.
 func (s *slots) lastRight() int {
 	for i := len(s.states) - 1; i >= 0; i-- {
-		if s.states[i] == right || s.states[i] == later {
+		if s.states[i] == right || s.states[i] == rightLater {
 			return i
 		}
 	}
 	return -1
 }
 
-// before returns the last slot before i that is not wrong, −1 if there is none.
-func (s *slots) before(i int) int {
+// lastValidBefore returns the last slot before i that is not wrong, −1 if there is none.
+func (s *slots) lastValidBefore(i int) int {
 	for i--; i >= 0 && s.states[i].wrong(); i-- {
 	}
 	return i
 }
 
-// forgiveTail marks the wrong entries at the end of the newest segment's preallocated index as
+// markStaleTail marks the wrong entries at the end of the newest segment's preallocated index as
 // stale, because a truncation leaves such entries, and the broker will overwrite them. due means
 // that the broker should have written another entry after the last right one. Leftovers would then
 // have been overwritten, so the entries stay wrong.
-func (s *slots) forgiveTail(end *End, due bool) {
+func (s *slots) markStaleTail(end *End, due bool) {
 	from := s.lastRight() + 1
 	if due || !end.Newest || !s.Layout.Preallocated() || !slices.ContainsFunc(s.states[from:], state.wrong) {
 		return
@@ -250,7 +250,7 @@ func (s *slots) at(code finding.Code, first, last int) finding.Finding {
 // adds the details of a fault; for a series of faults it is called only for the
 // first.
 func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []finding.Finding {
-	all := s.shape(end)
+	all := s.sizeFindings(end)
 	type run struct{ at, last, runs int }
 	runs := map[finding.Code]*run{}
 	staleFrom := -1
@@ -267,7 +267,7 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 			r = &run{last: -2}
 			runs[code] = r
 		}
-		if r.runs > 0 && (s.unbroken(r.last, i) || r.runs == finding.MostOfCode) {
+		if r.runs > 0 && (s.allWrongBetween(r.last, i) || r.runs == finding.MostOfCode) {
 			all[r.at].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1)
 			r.last = i
 			continue
@@ -284,9 +284,9 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 		f.Broker = "the broker overwrites them; after an unclean shutdown, recovery rebuilds the index"
 		all = append(all, f)
 	}
-	if s.read != nil {
+	if s.readErr != nil {
 		f := finding.At(finding.IOError, s.File)
-		f.Message, f.Broker = s.read.Error(), "not checked"
+		f.Message, f.Broker = s.readErr.Error(), "not checked"
 		all = append(all, f)
 	} else if n := len(s.states); n < s.Layout.Entries {
 		f := s.at(finding.Unsupported, n, s.Layout.Entries-1)
@@ -297,8 +297,8 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 	return all
 }
 
-// unbroken reports whether all slots between two are wrong.
-func (s *slots) unbroken(from, to int) bool {
+// allWrongBetween reports whether all slots between two are wrong.
+func (s *slots) allWrongBetween(from, to int) bool {
 	for i := from + 1; i < to; i++ {
 		if !s.states[i].wrong() {
 			return false
@@ -307,8 +307,8 @@ func (s *slots) unbroken(from, to int) bool {
 	return true
 }
 
-// shape reports faults in the size of the file.
-func (s *slots) shape(end *End) (all []finding.Finding) {
+// sizeFindings reports faults in the size of the file.
+func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	l, width := &s.Layout, s.Kind.EntrySize()
 	if l.Remainder != 0 {
 		f := finding.At(codes[s.Kind].size, s.File)

@@ -68,7 +68,7 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		return nil
 	}
 	for b, err := range recordbatch.Headers(log, min(logSize, sampledLogBytes), 0) {
-		if _, more := x.head(); err != nil || !more {
+		if _, more := x.nextSlot(); err != nil || !more {
 			break
 		}
 		batch := Batch{Position: b.Position, End: b.EndPosition(), First: b.Offset, Last: b.LastOffset()}
@@ -77,7 +77,7 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		}
 		x.Batch(&batch)
 	}
-	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == later }) {
+	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == rightLater }) {
 		return nil
 	}
 	return x

@@ -24,14 +24,14 @@ type Times struct {
 	base    int64
 	entries []timeEntry
 
-	last    int64 // last offset so far, −1 if there is none
-	largest int64 // largest timestamp so far
-	v2      bool  // the last batch has that format
-	gap     bool  // something after the last batch can't be trusted
-	end     int64 // position after the last batch
-	batch   int64 // size of the largest one
-	due     int64 // position of the first batch with a larger timestamp than the last right entry, −1 if there is none
-	right   int64 // timestamp of that entry
+	last          int64 // last offset so far, −1 if there is none
+	largest       int64 // largest timestamp so far
+	v2            bool  // the last batch has that format
+	gap           bool  // something after the last batch can't be trusted
+	end           int64 // position after the last batch
+	largestBatch  int64 // size of the largest one
+	due           int64 // position of the first batch with a larger timestamp than the last right entry, −1 if there is none
+	lastRightTime int64 // timestamp of that entry
 }
 
 // timeEntry is an entry, with the batch that has its offset. Offsets are
@@ -46,7 +46,7 @@ type timeEntry struct {
 
 // NewTimes reads the entries; see NewOffsets.
 func NewTimes(r *indexfile.TimeReader) (*Times, error) {
-	x := &Times{base: r.BaseOffset(), last: -1, largest: math.MinInt64, due: -1, right: -1}
+	x := &Times{base: r.BaseOffset(), last: -1, largest: math.MinInt64, due: -1, lastRightTime: -1}
 	err := load(&x.slots, &r.Reader, func(slot int, e indexfile.TimeEntry) int64 {
 		if x.entries == nil {
 			x.entries = make([]timeEntry, len(x.states))
@@ -67,17 +67,17 @@ func (x *Times) Batch(b *Batch) {
 		x.gap = true
 		return
 	}
-	for slot, ok := x.head(); ok && x.base+int64(x.entries[slot].offset) <= b.Last; slot, ok = x.head() {
+	for slot, ok := x.nextSlot(); ok && x.base+int64(x.entries[slot].offset) <= b.Last; slot, ok = x.nextSlot() {
 		x.next++
-		if x.states[slot] = x.meet(slot, b); x.states[slot] == right {
-			x.right, x.due = x.entries[slot].timestamp, -1
+		if x.states[slot] = x.checkEntry(slot, b); x.states[slot] == right {
+			x.lastRightTime, x.due = x.entries[slot].timestamp, -1
 		}
 	}
-	if x.due < 0 && b.MaxTimestamp > x.right {
+	if x.due < 0 && b.MaxTimestamp > x.lastRightTime {
 		x.due = b.Position
 	}
 	x.last, x.gap, x.v2 = b.Last, b.Unreliable, b.Magic == 2
-	x.largest, x.end, x.batch = max(x.largest, b.MaxTimestamp), b.End, max(x.batch, b.End-b.Position)
+	x.largest, x.end, x.largestBatch = max(x.largest, b.MaxTimestamp), b.End, max(x.largestBatch, b.End-b.Position)
 }
 
 // acceptZeroEntry treats a file of twelve zeros as an entry, and not as preallocated space. A
@@ -89,9 +89,9 @@ func (x *Times) acceptZeroEntry() {
 	}
 }
 
-// meet checks the entry in a slot against b, the first trusted batch that doesn't end before the
+// checkEntry checks the entry in a slot against b, the first trusted batch that doesn't end before the
 // entry's offset.
-func (x *Times) meet(slot int, b *Batch) state {
+func (x *Times) checkEntry(slot int, b *Batch) state {
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
 	e.first, e.last, e.before, e.largest = clamp(b.First-x.base), clamp(b.Last-x.base), x.largest, b.MaxTimestamp
@@ -114,12 +114,12 @@ func (x *Times) Damage(int64, int64) { x.gap = true }
 
 // End checks the remaining entries, and compares the entries with each other.
 func (x *Times) End(end *End) []finding.Finding {
-	x.whole = *end
+	x.logEnd = *end
 	withoutLog := end.Size < 0
 	if withoutLog {
 		x.acceptZeroEntry()
 	}
-	for slot, ok := x.head(); ok; slot, ok = x.head() {
+	for slot, ok := x.nextSlot(); ok; slot, ok = x.nextSlot() {
 		x.next++
 		e := &x.entries[slot]
 		switch {
@@ -155,7 +155,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		}
 	}
 	// Wrong entries at the end of a preallocated index may be harmless leftovers of a truncation.
-	x.forgiveTail(end, x.overdue())
+	x.markStaleTail(end, x.overdue())
 	all := x.report(end, x.describe)
 	x.consequences(all, x.misdirected, x.explain)
 	x.zeroTail(all)
@@ -167,8 +167,8 @@ func (x *Times) End(end *End) []finding.Finding {
 // adds entries to both indexes together, so none is expected if the .index has no entries for that
 // part of the log either.
 func (x *Times) overdue() bool {
-	neitherIndexed := x.whole.Unindexed > 0 && x.whole.Unindexed <= max(x.due, 1)
-	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.whole.Interval, x.batch)
+	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
+	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.logEnd.Interval, x.largestBatch)
 }
 
 // Last returns the timestamp of the last right entry, −1 if there is none.
@@ -197,7 +197,7 @@ func (x *Times) describe(f *finding.Finding, slot int) {
 
 // why returns the message for a wrong entry.
 func (x *Times) why(slot int) string {
-	end := &x.whole
+	end := &x.logEnd
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
 	held := e.last >= e.first
@@ -209,7 +209,7 @@ func (x *Times) why(slot int) string {
 	case s == offsetRange:
 		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
 	case s == notRising:
-		if before := x.slots.before(slot); before >= 0 {
+		if before := x.slots.lastValidBefore(slot); before >= 0 {
 			b := &x.entries[before]
 			return fmt.Sprintf("timestamp %d of offset %d follows timestamp %d of offset %d", e.timestamp, offset, b.timestamp, x.base+int64(b.offset))
 		}

@@ -60,8 +60,8 @@ func (m *meter) pipe(r io.Reader) io.Reader {
 	})
 }
 
-// room returns an error if so many more bytes of data would be too many.
-func (m *meter) room(bytes int64) error {
+// checkRoom returns an error if so many more bytes of data would be too many.
+func (m *meter) checkRoom(bytes int64) error {
 	if bytes > m.quota-m.data {
 		return ErrQuota
 	}
@@ -73,7 +73,7 @@ func (m *meter) room(bytes int64) error {
 
 func (m *meter) addData(bytes int64) error {
 	m.data += bytes
-	return m.room(0)
+	return m.checkRoom(0)
 }
 
 // addZeros counts zeros that end at a position of a file.

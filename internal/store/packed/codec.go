@@ -107,7 +107,8 @@ func openZstd(r *bufio.Reader) (io.Reader, error) {
 	total := int64(0)
 	return readerFunc(func(p []byte) (int, error) {
 		n, err := d.Read(p)
-		if total += int64(n); lowered && total >= 1<<windowLog && err != nil && !errors.Is(err, io.EOF) {
+		total += int64(n)
+		if lowered && total >= 1<<windowLog && err != nil && !errors.Is(err, io.EOF) {
 			err = errWindow
 		}
 		return n, err

@@ -28,7 +28,7 @@ type member struct {
 	kind    fs.FileMode // only the bits of the type
 	link    string      // the target of a symbolic link, or the earlier name of a file
 	size    int64       // as declared in the archive
-	written time.Time
+	modTime time.Time
 	content io.Reader
 }
 
@@ -70,15 +70,16 @@ func (u *unpacker) inside(name string) (string, error) {
 
 // add unpacks one member. It replaces an earlier one of the same name, as tar does.
 func (u *unpacker) add(m member) error {
-	const mostLinks, longestLink = 50_000, 1024 // they wait in memory
-	if u.members++; u.members > limits.members {
+	const mostLinks, longestLink = 50_000, 1024 // links are kept in memory until the end
+	u.members++
+	if u.members > limits.members {
 		return beyondLimit("has more than %s", text.Count(limits.members, "member"))
 	}
 	name, err := u.inside(m.name)
 	switch {
 	case err != nil:
 		return err
-	case strings.Contains(name+"/", "/__MACOSX/"):
+	case strings.Contains(name+"/", "/__MACOSX/"): // macOS stores file attributes there
 	case m.kind.IsDir():
 		return u.scratch.Mkdir(name)
 	case m.kind == fs.ModeSymlink && len(u.links) < mostLinks && len(m.name)+len(m.link) < longestLink:
@@ -95,7 +96,7 @@ func (u *unpacker) add(m member) error {
 
 func (u *unpacker) regular(name string, m member) error {
 	if u.name != "" && m.size > math.MaxInt32 { // refuse at once what can't fit
-		if err := u.room((m.size - math.MaxInt32) / zerosPerByte); err != nil {
+		if err := u.checkRoom((m.size - math.MaxInt32) / zerosPerByte); err != nil {
 			return err
 		}
 	}
@@ -108,7 +109,7 @@ func (u *unpacker) regular(name string, m member) error {
 		}
 		m.content = io.MultiReader(bytes.NewReader(head), m.content)
 	}
-	return u.write(name, m.content, m.written)
+	return u.write(name, m.content, m.modTime)
 }
 
 func (u *unpacker) hardLink(name string, m member) error {

@@ -109,7 +109,7 @@ func openMetered(m meter, fsys *logdir.FS, name string, stdin io.Reader) (*Unpac
 	if name == Stdin {
 		name = "standard input"
 	}
-	return nil, errors.Join(cmp.Or(m.ctx.Err(), fmt.Errorf("%s: %w", name, blamed(err))), u.Close())
+	return nil, errors.Join(cmp.Or(m.ctx.Err(), fmt.Errorf("%s: %w", name, asArchiveDamage(err))), u.Close())
 }
 
 // refusal is why input that may be intact isn't unpacked.
@@ -123,8 +123,8 @@ func IsRefusal(err error) bool {
 	return refused
 }
 
-// blamed wraps a decoder's error in a message that says that the archive is at fault.
-func blamed(err error) error {
+// asArchiveDamage wraps a decoder's error in a message that says that the archive is at fault.
+func asArchiveDamage(err error) error {
 	if _, system := errors.AsType[*fs.PathError](err); system || IsRefusal(err) {
 		return err
 	}
@@ -141,7 +141,7 @@ type unpacker struct {
 	meter
 	name    string            // of the input; "" for a pipe
 	file    *io.SectionReader // nil for a pipe
-	written time.Time
+	modTime time.Time
 	root    string // the directory of the members in the scratch directory
 	links   []member
 	buffer  []byte
@@ -171,7 +171,7 @@ func (u *unpacker) open(fsys *logdir.FS, name string, stdin io.Reader) error {
 	if size > u.quota {
 		return ErrQuota
 	}
-	u.name, u.file, u.written, u.input = info.Name(), io.NewSectionReader(f, 0, size), info.ModTime(), size
+	u.name, u.file, u.modTime, u.input = info.Name(), io.NewSectionReader(f, 0, size), info.ModTime(), size
 	return u.unpack(u.file)
 }
 
@@ -199,7 +199,7 @@ func (u *unpacker) unpack(in io.Reader) error {
 		return u.archive(stem, content, u.zip)
 	case codecOf(head) != nil:
 		return refusal("is compressed twice; decompress it once yourself, and pass the result")
-	case namedArchive, u.file != nil && head[0] != 0: // a log begins with an offset
+	case namedArchive, u.file != nil && head[0] != 0: // not a log either, whose first byte is 0
 		return errors.New("its content doesn't match its file extension")
 	}
 	return u.single(stem, content)
@@ -221,7 +221,7 @@ func (u *unpacker) single(name string, content *bufio.Reader) error {
 		name = logdir.FileName(baseOffsetOf(head), logdir.KindLog)
 	}
 	u.Path = u.scratch.Path(name)
-	return u.write(name, content, u.written)
+	return u.write(name, content, u.modTime)
 }
 
 // baseOffsetOf returns the base offset of the log that begins with head. If its first batch

@@ -26,8 +26,8 @@ const (
 	Segments                // a log, or an archive that may hold some
 )
 
-// sniffed is how many bytes of its content decide about a file.
-const sniffed = 64 << 10
+// sniffBytes is how many bytes of its content decide about a file.
+const sniffBytes = 64 << 10
 
 // Sniff tells what a file holds, whatever its name. It unpacks nothing to disk.
 func Sniff(fsys *logdir.FS, name string) Content {
@@ -39,12 +39,12 @@ func Sniff(fsys *logdir.FS, name string) Content {
 		return Other
 	}
 	defer f.Close()
-	raw := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), sniffed)
+	raw := bufio.NewReaderSize(io.NewSectionReader(f, 0, size), sniffBytes)
 	content, err := Decompressed(raw)
 	if err != nil {
 		return Segments
 	}
-	head, err := content.Peek(sniffed)
+	head, err := content.Peek(sniffBytes)
 	compressed := content != raw
 	switch {
 	case compressed && err != nil && !errors.Is(err, io.EOF):

@@ -33,15 +33,15 @@ func isTar(head []byte) bool {
 
 // tarInput counts what archive/tar reads between the contents of members.
 type tarInput struct {
-	r       io.Reader
-	meter   *meter
-	between bool
-	zeros   int // at the end of what was read since the last member
+	r              io.Reader
+	meter          *meter
+	betweenMembers bool
+	zeros          int // at the end of what was read since the last member
 }
 
 func (t *tarInput) Read(p []byte) (int, error) {
 	n, err := t.r.Read(p)
-	if !t.between {
+	if !t.betweenMembers {
 		return n, err
 	}
 	if data := len(bytes.TrimRight(p[:n], "\x00")); data > 0 {
@@ -60,11 +60,11 @@ func (u *unpacker) tar(content io.Reader) error {
 	in := &tarInput{r: content, meter: &u.meter}
 	from := tar.NewReader(in)
 	for {
-		in.between, in.zeros = true, 0
+		in.betweenMembers, in.zeros = true, 0
 		h, err := from.Next()
 		switch {
 		case err == nil:
-			in.between = false
+			in.betweenMembers = false
 			err = u.tarMember(h, from)
 		case !errors.Is(err, io.EOF):
 		case in.zeros < tarBlock:
@@ -97,7 +97,7 @@ func (t *tarInput) nextArchive() (*tar.Reader, error) {
 
 func (u *unpacker) tarMember(h *tar.Header, content io.Reader) error {
 	const gnuDumpDir, gnuLabel = 'D', 'V'
-	m := member{name: h.Name, size: h.Size, written: h.ModTime, content: content}
+	m := member{name: h.Name, size: h.Size, modTime: h.ModTime, content: content}
 	switch h.Typeflag {
 	case tar.TypeXGlobalHeader, gnuLabel:
 		return nil

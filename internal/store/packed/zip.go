@@ -83,7 +83,7 @@ func (u *unpacker) zipMember(f *zip.File) error {
 	}
 	defer content.Close()
 	// Windows PowerShell writes backslashes.
-	m := member{name: strings.ReplaceAll(f.Name, `\`, "/"), kind: f.Mode().Type(), size: f.FileInfo().Size(), written: f.Modified, content: content}
+	m := member{name: strings.ReplaceAll(f.Name, `\`, "/"), kind: f.Mode().Type(), size: f.FileInfo().Size(), modTime: f.Modified, content: content}
 	switch {
 	case strings.HasSuffix(m.name, "/"):
 		m.kind = fs.ModeDir

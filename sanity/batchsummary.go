@@ -11,9 +11,8 @@ import (
 // builds it from the header and from a probe, which is the result of decoding the records. A wrapper
 // is a compressed message of format v0 or v1.
 
-// fact is what the checks across batches keep of an intact batch: the header
-// without the bytes.
-type fact struct {
+// batchSummary is what the checks across batches keep of an intact batch: its header without its data.
+type batchSummary struct {
 	position, end  int64
 	base, last     int64 // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
 	lastRecord     int64 // offset of the last record, −1 unknown
@@ -42,8 +41,8 @@ type fact struct {
 	suspectOffsets bool // the offsets contradict the surrounding batches
 }
 
-func (f *fact) set(b *recordbatch.Batch, p *probe) {
-	*f = fact{} // a literal with all fields would be built in a temporary and then copied
+func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
+	*f = batchSummary{} // a literal with all fields would be built in a temporary and then copied
 	f.position, f.end = b.Position, b.EndPosition()
 	f.base, f.last, f.lastRecord = b.Offset, b.LastOffset(), p.last
 	f.maxTimestamp, f.producerID, f.crc = b.MaxTimestamp, b.ProducerID, b.CRC
