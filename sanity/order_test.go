@@ -89,7 +89,7 @@ func TestConsequencesOfDamage(t *testing.T) {
 	expect(t, "at the end", "pp", "no intact batch follows; until then", corrupted(1))
 	expect(t, "magic 1", "ppp", "truncates the log here", magic(1))
 	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|deletes 1 intact batch", magic(3), corrupted(3))
-	expect(t, "zeros end inside a batch", "pppp", "rest of a batch|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
+	expect(t, "zeros end inside a batch", "pppp", "followed by the last 70 bytes of a batch|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
 	expect(t, "garbage after a hole", "ppppp", "log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(3, batchtest.Raw(junk)))
 	expect(t, "garbage after a wrong checksum", "ppp", "log-garbage", corrupted(1), exchanged(2, batchtest.Raw(junk)))
 }

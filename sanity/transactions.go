@@ -49,7 +49,7 @@ func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	if !p.assumeCrash || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
 	}
-	o.Brief = true // skip the details that only the recovery command shows
+	o.Brief = true // predict only whether and how the log loads
 	return startup.Partition(p.ctx, p.p, o)
 }
 

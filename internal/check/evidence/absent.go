@@ -37,7 +37,9 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		known.Path = filepath.Join(d.Path, name.String())
 		a := &stateBuilder{PartitionState: &known, dir: d, p: &logdir.Partition{Path: known.Path, Dir: name, HasName: true}}
 		// The checkpoints of a replica that is being added may be from before it was moved away.
-		if t := known.Topic; t == nil || !slices.Contains(t.Partitions[n].Adding, d.Node()) || slices.Contains(t.Partitions[n].ISR, d.Node()) {
+		t := known.Topic
+		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
+		if !beingAdded {
 			a.tail(nil, -1)
 		}
 		absent = append(absent, &known)
@@ -91,13 +93,13 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 // metadata may name the wrong disk, so unless all of the broker's disks were given, the decision
 // rests on this log dir's own checkpoint.
 func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
-	switch placed := d.hasAssignedDir(topic.Partitions[n]); {
+	switch assignedHere := d.hasAssignedDir(topic.Partitions[n]); {
 	case d.Offsets(topic.Name, n).HighWatermark >= 0:
 		return true
 	case allDisks:
-		return placed || len(d.Broker.Dirs) == 1
+		return assignedHere || len(d.Broker.Dirs) == 1
 	default:
-		return placed && !wasUsedByBroker(d.Listing) // it has lost its checkpoints too
+		return assignedHere && !wasUsedByBroker(d.Listing) // the log dir has lost its checkpoints too
 	}
 }
 
@@ -110,8 +112,8 @@ func (d *Dir) seesAllDisks() bool {
 	return len(d.Elsewhere()) == 0 && !metadataAlone
 }
 
-// partitionNames returns the partitions in the broker's log dirs, also those that are being moved
-// or deleted. A stray may be of any age, and so doesn't count.
+// partitionNames returns the partitions in the broker's log dirs, including those that are being moved or
+// deleted. A -stray directory may be of any age, and so doesn't count.
 func (b *Broker) partitionNames() map[string]bool {
 	names := make(map[string]bool)
 	for _, d := range b.Dirs {
@@ -141,8 +143,8 @@ func (d *Dir) Assigned() iter.Seq2[*cluster.Topic, int32] {
 	}
 }
 
-// belongsHere reports whether a partition belongs in this log dir. If the metadata
-// doesn't name a directory, it may: then only the checkpoints can show it.
+// belongsHere reports whether the metadata assigns a partition to this log dir. It is also true if the
+// metadata names the broker but no directory, because then only the checkpoints can show the disk.
 func (d *Dir) belongsHere(p *cluster.Partition) bool {
 	at := slices.Index(p.Replicas, d.Node())
 	return at >= 0 && (!d.hasAssignedDir(p) || p.Directories[at] == *d.Meta.DirectoryID)

@@ -20,14 +20,14 @@ type Cluster struct {
 	// Whole means that the copy has no damage. Only then does it prove that a
 	// topic doesn't exist.
 	Whole bool
-	// Named means that the user named the copy: it counts for every log dir.
+	// Named means that the user gave this copy with --metadata, so it applies to every log dir.
 	Named bool
 	// Damage is what is wrong with the newest checkpoint, the log after it, and quorum-state.
 	Damage []finding.Finding
 
 	topicsByName map[string]*cluster.Topic
-	lostEnd      bool // other files of the copy prove later records
-	summarised   bool // it comes from a digest, which has the state but not the records
+	lostEnd      bool // other files in its directory prove that the log was longer
+	summarised   bool // it was read from another machine's Summary, which has the state but no records
 }
 
 // Clusters are the available copies of metadata logs. They may come from several nodes, and even from
@@ -52,7 +52,7 @@ func (all Clusters) Of(logDir string, m *statefile.MetaProperties) *Cluster {
 // to match too.
 func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
 	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
-		return true
+		return true // the user chose the copy, it is the log dir's own, or there are no ids to compare
 	}
 	b := c.Brokers[m.ID()]
 	return *c.ClusterID == *m.ClusterID && (b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID))

@@ -16,7 +16,7 @@
 //		[0 . 2 .] [4 5] . . [8 9] . . [12 13] . .
 //		          ^ cleaned to 4                 ^ high watermark 16
 //
-//	  - It needn't be there. 1 and 3 are below the cleaner's offset. The same goes for offsets
+//	  - It was removed on purpose. 1 and 3 are below the cleaner's offset. The same goes for offsets
 //	    below the log start, and for old entries in an index of full size, which a follower's
 //	    truncation leaves.
 //	  - It is lost, with a proof. The snapshot at 8 says that a producer wrote offset 7, so

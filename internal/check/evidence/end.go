@@ -25,7 +25,7 @@ type End struct {
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
 
-	emptyFiller bool // that batch is a filler without a record
+	emptyFiller bool // the last batch is an empty one that a repair wrote; see Filler
 }
 
 // readEnd reads the end of a log: from the batch that the last matching entry
@@ -73,7 +73,9 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 	if b == nil || b.Size == 0 {
 		return
 	}
-	if delta := b.LastOffset() - b.BaseOffset(); damaged && (b.BaseOffset() != e.Next || delta < 0 || int64(b.Count) > delta+1) {
+	delta := b.LastOffset() - b.BaseOffset()
+	continuesLog := b.BaseOffset() == e.Next && delta >= 0 && int64(b.Count) <= delta+1
+	if damaged && !continuesLog {
 		return
 	}
 	e.Next, e.Position = max(e.Next, b.LastOffset()+1), b.EndPosition()

@@ -20,11 +20,16 @@ func (a *PartitionState) Explains(f *finding.Finding) bool {
 	if a.StartupAction == Delete && (f.Code == finding.FileOrphan || f.Code == finding.FileLeftover) {
 		return true
 	}
-	return len(a.Missing) > 0 && a.missingExplains(f) ||
-		slices.ContainsFunc(a.conversions, func(c conversion) bool {
-			// The indexes match the log as it was before the conversion.
-			return c.file == f.File && c.from <= f.Position && f.Position < c.to || logdir.SiblingPath(f.File, logdir.KindLog) == c.file && f.File != c.file
-		})
+	if len(a.Missing) > 0 && a.missingExplains(f) {
+		return true
+	}
+	return slices.ContainsFunc(a.conversions, func(c conversion) bool {
+		if f.File == c.file {
+			return c.from <= f.Position && f.Position < c.to
+		}
+		// The segment's indexes match the log as it was before the conversion.
+		return logdir.SiblingPath(f.File, logdir.KindLog) == c.file
+	})
 }
 
 // missingExplains reports whether a finding is about a gap in the offsets, or about a

@@ -66,11 +66,12 @@ func (d *Dir) Fit() Fit {
 	return f.Fit
 }
 
-// report adds an error to Faults if sure is set, and otherwise a warning to Unverified.
-func (f *fit) report(sure bool, code finding.Code, file, broker, format string, args ...any) {
+// report adds an error to Faults if certain is set, and otherwise a warning to Unverified. broker says
+// what the broker does because of the mismatch.
+func (f *fit) report(certain bool, code finding.Code, file, broker, format string, args ...any) {
 	x := finding.At(code, file)
 	x.Message, x.Broker = fmt.Sprintf(format, args...), broker
-	if sure {
+	if certain {
 		x.Severity = finding.Error
 		f.Faults = append(f.Faults, x)
 	} else {

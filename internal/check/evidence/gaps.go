@@ -40,7 +40,8 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	if c.Policy != PolicyDelete {
 		cleanedTo = c.Reach()
 	}
-	if g.first = max(g.first, cleanedTo, a.logStart()); g.first > g.last() {
+	g.first = max(g.first, cleanedTo, a.logStart())
+	if g.first > g.last() {
 		return 0, nil, ""
 	}
 	if c.Policy == PolicyDelete {
@@ -89,11 +90,11 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 	unreached := g.evidence(fmt.Sprintf(", and compaction hasn't reached offset %d", g.first))
 	held, wasHeld := a.producerEvidence(g)
 	switch {
-	case wasHeld:
+	case wasHeld: // this replica once had a batch in the gap
 		return []finding.Claim{unreached, held}, ""
 	case a.cleanedElsewhere(g):
 		return nil, ""
-	case a.allCleanersSeen():
+	case a.allCleanersSeen(): // no replica has compacted these offsets
 		return []finding.Claim{unreached}, ""
 	case a.sequenceJumps(g):
 		return []finding.Claim{g.evidence(", after a gap in a producer's sequence")}, ""
@@ -133,7 +134,7 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 	expected := base
 	for b, err := range recordbatch.NewScanner(log, size, recordbatch.Options{Base: max(base, 0)}).Headers() {
-		if err != nil || b.IsLegacy() { // the offsets of the next batch show nothing
+		if err != nil || b.IsLegacy() { // a gap before the next batch can't be measured
 			expected = -1
 			continue
 		}
@@ -141,7 +142,8 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}
-			if t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta); t.compacted {
+			t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta)
+			if t.compacted {
 				return
 			}
 		}
@@ -165,7 +167,7 @@ func (a *stateBuilder) producerEvidence(g gap) (held finding.Claim, ok bool) {
 	return held, ok
 }
 
-// sequenceJumps replaces heldByProducer if there is no snapshot, as before Kafka 2.8.
+// sequenceJumps replaces producerEvidence if there is no snapshot, as before Kafka 2.8.
 // A check reports gaps in sequences only if the whole log has no sign of compaction.
 func (a *stateBuilder) sequenceJumps(g gap) bool {
 	return g.after.Snapshot == nil && slices.ContainsFunc(a.known.Damage, func(f *finding.Finding) bool {

@@ -88,7 +88,9 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 func (f *fit) otherDisks() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
 		why := conflict(f.Listing, o)
-		if why == "" && slices.Contains(f.Broker.Dirs, o) && f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node() && f.Broker.Config.NodeID < 0 {
+		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
+		// If the configuration has a node id, nodeID reports the log dir that differs from it.
+		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.Meta.String()
 		}
 		if why != "" {
@@ -115,6 +117,7 @@ func (f *fit) clusterID() {
 		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}
+		// The nodes should be one cluster if they share a topic id, or if the metadata of one knows the other.
 		same := shareTopic(f.Listing, o)
 		if same || f.setup.expects(other, f.Node()) || f.setup.expects(own, o.Node()) {
 			f.report(same, finding.ClusterIDMismatch, f.metaPath(), "the node can't join the cluster: INCONSISTENT_CLUSTER_ID",
@@ -140,14 +143,15 @@ func (s *Setup) expects(clusterID string, node int32) bool {
 	})
 }
 
-// isMoreCommon reports whether more nodes have the cluster id a than b. Among equals, the
-// one that was named first prevails.
+// isMoreCommon reports whether more nodes have the cluster id a than b. In a tie, the id of the log dir
+// that was given first wins.
 func (s *Setup) isMoreCommon(a, b string) bool {
 	nodes := map[string]map[int32]bool{a: {}, b: {}}
 	first := ""
 	for _, d := range slices.Backward(s.Dirs) {
 		if id := ClusterID(d); nodes[id] != nil {
-			nodes[id][d.Node()], first = true, id
+			nodes[id][d.Node()] = true
+			first = id
 		}
 	}
 	return len(nodes[a]) > len(nodes[b]) || len(nodes[a]) == len(nodes[b]) && first == a

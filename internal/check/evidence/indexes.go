@@ -89,7 +89,9 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
-		agrees = ok && offset < end.Next && a.rolledAt(end.Next) || untrimmed && newest && !a.p.LogDir().Clean()
+		rolledAtEnd := ok && offset < end.Next && a.rolledAt(end.Next)
+		activeAtCrash := untrimmed && newest && !a.p.LogDir().Clean()
+		agrees = rolledAtEnd || activeAtCrash
 	})
 	return agrees
 }

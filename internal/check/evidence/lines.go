@@ -59,7 +59,7 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	}
 	evidence = evidencePast(end, flushed, committed)
 	switch {
-	case evidence == nil, a.dir.Clean, a.endsInDamage():
+	case evidence == nil, a.dir.Clean, a.endsInDamage(): // no loss, or a certain one
 		return evidence, ""
 	case a.mayHaveHadNamesake(flushed):
 		return evidence, namesakesLine

@@ -45,7 +45,8 @@ func (f *fit) listedTwice() {
 	if b.Release.Before(4, 2) && !f.OnlyMetadata() { // later ones drop a repeated item (KIP-1161)
 		names = slices.Concat(names, b.Config.Repeated)
 	}
-	if names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) }); len(names) > 1 {
+	names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) })
+	if len(names) > 1 {
 		f.report(true, finding.LogDirsWrong, f.Path, brokerDoesNotStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
 	}
 }
@@ -58,9 +59,10 @@ func (f *fit) notListed() {
 		return
 	}
 	configured := f.setup.brokerOf(f.Broker.Dirs[i])
-	if !slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
+	isCopy := slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
-	}) {
+	})
+	if !isCopy {
 		f.report(true, finding.LogDirsWrong, f.Path, "the broker recreates these partitions without any records", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
 	}
 }

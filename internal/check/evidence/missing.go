@@ -34,8 +34,8 @@ func (a *stateBuilder) missing() {
 	}
 	compaction := a.dir.setup.Compaction(a.p)
 	next := int64(-1)          // the offset after the records found so far, −1 if there are none
-	var before *logdir.Segment // the last one that has a log
-	var open *Missing          // what is missing since then
+	var before *logdir.Segment // the last segment so far that has a log
+	var open *Missing          // the range that is missing after that log
 	for i := range a.p.Segments {
 		s := &a.p.Segments[i]
 		if s.Log == nil {
@@ -52,7 +52,9 @@ func (a *stateBuilder) missing() {
 			a.reportMissing(open, s.BaseOffset-1)
 		}
 		end := a.Ends[s.BaseOffset]
-		before, next, open = s, max(next, end.Next), nil
+		before = s
+		next = max(next, end.Next)
+		open = nil
 		if evidence := a.indexEvidence(s, end); len(evidence) > 0 {
 			open = a.gapAt(end.Next)
 			open.Evidence = evidence
@@ -92,7 +94,8 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 	case open == nil:
 		open = a.gapAt(first)
 	}
-	open.First, open.Evidence = min(open.First, first), append(open.Evidence, evidence...)
+	open.First = min(open.First, first)
+	open.Evidence = append(open.Evidence, evidence...)
 	return open
 }
 
@@ -192,7 +195,8 @@ func (a *stateBuilder) newest() *logdir.Segment {
 	return nil
 }
 
-// firstOffset returns the first offset that a lost log had.
+// firstOffset returns the offset at which the log should begin, according to the leader epochs and the
+// checkpointed log start.
 func (a *stateBuilder) firstOffset() int64 {
 	if len(a.Epochs) > 0 {
 		return max(a.Epochs[0].StartOffset, a.logStart())
@@ -217,13 +221,14 @@ func (a *stateBuilder) limitToEvidence(m *Missing, most int64) bool {
 	return m.First <= m.Last
 }
 
-// reportMissing ends a gap at the latest offset that is proved, up to most. It reports
-// the gap if any offset in it is missing.
+// reportMissing ends a range at the last offset that its evidence names, but not after the offset most,
+// and reports the range unless it is empty. most is math.MaxInt64 at the end of the partition.
 func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	if !a.limitToEvidence(m, most) {
 		return
 	}
-	if a.Missing = append(a.Missing, *m); a.Proofs == nil {
+	a.Missing = append(a.Missing, *m)
+	if a.Proofs == nil {
 		a.Proofs = make(map[string]int64)
 	}
 	for _, c := range m.Evidence {
@@ -250,9 +255,9 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
-	case most < a.Start:
+	case most < a.Start: // before the first log
 		f.Broker = followersDeleteToo
-	case most < math.MaxInt64:
+	case most < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	}
 	a.Findings = append(a.Findings, f)
@@ -261,7 +266,8 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 // reportUnverified reports missing offsets that some files name, but whose loss isn't proved.
 func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim, why string) {
 	m := *from
-	if m.Evidence = evidence; !a.limitToEvidence(&m, math.MaxInt64) {
+	m.Evidence = evidence
+	if !a.limitToEvidence(&m, math.MaxInt64) {
 		return
 	}
 	a.Uncertain = append(a.Uncertain, m)

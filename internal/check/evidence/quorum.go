@@ -38,7 +38,7 @@ func (f *fit) staticVoters() {
 	switch settings := b.Config.Settings; {
 	case b.Role == RoleController && own.LastEpoch > 0 && settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != "":
 		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
-	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0:
+	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0: // there is nothing to compare
 	case len(changed) > 0 && b.Release.Before(3, 8):
 		f.report(true, finding.QuorumMismatch, f.Path, brokerDoesNotStart, differ, now, before)
 	case len(changed) > 1 && b.Role == RoleController: // after one change, an old and a new majority still overlap
@@ -58,7 +58,11 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == id && c.isAbout(d.Path, d.Meta) })
 		if i < 0 {
 			unseen = unseen || id != d.Node()
-		} else if q := d.setup.Clusters[i].QuorumState; q != nil && id != d.Node() && q.LeaderID == d.Node() && q.LeaderEpoch >= d.Cluster.LastEpoch {
+			continue
+		}
+		q := d.setup.Clusters[i].QuorumState
+		namesThisNode := q != nil && id != d.Node() && q.LeaderID == d.Node()
+		if namesThisNode && q.LeaderEpoch >= d.Cluster.LastEpoch {
 			return id, false
 		}
 	}

@@ -26,9 +26,9 @@ func (a *stateBuilder) retirement() finding.Severity {
 	// A snapshot keeps no trace of the record that retired the replica.
 	switch {
 	case !newest.hidesChangesSince(own), !d.knowsOtherPartitions():
-		return finding.Error
+		return finding.Error // no snapshot can hide a retirement, or the broker never ran with this metadata
 	case own != nil && own.assigns(replica):
-		return finding.Info
+		return finding.Info // the broker had the replica when it stopped, so it was retired since
 	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed:
 		return finding.Error // the broker has never served it
 	case a.Topic != nil:

@@ -29,7 +29,8 @@ func (a *stateBuilder) findStartupAction() {
 		a.StartupAction = Delete
 		f := a.at(finding.PartitionDelete)
 		f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
-		if a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere(); a.Retired {
+		a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere()
+		if a.Retired {
 			f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
 		}
 		f.Broker = "the broker deletes the directory about a minute after the next startup"
@@ -53,7 +54,8 @@ func (a *stateBuilder) findStartupAction() {
 	}
 	switch f.Severity {
 	case finding.Info:
-		a.Retired, f.Message = true, "it was deleted or moved while the broker was down: "+f.Message
+		a.Retired = true
+		f.Message = "it was deleted or moved while the broker was down: " + f.Message
 	case finding.Warning:
 		f.Message += "; the broker's own metadata log would show whether the topic was deleted"
 	}
@@ -94,8 +96,8 @@ func (a *stateBuilder) at(code finding.Code) finding.Finding {
 	return f
 }
 
-// strayReason returns why the cluster doesn't know the partition, or "" if it does
-// or the answer is unknown.
+// strayReason returns why the broker will treat the partition as a stray. It returns "" if the broker
+// keeps the partition, or if the metadata doesn't show that.
 func (a *stateBuilder) strayReason() string {
 	d := a.dir
 	node := d.Node()

@@ -10,8 +10,8 @@ import (
 )
 
 // Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
-// digest files, which are copied to other machines, so it must contain no secrets. Fields may be
-// added, but not changed.
+// the files that "kafsck digest" writes, which are copied to other machines, so it must contain no
+// secrets. Fields may be added, but not changed.
 type Summary struct {
 	Epoch     int32                  `json:"epoch"`
 	Offset    int64                  `json:"offset"`
@@ -56,7 +56,8 @@ func (c *Cluster) Summary() *Summary {
 	}
 	for resource, values := range c.Configs {
 		values = maps.Clone(values)
-		if maps.DeleteFunc(values, func(key, _ string) bool { return !aboutLogs(key) }); len(values) > 0 {
+		maps.DeleteFunc(values, func(key, _ string) bool { return !aboutLogs(key) })
+		if len(values) > 0 {
 			s.Configs = append(s.Configs, configSummary{resource, values})
 		}
 	}

@@ -24,7 +24,8 @@ func ParseUser(spec string) (*User, error) {
 		groups = strings.Split(list, ",")
 	}
 	if account, err := user.Lookup(name); err == nil {
-		if name = account.Uid; !hasGroups {
+		name = account.Uid
+		if !hasGroups {
 			more, _ := account.GroupIds() // on an error, the check assumes fewer permissions
 			groups = append([]string{account.Gid}, more...)
 		}
@@ -36,7 +37,8 @@ func ParseUser(spec string) (*User, error) {
 			name = group.Gid
 		}
 		gid, wrong := strconv.ParseUint(name, 10, 32)
-		u.Groups, err = append(u.Groups, uint32(gid)), cmp.Or(err, wrong)
+		u.Groups = append(u.Groups, uint32(gid))
+		err = cmp.Or(err, wrong)
 	}
 	if err != nil {
 		return nil, errors.New("expected USER or USER:GROUP, as numbers or as names on this machine")

@@ -15,7 +15,7 @@ import (
 // A follower appends all batches of a fetch before it indexes their aborts
 // (UnifiedLog.append). If no transaction is open at a marker, its last stable
 // offset is then where another producer begins one later in that fetch
-// (ProducerStateManager.lastStableOffset). Such an entry is ahead.
+// (ProducerStateManager.lastStableOffset). This file calls such an entry "ahead".
 
 func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 
@@ -28,7 +28,8 @@ func (x *Txns) awaitAhead(slot int) {
 		x.ahead = map[int64][]int{}
 	}
 	producer := x.entries[slot].ProducerID
-	x.states[slot], x.ahead[producer] = unchecked, append(x.ahead[producer], slot)
+	x.states[slot] = unchecked
+	x.ahead[producer] = append(x.ahead[producer], slot)
 }
 
 // confirmAhead checks the entries that wait for the transaction that b begins.

@@ -14,12 +14,12 @@ import (
 // that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
 // batch begins, but is only slower if it leads to an earlier batch.
 //
-// A slot is the number of an entry in the file. The field whole has the facts about the segment's
-// log, and whole.Size is negative if there is no log.
+// A slot is the number of an entry in the file. The field logEnd has the facts about the segment's
+// log, and logEnd.Size is negative if there is no log.
 
-// keysEndingAt returns the keys whose search ends in a slot: from low to high, none
-// if low is above high. The search is AbstractIndex.indexSlotRangeFor: the warm
-// section at the end first, then the rest; an equal key ends it.
+// keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
+// high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
+// index first, and stops at an equal key.
 func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int64) {
 	high = math.MaxInt64
 	lo, hi := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
@@ -142,7 +142,8 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 			if low, high := x.misdirected(int(f.Slot)); low <= high {
 				first = low
 			}
-			if f.Offset, f.LastOffset = h.low, h.high; first != f.Offset {
+			f.Offset, f.LastOffset = h.low, h.high
+			if first != f.Offset {
 				f.Detail.OffsetOfFirstEntry = &first
 			}
 		}
@@ -172,8 +173,8 @@ func (x *Offsets) failure(e *offsetEntry) string {
 	return "start too late and miss their records"
 }
 
-// losesLogEnd reports whether LogSegment.readNextOffset finds no batch. It
-// looks up the offset of the last entry.
+// losesLogEnd reports whether a broker fails to find the end of the log at startup. The broker looks up
+// the offset of the last entry, and reads on from there (LogSegment.readNextOffset).
 func (x *Offsets) losesLogEnd() bool {
 	end, target := &x.logEnd, x.key(x.searched()-1)
 	if !end.Newest || x.Batches == 0 || end.Damaged {
@@ -212,6 +213,7 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	// LogSegment.largestTimestamp chooses the segment for a lookup, too.
 	switch last := len(x.states) - 1; {
 	case !x.states[last].wrong() || x.searched() > len(x.states) || x.key(last) == x.largest:
+		// The broker gets the right largest timestamp, or reads the zeros that zeroTail reports.
 	case x.key(last) < 0:
 		parts = append(parts, "retention and lookups by time use the file's modification time")
 	case x.key(last) < x.largest:

@@ -8,12 +8,12 @@ import (
 )
 
 // This file checks that each entry of an .index points at the batch with its offset. x.states has the
-// result for each slot (the number of an entry), and x.head returns the next slot to check. Both
-// "right" and "later" are valid states: Kafka 2.0 to 4.0.0 index an append of several batches with its
+// result for each slot (the number of an entry), and x.nextSlot returns the next one to check.
+// The state rightLater is valid too: Kafka 2.0 to 4.0.0 index an append of several batches with its
 // first position and its last offset, so the offset can belong to a later batch.
 
-// leastDistance is the distance between entries that EntryRequired assumes at least. The
-// interval may have changed since they were written, so it is not the topic's.
+// leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
+// topic's index.interval.bytes, which may have changed since the entries were written.
 const leastDistance = 4096
 
 // Offsets compares the entries of an .index with the log. Call Batch or Damage for each part of
@@ -67,7 +67,7 @@ func NewOffsets(r *indexfile.OffsetReader) (*Offsets, error) {
 	return x, err
 }
 
-// intrinsicFault returns the fault of an entry that can't be right in any log.
+// intrinsicFault returns the fault of an entry that can't be right in any log, or else unchecked.
 func (e *offsetEntry) intrinsicFault() state {
 	switch {
 	case e.offset == 0 && e.position == 0:
@@ -89,6 +89,7 @@ func (x *Offsets) Batch(b *Batch) {
 		x.next++
 		x.states[slot] = x.checkEntry(&x.entries[slot], int32(slot), b)
 	}
+	// Note where the batch of each entry really is, so that End can recognise shifted positions.
 	for ; x.nextByOffset < len(x.states); x.nextByOffset++ {
 		e := &x.entries[x.nextByOffset]
 		if offset := x.base + int64(e.offset); offset > b.Last || offset >= b.First && (b.Suspect || !b.mayBeIndexedAs(offset)) {
@@ -99,7 +100,9 @@ func (x *Offsets) Batch(b *Batch) {
 	}
 	x.Batches++
 	x.LargestBatch = max(x.LargestBatch, b.End-b.Position)
-	x.last, x.size, x.end = max(x.last, clamp(b.Last-x.base)), clamp(b.End-b.Position), b.End
+	x.last = max(x.last, clamp(b.Last-x.base))
+	x.size = clamp(b.End - b.Position)
+	x.end = b.End
 }
 
 // checkEntry checks an entry that points at b, or before it.
@@ -131,7 +134,7 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 		x.waiting = append(x.waiting[:0], x.waiting[1:]...)
 	}
 	x.waiting = append(x.waiting, slot)
-	return mismatch // until the batch comes
+	return mismatch // resolve changes this if a later batch has the offset
 }
 
 // resolve checks the entries that wait for b.
@@ -167,7 +170,8 @@ func (x *Offsets) Damage(from, to int64) {
 	for slot, ok := x.nextSlot(); ok && int64(x.entries[slot].position) < from; slot, ok = x.nextSlot() {
 		x.next++
 		e := &x.entries[slot]
-		if x.states[slot] = e.intrinsicFault(); x.states[slot] == unchecked && int64(e.position) >= x.damageEnd {
+		x.states[slot] = e.intrinsicFault()
+		if x.states[slot] == unchecked && int64(e.position) >= x.damageEnd {
 			x.states[slot] = insideBatch
 		}
 	}
@@ -290,7 +294,8 @@ func (x *Offsets) Gap() (position, length int64) {
 func (x *Offsets) Interval() (low, high int64) {
 	high = -1
 	for step := range x.steps {
-		if low = max(low, step.Low); high < 0 || step.High < high {
+		low = max(low, step.Low)
+		if high < 0 || step.High < high {
 			high = step.High
 		}
 	}
@@ -361,7 +366,7 @@ func (x *Offsets) markShiftedSeries(end *End) {
 			continue
 		}
 		if first > 0 && x.states[first-1] == mismatch && x.entries[first-1].truePosition < 0 {
-			// The entry of the removed batch.
+			// The entry before the series points at a batch that was removed, so it belongs to the series.
 			first--
 			x.entries[first].truePosition = clamp(int64(x.entries[first].position) + by)
 		}

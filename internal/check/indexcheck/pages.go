@@ -11,8 +11,8 @@ const pageSize = 4096
 // fewPages is the size of an index up to which each of its pages is sampled.
 const fewPages = 16
 
-// point is what rises in an entry: its offset, and its position, timestamp or last
-// stable offset.
+// point has the two values of an entry that must rise. One is its offset, and the other its position,
+// timestamp or last stable offset.
 type point struct{ offset, value int64 }
 
 // pages is given all entries of an index, and chooses the sample that a quick check compares with
@@ -53,7 +53,8 @@ func (p *pages) add(at point) {
 		p.all = append(p.all, page{lastWhole: p.slots, least: point{math.MaxInt64, math.MaxInt64}})
 	}
 	own := &p.all[number]
-	if own.entries++; endsIn == number {
+	own.entries++
+	if endsIn == number {
 		own.lastWhole = p.slots
 	}
 	switch step := (point{at.offset - p.last.offset, at.value - p.last.value}); {
@@ -91,7 +92,7 @@ func (p *pages) sample() []int {
 	return slices.Compact(slots)
 }
 
-// usual reports whether the pages on both sides of a seam have steps like it.
+// usual reports whether the pages on both sides of a boundary have steps of a similar size.
 func (p *pages) usual(s boundary) bool {
 	a, b := &p.all[s.page-1], &p.all[min(s.page, len(p.all)-1)]
 	offsetFits := min(a.least.offset, b.least.offset) <= s.step.offset && s.step.offset <= max(a.most.offset, b.most.offset)
@@ -102,9 +103,9 @@ func (p *pages) usual(s boundary) bool {
 // sharesTooFew reports whether a page shares clearly fewer offsets with the other index than a
 // page next to it. A few shared offsets say nothing.
 func (p *pages) sharesTooFew(number int) bool {
-	const telling = 32
+	const enoughShared = 32
 	own := &p.all[number]
 	return slices.ContainsFunc(p.all[max(0, number-1):min(number+2, len(p.all))], func(near page) bool {
-		return near.shared >= telling && 4*own.shared*near.entries < 3*near.shared*own.entries
+		return near.shared >= enoughShared && 4*own.shared*near.entries < 3*near.shared*own.entries
 	})
 }

@@ -21,7 +21,7 @@ const (
 	AbortsAround        // the segments next to this one suggest that it has one too
 )
 
-// lacksAbort reports whether it finds an abort marker without an entry in the .txnindex,
+// lacksAbort reports whether the log has an abort marker without an entry in the .txnindex,
 // which may be missing or cut. Only the log can show that.
 func (s *Screen) lacksAbort() bool {
 	reach := s.abortReach()
@@ -45,7 +45,8 @@ func (s *Screen) lacksAbort() bool {
 		has, seen := hasRecords[b.ProducerID]
 		beganEarlier := !seen && !s.Compacted // its records precede the part that is read
 		needsEntry := has || beganEarlier
-		if hasRecords[b.ProducerID] = !b.IsControl(); !b.IsControl() || !needsEntry {
+		hasRecords[b.ProducerID] = !b.IsControl()
+		if !b.IsControl() || !needsEntry {
 			continue
 		}
 		if _, indexed := slices.BinarySearch(s.markers, b.Offset); !indexed && s.isAbort(*b, &decoder) {
@@ -78,7 +79,8 @@ func (s *Screen) isAbort(b recordbatch.Batch, decoder *recordbatch.Decoder) bool
 	if n, _ := s.Log.ReadAt(b.Data, b.Position); n < len(b.Data) {
 		return true // the whole check reports why
 	}
-	if decoder.Reset(&b); !decoder.Next() {
+	decoder.Reset(&b)
+	if !decoder.Next() {
 		return false
 	}
 	marker, err := recordbatch.ParseControl(decoder.Record())

@@ -92,7 +92,7 @@ type slots struct {
 
 	states  []state
 	order   []int32 // slots by key, if they are out of order; else nil
-	next    int     // in that order: the first one that the log has not reached
+	next    int     // how many slots, in key order, the log has reached
 	readErr error   // the error that ended the reading of the index
 	logEnd  End     // what is known of the log
 }
@@ -171,8 +171,9 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 			for next < min(len(s.states), i+64) && !counts(next) {
 				next++
 			}
-			if s.states[before] == rightLater && s.states[i] == right ||
-				next < min(len(s.states), i+64) && conflict(before, next) && !conflict(i, next) {
+			earlierIsWeaker := s.states[before] == rightLater && s.states[i] == right
+			nextSidesWithLater := next < min(len(s.states), i+64) && conflict(before, next) && !conflict(i, next)
+			if earlierIsWeaker || nextSidesWithLater {
 				culprit = before
 			}
 			s.states[culprit] = notRising

@@ -14,8 +14,8 @@ import (
 // part of the log stay unchecked, so that the index isn't blamed for the log's damage.
 //
 // A slot is the number of an entry in the file. The embedded slots has the result for each entry
-// (states), the next entry in offset order that the log hasn't reached (head), and, once End is
-// called, the facts about the whole log (whole).
+// (states), the next entry in offset order that the log hasn't reached (nextSlot), and, once End is
+// called, the facts about the whole log (logEnd).
 
 // Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
@@ -29,9 +29,9 @@ type Times struct {
 	v2            bool  // the last batch has that format
 	gap           bool  // something after the last batch can't be trusted
 	end           int64 // position after the last batch
-	largestBatch  int64 // size of the largest one
+	largestBatch  int64 // bytes
 	due           int64 // position of the first batch with a larger timestamp than the last right entry, −1 if there is none
-	lastRightTime int64 // timestamp of that entry
+	lastRightTime int64 // timestamp of the last right entry
 }
 
 // timeEntry is an entry, with the batch that has its offset. Offsets are
@@ -69,7 +69,8 @@ func (x *Times) Batch(b *Batch) {
 	}
 	for slot, ok := x.nextSlot(); ok && x.base+int64(x.entries[slot].offset) <= b.Last; slot, ok = x.nextSlot() {
 		x.next++
-		if x.states[slot] = x.checkEntry(slot, b); x.states[slot] == right {
+		x.states[slot] = x.checkEntry(slot, b)
+		if x.states[slot] == right {
 			x.lastRightTime, x.due = x.entries[slot].timestamp, -1
 		}
 	}
@@ -143,8 +144,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		return x.entries[b].timestamp <= x.entries[a].timestamp || x.entries[b].offset < x.entries[a].offset
 	}
 	x.compareNeighbours(withoutLog, falls)
-	// If a wrong entry is also out of order, searches are affected by its
-	// order.
+	// A wrong entry that is also out of order is reported as that, because it misleads the binary search.
 	before := -1
 	for i, s := range x.states {
 		switch {

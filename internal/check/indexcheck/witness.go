@@ -36,8 +36,11 @@ type series struct {
 
 func (s *series) add(value, usualStep int64) {
 	s.falls = s.falls || value < s.last
-	s.widest, s.step, s.last = max(s.widest, s.step), value-s.last, value
-	if s.endsWide = s.step > usualStep; s.endsWide {
+	s.widest = max(s.widest, s.step)
+	s.step = value - s.last
+	s.last = value
+	s.endsWide = s.step > usualStep
+	if s.endsWide {
 		s.wide++
 	}
 }
@@ -64,7 +67,7 @@ func (s *offsetSeries) credible() bool {
 // that the log went on after position end and offset next−1. log may be nil if
 // end is 0.
 //
-// Only a trimmed file is proof. One of full size still has the entries that a
+// Only a trimmed file is proof. A preallocated file still has the entries that a
 // follower truncated (AbstractIndex.truncateToEntries).
 func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (offset int64, ok bool) {
 	last, err := r.Entry(r.Slots() - 1)
@@ -78,10 +81,11 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 		if err != nil || int64(e.Position) >= end && e.Offset < next {
 			return 0, false
 		}
-		if all.add(e.RelativeOffset, e.Position); all.offsets.falls || all.positions.falls {
+		all.add(e.RelativeOffset, e.Position)
+		if all.offsets.falls || all.positions.falls {
 			return 0, false
 		}
-		// One match shows that the index is of this log, which may be damaged.
+		// One matching entry is enough to show that the index belongs to this log, which may be damaged.
 		if !matches && e.Offset < next {
 			inLog, matches = true, screen.offsetFits(e)
 		} else if !matches && int64(e.Position) < end {

@@ -32,7 +32,7 @@ func (s *Segment) RateTail(f *finding.Finding, broker Broker) {
 		f.Code, f.Message = finding.LogTornTail, fmt.Sprintf("the file ends after the first %d bytes of a batch", size)
 	}
 	switch {
-	case s.Next >= 0:
+	case s.Next >= 0: // not the newest segment
 		f.Severity = finding.Error
 	case broker.Running:
 		f.Severity, f.Broker = finding.Info, logdir.MidWrite

@@ -90,7 +90,8 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		}
 	}
 	var fault Fault
-	if fault, w.previous = w.segment.Order(window); fault != InOrder {
+	fault, w.previous = w.segment.Order(window)
+	if fault != InOrder {
 		return new(w.segment.Describe(fault, window))
 	}
 	if w.gap < 0 && !w.afterDamage {
