@@ -82,7 +82,7 @@ func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 	case run.isActive(plan.BaseOffset):
 		// At startup, a broker resizes the active indexes to MaxIndexSize, and fails if the entries don't fit.
 		used := int64(x.Before.Entries * x.Kind.EntrySize())
-		if run.store.Start(run.partition).Clean { // after a clean shutdown, it counts trailing zeros as entries
+		if run.store.StartupOptions(run.partition).Clean { // after a clean shutdown, it counts trailing zeros as entries
 			used = x.Before.Bytes
 		}
 		x.Damaged = used > int64(run.settings.MaxIndexSize)

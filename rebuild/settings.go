@@ -34,7 +34,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 	}
 	c := r.store.Config(p)
 	if r.o.Fit { // use settings that the broker also accepts while it loads the partition
-		c = r.store.WriteConfig(p)
+		c = r.store.ConfigForNewFiles(p)
 	}
 	return Settings{
 		Version:            r.o.Version,

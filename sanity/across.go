@@ -87,7 +87,7 @@ func (a *crossCheck) topic(r *unitResult) {
 	first, ok := a.topics[k]
 	if !ok {
 		first = seenTopic{p.topicID, p.p.Metadata.Path}
-		if d := p.p.LogDir(); d != nil && !p.c.store.Whole(d) {
+		if d := p.p.LogDir(); d != nil && !p.c.store.SelectsAllOf(d) {
 			first = cmp.Or(firstOfTopic(d, p.p.Dir.Topic), first)
 		}
 		a.topics[k] = first

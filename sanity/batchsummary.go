@@ -33,7 +33,7 @@ type batchSummary struct {
 	control        bool
 	hasMarker      bool
 	begins         bool // it is the first batch of a transaction
-	filler         bool // a repair wrote it at the last offset of a loss, so that no offset is reused
+	placeholder    bool // a repair wrote it at the last offset of a loss, so that no offset is reused
 	compacted      bool // fewer records than offsets: the batch was compacted
 	lastDisproved  bool // the header's last offset can't be trusted
 	unopened       bool // a wrapper that was not decoded: its first offset is unknown
@@ -60,8 +60,8 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 		}
 		return
 	}
-	f.filler = evidence.IsFiller(b)
-	f.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) && !f.filler
+	f.placeholder = evidence.IsPlaceholder(b)
+	f.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) && !f.placeholder
 	if f.last < f.base {
 		f.last = f.base
 	}

@@ -183,7 +183,7 @@ func (p *partitionCheck) metadataReplay() {
 	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
 		return
 	}
-	own, _ := p.c.store.Copy(p.p.LogDir()) // the check of the files reports the same errors
+	own, _ := p.c.store.OwnMetadata(p.p.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return
 	}

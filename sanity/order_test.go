@@ -38,12 +38,12 @@ func TestGaps(t *testing.T) {
 	expect(t, "a higher offset comes twice", "p.ppp", "offset-gap", onlyTheLog, movedTo(4, 2))
 }
 
-func TestFillerIsAGap(t *testing.T) {
-	filler := func(offset int64) step {
-		return exchanged(offset, batchtest.Raw(evidence.Filler("small-0", offset, 0)))
+func TestPlaceholderIsAGap(t *testing.T) {
+	placeholder := func(offset int64) step {
+		return exchanged(offset, batchtest.Raw(evidence.Placeholder("small-0", offset, 0)))
 	}
-	expect(t, "one lost offset", "ppp", "offset-gap 0.log [1-1]", onlyTheLog, filler(1))
-	expect(t, "at the end", "p.p", "offset-gap 0.log [1-2]|"+noAlarm, onlyTheLog, filler(2), lacking("index", "snapshot"))
+	expect(t, "one lost offset", "ppp", "offset-gap 0.log [1-1]", onlyTheLog, placeholder(1))
+	expect(t, "at the end", "p.p", "offset-gap 0.log [1-2]|"+noAlarm, onlyTheLog, placeholder(2), lacking("index", "snapshot"))
 }
 
 func TestWrongOffsetsBlameOneBatch(t *testing.T) {
@@ -124,6 +124,6 @@ func TestFaultsAreCombined(t *testing.T) {
 
 func TestEndOfThePartition(t *testing.T) {
 	expect(t, "a negative last offset delta", "pp", "small-0 [0-1]", lastOffsetDelta(1, -1))
-	expect(t, "a filler is never misplaced", "p..p", "!not-increasing", plainTopic,
-		exchanged(3, batchtest.Raw(evidence.Filler("small-0", 3, 0))), withFile("1.snapshot", batchtest.Snapshot()), lacking("4.snapshot"), cleanShutdown, recoveryPoint(2))
+	expect(t, "a placeholder is never misplaced", "p..p", "!not-increasing", plainTopic,
+		exchanged(3, batchtest.Raw(evidence.Placeholder("small-0", 3, 0))), withFile("1.snapshot", batchtest.Snapshot()), lacking("4.snapshot"), cleanShutdown, recoveryPoint(2))
 }

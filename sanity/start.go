@@ -21,8 +21,8 @@ func (p *partitionCheck) predictStartup() {
 	if !reportsFailure && !p.c.surveying {
 		return
 	}
-	o := p.c.store.Start(p.p)
-	o.Brief = !p.c.surveying // a plain check doesn't need the details of the prediction
+	o := p.c.store.StartupOptions(p.p)
+	o.OnlyOutcome = !p.c.surveying // a plain check doesn't need the details of the prediction
 	o.Clean = o.Clean && !p.unclean()
 	if p.assumeCrash || p.c.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0

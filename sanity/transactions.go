@@ -45,11 +45,11 @@ func hidesBatches(f *finding.Finding) bool {
 // planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. The
 // forecast for a named partition recovers all segments instead, which loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
-	o := p.c.store.Start(p.p)
+	o := p.c.store.StartupOptions(p.p)
 	if !p.assumeCrash || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
 	}
-	o.Brief = true // predict only whether and how the log loads
+	o.OnlyOutcome = true // predict only whether and how the log loads
 	return startup.Partition(p.ctx, p.p, o)
 }
 

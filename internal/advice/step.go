@@ -12,8 +12,8 @@ import (
 
 // Step is one thing to do. The zero Step is no advice.
 type Step struct {
-	// Reason is a short instruction, such as "rebuild its indexes".
-	Reason string
+	// Instruction says what to do, such as "rebuild its indexes".
+	Instruction string
 	// Commands run in order, each only if the one before succeeded. There may be none.
 	Commands []Command
 	// Why is a statement that explains the step, or "": "no partition is assigned to this broker".
@@ -154,7 +154,7 @@ func (s Step) Line(given ...string) string {
 }
 
 // IsZero reports whether the step advises nothing.
-func (s Step) IsZero() bool { return s.Reason == "" && len(s.Commands) == 0 }
+func (s Step) IsZero() bool { return s.Instruction == "" && len(s.Commands) == 0 }
 
 // Then returns the step with the commands of another one after its own.
 func (s Step) Then(next Step) Step {
@@ -162,8 +162,8 @@ func (s Step) Then(next Step) Step {
 	return s
 }
 
-// Because returns the step with another reason.
-func (s Step) Because(reason string) Step {
-	s.Reason = reason
+// WithInstruction returns the step with another instruction.
+func (s Step) WithInstruction(instruction string) Step {
+	s.Instruction = instruction
 	return s
 }

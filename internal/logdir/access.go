@@ -13,10 +13,10 @@ type Access struct {
 }
 
 // Access returns the owner and permissions of the file or directory at path. They are unknown for a file in an archive
-// (Packed), because only its temporary copy could be examined.
+// (InArchive), because only its temporary copy could be examined.
 func (fsys *FS) Access(path string) Access {
 	info, err := fsys.Stat(path)
-	if err != nil || fsys.Packed(path) {
+	if err != nil || fsys.InArchive(path) {
 		return Access{}
 	}
 	return accessOf(info)

@@ -53,7 +53,7 @@ func (p *Partition) followLink() {
 	if link == "." {
 		link, _ = os.Getwd()
 	}
-	if _, err := os.Readlink(link); err != nil || p.FS().Packed(p.Path) {
+	if _, err := os.Readlink(link); err != nil || p.FS().InArchive(p.Path) {
 		return
 	}
 	target, _ := filepath.EvalSymlinks(link)

@@ -62,7 +62,7 @@ func (w *watcher) excuse(f *finding.Finding) {
 		return
 	}
 	switch {
-	case w.fs.Packed(f.File) || !w.fs.running(Parent(dir)): // the file is in an archive, or the broker is stopped
+	case w.fs.InArchive(f.File) || !w.fs.running(Parent(dir)): // the file is in an archive, or the broker is stopped
 		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity = finding.Info

@@ -141,7 +141,7 @@ func (l *listing) add(dir string, d fs.DirEntry) {
 	entry.Size = info.Size()
 	entry.ModTime = info.ModTime()
 	entry.Access = accessOf(info)
-	if l.fs.Packed(entry.Path) {
+	if l.fs.InArchive(entry.Path) {
 		entry.Access = Access{} // the file is in an archive, and the owner of its temporary copy is meaningless
 	}
 	entry.Stored = min(entry.Size, StatOnDisk(info).Bytes)

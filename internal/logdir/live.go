@@ -9,7 +9,7 @@ import (
 
 // kafsck may read a log directory while its broker is running. This file detects such a broker by
 // its lock on .lock, so that a file that the broker deletes during the run isn't reported as a
-// fault. No broker can be running on files in an archive, for which FS.Packed is true.
+// fault. No broker can be running on files in an archive, for which FS.InArchive is true.
 
 // Running reports whether a process holds the .lock now. If that is unknown, it returns false, so
 // that real damage isn't mistaken for a broker's unfinished write. Code that changes files must
@@ -21,7 +21,7 @@ func (p *Partition) Running() bool {
 	if d := p.in.orNew().logDir; d != nil {
 		return d.Running()
 	}
-	return !p.FS().Packed(p.Path) && p.FS().running(Parent(p.Path))
+	return !p.FS().InArchive(p.Path) && p.FS().running(Parent(p.Path))
 }
 
 // MayOutliveLog reports whether it is normal for an index to have no log. A broker renames and
@@ -34,7 +34,7 @@ func (e *Entry) MayOutliveLog() bool {
 // file in one, or a file next to them.
 func (fsys *FS) RunningNear(path string) bool {
 	dir := Parent(path)
-	return !fsys.Packed(path) && (fsys.running(path) || fsys.running(dir) || fsys.running(Parent(dir)))
+	return !fsys.InArchive(path) && (fsys.running(path) || fsys.running(dir) || fsys.running(Parent(dir)))
 }
 
 func (fsys *FS) running(dir string) bool {

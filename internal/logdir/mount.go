@@ -59,13 +59,13 @@ func (fsys *FS) Actual(path string) string {
 	return path
 }
 
-// Packed reports whether path is an archive or in one: no command can change it.
-func (fsys *FS) Packed(path string) bool { return fsys.Actual(path) != path }
+// InArchive reports whether path is an archive or in one: no command can change it.
+func (fsys *FS) InArchive(path string) bool { return fsys.Actual(path) != path }
 
 // isMount reports whether path is an archive itself. The files next to an archive are unrelated to
 // its content.
 func (fsys *FS) isMount(path string) bool {
-	if !fsys.Packed(path) {
+	if !fsys.InArchive(path) {
 		return false
 	}
 	_, mounted := fsys.mounts.actual.find(filepath.Clean(path))

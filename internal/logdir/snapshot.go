@@ -12,7 +12,7 @@ import (
 // result is therefore a copy in memory, which is retaken for up to a second until it is valid.
 func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err error) {
 	f, size, err = e.Open()
-	tooLargeToCopy := size > statefile.MostPictured
+	tooLargeToCopy := size > statefile.MostCopied
 	if err != nil || tooLargeToCopy || !e.Partition().Running() {
 		return f, size, err
 	}
@@ -24,7 +24,7 @@ func (e *Entry) OpenSnapshot(ctx context.Context) (f *File, size int64, err erro
 				return true // deleted: keep the previous content
 			}
 		}
-		inMemory, n, valid, readErr := statefile.PictureSnapshot(source, source.size.Load())
+		inMemory, n, valid, readErr := statefile.CopySnapshot(source, source.size.Load())
 		f = &File{r: inMemory, held: true} // held makes Close do nothing
 		size = n
 		err = errors.Join(readErr, source.Close())

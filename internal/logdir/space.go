@@ -35,7 +35,7 @@ func (fsys *FS) ReadOnly(path string) bool {
 func (fsys *FS) Space(path string) (Space, error) {
 	space, err := Space{}, errors.ErrUnsupported
 	switch {
-	case fsys.Packed(path): // in an archive: keep ErrUnsupported
+	case fsys.InArchive(path): // in an archive: keep ErrUnsupported
 	case fsys != nil && fsys.options.Space != nil:
 		space, err = fsys.options.Space(path)
 	default:

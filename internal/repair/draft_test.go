@@ -87,8 +87,8 @@ func TestWhichErrorsANewLogMayKeep(t *testing.T) {
 	rows[finding.Code, bool]{
 		"records that a producer wrote malformed":    {finding.RecordUndecodable, true},
 		"a wrong index, although a copy has one too": {finding.IndexOffsetMismatch, false},
-		"a hole without a filler":                    {finding.RecordsMissing, false},
+		"a hole without a placeholder":               {finding.RecordsMissing, false},
 	}.check(t, expects)
 	p.epochs = nil
-	equal(t, "a hole in a format without fillers", expects(finding.RecordsMissing), true)
+	equal(t, "a hole in a format without placeholders", expects(finding.RecordsMissing), true)
 }

@@ -103,7 +103,7 @@ func TestALostLogKeepsItsCheckpointedEpoch(t *testing.T) {
 	zooKeeper(t, "/ab").remove("0/t-0/0*").acceptLoss().repair().leaves("0"+leaderEpochs, "0\n1\n1 0\n")
 }
 
-func TestKRaftAlwaysReadsFillers(t *testing.T) {
+func TestKRaftAlwaysReadsPlaceholders(t *testing.T) {
 	kraft(t, "ab").remove("0/t-0", "0"+logStarts).acceptLoss().repair().logs("._")
 }
 

@@ -48,9 +48,9 @@ func TestAnIntactCopyIsRecommendedUnlessOutvoted(t *testing.T) {
 func TestAJoinIsBasedOnACopyThatTheCoordinatorLoads(t *testing.T) {
 	d := damagedCompacted(t).unloadable(0).plan().recommends(prefer1).decision()
 	mentions(t, d.Advice, "coordinator", true)
-	mentions(t, d.Choices[0].Reason, "coordinator", true)
-	mentions(t, d.Choices[0].Reason, "doesn't load", false)
-	mentions(t, d.Choices[1].Reason, "doesn't load", true)
+	mentions(t, d.Choices[0].Instruction, "coordinator", true)
+	mentions(t, d.Choices[0].Instruction, "doesn't load", false)
+	mentions(t, d.Choices[1].Instruction, "doesn't load", true)
 }
 
 // afterAcceptedLoss returns a compacted replica that has given up offset 2, and an intact one.

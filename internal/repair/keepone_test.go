@@ -27,7 +27,7 @@ func (s *scene) lastResortIs(want string) advice.Step {
 
 func TestTheLastResortKeepsTheMostRecordsAndNamesTheLoss(t *testing.T) {
 	s := kraft(t, "abc|de", "abc|de").zero(0, 0, 1).zero(1, 3)
-	mentions(t, s.lastResortIs("mkdir, mv, "+keep1).Reason, "offset 3,", true)
+	mentions(t, s.lastResortIs("mkdir, mv, "+keep1).Instruction, "offset 3,", true)
 	s.remove("0/t-0").prefer(1).acceptLoss().repair().logs("abc_e", "abc_e")
 }
 

@@ -107,7 +107,7 @@ func TestALeaderGetsBackWhatItsFollowerFetched(t *testing.T) {
 func TestALaggingReplicaThatMayLeadIsOnlyFilledOnRequest(t *testing.T) {
 	s := zooKeeper(t, "abcd", "ab")
 	o := s.plans().advises(advice.ToRepair, nobody, "repair --catch-up")
-	mentions(t, o.CatchUp().Reason, "broker 0", true)
+	mentions(t, o.CatchUp().Instruction, "broker 0", true)
 	o = s.catchUp().plans("write-log 1/t-0").advises(advice.ToRestore, 0, repairOne)
 	o.runs(o.CatchUp(), "")
 }
@@ -182,7 +182,7 @@ func TestARefilledReplicaNeedsNoDecisionAboutALossThatWasAccepted(t *testing.T) 
 	s.only("0", "1").plans("write-log 1/t-0", "lose 1..1")
 }
 
-func TestWithoutFillersLostRecordsCannotBeGivenUp(t *testing.T) {
+func TestWithoutPlaceholdersLostRecordsCannotBeGivenUp(t *testing.T) {
 	p, r := zooKeeper(t, "a").plan().replica(0)
 	p.epochs = nil
 	equal(t, "no recommendation", p.lostRecords(r, offsets.Between(1, 2)).Recommended().IsZero(), true)

@@ -40,10 +40,10 @@ func TestOutsideDamage(t *testing.T) {
 func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
 	s := kraft(t, "ab|cd|ef|g").rename(segmentFile(0, 2, ".log"), segmentFile(0, 2, ".log.gz"))
 	d := s.plans("lost-records? 0/t-0").offers(byHand, fromBackup, giveUp).recommends(byHand).decision()
-	mentions(t, d.Recommended().Reason, "more such", false)
+	mentions(t, d.Recommended().Instruction, "more such", false)
 	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
 	equal(t, "files", len(d.IgnoredLogs), 2)
-	mentions(t, d.Recommended().Reason, "1 more", true)
+	mentions(t, d.Recommended().Instruction, "1 more", true)
 }
 
 func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {

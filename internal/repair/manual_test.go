@@ -152,7 +152,7 @@ func TestOnlyACleanedLogIsTakenBack(t *testing.T) {
 func TestLostMetadataMayBeOnAnUnseenController(t *testing.T) {
 	s := kraft(t, "a").controllers(0, 1, 2)
 	d := s.metadataOf(0, s.metadataRecords()[:2]...).plan().decision()
-	mentions(t, d.Recommended().Reason, "other controller", true)
+	mentions(t, d.Recommended().Instruction, "other controller", true)
 }
 
 func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {

@@ -34,15 +34,15 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 
 // startUnlisted is the advice for a broker that the output of the cluster doesn't mention.
 var startUnlisted = advice.Step{
-	Why:    "no partition is assigned to this broker",
-	Reason: "if you saved the complete output of kafka-topics.sh for this cluster, start the broker",
+	Why:         "no partition is assigned to this broker",
+	Instruction: "if you saved the complete output of kafka-topics.sh for this cluster, start the broker",
 }
 
 // askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
 	if dir.Evidence.Broker.Configured {
-		step = plan.Status().Because("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
+		step = plan.Status().WithInstruction("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
 	d.recommend(advice.NoAction, step)
@@ -68,7 +68,7 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 	if plan.store.ConfigPath() != "" {
 		return advice.Do(reason + "; the log.dirs of the one that you gave don't include this log dir")
 	}
-	return plan.Status(advice.Run("--config", "server.properties")...).Because(reason)
+	return plan.Status(advice.Run("--config", "server.properties")...).WithInstruction(reason)
 }
 
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
@@ -86,7 +86,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 		d.brief = "check that the output is complete"
 		d.next = advice.Step{}
 		d.Choices = []advice.Step{
-			ask.Because(saveWhole),
+			ask.WithInstruction(saveWhole),
 			advice.Do(plan.ifDeleted(lacking.Topic) + ", and status names no other problem, start the broker"),
 		}
 		return
@@ -127,7 +127,7 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 	}
 	return &advice.Question{
 		Ask:       advice.Do(saveLeaders, plan.describeCommand()),
-		Then:      plan.statusWithLeaders().Because("check whether any partition depends on this broker's lost data"),
+		Then:      plan.statusWithLeaders().WithInstruction("check whether any partition depends on this broker's lost data"),
 		Unknown:   "No file shows which partitions belong in this log dir, so it may be the replacement for a failed disk.",
 		If:        "this disk replaces another one and other brokers are running",
 		Otherwise: plan.besideLeaders(plan.Decisions[i].newDisk),

@@ -67,7 +67,7 @@ func TestANewNodeWithRecordsIsABroker(t *testing.T) {
 	s := kraft(t, "a").remove("0/*-checkpoint", "0"+metadataLog).quorum()
 	o := s.plan()
 	equal(t, "may be only a controller", o.mayBeOnlyController(o.report.Dirs[0]), false)
-	mentions(t, o.besideLeaders(o.report.Dirs[0])[0].Reason, "never run", false)
+	mentions(t, o.besideLeaders(o.report.Dirs[0])[0].Instruction, "never run", false)
 }
 
 func TestANewNodeThatIsNoVoterIsABroker(t *testing.T) {

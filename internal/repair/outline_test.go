@@ -104,7 +104,7 @@ func (o outline) commandGist(words []string) string {
 
 func (o outline) runs(step advice.Step, want string) outline {
 	o.s.Helper()
-	equal(o.s.T, step.Reason, o.gist(step), want)
+	equal(o.s.T, step.Instruction, o.gist(step), want)
 	return o
 }
 

@@ -105,7 +105,7 @@ func (p *partition) whyElectable(r *replica) (why string, preventElection advice
 	again := func(reason string, first ...advice.Command) advice.Step {
 		step := p.plan.withLeaders()
 		step.Commands = append(append(first, describe), step.Commands...)
-		return step.Because(reason)
+		return step.WithInstruction(reason)
 	}
 	if p.LacksSettings() {
 		return "the --leaders file lacks the topic's settings", again("save the whole output, without a filter")

@@ -18,9 +18,9 @@ func TestStepsThatDoNotFitWaitForRoom(t *testing.T) {
 
 func TestStepsOnAnotherDiskNeedNoRoom(t *testing.T) {
 	o := zooKeeper(t, "ab|c", "ab|c").badIndex(1, 0).disk("0", logdir.Space{}).plan().nextIs("repair").recommends(makeRoom)
-	mentions(t, o.Next().Reason, "another file system", true)
-	mentions(t, o.withRoom(advice.Explain("x")).Reason, "another file system", false)
-	mentions(t, o.s.free(1<<40).plan().Next().Reason, "another file system", false)
+	mentions(t, o.Next().Instruction, "another file system", true)
+	mentions(t, o.withRoom(advice.Explain("x")).Instruction, "another file system", false)
+	mentions(t, o.s.free(1<<40).plan().Next().Instruction, "another file system", false)
 }
 
 func TestAFollowerOnAFullDiskIsMovedAwayInsteadOfFilled(t *testing.T) {

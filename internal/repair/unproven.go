@@ -62,13 +62,13 @@ func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
 		assume = assume.Flag("--assume-complete", a.Partition)
 	}
 	byDigest := plan.compareByDigest(sources.nodes())
-	choices := []advice.Step{plan.compareByCopy(sources), byDigest.Because("or " + byDigest.Reason)}
+	choices := []advice.Step{plan.compareByCopy(sources), byDigest.WithInstruction("or " + byDigest.Instruction)}
 	if len(open) > MostNamed {
 		choices = []advice.Step{byDigest}
 		assume = advice.Run("--assume-complete", "*")
 	}
 	const risk = "skip the comparison only if no other replica is left, or if you accept losing the records that only other replicas have"
-	return append(choices, plan.Status(assume...).Because(risk))
+	return append(choices, plan.Status(assume...).WithInstruction(risk))
 }
 
 func (plan *Plan) compareByCopy(sources wantedReplicas) advice.Step {

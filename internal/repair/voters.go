@@ -14,7 +14,7 @@ import (
 // askNewController adds the choices to the decision about the new disk of a controller.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 	q := plan.newControllerQuestion()
-	d.next = q.Ask.Then(q.Then).Because("if " + q.If + ", " + q.Ask.Reason)
+	d.next = q.Ask.Then(q.Then).WithInstruction("if " + q.If + ", " + q.Ask.Instruction)
 	d.Choices = slices.Insert(q.Otherwise, 0, d.next)
 	d.brief = "find out whether a majority of the controllers is running"
 	d.newDisk = dir
@@ -24,7 +24,7 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 	return &advice.Question{
 		If:   "this disk replaces another one",
 		Ask:  advice.Do("find out which controllers are running", plan.describeQuorumCommand()),
-		Then: plan.Status(plan.quorumFlag()...).Because("check whether this controller may start, and how it becomes a voter again"),
+		Then: plan.Status(plan.quorumFlag()...).WithInstruction("check whether this controller may start, and how it becomes a voter again"),
 		Otherwise: []advice.Step{
 			advice.Do("if this is a new controller or cluster that has never run, start it"),
 			advice.Do("if no majority of the controllers is running, start the other controllers first"),
@@ -39,7 +39,7 @@ func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
 	}
 	ask, flags := plan.quorumCommands(dir, false)
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
-	d.recommend(advice.NoAction, ask.Then(plan.Status(flags...)).Because(reason))
+	d.recommend(advice.NoAction, ask.Then(plan.Status(flags...)).WithInstruction(reason))
 }
 
 // Rejoin returns the step that gives a controller its vote back after it has started. It is the

@@ -101,16 +101,16 @@ func ReadProducerSnapshot(r io.ReaderAt, size int64) (ProducerSnapshot, error) {
 	return s, err
 }
 
-// MostPictured is the largest number of bytes that PictureSnapshot copies into memory. That is enough for more than a
+// MostCopied is the largest number of bytes that CopySnapshot copies into memory. That is enough for more than a
 // million producers.
-const MostPictured = 64 << 20
+const MostCopied = 64 << 20
 
-// PictureSnapshot reads size bytes of a producer snapshot into memory, at most
-// MostPictured, and reports whether they are valid. A broker writes the file in
+// CopySnapshot reads size bytes of a producer snapshot into memory, at most
+// MostCopied, and reports whether they are valid. A broker writes the file in
 // place, so only a copy in memory keeps the entries for which the checksum was
 // verified. The error is a read error.
-func PictureSnapshot(r io.ReaderAt, size int64) (content *bytes.Reader, n int64, valid bool, err error) {
-	data, err := io.ReadAll(io.NewSectionReader(r, 0, min(size, MostPictured)))
+func CopySnapshot(r io.ReaderAt, size int64) (content *bytes.Reader, n int64, valid bool, err error) {
+	data, err := io.ReadAll(io.NewSectionReader(r, 0, min(size, MostCopied)))
 	if err != nil {
 		return nil, 0, false, err
 	}

@@ -99,8 +99,8 @@ func TestARepairThatMakesRoomComesFirst(t *testing.T) {
 	}
 	report, plan := d.advice(o)
 	for _, next := range []advice.Step{report.Next, plan.Next()} {
-		if !next.Repairs() || !strings.Contains(next.Reason, "another file system") {
-			t.Errorf("%s: %s", next.Reason, next.Line())
+		if !next.Repairs() || !strings.Contains(next.Instruction, "another file system") {
+			t.Errorf("%s: %s", next.Instruction, next.Line())
 		}
 	}
 	applied, err := d.apply(o)
@@ -119,7 +119,7 @@ func TestRoomComesBeforeARepairThatNeedsIt(t *testing.T) {
 	report, plan := d.advice(unasked)
 	for _, next := range []advice.Step{report.Next, plan.Next()} {
 		if !strings.HasPrefix(next.Line(), "kafsck usage --free") {
-			t.Errorf("%s: %s", next.Reason, next.Line())
+			t.Errorf("%s: %s", next.Instruction, next.Line())
 		}
 	}
 	if _, err := d.apply(unasked); !errors.Is(err, place.ErrRefused) {
@@ -162,10 +162,10 @@ func TestReadOnlyLogDir(t *testing.T) {
 			x.harm(c)
 			d := onReadOnlyDisk(c)
 			report, plan := d.advice(unasked)
-			if report.Next.Reason != x.want.Reason || report.Question != nil || plan.Question() != nil {
+			if report.Next.Instruction != x.want.Instruction || report.Question != nil || plan.Question() != nil {
 				t.Errorf("status: %+v", report.Next)
 			}
-			if next := plan.Next(); len(plan.Steps) > 0 && (next.Reason != x.want.Reason || next.Line() != report.Next.Line()) {
+			if next := plan.Next(); len(plan.Steps) > 0 && (next.Instruction != x.want.Instruction || next.Line() != report.Next.Line()) {
 				t.Errorf("repair: %+v", next)
 			}
 			all := append(plan.Together(), plan.CatchUp(), plan.Next(), report.Next)

@@ -23,7 +23,7 @@ func TestALogDirWithinALogDirIsMovedOutOnlyIfItIsABackup(t *testing.T) {
 		s.rename("backup", "data/backup")
 		c.change(s)
 		if next := s.ask(unasked).Next; strings.Contains(next.Line(), "mv ") != c.moves {
-			t.Errorf("%s: %s: %s", name, next.Reason, next.Line())
+			t.Errorf("%s: %s: %s", name, next.Instruction, next.Line())
 		}
 	}
 }

@@ -28,7 +28,7 @@ func newAdviser(t *testing.T, s *store.Store) adviser {
 // checkStep compares a step with a part of its reason or commands. "" stands for no step.
 func checkStep(t *testing.T, name string, step advice.Step, want string) {
 	t.Helper()
-	got := step.Why + " | " + step.Reason + " | " + step.Line()
+	got := step.Why + " | " + step.Instruction + " | " + step.Line()
 	for _, more := range step.More {
 		got += " | " + more.Line()
 	}

@@ -27,7 +27,7 @@ func TestEachFileIsReadOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		for p, err := range s.Partitions() {
-			if err != nil || s.Evidence(p).Unread() != nil || s.Start(p).Interval != s.Config(p).IndexInterval.Value {
+			if err != nil || s.Evidence(p).Unread() != nil || s.StartupOptions(p).Interval != s.Config(p).IndexInterval.Value {
 				t.Fatal(p.Path, err)
 			}
 		}
@@ -52,7 +52,7 @@ func TestShortReplayEqualsTheWholeOne(t *testing.T) {
 	}
 	shortened := 0
 	for _, d := range s.Dirs() {
-		short, err := s.Copy(d)
+		short, err := s.OwnMetadata(d)
 		if short == nil || short.Checkpoint == nil {
 			continue
 		}

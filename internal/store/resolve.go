@@ -60,7 +60,7 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 		return new(configs)
 	}
 	for _, d := range b.Dirs {
-		if own, _ := s.Copy(d); own != nil { // its check reports the error
+		if own, _ := s.OwnMetadata(d); own != nil { // its check reports the error
 			return &own.BrokerConfigs
 		}
 	}

@@ -15,8 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file chooses the "next:" line after a check of files, such as sanity-check or index. A path is
-// "packed" if it is inside an archive, where no command can change it.
+// This file chooses the "next:" line after a check of files, such as sanity-check or index.
 
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {
@@ -36,7 +35,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	onlyIndexes := firstOther < 0
 	worst := findings[max(firstOther, 0)]
 	p, d := placeOf(s, worst.File)
-	inArchive := s.FS().Packed(worst.File)
+	inArchive := s.FS().InArchive(worst.File)
 	inLogBytes := p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog
 	switch {
 	case worst.Code == finding.DirEmpty && !inArchive:
@@ -47,7 +46,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return RebuildIndex(s, renamedLog(s, worst.File))
 	case onlyIndexes && p != nil:
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
-			return advice.RebuildSnapshots(paths...).Because("rebuild the producer snapshots first, because a .txnindex is built from them")
+			return advice.RebuildSnapshots(paths...).WithInstruction("rebuild the producer snapshots first, because a .txnindex is built from them")
 		}
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
 	case worst.Severity < finding.Error:
@@ -55,7 +54,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	case isUsedByBroker(d):
 		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
 	case inLogBytes && !allEmpty(s, partitionsOf(findings, worst)):
-		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).Because("before a broker starts on these files, copy the intact records to a new directory")
+		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
 	}
 	return advice.Explain(string(worst.Code))
 }
@@ -88,7 +87,7 @@ func allEmpty(s *store.Store, paths []string) bool {
 // denserIndexes returns the step for sparse indexes, if there are any and it can run.
 func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	sparse := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool {
-		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().Packed(f.File)
+		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().InArchive(f.File)
 	})
 	if len(sparse) == 0 {
 		return advice.Step{}
@@ -153,10 +152,10 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	}
 	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
-		step.Reason += " (with the same interval as the intact indexes)"
+		step.Instruction += " (with the same interval as the intact indexes)"
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
-		step.Reason += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
+		step.Instruction += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
 	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
@@ -252,7 +251,7 @@ func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 	if interval, ok := s.SuggestedInterval(p); ok {
 		return flags.Flag("--interval", text.Int(interval))
 	}
-	ownMetadata, _ := s.Copy(d) // the log dir's own metadata log, whose errors the check has reported
+	ownMetadata, _ := s.OwnMetadata(d) // the check has reported its errors
 	used := s.Cluster(d)
 	// The suggested command reads the log dir's own metadata again, or the copy that was Named with --metadata.
 	foundAgain := used == nil || used == ownMetadata || used.Named
@@ -264,7 +263,7 @@ func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 			flags = flags.Flag(flag, text.Int(setting.Value))
 		}
 	}
-	config := s.WriteConfig(p)
+	config := s.ConfigForNewFiles(p)
 	add("--interval", config.IndexInterval)
 	add("--max-index-size", config.MaxIndexSize)
 	return flags
@@ -321,7 +320,7 @@ func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []s
 // found below a directory may be unrelated.
 func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
 	for _, other := range s.Dirs() {
-		namedByUser := !s.Found() && !s.FS().Packed(other.Path)
+		namedByUser := !s.FoundBelowPaths() && !s.FS().InArchive(other.Path)
 		if other == d || namedByUser {
 			paths = append(paths, other.Path)
 		}

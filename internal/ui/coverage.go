@@ -12,7 +12,7 @@ import (
 // checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {
 	p.LeftOut(s)
-	if p.JSON() || p.Packed || p.Quiet { // Packed means that the input is an archive, which can't be repaired
+	if p.JSON() || p.FromArchive || p.Quiet {
 		return
 	}
 	if step := triage.Next(s, p.faults); len(step.Commands) > 0 {

@@ -29,10 +29,10 @@ func TestNextLineHasOnlyTheInstruction(t *testing.T) {
 		"no advice":            {advice.Step{}, ""},
 		"only a command":       {advice.Change("", commands...), "next: df\n"},
 		"only an instruction":  {advice.Do("start it"), "next: start it\n"},
-		"a reason, no command": {advice.Step{Why: "it is new", Reason: "start it"}, "It is new.\nnext: start it\n"},
-		"a reason, a command":  {advice.Step{Why: "it is full", Reason: "check it", Commands: commands}, "It is full. Check it:\nnext: df\n"},
-		"a name comes first":   {advice.Step{Why: "orders-0 is new", Reason: "start it"}, "orders-0 is new.\nnext: start it\n"},
-		"an alternative":       {advice.Step{Reason: "start it", More: []advice.Step{advice.Do("or check", commands...)}}, "next: start it\nOr check:\n  df\n"},
+		"a reason, no command": {advice.Step{Why: "it is new", Instruction: "start it"}, "It is new.\nnext: start it\n"},
+		"a reason, a command":  {advice.Step{Why: "it is full", Instruction: "check it", Commands: commands}, "It is full. Check it:\nnext: df\n"},
+		"a name comes first":   {advice.Step{Why: "orders-0 is new", Instruction: "start it"}, "orders-0 is new.\nnext: start it\n"},
+		"an alternative":       {advice.Step{Instruction: "start it", More: []advice.Step{advice.Do("or check", commands...)}}, "next: start it\nOr check:\n  df\n"},
 	} {
 		var out strings.Builder
 		p := New(&out, io.Discard, Options{})

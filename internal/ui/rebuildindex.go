@@ -110,7 +110,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.intervalPrinted = false
 		v.partitions = append(v.partitions, dir)
 		v.sources[plan.Settings.IntervalSource]++
-		if !v.readOnly && !v.Packed { // Packed means that the input is an archive
+		if !v.readOnly && !v.FromArchive {
 			v.readOnly = v.fsys.ReadOnly(dir)
 		}
 	}
@@ -368,7 +368,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		LogDamaged: v.damagedLog != "",
 		Sparse:     len(v.sparse) > 0,
 		ReadOnly:   v.readOnly,
-		Archived:   v.Packed || onlyInArchives,
+		Archived:   v.FromArchive || onlyInArchives,
 	}
 }
 
@@ -397,7 +397,7 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 }
 
 // isUnpacked reports whether a file is neither compressed nor in an archive.
-func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.Packed(path) }
+func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.InArchive(path) }
 
 // allClear reports that no index needs a rebuild, and how far that was checked.
 func (v *rebuildView) allClear() {

@@ -22,7 +22,7 @@ func (p *Printer) decision(d *repair.Decision) {
 	p.Wrap("  ", "  ", d.Stake)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() {
-		p.Lines(p.CommandLines("  "+d.Look.Reason+": ", d.Look)...)
+		p.Lines(p.CommandLines("  "+d.Look.Instruction+": ", d.Look)...)
 	}
 	for _, choice := range p.repairChoices(d) {
 		p.choice("  - ", choice)

@@ -6,7 +6,7 @@
 //	plan, err := startup.Partition(ctx, partition, options)
 //	plan.Loads, plan.Failure, plan.LogEnd, plan.Decisions, plan.Lost …
 //
-// With Options.Brief, a prediction only describes whether and how the log loads, and reads only what
+// With Options.OnlyOutcome, a prediction only describes whether and how the log loads, and reads only what
 // the broker reads. After a clean shutdown, that is very little. A caller that reads all batches
 // anyway can use package producerstate to find what would fail after an unclean shutdown:
 // State.Append returns the same exceptions.

@@ -75,7 +75,7 @@ func TestFailureNamesItsCause(t *testing.T) {
 				o := defaults()
 				o.Clean = clean
 				whole := planFor(t, dir, o)
-				o.Brief = true
+				o.OnlyOutcome = true
 				brief := planFor(t, dir, o)
 				if whole.Loads != brief.Loads || whole.LogEnd != brief.LogEnd {
 					t.Errorf("clean %v: a brief plan loads %v, ends at %d, a whole one %v, %d", clean, brief.Loads, brief.LogEnd, whole.Loads, whole.LogEnd)
@@ -105,7 +105,7 @@ func TestBriefPlanReadsLittle(t *testing.T) {
 	dir, p := small(t, entries...)
 	writeFile(t, filepath.Join(dir, batchtest.FileName(p.NextOffset(), ".snapshot")), string(batchtest.Snapshot()))
 	o := defaults()
-	o.Clean, o.Brief = true, true
+	o.Clean, o.OnlyOutcome = true, true
 	fsys := logdir.NewFS(t.Context(), logdir.FSOptions{})
 	listed, err := fsys.Partition(dir)
 	if err != nil {

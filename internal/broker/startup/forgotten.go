@@ -13,7 +13,7 @@ import (
 // doesn't replay the log.
 type Forgotten struct {
 	// NotReplayed reports that this happened. The other fields are empty if the log has no
-	// producers, or if Options.Brief has limited the prediction to what a broker reads.
+	// producers, or if Options.OnlyOutcome has limited the prediction to what a broker reads.
 	NotReplayed bool
 	// Producers is how many are forgotten. If they send records again, these
 	// are appended twice.

@@ -29,10 +29,10 @@ type Options struct {
 	RecoveryPoint, LogStart int64
 	// Tiered means that older segments may be in remote storage.
 	Tiered bool
-	// Brief limits the Prediction to Loads, Failure, offsets, epochs and producers. It then only
+	// OnlyOutcome limits the Prediction to Loads, Failure, offsets, epochs and producers. It then only
 	// reads what a broker reads, which after a clean shutdown is the end of the last segment and
 	// the small files.
-	Brief bool
+	OnlyOutcome bool
 
 	replay bool // ignore the existing producer snapshots; see Replay
 }
@@ -250,7 +250,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 		l.prediction.Epochs = l.epochs.Entries
 	}
 	l.prediction.Snapshots = l.dir.written()
-	if o.Brief {
+	if o.OnlyOutcome {
 		return l.prediction, nil
 	}
 	if err := errors.Join(l.listChanges(), l.findPastEnd(), l.findForgotten()); err != nil {

@@ -25,7 +25,7 @@ type End struct {
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
 
-	emptyFiller bool // the last batch is an empty one that a repair wrote; see Filler
+	emptyPlaceholder bool // the last batch is an empty one that a repair wrote; see Placeholder
 }
 
 // readEnd reads the end of a log: from the batch that the last matching entry
@@ -79,7 +79,7 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 		return
 	}
 	e.Next, e.Position = max(e.Next, b.LastOffset()+1), b.EndPosition()
-	e.emptyFiller = !damaged && isEmptyFiller(b)
+	e.emptyPlaceholder = !damaged && isEmptyPlaceholder(b)
 	e.Producers = e.Producers || b.ProducerID >= 0
 }
 

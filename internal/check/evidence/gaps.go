@@ -138,7 +138,7 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			expected = -1
 			continue
 		}
-		if b.BaseOffset() >= from && !IsFiller(b) {
+		if b.BaseOffset() >= from && !IsPlaceholder(b) {
 			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}

@@ -140,7 +140,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		a.known.Damage = a.Damage
 	}
 	a.converted()
-	a.unsafeFillers()
+	a.unsafePlaceholders()
 	a.findStartupAction()
 	a.snapshots()
 	a.expiredEarly()

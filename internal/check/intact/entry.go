@@ -82,7 +82,7 @@ func Rewritten(b *recordbatch.Batch) bool {
 const MarkerSize = 78
 
 // StandsIn reports whether kafsck wrote the batch as a placeholder for lost data. That is either a
-// transaction marker, or a filler, which occupies the last offset of a lost range. Any real batch at these
+// transaction marker, or a placeholder, which occupies the last offset of a lost range. Any real batch at these
 // offsets takes precedence.
 //
 // kafsck's markers are recognised by a record timestamp one millisecond after the batch's base
@@ -95,7 +95,7 @@ func StandsIn(b *recordbatch.Batch) bool {
 		stampedOnAppend := b.TimestampType() == recordbatch.LogAppendTime
 		return b.Size == MarkerSize && b.BaseTimestamp == b.MaxTimestamp-1 && !stampedOnAppend
 	}
-	return evidence.IsFiller(b)
+	return evidence.IsPlaceholder(b)
 }
 
 // Reliability says how far a batch's content can be trusted. Lower values are more reliable.
@@ -193,11 +193,11 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 	return nil
 }
 
-// ReplaceUnsafeFiller prepares the batch for writing into the partition directory with this name.
-// It only changes an empty filler batch, where that would hang the transaction coordinator.
-func (e *Entry) ReplaceUnsafeFiller(directory string) {
-	if evidence.IsUnsafeFiller(directory, &e.Batch) {
-		e.setData(evidence.Filler(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)
+// ReplaceUnsafePlaceholder prepares the batch for writing into the partition directory with this name.
+// It only changes an empty placeholder batch, where that would hang the transaction coordinator.
+func (e *Entry) ReplaceUnsafePlaceholder(directory string) {
+	if evidence.IsUnsafePlaceholder(directory, &e.Batch) {
+		e.setData(evidence.Placeholder(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)
 		e.Records = int64(e.Batch.Count)
 	}
 }

@@ -55,7 +55,7 @@ func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		w.skippedHead, w.previous = false, b.Offset-1
 	}
 	first, last := w.offsetsOf(b, w.previous)
-	if b.IsLegacy() || b.Count <= b.LastOffsetDelta && !evidence.IsFiller(b) {
+	if b.IsLegacy() || b.Count <= b.LastOffsetDelta && !evidence.IsPlaceholder(b) {
 		w.gapsLegal = true
 	}
 	var f *finding.Finding
@@ -82,7 +82,7 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		following.set(successor, successor.Offset, successor.LastOffset())
 		window.Next = &following
 	}
-	if window.Next == nil && !w.afterDamage && !evidence.IsFiller(b) {
+	if window.Next == nil && !w.afterDamage && !evidence.IsPlaceholder(b) {
 		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
 		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
 			w.previous = f.LastOffset

@@ -42,17 +42,17 @@ type artefact struct {
 func isMarker(b *recordbatch.Batch) bool { return b.IsControl() && entries.StandsIn(b) }
 
 var artefacts = []artefact{
-	{name: "filler at the end of the log", is: evidence.IsFiller, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},
-	{name: "filler at the end of a segment", is: evidence.IsFiller, damage: func(p *partition) { p.zero(p.lastBatch(0)) }},
-	{name: "filler inside a segment", is: evidence.IsFiller, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
-	{name: "filler alone in a segment", is: evidence.IsFiller, damage: func(p *partition) { p.zero(p.segments[1]...) }},
-	{name: "filler of an earlier version", is: evidence.IsFiller, damage: (*partition).endFirstSegmentWithEmptyFiller},
+	{name: "placeholder at the end of the log", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(len(p.segments) - 1)) }},
+	{name: "placeholder at the end of a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.lastBatch(0)) }},
+	{name: "placeholder inside a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[0][1]) }},
+	{name: "placeholder alone in a segment", is: evidence.IsPlaceholder, damage: func(p *partition) { p.zero(p.segments[1]...) }},
+	{name: "placeholder of an earlier version", is: evidence.IsPlaceholder, damage: (*partition).endFirstSegmentWithEmptyPlaceholder},
 	{name: "commit marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[0]) }},
 	{name: "abort marker", is: isMarker, marker: true, damage: func(p *partition) { p.zero(p.markers()[1]) }},
 	{name: "indexes, snapshots, epochs and topic id", damage: (*partition).garbleSmallFiles},
-	{name: "salvaged partition", is: evidence.IsFiller, salvaged: true, damage: func(p *partition) {
+	{name: "salvaged partition", is: evidence.IsPlaceholder, salvaged: true, damage: func(p *partition) {
 		p.zero(p.segments[0][1])
-		p.endFirstSegmentWithEmptyFiller()
+		p.endFirstSegmentWithEmptyPlaceholder()
 	}},
 }
 
@@ -149,8 +149,8 @@ func (p *partition) zero(batches ...batch) {
 	}
 }
 
-// endFirstSegmentWithEmptyFiller writes what earlier versions of kafsck wrote into every topic.
-func (p *partition) endFirstSegmentWithEmptyFiller() {
+// endFirstSegmentWithEmptyPlaceholder writes what earlier versions of kafsck wrote into every topic.
+func (p *partition) endFirstSegmentWithEmptyPlaceholder() {
 	last := p.lastBatch(0)
 	p.replace(last, batchtest.EmptyBatch(last.LastOffset(), 0, -1).WithEpoch(last.PartitionLeaderEpoch).Encode())
 }

@@ -56,7 +56,7 @@ func TestBrokersWorkWithWhatKafsckWrites(t *testing.T) {
 				s.awaitCleaner(w)
 			})
 			s.start("after the cleaning", s.requireWorking)
-			s.requireHangAtEmptyFiller()
+			s.requireHangAtEmptyPlaceholder()
 		})
 	}
 }
@@ -175,10 +175,10 @@ func (s *story) requireWorking(w *workload) {
 		w.write(number)
 		w.transact(number, kgo.TryCommit)
 	}
-	const fillerRecord = `"\x00\x00\x00\x00"=""`
+	const placeholderRecord = `"\x00\x00\x00\x00"=""`
 	for p, got := range w.consume(s.partitions) {
 		maps.DeleteFunc(got, func(offset int64, record string) bool {
-			return offset >= p.end || p.topic == transactionTopic && record == fillerRecord
+			return offset >= p.end || p.topic == transactionTopic && record == placeholderRecord
 		})
 		if !maps.Equal(got, p.records) {
 			s.Errorf("%s with its %s: a consumer gets\n%v, want\n%v", p, p.artefact().name, got, p.records)
@@ -200,17 +200,17 @@ func (s *story) awaitCleaner(w *workload) {
 	w.configure("min.compaction.lag.ms", "86400000")
 }
 
-// requireHangAtEmptyFiller shows that the clients of this test would notice a hanging coordinator, and
-// that status reports an empty filler at the end of a closed segment for exactly the releases that hang.
-func (s *story) requireHangAtEmptyFiller() {
+// requireHangAtEmptyPlaceholder shows that the clients of this test would notice a hanging coordinator, and
+// that status reports an empty placeholder at the end of a closed segment for exactly the releases that hang.
+func (s *story) requireHangAtEmptyPlaceholder() {
 	p := s.partitions[slices.IndexFunc(s.partitions, func(p *partition) bool { return p.topic == transactionTopic })]
 	p.scan()
-	p.endFirstSegmentWithEmptyFiller()
+	p.endFirstSegmentWithEmptyPlaceholder()
 	for _, index := range p.files("*index") {
 		check(s.T, os.Remove(index))
 	}
 	reported := slices.Contains(s.jvm.forecast(s.T, s.home, "--quick").codes, "coordinator-hangs")
-	s.start(fmt.Sprint("with an empty filler; status predicts a hang: ", reported), func(w *workload) {
+	s.start(fmt.Sprint("with an empty placeholder; status predicts a hang: ", reported), func(w *workload) {
 		id := w.nameFor(p.number)
 		if !reported {
 			w.must("a producer gets its id", func() error { return w.initProducer(id) })

@@ -46,8 +46,8 @@ func TestContradiction(t *testing.T) {
 		{"the same batch in another epoch", "ab a/b", nil, "differs"},
 		{"the same marker from two leaders", "A+ A/+", nil, ""},
 		{"a batch that the other has compacted", "abc|d a.c|d", nil, ""},
-		{"its own filler", "ab abc", after(filler(0, 2)), ""},
-		{"the other's filler", "abc ab", after(filler(1, 2)), ""},
+		{"its own placeholder", "ab abc", after(placeholder(0, 2)), ""},
+		{"the other's placeholder", "abc ab", after(placeholder(1, 2)), ""},
 		{"a corrected batch", "abc axc", after(flip(0, 1)), ""},
 		{"below the log start", "abc xbc", after(checkpoint(0, "log-start-offset-checkpoint", 1)), ""},
 	})

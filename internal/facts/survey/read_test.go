@@ -72,9 +72,9 @@ func TestInventoryOfTheEndOfALog(t *testing.T) {
 	})
 }
 
-// filler appends the batch with which a repair has given up the offsets up to last.
-func filler(node int, last int64) step {
-	return appendTo(logAt(node, 0), string(evidence.Filler("t-0", last, 0)))
+// placeholder appends the batch with which a repair has given up the offsets up to last.
+func placeholder(node int, last int64) step {
+	return appendTo(logAt(node, 0), string(evidence.Placeholder("t-0", last, 0)))
 }
 
 // compactedBatch appends a batch of two offsets, of which compaction has left only the first.
@@ -98,7 +98,7 @@ func TestHowFarAReplicaCountsAsCompacted(t *testing.T) {
 		{"many gaps", strings.Repeat("a.", manyGaps) + "a|a", after(noEntry, readAll), "at most 32, guessed 0, at least 0"},
 		{"a compacted batch", "ab", after(compactedBatch(2), readAll), "at most 4, guessed 0, at least 0"},
 		{"a gap after a compacted batch", "ab", after(compactedBatch(2), appendTo(logAt(0, 0), string(batchtest.OneRecord(6))), readAll), "at most 6, guessed 2, at least 0"},
-		{"an accepted loss", "ab", after(filler(0, 4), noFile, readAll), "at most 0, guessed 0, at least 0"},
+		{"an accepted loss", "ab", after(placeholder(0, 4), noFile, readAll), "at most 0, guessed 0, at least 0"},
 		{"the checkpoint is newer than the directory", "a.|c|d", after(checkpoint(0, cleanerOffsets, 9)), "at most 9, guessed 0, at least 2"},
 		{"the end of the log is lost", "a.cd|ef", after(damage(0, 5)), "at most 4, guessed 0, at least 2"},
 	})
@@ -118,7 +118,7 @@ func TestWhichBatchesShareARun(t *testing.T) {
 	}
 	checkRule(t, runsWith, batch(1), []row[batchSummary, string]{
 		{"ordinary batches", nil, "012/"},
-		{"a filler has no records", func(b *batchSummary) { b.placeholder = true }, "0,2/"},
+		{"a placeholder has no records", func(b *batchSummary) { b.placeholder = true }, "0,2/"},
 		{"a marker from a repair", func(b *batchSummary) { b.StandsIn = true }, "0,1,2/"},
 	})
 }

@@ -43,7 +43,7 @@ func TestProblemsThatABackupShows(t *testing.T) {
 		{"a crashed leader ends too early", "a ab", after(backup, leaders(-1, 0)), "0:replica-incomplete"},
 		{"a follower fetches the rest", "a ab", after(backup, leaders(1, 1)), ""},
 		{"a deleted segment", "a|b|c abc", after(backup, deleteSegment(0, 1)), "0:replica-incomplete"},
-		{"a loss that was accepted", "ab abcd", after(backup, filler(0, 3)), "0:replica-incomplete"},
+		{"a loss that was accepted", "ab abcd", after(backup, placeholder(0, 3)), "0:replica-incomplete"},
 		{"damage is reported as such", "abc abc", after(damage(0, 1), clean(0), backup), "0:batch-crc-mismatch"},
 	})
 }
@@ -110,8 +110,8 @@ func TestOnlyAProvedLossIsAnError(t *testing.T) {
 func TestAcceptedLossesAreReported(t *testing.T) {
 	givenUp := func(c *Cluster) string { return digits(offsets.Spans{c.Report.GivenUp[0].Span}) }
 	checkExamples(t, givenUp, []example{
-		{"after some records", "ab", after(filler(0, 4)), "234"},
-		{"in the first segment", "ab|c", after(deleteSegment(0, 0), write(logAt(0, 2), string(evidence.Filler("t-0", 3, 0)))), "23"},
+		{"after some records", "ab", after(placeholder(0, 4)), "234"},
+		{"in the first segment", "ab|c", after(deleteSegment(0, 0), write(logAt(0, 2), string(evidence.Placeholder("t-0", 3, 0)))), "23"},
 	})
 }
 

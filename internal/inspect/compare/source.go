@@ -75,7 +75,7 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 	if t.Dir == nil {
 		return opened, add(t.Partition, nil)
 	}
-	_, err = s.Copy(t.Dir) // reads the log dir's copy of the cluster metadata
+	_, err = s.OwnMetadata(t.Dir) // reads the log dir's copy of the cluster metadata
 	errs := []error{err, t.Dir.Unread(), s.DirEvidence(t.Dir).Unread()}
 	for _, ref := range t.Dir.Partitions {
 		if ref.Dir.Marker == logdir.NoMarker {

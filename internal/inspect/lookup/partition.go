@@ -48,7 +48,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 			chosen = served
 		}
 		// An archive with a single partition needs no --topic or --partition.
-		isArchive := s.FS().Packed(in.Path)
+		isArchive := s.FS().InArchive(in.Path)
 		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !isArchive {
 			return nil, nil, fmt.Errorf("%s is a log dir, but lookup needs one partition of it. Name the partition directory, or add --topic and --partition", in.Path)
 		}

@@ -104,7 +104,7 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 		return "kafsck can't tell when the records expire (the retention is unknown, or depends on tiered storage)",
 			advice.Do("first look up the retention on the running broker", tools.ShowSettings(u.name.Topic))
 	case Stray:
-		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).Because("move the directory to another disk")
+		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).WithInstruction("move the directory to another disk")
 	case FutureCopy:
 		return "the broker is moving the partition here from another log dir", advice.Do("finish or cancel the reassignment")
 	case Leftover:

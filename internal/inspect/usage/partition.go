@@ -143,7 +143,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 // applyStartupTruncation subtracts the bytes that the next startup truncates, because retention.bytes
 // applies to the rest. If startup can't be predicted or would fail, it disables the size limit.
 func (s *scan) applyStartupTruncation(ctx context.Context, p *logdir.Partition, l *log) error {
-	plan, err := startup.Partition(ctx, p, s.store.Start(p))
+	plan, err := startup.Partition(ctx, p, s.store.StartupOptions(p))
 	if err != nil || !plan.Loads {
 		l.limits.Bytes = -1
 		return err

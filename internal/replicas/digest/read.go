@@ -126,7 +126,7 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]b
 // has its own copy of the metadata log, that copy must assign them too: a backup, or a broker that
 // was offline, rightly lacks the replicas that were assigned later.
 func assigned(s *store.Store, d *logdir.Dir) (list []Name) {
-	own, _ := s.Copy(d) // the metadata as this broker last saw it, or nil
+	own, _ := s.OwnMetadata(d) // the metadata as this broker last saw it, or nil
 	for topic, number := range s.DirEvidence(d).Assigned() {
 		known := own == nil || hasReplica(own.Topic(topic.Name, topic.ID), number, d.Node())
 		if known && !mayAwaitCreation(topic.Partitions[number], d.Node()) {

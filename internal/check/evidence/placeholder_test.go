@@ -15,7 +15,7 @@ func parsed(data []byte) *recordbatch.Batch {
 	return b
 }
 
-func TestOnlyTheTransactionLogHasARecordInItsFiller(t *testing.T) {
+func TestOnlyTheTransactionLogHasARecordInItsPlaceholder(t *testing.T) {
 	for directory, records := range map[string]int32{
 		"orders-0":                0,
 		"__consumer_offsets-3":    0,
@@ -23,23 +23,23 @@ func TestOnlyTheTransactionLogHasARecordInItsFiller(t *testing.T) {
 		"__transaction_state-49":  1,
 		"__transaction_state-1.0123456789abcdef0123456789abcdef-future": 1,
 	} {
-		b := parsed(Filler(directory, 7, 3))
+		b := parsed(Placeholder(directory, 7, 3))
 		if b.Count != records || b.BaseOffset() != 7 || b.LastOffset() != 7 || b.PartitionLeaderEpoch != 3 {
-			t.Errorf("%s: the filler is %+v", directory, b)
+			t.Errorf("%s: the placeholder is %+v", directory, b)
 		}
-		if !IsFiller(b) || IsUnsafeFiller(directory, b) {
-			t.Errorf("%s: the filler isn't recognized as a safe one", directory)
+		if !IsPlaceholder(b) || IsUnsafePlaceholder(directory, b) {
+			t.Errorf("%s: the placeholder isn't recognized as a safe one", directory)
 		}
-		if unsafe := IsUnsafeFiller(directory, parsed(Filler("t-0", 7, 3))); unsafe != (records > 0) {
-			t.Errorf("%s: an empty filler is unsafe: %v", directory, unsafe)
+		if unsafe := IsUnsafePlaceholder(directory, parsed(Placeholder("t-0", 7, 3))); unsafe != (records > 0) {
+			t.Errorf("%s: an empty placeholder is unsafe: %v", directory, unsafe)
 		}
 	}
 }
 
-func TestFillerOfTheTransactionLogIsATombstoneForTheEmptyID(t *testing.T) {
+func TestPlaceholderOfTheTransactionLogIsATombstoneForTheEmptyID(t *testing.T) {
 	key := []byte{0, 0, 0, 0}
 	want := batchtest.NewBatch(7, -1, batchtest.Record{Key: key}).WithEpoch(3).Encode()
-	if got := Filler("__transaction_state-0", 7, 3); string(got) != string(want) {
+	if got := Placeholder("__transaction_state-0", 7, 3); string(got) != string(want) {
 		t.Errorf("got %x, want %x", got, want)
 	}
 	if d := topics.TransactionState.Decode(7, key, nil); d.Err != nil {
@@ -47,7 +47,7 @@ func TestFillerOfTheTransactionLogIsATombstoneForTheEmptyID(t *testing.T) {
 	}
 }
 
-func TestBatchesOfBrokersAreNoFillers(t *testing.T) {
+func TestBatchesOfBrokersAreNoPlaceholders(t *testing.T) {
 	for name, b := range map[string]batchtest.Batch{
 		"emptied by the cleaner":        batchtest.EmptyBatch(7, 0, 1000),
 		"emptied, with several offsets": batchtest.EmptyBatch(7, 1, -1),
@@ -56,8 +56,8 @@ func TestBatchesOfBrokersAreNoFillers(t *testing.T) {
 		"a tombstone for another key":   batchtest.NewBatch(7, -1, batchtest.Record{Key: []byte("abcd")}),
 		"a tombstone with a timestamp":  batchtest.NewBatch(7, 1000, batchtest.Record{Key: []byte{0, 0, 0, 0}}),
 	} {
-		if IsFiller(parsed(b.Encode())) {
-			t.Errorf("%s: is taken for a filler", name)
+		if IsPlaceholder(parsed(b.Encode())) {
+			t.Errorf("%s: is taken for a placeholder", name)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // The transaction coordinator of Kafka 3.x hangs at an empty batch, which earlier repairs wrote.
-func TestEmptyFillersAreReplacedOnlyInTheTransactionLog(t *testing.T) {
+func TestEmptyPlaceholdersAreReplacedOnlyInTheTransactionLog(t *testing.T) {
 	state := func(offset int64) batchtest.Batch {
 		return batchtest.NewBatch(offset, 1000, batchtest.Record{Key: []byte{0, 0, 0, 1, 'a'}})
 	}
@@ -17,14 +17,14 @@ func TestEmptyFillersAreReplacedOnlyInTheTransactionLog(t *testing.T) {
 	tombstone := func(offset int64) batchtest.Batch {
 		return batchtest.NewBatch(offset, -1, batchtest.Record{Key: []byte{0, 0, 0, 0}})
 	}
-	for topic, filler := range map[string]func(int64) batchtest.Batch{"__transaction_state": tombstone, "orders": empty} {
+	for topic, placeholder := range map[string]func(int64) batchtest.Batch{"__transaction_state": tombstone, "orders": empty} {
 		p := &batchtest.Partition{Topic: topic, Segments: []*batchtest.Segment{batchtest.NewSegment(0, state(0), empty(2), state(3), empty(6))}}
 		dir, err := p.Write(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}
 		r := salvage(t, call{Paths: []string{dir}})
-		want := [][]byte{state(0).Encode(), filler(2).Encode(), state(3).Encode(), filler(6).Encode()}
+		want := [][]byte{state(0).Encode(), placeholder(2).Encode(), state(3).Encode(), placeholder(6).Encode()}
 		if got := batches(t, r.dir); !slices.EqualFunc(got, want, bytes.Equal) {
 			t.Errorf("%s: got %x, want %x", topic, got, want)
 		}

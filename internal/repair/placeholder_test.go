@@ -13,7 +13,7 @@ import (
 )
 
 // transactionLog makes __transaction_state-0 from a picture. A letter is a record for that
-// transactional id, _ an empty filler of an earlier version, a dot an offset that it gave up,
+// transactional id, _ an empty placeholder of an earlier version, a dot an offset that it gave up,
 // and a bar begins a segment.
 func transactionLog(picture string) *batchtest.Partition {
 	segment := batchtest.NewSegment(0)
@@ -73,7 +73,7 @@ func (c *testCluster) needsNothing() {
 	}
 }
 
-func TestEmptyFillersOfEarlierVersionsAreReplacedUnasked(t *testing.T) {
+func TestEmptyPlaceholdersOfEarlierVersionsAreReplacedUnasked(t *testing.T) {
 	for _, test := range []struct {
 		picture, ids string
 		end          int64
@@ -108,7 +108,7 @@ func TestEmptyFillersOfEarlierVersionsAreReplacedUnasked(t *testing.T) {
 	}
 }
 
-// A replica can also get an old filler from another one, or lose the record that follows its own.
+// A replica can also get an old placeholder from another one, or lose the record that follows its own.
 func TestNoRepairHangsTheTransactionCoordinator(t *testing.T) {
 	for seed := range fixture.Seeds(t, 30) {
 		random := rand.New(rand.NewPCG(seed, 0))
