@@ -79,7 +79,7 @@ func (insp *inspector) zeroRun(position int64) (Item, error) {
 		return Item{}, err
 	}
 	if from == insp.end {
-		return region(position, insp.end, ErrZeroTail, "%d bytes", insp.end-position), nil
+		return region(position, insp.end, ErrZeroTail, "%d bytes are zeros", insp.end-position), nil
 	}
 	// A batch may itself begin with zeros, at most eleven: the high bytes of a small
 	// base offset and length.
@@ -91,10 +91,10 @@ func (insp *inspector) zeroRun(position int64) (Item, error) {
 	case intact < 0: // no intact batch follows
 		return region(position, insp.end, ErrGarbage, "%d zero bytes, then no batch to the end of the file", from-position), nil
 	case intact <= from: // the zeros lead directly to an intact batch
-		return region(position, intact, ErrZeroHole, "%d bytes", intact-position), nil
+		return region(position, intact, ErrZeroHole, "%d bytes are zeros", intact-position), nil
 	}
 	// Other damage follows the zeros, and is classified separately.
-	return region(position, from, ErrZeroHole, "%d bytes", from-position), nil
+	return region(position, from, ErrZeroHole, "%d bytes are zeros", from-position), nil
 }
 
 // lostFraming classifies a header whose length can't be right.
@@ -102,7 +102,7 @@ func (insp *inspector) lostFraming(b *Batch, head []byte) (Item, error) {
 	length := b.Size - LogOverhead
 	if !looksLikeHeader(b, head) {
 		end, _, err := insp.endOfDamage(b.Position + 1)
-		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), err
+		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), err
 	}
 	return insp.wrongLength(b, fmt.Sprintf("length %d is below the minimum of %d", length, smallestLength(b.Magic)))
 }
@@ -120,10 +120,10 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 			item.Err.Offset, item.Err.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
 			return item, nil
 		}
-		return region(b.Position, end, ErrGarbage, "%d bytes to the end of the file", end-b.Position), nil
+		return region(b.Position, end, ErrGarbage, "the last %d bytes of the file are not a batch", end-b.Position), nil
 	}
 	if !looksLikeHeader(b, head) {
-		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), nil
+		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), nil
 	}
 	return insp.wrongLength(b, fmt.Sprintf("length %d points past the end of the file", length))
 }

@@ -56,9 +56,9 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	case !found && !inRecord && plausible(b, head): // no intact batch follows that could contradict the length
 		return damagedBatch, nil
 	case !found:
-		return region(b.Position, end, ErrGarbage, "%d bytes to the end of the file", end-b.Position), nil
+		return region(b.Position, end, ErrGarbage, "the last %d bytes of the file are not a batch", end-b.Position), nil
 	case garbage:
-		return region(b.Position, end, ErrGarbage, "%d bytes", end-b.Position), nil
+		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), nil
 	}
 	item := region(b.Position, end, ErrChecksum, "%s", mismatch)
 	item.Err.Offset = b.Offset

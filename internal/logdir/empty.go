@@ -25,13 +25,13 @@ func (l *listing) asEmpty(path string) error {
 	if hasFiles || hasDirs || len(l.issues) > 0 {
 		return nil
 	}
-	const causes = "a new disk, a disk that isn't mounted, or the wrong path"
+	const causes = "It may be a new disk, a disk that isn't mounted, or the wrong path"
 	if len(l.dirs) == 0 {
-		return &emptyError{fmt.Sprintf("%s: %v: %s", path, ErrEmpty, causes)}
+		return &emptyError{fmt.Sprintf("%s %v. %s", path, ErrEmpty, causes)}
 	}
 	why := causes
 	if found, err := l.fs.readDir(l.dirs[0].Path); err == nil && !found.isEmpty() {
-		why = "a file system check has put files there, which you can search with kafsck salvage --carve"
+		why = "A file system check has put files there, which you can search with kafsck salvage --carve"
 	}
-	return &emptyError{fmt.Sprintf("%s: %v but for %s: %s", path, ErrEmpty, lostAndFound, why)}
+	return &emptyError{fmt.Sprintf("%s %v except for %s. %s", path, ErrEmpty, lostAndFound, why)}
 }

@@ -217,7 +217,7 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	case x.key(last) < 0:
 		parts = append(parts, "retention and lookups by time use the file's modification time")
 	case x.key(last) < x.largest:
-		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record and may delete the segment early; lookups of later times skip it", x.key(last)))
+		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record and may delete the segment early, and lookups of later times skip it", x.key(last)))
 	default:
 		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record; lookups by time don't reach later segments", x.key(last)))
 	}
