@@ -59,7 +59,7 @@ func describe(plan *Plan) string {
 		lines = append(lines, s.Path+": "+s.Text)
 	}
 	for _, d := range plan.Decisions {
-		lines = append(lines, fmt.Sprintf("%s %s: %s", d.Kind, d.Code, d.Stake))
+		lines = append(lines, fmt.Sprintf("%s %s: %s", d.Kind, d.Code, d.Situation))
 	}
 	return fmt.Sprintf("%q", lines)
 }

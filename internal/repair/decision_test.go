@@ -55,7 +55,7 @@ func TestEachEmptyLogDirIsOneDecision(t *testing.T) {
 	s := kraft(t, "ab", "ab", "ab").copyDir("0/t-0", "0/t-1")
 	s.settings = append(s.settings, cluster.PartitionRecord(statefile.UUID{7}, 1, &s.state))
 	s.write("0"+watermarks, "0\n2\nt 0 2\nt 1 2\n").writeMetadata().newDisk(1)
-	equal(t, "offsets", s.plans("empty-log-dir? 1").decision().Offsets, 4)
+	equal(t, "offsets", s.plans("empty-log-dir? 1").decision().RecordsAtStake, 4)
 }
 
 func TestTheISRIsShownIfSeveralBrokersAreGiven(t *testing.T) {

@@ -77,7 +77,7 @@ func TestADraftWithUnplannedDamageIsRefused(t *testing.T) {
 	s.Must(err)
 	equal(t, "changes", len(changes), 0)
 	o.is("move-away 0/notes", "check-failed? 0/t-0") // the spare copy stays
-	mentions(t, o.decision().Stake, batchtest.FileName(2, ".log"), true)
+	mentions(t, o.decision().Situation, batchtest.FileName(2, ".log"), true)
 }
 
 func TestWhichErrorsANewLogMayKeep(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 func TestOnlyTheNeededSegmentsAreFetched(t *testing.T) {
 	s := zooKeeper(t, "abcd|e", "abcd|e").zero(0, 0, 2).digest(1)
 	o := s.plans("fetch? 0/t-0").offers(copyHere).advises(advice.ToRestore, 1, copyHere)
-	equal(t, "offsets", o.decision().Offsets, 2)
-	mentions(t, o.decision().Stake, "broker 1", true)
+	equal(t, "offsets", o.decision().RecordsAtStake, 2)
+	mentions(t, o.decision().Situation, "broker 1", true)
 	s.from("1/t-0").repair().is("write-log 0/t-0").logs("abcde")
 }
 

@@ -104,10 +104,10 @@ func TestRetentionIsOneDecisionForAllReplicas(t *testing.T) {
 		return s.preview(facts.Options{Depth: facts.Full, Now: time.UnixMilli(1 << 43)}).is("retention-due? 0").decision()
 	}
 	both := expiring()
-	equal(t, "offsets", both.Offsets, 4)
-	mentions(t, both.Stake, "1 other", true)
+	equal(t, "offsets", both.RecordsAtStake, 4)
+	mentions(t, both.Situation, "1 other", true)
 	s.running(1)
-	mentions(t, expiring().Stake, "other replica", false)
+	mentions(t, expiring().Situation, "other replica", false)
 }
 
 func TestWhichFaultsOfALogDirHaveNoStep(t *testing.T) {

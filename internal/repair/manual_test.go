@@ -97,7 +97,7 @@ func TestChoicesAreTheCommandsOfTheExplanation(t *testing.T) {
 	for _, code := range finding.Codes {
 		for _, choice := range o.manual(new(finding.At(code, "file")), o.report.Dirs[0], "path").Choices {
 			gists = append(gists, o.gist(choice))
-			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.Shown()) {
+			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.PreviewCommand()) {
 				t.Errorf("%s: a choice only prints this plan again", code)
 			}
 		}

@@ -25,7 +25,7 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 		if plan.options.Leaders != nil {
 			d.Choices = []advice.Step{startUnlisted}
 		}
-		d.recommend(advice.NoAction, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
+		d.recommend(advice.Unclassified, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
 		d.next.More = d.Choices[1:]
 	default:
 		plan.askNewBroker(d, dir)
@@ -45,7 +45,7 @@ func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 		step = plan.Status().WithInstruction("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
-	d.recommend(advice.NoAction, step)
+	d.recommend(advice.Unclassified, step)
 }
 
 // mayBeOnlyController reports whether a node's role is unknown, and the answers of the cluster
@@ -78,7 +78,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
 		// The same question would only get the same answer.
 		d.Choices = nil
-		d.recommend(advice.NoAction, startUnlisted)
+		d.recommend(advice.Unclassified, startUnlisted)
 		return
 	}
 	ask := advice.Do("if this disk replaces another one, save the list of partition leaders, and check again with it", plan.describeCommand()).Then(plan.statusWithLeaders())

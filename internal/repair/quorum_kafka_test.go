@@ -50,7 +50,7 @@ func TestKafkaStartsOnRepairedMetadata(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, d := range applied.Decisions {
-		t.Logf("%s: %s", d.Path, d.Stake)
+		t.Logf("%s: %s", d.Path, d.Situation)
 	}
 	if applied.LeavesDamage() {
 		t.Fatal("damage is left; lost:", applied.Losses)

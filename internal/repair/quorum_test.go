@@ -25,7 +25,7 @@ func TestAVoterOnlyFetchesItsLogFromAProvenMajority(t *testing.T) {
 	equal(t, "may be on another disk", o.Question().Quorum.OtherDisk, false)
 
 	o = s.quorum().plans(askMetadata0).asks(askBoth + "repair --leaders")
-	mentions(t, o.decision().Stake, "--leaders", true)
+	mentions(t, o.decision().Situation, "--leaders", true)
 	mentions(t, o.Question().Ask.Line(), "saved-quorum", true)
 
 	s.leaders(ledByOther).repair().is("move-away 0" + metadataLog)

@@ -9,7 +9,7 @@ import (
 func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
 	s := zooKeeper(t, "AB+c|d", "AB+c|d").zero(0, 0, 2).zero(1, 2).acceptLoss()
 	d := s.plans("transaction? 0/t-0").offers("repair --abort", "repair --commit").recommends("").decision()
-	equal(t, "records", d.Offsets, 2)
+	equal(t, "records", d.RecordsAtStake, 2)
 	mentions(t, d.Look.Line(), s.Replica(1), true)
 	s.options.Commit = []TransactionID{{"t-0", 0}}
 	mentions(t, firstOf(t, s.plan().Steps).Text, "1 transaction marker", true)

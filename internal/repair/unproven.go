@@ -31,11 +31,11 @@ func (plan *Plan) askAboutUnproven() {
 		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
 	}
 	plan.Decisions = append(plan.Decisions, &Decision{
-		Kind: Unseen, Path: open[0].Replica.Dir.Path, Offsets: -1, Warning: true,
-		Stake:   facts.UnprovenText(open) + ". " + consequence,
-		Choices: plan.evidenceChoices(open),
-		Advice:  "compare it with the other replicas before you start it",
-		brief:   "compare it with the other replicas",
+		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: -1, Warning: true,
+		Situation: facts.UnprovenText(open) + ". " + consequence,
+		Choices:   plan.evidenceChoices(open),
+		Advice:    "compare it with the other replicas before you start it",
+		brief:     "compare it with the other replicas",
 	})
 }
 

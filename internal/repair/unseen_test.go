@@ -30,7 +30,7 @@ func TestAMissingDirectoryCannotBeMovedAway(t *testing.T) {
 func TestSeveralZooKeeperBrokersAreProbablyAll(t *testing.T) {
 	s := zooKeeper(t, "abc|d", "abc|d").zero(0, 0, 1).zero(1, 0)
 	o := s.plans(unseenReplica).offers(whoLeads, makeDigest, giveUp).recommends(giveUp).asks("")
-	mentions(t, o.decision().Stake, "1 offset", true)
+	mentions(t, o.decision().Situation, "1 offset", true)
 	s.digest(1).plans(unseenReplica).recommends(giveUp)
 }
 
@@ -40,13 +40,13 @@ func TestALogDirWithoutAnIDIsNotSeveralBrokers(t *testing.T) {
 
 func TestNoLossIsRecommendedWhileAKnownReplicaIsUnseen(t *testing.T) {
 	o := kraft(t, "ab|c", "ab|c", "ab|c").zero(0, 0).zero(1, 0).only("0", "1").plans(unseenReplica).recommends("")
-	mentions(t, o.decision().Stake, "broker 2", true)
+	mentions(t, o.decision().Situation, "broker 2", true)
 	mentions(t, o.Scope(), "broker 2", true)
 }
 
 func TestOutdatedLeadersAreAskedForAgain(t *testing.T) {
 	o := zooKeeper(t, "ab|c").zero(0, 0).leaders(stillInSync).plans(unseenReplica).asks(askAgain)
-	mentions(t, o.decision().Stake, "--leaders", true)
+	mentions(t, o.decision().Situation, "--leaders", true)
 	mentions(t, o.Question().Ask.Line(), "saved-leaders", true)
 }
 
@@ -81,9 +81,9 @@ func TestThePlanSaysWhyAReplicaCouldBeElected(t *testing.T) {
 		eligible + waits: "for u-0",
 		strings.Replace(ledByOther, "LastKnownElr:", "LastKnownElr: 0", 1): "in sync",
 	} {
-		mentions(t, s.leaders(output).plans(unseenReplica).offers(copyHere, askAgain).decision().Stake, fact, true)
+		mentions(t, s.leaders(output).plans(unseenReplica).offers(copyHere, askAgain).decision().Situation, fact, true)
 	}
-	mentions(t, s.withTopicU().leaders(eligible).plan().decision().Stake, "lacks u-0", true)
+	mentions(t, s.withTopicU().leaders(eligible).plan().decision().Situation, "lacks u-0", true)
 }
 
 func TestRecordsThatAnotherCopyHasAreNotCountedAsLost(t *testing.T) {

@@ -35,11 +35,11 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 // askBeforeRejoining recommends a choice for a controller whose directory id the quorum doesn't know.
 func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
 	if why := plan.cluster.AgainstRefetch(dir); why != "" {
-		d.Stake += "; " + why
+		d.Situation += "; " + why
 	}
 	ask, flags := plan.quorumCommands(dir, false)
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
-	d.recommend(advice.NoAction, ask.Then(plan.Status(flags...)).WithInstruction(reason))
+	d.recommend(advice.Unclassified, ask.Then(plan.Status(flags...)).WithInstruction(reason))
 }
 
 // Rejoin returns the step that gives a controller its vote back after it has started. It is the

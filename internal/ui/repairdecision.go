@@ -19,7 +19,7 @@ func (p *Printer) decision(d *repair.Decision) {
 	}
 	p.Line("")
 	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("%s %s (%s):", question, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
-	p.Wrap("  ", "  ", d.Stake)
+	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() {
 		p.Lines(p.CommandLines("  "+d.Look.Instruction+": ", d.Look)...)

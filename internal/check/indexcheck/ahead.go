@@ -19,8 +19,8 @@ import (
 
 func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 
-// stable returns the last stable offset that a leader would have written.
-func (e *txnEntry) stable() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
+// leaderStableOffset returns the last stable offset that a leader would have written.
+func (e *txnEntry) leaderStableOffset() int64 { return min(e.LastStableOffset, e.LastOffset+1) }
 
 // awaitAhead leaves an entry unchecked until another producer begins a transaction.
 func (x *Txns) awaitAhead(slot int) {

@@ -15,7 +15,7 @@ const fewPages = 16
 // timestamp or last stable offset.
 type point struct{ offset, value int64 }
 
-// pages is given all entries of an index, and chooses the sample that a quick check compares with
+// sampler is given all entries of an index, and chooses the sample that a quick check compares with
 // the log.
 //
 // A page of zeros or garbage is easy to find, because it breaks the order of the entries. A page
@@ -23,7 +23,7 @@ type point struct{ offset, value int64 }
 // too slow. Two signs make such a page suspicious: the step (the difference between consecutive
 // entries) at its boundary is unusual, or it shares fewer offsets with the segment's other index
 // than the neighbouring pages do.
-type pages struct {
+type sampler struct {
 	width      int // of an entry, bytes
 	slots      int // entries so far
 	last       point
@@ -46,7 +46,7 @@ type boundary struct {
 	step point
 }
 
-func (p *pages) add(at point) {
+func (p *sampler) add(at point) {
 	begin := p.slots * p.width
 	number, endsIn := begin/pageSize, (begin+p.width-1)/pageSize
 	if number == len(p.all) {
@@ -68,12 +68,12 @@ func (p *pages) add(at point) {
 	p.slots, p.last = p.slots+1, at
 }
 
-// share notes that the other index has the offset of a slot too.
-func (p *pages) share(slot int) { p.all[slot*p.width/pageSize].shared++ }
+// markShared notes that the other index has the offset of a slot too.
+func (p *sampler) markShared(slot int) { p.all[slot*p.width/pageSize].shared++ }
 
 // sample returns the slots to compare with the log, in order: the first and the last, and
 // one of each suspicious page.
-func (p *pages) sample() []int {
+func (p *sampler) sample() []int {
 	if p.slots == 0 {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (p *pages) sample() []int {
 }
 
 // usual reports whether the pages on both sides of a boundary have steps of a similar size.
-func (p *pages) usual(s boundary) bool {
+func (p *sampler) usual(s boundary) bool {
 	a, b := &p.all[s.page-1], &p.all[min(s.page, len(p.all)-1)]
 	offsetFits := min(a.least.offset, b.least.offset) <= s.step.offset && s.step.offset <= max(a.most.offset, b.most.offset)
 	valueFits := min(a.least.value, b.least.value) <= s.step.value && s.step.value <= max(a.most.value, b.most.value)
@@ -102,7 +102,7 @@ func (p *pages) usual(s boundary) bool {
 
 // sharesTooFew reports whether a page shares clearly fewer offsets with the other index than a
 // page next to it. A few shared offsets say nothing.
-func (p *pages) sharesTooFew(number int) bool {
+func (p *sampler) sharesTooFew(number int) bool {
 	const enoughShared = 32
 	own := &p.all[number]
 	return slices.ContainsFunc(p.all[max(0, number-1):min(number+2, len(p.all))], func(near page) bool {

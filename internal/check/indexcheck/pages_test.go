@@ -13,7 +13,7 @@ func TestSampleFindsAPageThatKeepsTheOrder(t *testing.T) {
 		shift  int64 // of the positions
 		shares bool  // whether the time index has its offsets
 	}{"other positions": {900, true}, "other offsets": {0, false}} {
-		random, p := rand.New(rand.NewPCG(1, 2)), pages{width: width}
+		random, p := rand.New(rand.NewPCG(1, 2)), sampler{width: width}
 		var at point
 		for slot := range count * perPage {
 			at = point{at.offset + 1 + random.Int64N(20), at.value + 4097 + random.Int64N(500)}
@@ -22,7 +22,7 @@ func TestSampleFindsAPageThatKeepsTheOrder(t *testing.T) {
 				entry.value += fault.shift
 			}
 			if p.add(entry); !isForeign || fault.shares {
-				p.share(slot)
+				p.markShared(slot)
 			}
 		}
 		sample := p.sample()
@@ -33,8 +33,8 @@ func TestSampleFindsAPageThatKeepsTheOrder(t *testing.T) {
 }
 
 // pagesWith returns an index whose entries rise by 10 and 100, except for the step into page 2.
-func pagesWith(count int, step point) *pages {
-	p := &pages{width: 8}
+func pagesWith(count int, step point) *sampler {
+	p := &sampler{width: 8}
 	var at point
 	for slot := range count * 512 {
 		by := point{10, 100}
@@ -69,7 +69,7 @@ func TestAFewSharedOffsetsSayNothing(t *testing.T) {
 	for shared, want := range map[int]bool{31: false, 32: true} {
 		p := pagesWith(fewPages+1, point{10, 100})
 		for slot := range shared {
-			p.share(slot)
+			p.markShared(slot)
 		}
 		if slices.Contains(p.sample(), 1023) != want {
 			t.Errorf("the first page shares %d offsets: sampled %v", shared, p.sample())

@@ -12,7 +12,8 @@ import (
 )
 
 // Screen is a quick check of the indexes of a segment. It reads all their entries, compares
-// them with each other, and compares a sample with the log (see pages). An index
+// them with each other, and compares a sample with the log. The sample has the first and the last entry,
+// and one from each 4 KiB page of the file that may have been overwritten. An index
 // that fails needs the whole check: only that can tell a wrong entry from a damaged log.
 // An index that can't be read fails too.
 type Screen struct {
@@ -25,16 +26,20 @@ type Screen struct {
 	Growing bool
 	// Compacted means that the log may have been compacted.
 	Compacted bool
-	Aborts    Aborts
+	// Aborts is what the other segments show about aborted transactions. lacksAbort uses it to decide how
+	// far to search the log for an abort marker that the .txnindex should list.
+	Aborts Aborts
 	// The indexes; nil if there is no such file.
 	Offsets *indexfile.OffsetReader
 	Times   *indexfile.TimeReader
 	Txns    *indexfile.TxnReader
 
-	offsets, times, txns pages
-	index                []indexed // all of the .index
-	markers              []int64   // the last offsets in the .txnindex
-	preallocated         bool      // an active index ends in zeros, so the segment was not closed
+	// These get each entry as a point: its offset, and as value its position, timestamp or last stable offset.
+	offsets, times, txns sampler
+
+	index        []indexed // all of the .index
+	markers      []int64   // the last offsets in the .txnindex
+	preallocated bool      // an active index ends in zeros, so the segment was not closed
 
 	// What the batches that were looked at show.
 	largest       int64 // timestamp
@@ -76,7 +81,7 @@ func (s *Screen) active() bool { return s.Next < 0 && s.Growing }
 // readAll checks the size of an index, and passes all entries to accept until that
 // returns false. It skips an active index that is preallocated, which may have any entries
 // left over from a truncation.
-func readAll[E any](s *Screen, r *indexfile.Reader[E], p *pages, accept func(E) bool) bool {
+func readAll[E any](s *Screen, r *indexfile.Reader[E], p *sampler, accept func(E) bool) bool {
 	p.width = r.Kind().EntrySize()
 	if r.Remainder() != 0 {
 		return false
@@ -99,7 +104,7 @@ func (s *Screen) readOffsets() bool {
 	p := &s.offsets
 	return s.Offsets == nil || readAll(s, &s.Offsets.Reader, p, func(e indexfile.OffsetEntry) bool {
 		if p.slots == 0 {
-			s.index = slices.Grow(s.index, min(s.Offsets.Slots(), Most))
+			s.index = slices.Grow(s.index, min(s.Offsets.Slots(), MostEntries))
 		}
 		at := point{e.Offset, int64(e.Position)}
 		offsetRises := p.slots == 0 || at.offset > p.last.offset
@@ -120,8 +125,9 @@ func (s *Screen) readTimes() bool {
 			inIndex++
 		}
 		if inIndex < len(s.index) && s.index[inIndex].relativeOffset == e.RelativeOffset {
-			s.offsets.share(inIndex)
-			p.share(p.slots - 1)
+			// A page that shares unusually few offsets with the other index may come from another file.
+			s.offsets.markShared(inIndex)
+			p.markShared(p.slots - 1)
 		}
 		return rises && e.RelativeOffset >= 0
 	})
@@ -130,7 +136,7 @@ func (s *Screen) readTimes() bool {
 func (s *Screen) readTxns() bool {
 	p := &s.txns
 	return s.Txns == nil || readAll(s, &s.Txns.Reader, p, func(e indexfile.TxnEntry) bool {
-		stable := (&txnEntry{TxnEntry: e}).stable()
+		stable := (&txnEntry{TxnEntry: e}).leaderStableOffset()
 		followsLast := e.LastOffset > p.last.offset && stable >= p.last.value
 		rises := p.slots == 0 || followsLast
 		p.add(point{e.LastOffset, stable})
@@ -182,7 +188,7 @@ func (s *Screen) txnsFit() bool {
 
 // searchable returns the sample of an index whose batches are found through the .index.
 // Without that, each search begins at the start of the log, so only the ends are tried.
-func (s *Screen) searchable(p *pages) []int {
+func (s *Screen) searchable(p *sampler) []int {
 	if len(s.index) == 0 {
 		return slices.Compact([]int{0, p.slots - 1})
 	}
@@ -222,6 +228,7 @@ func (s *Screen) timeFits(e indexfile.TimeEntry) bool {
 }
 
 func (s *Screen) txnFits(e indexfile.TxnEntry) bool {
+	// A follower can write a last stable offset that is past the marker. A batch must then begin there.
 	begins := func(b *recordbatch.Batch) bool { return b.Offset >= e.LastStableOffset }
 	if isAhead(e) && !s.batchFits(s.positionBefore(e.LastStableOffset), e.LastStableOffset, begins) {
 		return false

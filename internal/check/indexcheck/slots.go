@@ -79,9 +79,9 @@ var codes = [...]kindCodes{
 	}},
 }
 
-// Most is how many entries of an index are compared with the log. A broker's
+// MostEntries is how many entries of an index are compared with the log. A broker's
 // index of the default size, 10 MiB, has 1.3 million.
-const Most = 1 << 21
+const MostEntries = 1 << 21
 
 // slots holds the state of each entry of one index, and turns the states into findings. The
 // checks of the three kinds of index embed it.
@@ -105,7 +105,7 @@ func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key
 	if s.Layout, err = r.Layout(); err != nil {
 		return err
 	}
-	n := min(s.Layout.Entries, Most)
+	n := min(s.Layout.Entries, MostEntries)
 	s.states = make([]state, n)
 	var keys []int64 // only where they are out of order
 	slot, last := 0, int64(0)

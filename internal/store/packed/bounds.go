@@ -18,7 +18,8 @@ import (
 
 // limits bound what one archive may unpack to. Tests lower them.
 var limits = struct {
-	spare, ratio int64 // of data: spare bytes, and ratio times the size of the archive
+	// The data may take spare bytes plus ratio times the size of the archive.
+	spare, ratio int64
 	// preallocated is for the zeros in logs and indexes, which compress far better than
 	// data. A broker keeps 20 MiB of them for each partition.
 	preallocated int64
@@ -30,8 +31,8 @@ var limits = struct {
 	preallocated: 256 << 30, members: 1_000_000, depth: 64, zipDirectory: 32 << 20,
 }
 
-// zerosPerByte is how many other zeros count as one byte of data. They cost no space,
-// only the time to decompress them.
+// zerosPerByte is for zeros that can't be a broker's preallocation: so many of them count as one byte of
+// data. They cost no space, only the time to decompress them.
 const zerosPerByte = 4
 
 func beyondLimit(format string, args ...any) error {
@@ -76,7 +77,8 @@ func (m *meter) addData(bytes int64) error {
 	return m.checkRoom(0)
 }
 
-// addZeros counts zeros that end at a position of a file.
+// addZeros counts a run of zeros that ends at the position end. It can only be preallocation if it is in a
+// log or an index, and within the 2 GiB that such a file can have.
 func (m *meter) addZeros(bytes int64, inSegment bool, end int64) error {
 	if inSegment && end <= math.MaxInt32 && m.preallocated < limits.preallocated {
 		m.preallocated += bytes
