@@ -167,7 +167,7 @@ func (l *listing) follow(dir string, entry *Entry) (fs.FileInfo, error) {
 	info, err := os.Stat(entry.Path)
 	if err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("symbolic link to %q, which does not exist", link)
+			return nil, fmt.Errorf("symbolic link to %q, which does not exist; if that is on another disk, mount it and run this again", link)
 		}
 		return nil, err
 	}

@@ -99,7 +99,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.mismatch == "":
 		return ""
 	case f.used:
-		return fmt.Sprintf("%s: %s. This file may belong to another broker, so its settings are used, but never to delete records", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s. kafsck still uses its settings, but because the file may belong to another broker, it never advises deleting records on their basis", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
 	}
@@ -138,7 +138,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		return fit{used: true}
 	}
 	if p.Dirs() == nil {
-		return fit{true, "a variable or another file decides its log dirs"}
+		return fit{true, "its log.dirs depends on a variable or another file, so kafsck can't compare it with the given paths"}
 	}
 	sameNode := node >= 0 && node == p.NodeID
 	if p.Settings["log.dirs"] == "" && p.Settings["log.dir"] == "" {

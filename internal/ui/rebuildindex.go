@@ -267,7 +267,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 			v.Note("note: to index only the part before the damage, add --damaged prefix")
 		} else if errors.Is(plan.Err, rebuild.ErrFull) && !v.options.Fit {
-			v.Note("note: segment.index.bytes is too small for this segment; to rebuild a damaged index anyway, add --only-damaged")
+			v.Note("note: the new index would be larger than segment.index.bytes. If the old index is damaged, add --only-damaged to rebuild it despite that limit")
 		}
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
@@ -317,7 +317,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, countIs(v.identical, "correct"))
 	}
 	if v.valid > 0 {
-		states = append(states, countIs(v.valid, "valid (although a rebuild gives other entries)"))
+		states = append(states, countIs(v.valid, "intact (a rebuild chooses other entries, which is harmless)"))
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))

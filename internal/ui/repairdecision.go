@@ -13,6 +13,17 @@ import (
 
 // decision shows what is at stake, the copies, the choices and the recommendation.
 func (p *Printer) decision(d *repair.Decision) {
+	p.decisionSituation(d)
+	for _, choice := range p.repairChoices(d) {
+		p.choice("  - ", choice)
+	}
+	if d.Advice != "" {
+		p.Wrap("  recommendation: ", "    ", d.Advice)
+	}
+}
+
+// decisionSituation shows what has to be decided, without the choices.
+func (p *Printer) decisionSituation(d *repair.Decision) {
 	question := "what to do about"
 	if d.Code == finding.RetentionDue {
 		question = "whether to keep the expired records in"
@@ -23,12 +34,6 @@ func (p *Printer) decision(d *repair.Decision) {
 	p.copies(d.Copies)
 	if !d.Look.IsZero() {
 		p.Lines(p.CommandLines("  "+d.Look.Instruction+": ", d.Look)...)
-	}
-	for _, choice := range p.repairChoices(d) {
-		p.choice("  - ", choice)
-	}
-	if d.Advice != "" {
-		p.Wrap("  recommendation: ", "    ", d.Advice)
 	}
 }
 

@@ -39,7 +39,7 @@ func (f *fit) formatted() {
 	case empty:
 		f.report(false, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.report(false, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties: only a ZooKeeper broker starts without it", f.Path)
+		f.report(false, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties, which a KRaft broker needs to start (a ZooKeeper broker doesn't)", f.Path)
 	}
 }
 

@@ -230,7 +230,7 @@ func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
 func (o leadersOutput) shortcoming() string {
 	switch {
 	case !o.given:
-		return fmt.Sprintf("nothing here shows which partitions wait for broker %d", o.node)
+		return fmt.Sprintf("kafsck can't tell whether broker %d had the only in-sync replica of a partition", o.node)
 	case o.incomplete != nil:
 		return "the --leaders file lacks some lines of the topic " + o.incomplete[0]
 	case o.cut:

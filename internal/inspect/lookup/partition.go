@@ -98,7 +98,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
 	p := &Partition{Path: v.Path, listing: v.Partition, store: s}
 	if !starts.OK() && !starts.Absent() {
-		p.Unread = fmt.Errorf("can't tell which records were deleted on purpose: %w", starts.Err)
+		p.Unread = fmt.Errorf("the log start offset is unknown, so the result may be a deleted record: %w", starts.Err)
 	}
 	if named != nil {
 		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}

@@ -9,8 +9,17 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	switch {
 	case r.Ghosts > 0 && !archived:
 		return r.stepToRemoveGhosts()
+	case r.Open > 0 && r.Damaged && r.OpenList[0].Decided == nil:
+		return r.stepToCheckDamage()
 	case r.Open > 0:
 		return r.stepToEnd(r.OpenList[0])
 	}
 	return advice.Step{}
+}
+
+// stepToCheckDamage takes the place of the advice to abort while the damage may hide a commit marker.
+func (r *Report) stepToCheckDamage() advice.Step {
+	step := advice.Do("find out how to repair the log first", advice.Kafsck("status").Paths(r.scan.partition.Path))
+	step.Why = "don't abort the transaction yet, because the damaged part of the log may hold its commit marker"
+	return step
 }

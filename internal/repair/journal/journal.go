@@ -20,7 +20,7 @@ import (
 // and the copies of its old files exist. The open round is the one that has begun but not ended.
 
 // ErrUsed means that the log directories have changed since the journal's last round.
-var ErrUsed = errors.New("name a new directory for another repair")
+var ErrUsed = errors.New("the --keep-in directory belongs to that earlier repair, so name a new one")
 
 // Options configure a Journal. All fields are optional.
 type Options struct {
@@ -60,7 +60,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		// A journal keeps replaced files in old/ROUND/N-LOGDIR, which looks like a log dir.
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
-			return nil, fmt.Errorf("%s: %w: it has the old files of a repair, and is not a log dir", filepath.Dir(old), place.ErrRefused)
+			return nil, fmt.Errorf("%s: %w: it is the --keep-in directory of an earlier repair, and not a log dir, so leave it out of the paths", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
