@@ -32,6 +32,8 @@ const (
 
 func (s *snappyReader) reset() { s.started = false }
 
+// nextSnappy decodes the next block into p, or into d.pending if p is too small. It returns 0 and no error in that
+// case, and after a header. d.cut returns the error for a payload that ends too early.
 func (d *Decompressor) nextSnappy(p []byte) (int, error) {
 	if !d.snappy.started {
 		d.snappy.started = true
@@ -93,7 +95,7 @@ func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) 
 	if most := uint64(len(block)-n)/3*64 + 11; declared > most {
 		return 0, d.corrupt(at, "a block of %d bytes can't hold the %d uncompressed bytes that it declares", len(block), declared)
 	}
-	if err := d.allow(int64(declared)); err != nil {
+	if err := d.allow(int64(declared)); err != nil { // the run has a budget of uncompressed bytes
 		return 0, d.overLimit(err)
 	}
 	size := int(declared)

@@ -13,11 +13,11 @@ import (
 
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
-	s.releaseHeld(nil)
+	s.releaseHeld(nil) // finish the previous batch, which was waiting for its successor
 	f := finding.FromCorrupt(e)
 	f.File = s.file
 	p := s.partition
-	p.trust.lose(damaged)
+	p.trust.lose(damaged) // state that is derived from the log is unreliable from here on
 	s.indexes.damage(e.Position, e.EndPosition)
 	if s.joinToZeroHole(&f) {
 		return
@@ -29,7 +29,7 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	case f.Code.IsTail():
 		s.rules.RateTail(&f, logcheck.Broker{Running: p.env.live, CleanShutdown: p.env.closedCleanly, Deletes: p.env.marker == logdir.Delete})
 	case s.next < 0 && p.env.live && p.p.Excuse(&f):
-		// The zeros were preallocated, and the broker was writing over them.
+		// A running broker was writing over preallocated zeros in the newest segment. Excuse has lowered f to a note.
 	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"
 	}

@@ -16,6 +16,7 @@ import (
 func (p *partitionCheck) names() {
 	fold := newCombiner(p.report)
 	each := func(f finding.Finding) {
+		// Every file is a fault of its own, so don't merge it with the previous one.
 		fold.endAllSeries()
 		fold.add(f)
 	}
@@ -23,6 +24,7 @@ func (p *partitionCheck) names() {
 	p.snapshotNames()
 	for _, issue := range p.p.Issues {
 		isSubfolder := issue.Kind == logdir.NotAFile && logdir.ParseName(baseName(issue.Path)).Kind == logdir.KindUnknown
+		// Outside of a broker's log dir, as among test fixtures, a subfolder is no fault.
 		if isSubfolder && !p.c.isForBroker(p.p.LogDir()) {
 			continue
 		}
@@ -41,6 +43,7 @@ func (p *partitionCheck) names() {
 		f.Detail.Bytes = new(e.Size)
 		each(f)
 	}
+	// Other has the files whose names are unknown here, or have no offset. RemoteID marks a file of tiered storage.
 	for i := range p.p.Other {
 		e := &p.p.Other[i]
 		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment()
@@ -81,6 +84,7 @@ func (p *partitionCheck) names() {
 // isIndexOfLog reports whether path has the name of an index of one of the logs.
 func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
+	// Next returns the base offset of the first .log after an offset.
 	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.Next(name.BaseOffset-1) == name.BaseOffset
 }
 

@@ -29,7 +29,7 @@ type probe struct {
 // prober decodes batches. Each worker has one.
 type prober struct {
 	file    string
-	depth   Depth
+	depth   Depth // below the depth Records, only control batches are decoded
 	decoder recordbatch.Decoder
 }
 
@@ -100,6 +100,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		if b.IsControl() {
 			p.control(b, r, out)
 		} else if r.HeaderCount == 0 {
+			// Skim is a fast path that passes over the following records while they are small, valid and in order.
 			count, last, timestamp := d.Skim()
 			out.records += count
 			before = last
@@ -128,7 +129,7 @@ func (p *prober) reportDecodeError(b *recordbatch.Batch, err error, out *probe) 
 	if err == nil {
 		return false
 	}
-	if errors.Is(err, budget.ErrStopped) {
+	if errors.Is(err, budget.ErrStopped) { // the run was interrupted, which is no fault of the batch
 		return true
 	}
 	var corrupt *recordbatch.CorruptError

@@ -46,6 +46,8 @@ func hidesBatches(f *finding.Finding) bool {
 // forecast for a named partition recovers all segments instead, which loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	o := p.c.store.StartupOptions(p.p)
+	// p.plan already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
+	// that, or if the real startup recovers all segments too.
 	if !p.assumeCrash || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
 	}

@@ -43,7 +43,7 @@ func (t *Target) LogDir() *Dir {
 	switch {
 	case t.Partition != nil:
 		return t.Partition.LogDir()
-	case t.File == nil || t.File.FS().isMount(t.Path): // for a compressed file, t.Dir is nil
+	case t.File == nil || t.File.FS().isMount(t.Path): // an archive is unrelated to its directory; t.Dir may be nil
 		return t.Dir
 	case onlyInLogDir(*t.File):
 		return t.File.FS().dirAbove(t.Path)
@@ -82,7 +82,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	switch {
 	case info.Mode().IsRegular():
 		e := fsys.entryOf(path, info)
-		e.recognise()
+		e.recognise() // infer the kind and the base offset if the file was renamed
 		return &Target{Path: path, File: e}, nil
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s: is a %s, neither a file nor a directory", path, readonly.TypeName(info.Mode()))
@@ -111,6 +111,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if baseName(path) == RemoteIndexCacheDir {
 		return nil, fmt.Errorf("%s: %w: indexes of remote segments belong to no partition here; give the files one by one", path, ErrNotKafka)
 	}
+	// If there are log directories further down, the error from Above names them.
 	if found, err := fsys.Find(path); err != nil || found[0] != path {
 		return nil, cmp.Or(err, Above(path, found))
 	}

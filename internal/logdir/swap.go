@@ -73,7 +73,7 @@ func endOffset(log *Entry) (end int64) {
 		return 0
 	}
 	defer f.Close()
-	if known := f.endOffset.Load(); known != 0 { // the readers of a view share f
+	if known := f.endOffset.Load(); known != 0 { // cached, because readers of the partition share f
 		return known
 	}
 	for b, err := range recordbatch.NewScanner(f, size, recordbatch.Options{Base: log.File.BaseOffset}).Headers() {

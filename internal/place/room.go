@@ -76,7 +76,7 @@ func (m *Meter) Takes(c Copy) Use {
 	for _, n := range c.Tree {
 		source, size := c.Sources[n.Name], n.Size
 		if info, err := os.Stat(source.Path); err == nil {
-			if source.Link && m.SameDisk(filepath.Dir(source.Path), u.dir) {
+			if source.Link && m.SameDisk(filepath.Dir(source.Path), u.dir) { // a hard link takes no room
 				continue
 			}
 			size = min(size, readonly.Stored(info))

@@ -70,7 +70,8 @@ func onDisk(e, disk entry) bool {
 }
 
 // builtOn reports whether a block device is wholeDisk, is one of its partitions, or is a volume that uses one of
-// these. Both are paths in /sys, where a partition is a subdirectory of its disk.
+// these. Both are paths in /sys, where a partition is a subdirectory of its disk. depth limits how many layers of
+// volumes are followed.
 func builtOn(device, wholeDisk string, depth int) bool {
 	path, err := filepath.EvalSymlinks(device)
 	if err != nil || depth == 0 {

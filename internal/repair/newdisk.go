@@ -82,7 +82,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 		return
 	}
 	ask := advice.Do("if this disk replaces another one, save the list of partition leaders, and check again with it", plan.describeCommand()).Then(plan.statusWithLeaders())
-	if lacking := plan.cluster.Undescribed(dir); lacking != nil {
+	if lacking := plan.cluster.Undescribed(dir); lacking != nil { // a partition of this broker that --leaders omits
 		d.brief = "check that the output is complete"
 		d.next = advice.Step{}
 		d.Choices = []advice.Step{
@@ -103,6 +103,7 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
 	stopped := advice.Do("if all brokers are stopped, start the other brokers first, and then run this check again")
+	// PastMetadata is the metadata of a cluster that has run, from the other log dirs with the same cluster id.
 	if dir.Evidence.PastMetadata() != nil && !dir.Evidence.Broker.Configured {
 		stopped = plan.statusWithConfig("if all brokers are stopped, give the log dirs of all brokers, and this broker's configuration")
 	}

@@ -56,6 +56,7 @@ func (plan *Plan) Rejoin() advice.Step {
 		config = advice.Input(plan.store.ConfigPath())
 	}
 	var commands []advice.Command
+	// Listing says how the quorum lists the node. A voter with the old disk's directory id must be removed first.
 	switch controller.Listing {
 	case facts.ListedWithOldID:
 		commands = append(commands, tools.RemoveController(node, advice.Literal(controller.OldDirectoryID.String())))

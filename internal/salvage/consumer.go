@@ -103,7 +103,8 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.First > last && n.IsFinal(last) {
 			return errDecided
 		}
-		// A damaged batch may be a marker, and so may one that the walk has refused.
+		// A damaged (Unproved) batch may be a marker, and so may one that the walk has refused. That leaves a gap
+		// without a hole, unless c is a marker that kafsck has made in place of a lost one (markerOf).
 		afterGap := expected >= 0 && c.First > expected
 		afterRefused := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
 		if c.Reliability() == intact.Unproved || afterRefused {
@@ -143,10 +144,12 @@ func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
 	}
 	// That list lacks two cases: a transaction of which no record was seen, and batches that vanished
 	// without visible damage from a topic that isn't compacted.
+	// h.lost means that there are damaged bytes in the hole, or that a file is missing or ends too early.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
 	if t.Records == 0 {
 		return vanished || h.lost && !h.isTail()
 	}
+	// The witnesses are the files that have evidence of lost markers.
 	if w := p.job.witnesses; vanished && w != nil {
 		// A transaction index may show that the transaction continued until an abort after the hole.
 		abort, listed := w.nextAbort(t.Producer, h.Last)

@@ -71,7 +71,7 @@ func (s *Report) groundsFor(show func(*Report) grounds) grounds {
 		return lacking("the check was interrupted")
 	case len(s.Unread) > 0:
 		return lacking("not everything could be read: " + s.Unread[0].Error())
-	case s.IsStored():
+	case s.IsStored(): // the report was loaded from a support bundle
 		return shownBy("the results that are stored in the bundle")
 	case len(s.Dirs) == 0:
 		return lacking("no log dir was read")
@@ -94,7 +94,7 @@ func (s *Report) showOwnLogDir() grounds {
 	var all []string
 	for _, d := range s.Dirs {
 		switch mode := d.Evidence.Broker.Mode; {
-		case d.OutsideLogDir && !s.Forecasts():
+		case d.OutsideLogDir && !s.Forecasts(): // a mere forecast of startup needs no real log dir
 			return lacking("no broker has used " + d.Path + " as its log dir")
 		case d.Evidence.Meta != nil:
 			all = append(all, "the ids in meta.properties")
@@ -141,6 +141,7 @@ func (s *Report) showCompleteLogs() grounds {
 	return shownBy("the ends of all logs, and the offsets that the other files mention; the contents of closed segments were not checked")
 }
 
+// showNoShortLeader returns the evidence that no replica which can be elected lacks committed records.
 func (s *Report) showNoShortLeader() grounds {
 	if !s.Complete {
 		return lacking("the replicas were not compared")

@@ -42,6 +42,8 @@ type (
 	}
 )
 
+// groupsJSON writes consumer groups and their offsets. If history names a group, all commits of that group are
+// written instead, and it counts as one group in the summary.
 func (p *Printer) groupsJSON(result *groups.Result, history string) {
 	p.groupOffsetsJSON(history, result.History)
 	for _, g := range result.Groups {

@@ -29,7 +29,7 @@ func someNames(names []string) string {
 
 func refetchedAmount(f *repair.Refetch) string {
 	amount := "about " + text.Size(f.Bytes) + ", plus what was produced since the shutdown"
-	switch {
+	switch { // Unsized counts the replicas whose size is unknown
 	case f.Unsized > 0 && f.Bytes == 0:
 		amount = "the size is unknown"
 	case f.Unsized > 0:
@@ -42,7 +42,7 @@ func refetchedAmount(f *repair.Refetch) string {
 	switch f.Fit() {
 	case repair.Fits:
 		return amount + ". The disk has enough space: " + free
-	case repair.FitsAfterMove:
+	case repair.FitsAfterMove: // OUT is the directory to which the repair moves the old files
 		return amount + ". The disk has enough space only if OUT is on another file system: " + free
 	case repair.DoesNotFit:
 		return amount + ". The disk doesn't have enough space: " + free + ". Free some space before you start the broker"

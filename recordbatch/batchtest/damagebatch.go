@@ -5,6 +5,10 @@ import (
 	"math/rand/v2"
 )
 
+// A Damage is a way to corrupt a test log, with the codes of the findings that a check may report for it. Each one
+// here is an edit, which replaces a range of bytes. If an edit writes valid batches, kept lists their indexes and new
+// positions, and batch and at are the index and the position of the batch at fault.
+
 // Noise returns n random bytes, the same for the same seed.
 func Noise(seed uint64, n int) []byte {
 	b := make([]byte, n)
@@ -66,7 +70,7 @@ func ReplaceBatch(name string, which Which, with func(b *Content) Entry, codes .
 	})
 }
 
-// insertAt inserts bytes before a batch, or in its middle.
+// insertAt inserts bytes after the fraction into of a batch; 0 means before the batch.
 func insertAt(name string, which Which, into float64, bytes []byte, codes ...string) Damage {
 	return logDamage(name, codes, func(_ []byte, l *Layout) edit {
 		_, b := which.in(l)

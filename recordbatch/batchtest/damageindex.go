@@ -2,6 +2,7 @@ package batchtest
 
 import "math"
 
+// A Damage is a way to corrupt a test file, with the codes of the findings that a check may report for it.
 // The tables below are for indexes of at least eight entries, as a rebuild with
 // interval 0 writes them for [Plain]. They damage slot 3 unless they name
 // another.
@@ -40,8 +41,8 @@ var txnKind = indexKind[AbortedTxn]{
 	func(dst []byte, _ int64, e ...AbortedTxn) []byte { return AppendTxnIndex(dst, e...) },
 }
 
-// entries returns a damage that changes entries. The function returns the first
-// and last damaged slot, and the entries.
+// entries returns a damage that changes entries. The function returns the entries,
+// and the first and last damaged slot.
 func (k indexKind[E]) entries(name string, change func(e []E, l *Layout) ([]E, int, int), codes ...string) Damage {
 	return k.bytes(name, func(data []byte, l *Layout) ([]byte, int, int) {
 		var entries []E
@@ -83,7 +84,8 @@ func (k indexKind[E]) oneEntry(name string, slot int, change func(e []E, i int),
 	}, codes...)
 }
 
-// commonDamages returns the damages that fit every kind of index.
+// commonDamages returns the damages that fit every kind of index. size and order are the finding codes for a wrong
+// file size and for entries that are out of order.
 func (k indexKind[E]) commonDamages(size, order []string) []Damage {
 	return []Damage{
 		k.entries("entries swapped", func(e []E, _ *Layout) ([]E, int, int) {

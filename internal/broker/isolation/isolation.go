@@ -68,7 +68,7 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	case open:
 		t.Records += int64(b.Count)
 		o.open[b.ProducerID] = t
-	case o.Snapshot.Opens(b):
+	case o.Snapshot.Opens(b): // false only for some batches that the cleaner has emptied
 		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), stopsAt: b.BaseOffset()})
 	}
 	o.reach(b.LastOffset() + 1)

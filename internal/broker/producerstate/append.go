@@ -76,6 +76,7 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 	e.OffsetDelta = delta
 	e.FirstSequence = statefile.FirstSequence(e.LastSequence, delta)
 	e.LastTimestamp = b.MaxTimestamp
+	// The cleaner only empties batches of finished transactions, but a real broker opens a transaction for them.
 	ignored := s.IgnoresEmptied && b.Count == 0
 	if !e.InTransaction() && b.IsTransactional() && !ignored {
 		outcome.Started = true

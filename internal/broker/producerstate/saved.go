@@ -24,6 +24,8 @@ func (s *State) Save() *Saved {
 	if s.saved != nil && len(producers.changed) == 0 {
 		return s.saved
 	}
+	// release returns the entries that were set since its last call. They are shared with v from now on, and never
+	// change again.
 	v := &Saved{before: s.saved, changed: producers.release(), len: s.Len()}
 	if s.saved == nil {
 		v.changed = slices.Clone(producers.entries)

@@ -95,6 +95,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
+	// Check whether other files, such as the leader epochs, name offsets after the last record that was replayed.
 	a := &stateBuilder{PartitionState: &PartitionState{End: c.LastOffset + 1, Epochs: p.ValidEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
 	a.missing()
 	c.lostEnd = len(a.Missing) > 0

@@ -38,7 +38,7 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	}
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
-		cleanedTo = c.Reach()
+		cleanedTo = c.Reach() // how far this replica's own cleaner may have got
 	}
 	g.first = max(g.first, cleanedTo, a.logStart())
 	if g.first > g.last() {
@@ -55,6 +55,8 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
 // still there. Compaction removes a marker only after the records.
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
+	// Each of Unended is a producer snapshot after a gap that shows the end of a transaction without a marker. It
+	// proves nothing while a broker is running (Live), or while .swap files are waiting to replace segments.
 	for _, claim := range a.known.Unended {
 		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
 			return claim, true
@@ -138,7 +140,7 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			expected = -1
 			continue
 		}
-		if b.BaseOffset() >= from && !IsPlaceholder(b) {
+		if b.BaseOffset() >= from && !IsPlaceholder(b) { // a repair's empty batch is no sign of compaction
 			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}

@@ -20,7 +20,7 @@ import (
 
 // missing finds the offsets that existed and are gone.
 func (a *stateBuilder) missing() {
-	if a.p.Dir.Marker.SetAside() {
+	if a.p.Dir.Marker.SetAside() { // a -delete or -stray directory, which is never served
 		return
 	}
 	if a.p.Dir.IsMetadata() {
@@ -67,6 +67,7 @@ func (a *stateBuilder) missing() {
 // missing range so far, which may be nil.
 func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, c Compaction) *Missing {
 	evidence := a.indexEvidence(s, End{Next: s.BaseOffset})
+	// Interrupted means that the .log is missing only because a broker was deleting or replacing the segment.
 	if len(evidence) == 0 || a.p.Interrupted(s.BaseOffset) {
 		return open
 	}
@@ -82,6 +83,7 @@ func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, 
 
 // between adds the evidence of a gap between two logs to open, the missing range so far, which may be nil.
 func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
+	// There is no evidence if compaction explains the gap. A caveat says why the evidence doesn't prove a loss.
 	first, evidence, caveat := a.weigh(g, c)
 	switch {
 	case evidence == nil:

@@ -24,7 +24,7 @@ func (f producerFiles) forgetsProducers() bool {
 // snapshots reports that the broker will forget the producers.
 func (a *stateBuilder) snapshots() {
 	files := producerFiles{
-		cleanShutdown: a.dir.Clean && !a.known.Unclean,
+		cleanShutdown: a.dir.Clean && !a.known.Unclean, // Unclean asks to assume a crash
 		hasSnapshot:   len(a.p.Snapshots) > 0,
 		hasProducers:  a.producers,
 		logStart:      a.logStart(),

@@ -155,7 +155,8 @@ func (s *slots) nextSlot() (int, bool) {
 // compareNeighbours looks for right entries that don't rise above the previous
 // one. conflict reports whether b can't follow a. Of two such entries, the
 // wrong one is the one that also contradicts the next entry, or that is right
-// only as the offset of a later batch.
+// only as the offset of a later batch. The next entry is looked for only within 64 slots. If there is no log,
+// unchecked entries are compared too.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
 	counts := func(i int) bool {
 		return s.states[i] == right || s.states[i] == rightLater || withoutLog && s.states[i] == unchecked
@@ -252,6 +253,8 @@ func (s *slots) at(code finding.Code, first, last int) finding.Finding {
 // first.
 func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []finding.Finding {
 	all := s.sizeFindings(end)
+	// A run is the latest series of faults with one code: the index of its finding in all, its last slot, and how
+	// many series the code has had. After finding.MostOfCode series, further faults are folded into the last finding.
 	type run struct{ at, last, runs int }
 	runs := map[finding.Code]*run{}
 	staleFrom := -1

@@ -2,6 +2,8 @@ package bundle
 
 import "encoding/json"
 
+// A bundle is an archive for a bug report. It describes a broker's files, but has none of their record data.
+
 // Tool is the program that made a bundle.
 type Tool struct {
 	Version string `json:"version"`
@@ -40,7 +42,7 @@ type Member struct {
 	Note   string `json:"note,omitempty"`
 
 	modTime int64 // epoch seconds; 0 if it isn't a copy of a file
-	at, len int64 // in the spool
+	at, len int64 // the range of its content in the temporary file that collects the members
 }
 
 // Omission is something that was left out of the bundle, and the reason.

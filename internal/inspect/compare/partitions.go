@@ -181,6 +181,8 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 	p.EndsApart = g.endsApart(copies)
 	result := compareDigests(copies, nil)
 	files := g.files()
+	// Checksums are inconclusive for a compacted topic, so compare it key by key. byKeys then means that only this
+	// comparison has found a difference.
 	if needsKeys(from, result, copies, files) {
 		keys, err := checkKeys(ctx, from, files)
 		if err != nil {
@@ -273,7 +275,7 @@ func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partiti
 	if err != nil || first < 0 {
 		return -1, err
 	}
-	if !result.exact {
+	if !result.exact { // otherwise the digests have already identified a single batch
 		result.first, result.last = int64(first), int64(last)
 	}
 	return s.FirstDifference, nil

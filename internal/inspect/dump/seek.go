@@ -15,7 +15,7 @@ const smallLog = 256 << 10
 // seek returns the position from which to scan a log. Indexes are only believed where
 // the log confirms them.
 func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
-	if d.start != nil {
+	if d.start != nil { // --tail has already found where the last records begin
 		return d.start.scanFrom
 	}
 	byTime := d.FromTime > 0 && size > smallLog

@@ -25,6 +25,8 @@ func visit(ctx context.Context, s *store.Store, read func(*logdir.Target, *logdi
 	// view reads one partition, and reports whether to continue. openErr is the error of listing it.
 	view := func(t *logdir.Target, p *logdir.Partition, openErr error) bool {
 		more := true
+		// A View keeps the files readable while a broker changes them. Loaded is the partition with its complete
+		// .swap files in place, and Unread returns the errors of the files that couldn't be read.
 		err := p.View(ctx, func(v *logdir.View) error {
 			if t.File != nil {
 				more = read(t, v, []logdir.Segment{v.SegmentOfNamed(t.File).In(v.Partition)})

@@ -139,6 +139,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	// End the round where it is if it can't be continued, or if it was an undo, which a repair doesn't finish.
 	if !r.prepared || r.Undo || j.lacksNewFiles(taken) {
 		return 0, j.end(taken)
 	}

@@ -21,6 +21,7 @@ type write[Note comparable] struct {
 	note   Note
 }
 
+// followed reports whether the caller has attached a note.
 func (w *write[Note]) followed() bool {
 	var none Note
 	return w.note != none

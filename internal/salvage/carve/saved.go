@@ -132,6 +132,7 @@ func (f *finder) code(c *coder, at *place) bool {
 	return !c.failed
 }
 
+// code encodes or decodes the table of batch hashes by which a search recognizes runs that are copies of each other.
 func (c *copies) code(to *coder) {
 	number(to, &c.shift)
 	type seen struct {

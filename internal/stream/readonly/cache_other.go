@@ -4,7 +4,8 @@ package readonly
 
 import "os"
 
-// guard does nothing if the system doesn't report what is cached.
+// guard keeps a scan from evicting a broker's data from the page cache, and is called around each read. It does
+// nothing here, because only Linux reports what is cached.
 type guard struct{}
 
 func newGuard(*os.File, int64) *guard { return nil }

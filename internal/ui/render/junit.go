@@ -110,7 +110,7 @@ func (j *JUnit) EndUnit(path string, leftOut []sanity.LeftOut) error {
 	j.open()
 	s := &j.suite
 	for _, files := range leftOut {
-		if files.Reading.Weight() >= store.Incomplete {
+		if files.Reading.Weight() >= store.Incomplete { // not those that the user chose to skip, for example
 			s.unread(files)
 		}
 	}

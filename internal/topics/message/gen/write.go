@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// writer writes one schema as a composite literal.
+// writer writes one of Kafka's JSON message schemas as a Go composite literal, for the tables of package message.
 type writer struct {
 	*bytes.Buffer
 	schema
@@ -99,7 +99,7 @@ func (w *writer) field(f field) error {
 
 // object writes the fields of a struct type, which are in the field itself or among
 // the common structs. Kafka's readers only check the version of a struct that is defined in
-// the field, so only such a struct gets a value for Closed.
+// the field, so only such a struct gets Closed, which makes the reader refuse newer versions.
 func (w *writer) object(f field, name string) error {
 	fields := f.Fields
 	if len(fields) > 0 {
@@ -142,7 +142,8 @@ func (w *writer) defaultOf(f field, kind string, array bool) error {
 	return nil
 }
 
-// versions returns a range as Go source, "" for none.
+// versions returns a range as Go source, "" for none. A range that reaches the first or the last valid version is
+// open at that end, as in Kafka's readers.
 func (w *writer) versions(s string) (string, error) {
 	r, err := versions(s)
 	if err != nil || r[0] > r[1] {
