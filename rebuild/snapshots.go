@@ -36,7 +36,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	defer w.source.Close()
 	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{FSOptions: logdir.FSOptions{Reading: run.o.Reading}})
 	o := startup.Options{Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart}
-	if run.o.Fit {
+	if run.o.Fit { // an index that outgrows segment.index.bytes must not fail the replay
 		o.MaxIndexSize = math.MaxInt32
 	}
 	start, err := startup.Replay(run.ctx, wrapped.Targets()[0].Partition, o)
@@ -62,7 +62,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 			}
 			// At startup, a broker reads only the newest snapshot.
 			isNeeded := x.Entries > 0 && i == len(start.Snapshots)-1
-			if isNeeded && x.Before == nil {
+			if isMissing := x.Before == nil; isNeeded && isMissing {
 				x.Damaged = true
 			}
 		}

@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/blocks"
 )
 
+// After damage, an inspector searches the file for the next intact batch, and verifies the checksum of each
+// candidate. This file keeps that fast even if there are many false headers with large lengths.
+
 const (
 	// directCredit and directPerByte limit how many bytes a scan reads just to
 	// compute checksums that turn out wrong: directCredit bytes at first, and
@@ -32,9 +35,9 @@ const (
 // bytes before its start and before its end. Each byte of the file is read only
 // once, however many ranges are asked for and however large they are.
 //
-// The file may change while a broker writes to it, see inspector.forget.
+// If a running broker changes the file, inspector.forget drops what is stored here.
 type ranges struct {
-	sums  [2]sums
+	sums  [2]sums // for CRC-32C, and for the CRC-32 of the old message formats
 	pages []page
 }
 

@@ -9,6 +9,7 @@ import (
 
 // After damage, a scan no longer knows where the next batch begins. This file searches the following
 // bytes for a header that a broker could have written, and whose checksum matches.
+// An inspector holds the state of that search for one file, which ends at insp.end.
 
 const (
 	inspectorBuffer = 256 << 10
@@ -116,8 +117,8 @@ func (insp *inspector) validLength(b *Batch) bool {
 }
 
 // nextIntact returns the first position from from on at which a plausible header
-// has a matching checksum, or −1. The batch may be inside a record, see
-// nextLogBatch.
+// has a matching checksum, or −1. Unlike nextLogBatch, it may return a batch
+// that is only the value of a record. It reuses the last result if that covers from.
 func (insp *inspector) nextIntact(from int64) (int64, error) {
 	if insp.intactFrom >= 0 && from >= insp.intactFrom && (insp.intactAt < 0 || from <= insp.intactAt) {
 		return insp.intactAt, nil
@@ -205,7 +206,7 @@ func (insp *inspector) search(from int64) (int64, error) {
 }
 
 // inSegment reports whether the offset of b is possible in this segment:
-// relative offsets have 31 bits.
+// relative offsets have 31 bits. A base of 0 may mean that it is unknown, and allows any offset.
 func (insp *inspector) inSegment(b *Batch) bool {
 	return insp.base == 0 || (b.Offset >= insp.base && b.Offset-insp.base < 1<<31)
 }

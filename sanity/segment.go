@@ -17,6 +17,10 @@ import (
 // neighbors are known when it checks that batch's offsets. Then it passes the batch to the observers:
 // the checks of leader epochs, producers and indexes. They share only partition.trust, which records
 // damage and compaction.
+//
+// trust has three sets of reasons not to draw conclusions from the log: since the first segment (partition),
+// since this segment began (segment), and since the last intact batch (here). The combiner merges consecutive
+// faults with the same code into one finding.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
@@ -88,7 +92,7 @@ func (s *segmentCheck) tooLarge() {
 	s.partition.report.add(f)
 }
 
-// item handles the next step of the scan.
+// item handles the next batch or damaged range of the scan. p is the result of decoding its records.
 func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	if item.Err != nil {
 		s.damage(&item.Batch, item.Err)
@@ -121,7 +125,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	}
 	s.isHolding = false
 	cur, p := s.held, s.partition
-	if cur.unopened {
+	if cur.unopened { // a compressed v0 or v1 message that wasn't decoded, so its first offset is unknown
 		cur.base = s.rules.WrapperFirst(p.last, cur.last)
 	}
 	if next == nil {
@@ -156,7 +160,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
 	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
-		p.checkPolicyForGap()
+		p.checkPolicyForGap() // finds out whether compaction may explain the gap before the next segment
 	}
 	s.indexes.end(s)
 }

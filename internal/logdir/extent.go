@@ -7,7 +7,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// FirstBase returns the base offset of the first log after startup, or 0 if there is none.
+// FirstBase returns the base offset of the first log after startup, or 0 if there is none. That includes
+// the .swap files, which startup renames to logs.
 func (p *Partition) FirstBase() (first int64) {
 	for i, log := range append(p.Logs(), p.Swapped()...) {
 		if i == 0 || log.File.BaseOffset < first {

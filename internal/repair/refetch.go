@@ -22,11 +22,14 @@ import (
 //
 // It leaves the ELR if it registers without the epoch in its .kafka_cleanshutdown. So the plan
 // empties that file. The file stays, and the broker loads its logs as after any clean shutdown.
+// That file is called the marker below.
 
 // staysFollower reports whether a replica can't be elected before it has caught up, or whether a
 // step can see to that.
 func (p *partition) staysFollower(r *replica) bool {
 	switch {
+	// The repair changes the controllers' log, and with it who was in sync. Only a current --leaders file (the saved
+	// output of kafka-topics.sh --describe) would still show who can be elected.
 	case p.plan.anyMayLead && !p.Described:
 		return false
 	case !r.MayLead():
@@ -41,6 +44,7 @@ func (p *partition) refetch(r *replica) {
 	r.leavesELR = r.MayLead()
 }
 
+// partitionNeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil.
 func (plan *Plan) partitionNeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	if plan.needingEpoch == nil {
 		plan.needingEpoch = make(map[*facts.LogDir]*logdir.PartitionDir)

@@ -9,12 +9,12 @@ import (
 // would rename them to -stray too, but only after it has loaded them, and that may fail.
 func (p *partition) planSuperseded() {
 	for _, r := range p.local() {
-		r.handle(func(*finding.Finding) bool { return true })
-		problem := r.Seen.Problem()
+		r.handle(func(*finding.Finding) bool { return true }) // marks all its findings as dealt with
+		problem := r.Seen.Problem()                           // what the check found in the replica
 		if r.Absent() || problem == nil || problem.Harmless {
 			continue
 		}
-		r.replaced = true
+		r.replaced = true // the whole directory goes
 		p.addStep(r, &Step{Kind: MoveAway, Text: "move it away: the topic was deleted and created again",
 			changes: []journal.Change{journal.MoveAway(r.Path)}})
 	}

@@ -19,7 +19,7 @@ func (l layer) keys(topics string, synonyms []string) []string {
 	switch {
 	case l.dynamic():
 		return synonyms[:min(1, len(synonyms))]
-	case l.brokerKeys:
+	case l.brokerKeys: // the layer uses the broker's names, such as log.retention.ms for retention.ms
 		return synonyms
 	}
 	return []string{topics}
@@ -54,7 +54,7 @@ var threadPools = map[string]int64{
 func (l layers) mayRefuse(key, value string) bool {
 	n, isNumber := number(value)
 	if size, isPool := threadPools[key]; isPool {
-		if static, ok := number(l[len(l)-1].values[key]); ok {
+		if static, ok := number(l[len(l)-1].values[key]); ok { // the last layer is server.properties
 			size = static
 		}
 		return n < max(1, size/2) || n > 2*size

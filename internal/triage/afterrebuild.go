@@ -21,13 +21,13 @@ type FollowUp uint8
 
 // The follow-ups.
 const (
-	NoFollowUp FollowUp = iota
-	ExamineLog          // an index can't be rebuilt from a damaged log
-	WriteFiles          // run again, with flags that let it write
-	CheckAgain
-	WriteDenser
-	UseOriginals // run it on the broker's own files
-	CopyBack     // copy the files from --out-dir into their partitions
+	NoFollowUp   FollowUp = iota
+	ExamineLog            // an index can't be rebuilt from a damaged log
+	WriteFiles            // run again, with flags that let it write
+	CheckAgain            // verify the new files before the broker starts
+	WriteDenser           // rebuild the sparse indexes with more entries
+	UseOriginals          // run it on the broker's own files
+	CopyBack              // copy the files from --out-dir into their partitions
 )
 
 // FollowUp chooses the next step.

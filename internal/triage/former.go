@@ -13,6 +13,7 @@ import (
 // A baseline is the saved output of an earlier sanity-check, whose findings no longer fail a run. Older
 // releases of kafsck reported some faults under other codes. This file matches those with today's
 // findings, so that an upgrade doesn't make known faults look new.
+// A line is one finding in the baseline. portable normalises the slashes of a path, and value turns null into −1.
 
 // formerCodes maps a current code to the codes with which earlier releases reported the same fault.
 var formerCodes = []struct {

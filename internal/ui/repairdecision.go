@@ -32,14 +32,14 @@ func (p *Printer) decisionSituation(d *repair.Decision) {
 	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("%s %s (%s):", question, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
-	if !d.Look.IsZero() {
+	if !d.Look.IsZero() { // a command whose output helps to decide
 		p.Lines(p.CommandLines("  "+d.Look.Instruction+": ", d.Look)...)
 	}
 }
 
 // choice shows one of the things that the operator can do, and what to fill in.
 func (p *Printer) choice(label string, step advice.Step) {
-	step.Stopped = false // not repeated for each choice
+	step.Stopped = false // don't repeat for each choice that the broker must be stopped first
 	p.Step(label, step)
 	p.Lines(p.placeholderLines(strings.Repeat(" ", len(label)), step)...)
 }

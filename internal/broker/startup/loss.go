@@ -115,7 +115,7 @@ func (l *load) countLoss(p *logDecision) error {
 	case p.Action == Remove && p.above == 0, p.kept >= size:
 		// Either the file is a leftover that wasn't part of the log, or all of it remains.
 		return nil
-	case size > maxSegment && !l.prediction.Loads:
+	case size > maxSegment && !l.prediction.Loads: // the broker refuses to open such a large log
 		return nil
 	}
 	r, now, err := l.view.OpenFile(p.File)
@@ -137,7 +137,7 @@ func (l *load) countLoss(p *logDecision) error {
 		return err
 	}
 	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.first == ""
-	if l.view.Live && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
+	if brokerRuns := l.view.Live; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
 		// The running broker has since written over the preallocated zeros at which the recovery ended.
 		c.lost = NoLoss()
 		c.first = finding.LogZeroTail

@@ -13,6 +13,10 @@ import (
 // When a .log is truncated or deleted, its indexes may still name the offsets that it had. This file
 // turns such entries into evidence of a loss, unless other files confirm that the log ends where it
 // should.
+//
+// An End describes the end of a segment's log: Position is its byte position, and Next the offset after its
+// last batch. a.End is the end offset of the whole partition, and a.p.Next returns the base offset of the
+// following segment, or −1.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence.

@@ -9,7 +9,9 @@ import (
 )
 
 // This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is
-// listed twice, and one that is left out. f.report(true, ...) adds an error.
+// listed twice, and one that is left out. A fit checks one log dir against the broker that will use it,
+// and f.report(true, ...) adds an error. Broker.Configured means that the broker's configuration is available,
+// and names this log dir.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path.
@@ -18,7 +20,8 @@ func (f *fit) isAtRightLevel() bool {
 	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
 		return true
 	}
-	near, _ := d.FS().Find(d.Path) // an error here is reported separately
+	near, _ := d.FS().Find(d.Path) // searches below the path; an error here is reported separately
+	// Segment files directly in the path mean that it is a partition, so the log dir is its parent.
 	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.File.HasOffset }) {
 		near = []string{logdir.Parent(d.Path)}
 	}
@@ -59,6 +62,7 @@ func (f *fit) notListed() {
 		return
 	}
 	configured := f.setup.brokerOf(f.Broker.Dirs[i])
+	// A Marker is a suffix such as -delete or -stray, which means that the directory isn't in use.
 	isCopy := slices.ContainsFunc(f.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
 	})

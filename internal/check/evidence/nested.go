@@ -47,7 +47,8 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 			names = []logdir.PartitionRef{{Dir: name}}
 		}
 		for _, ref := range names {
-			if ref.Dir.Marker == logdir.NoMarker && !d.Broker.Has(ref.Dir.Topic, ref.Dir.Partition) {
+			inUse := ref.Dir.Marker == logdir.NoMarker // its name has no suffix such as -delete
+			if inUse && !d.Broker.Has(ref.Dir.Topic, ref.Dir.Partition) {
 				inside.OnlyHere = ref.Dir.String()
 			}
 		}
@@ -77,7 +78,8 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 	return theirs.OK()
 }
 
-// nested reports the log dirs within this one. It returns false if one of them is the real one.
+// nested reports the log dirs within the one that f checks against its broker. It returns false if one of them
+// is the real one.
 func (f *fit) nested() bool {
 	if f.Live || f.Meta == nil || f.OnlyMetadata() {
 		return true // nothing loads these directories, or they are files that somebody collected

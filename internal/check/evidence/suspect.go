@@ -16,7 +16,8 @@ import (
 // GapsAround returns the offsets that may be lost next to the log with a base offset. end is the
 // offset after its last batch. The gap between two logs belongs to the earlier one.
 func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
-	if base == p.Next(-1) && beganBefore(p, base) {
+	// p.Next returns the base offset of the first log after an offset, or −1.
+	if isFirstLog := base == p.Next(-1); isFirstLog && beganBefore(p, base) {
 		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
 	}
 	switch next := p.Next(base); {

@@ -16,6 +16,9 @@ import (
 // A slot is the number of an entry in the file. The embedded slots has the result for each entry
 // (states), the next entry in offset order that the log hasn't reached (nextSlot), and, once End is
 // called, the facts about the whole log (logEnd).
+//
+// Two kinds of batch have a valid checksum, but can't be trusted: a Suspect one has offsets that contradict
+// its neighbours, and an Unreliable one has wrong content, so its header may be wrong too.
 
 // Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
@@ -44,7 +47,7 @@ type timeEntry struct {
 	first, last int32 // of that batch; 0, −1 if there is none
 }
 
-// NewTimes reads the entries; see NewOffsets.
+// NewTimes reads the entries of a .timeindex, so that they can be compared with the log.
 func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 	x := &Times{base: r.BaseOffset(), last: -1, largest: math.MinInt64, due: -1, lastRightTime: -1}
 	err := load(&x.slots, &r.Reader, func(slot int, e indexfile.TimeEntry) int64 {
@@ -157,6 +160,8 @@ func (x *Times) End(end *End) []finding.Finding {
 	// Wrong entries at the end of a preallocated index may be harmless leftovers of a truncation.
 	x.markStaleTail(end, x.overdue())
 	all := x.report(end, x.describe)
+	// Add how the wrong entries affect consumers, and raise the severity of trailing zeros that make retention
+	// delete the segment.
 	x.consequences(all, x.misdirected, x.explain)
 	x.zeroTail(all)
 	return all
@@ -167,6 +172,7 @@ func (x *Times) End(end *End) []finding.Finding {
 // adds entries to both indexes together, so none is expected if the .index has no entries for that
 // part of the log either.
 func (x *Times) overdue() bool {
+	// Unindexed is the log position from which on the .index has no entry, or 0 if that is unknown.
 	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
 	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.logEnd.Interval, x.largestBatch)
 }

@@ -56,7 +56,8 @@ func (e *Entry) Reader() *Reader { return e.reader }
 // OffsetUnconfirmed reports whether neither neighbor confirms the offset of the batch.
 func (e *Entry) OffsetUnconfirmed() bool { return e.First != e.Room.First && e.Last != e.Room.Last }
 
-// AfterGap reports whether the file skips offsets before the batch, without any damage.
+// AfterGap reports whether the file skips offsets before the batch, without any damage. That is only
+// known if the file is named like a segment, and so has a base offset.
 func (e *Entry) AfterGap() bool { return e.First > e.Room.First && !e.AfterLoss && e.Log.Named }
 
 // MayHide reports whether a batch with this base offset may have been in the bytes skipped before

@@ -20,6 +20,8 @@ import (
 // "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with
 // that epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash,
 // and removes the broker from the ELR.
+//
+// A partition is Described if --leaders lists it, and was saved after the given brokers stopped.
 
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
@@ -101,7 +103,7 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 	}
 	for _, disk := range d.Evidence.Broker.Dirs {
 		for _, ref := range disk.Partitions {
-			if !ref.Dir.IsMetadata() && !ref.Dir.Marker.SetAside() {
+			if !ref.Dir.IsMetadata() && !ref.Dir.Marker.SetAside() { // neither -delete nor -stray
 				add(ref.Dir.Topic, ref.Dir.Partition)
 			}
 		}

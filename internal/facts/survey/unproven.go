@@ -108,6 +108,7 @@ func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
 	}
 	for _, o := range p.Replicas {
 		if o.Backup {
+			// Take the offsets from r's known log end up to o's last batch before o diverges.
 			lacks = lacks.Plus(offsets.Between(max(p.Verdict.Start, r.Reached()), o.Held().Intersect(o.History()).End()))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // SetBack returns the step that gives a group the offsets of an earlier moment.
 func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 	moment := text.Int(at.Offset)
-	if at.Time != typed.Newest.Time {
+	if at.Time != typed.Newest.Time { // the moment was given as a time, and not as an offset
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
@@ -30,7 +30,7 @@ func IntoRange(g *groups.Group) advice.Step {
 	lastTopic := ""
 	for i := range g.Offsets {
 		switch o := &g.Offsets[i]; {
-		case o.Pending || !o.OutOfRange():
+		case o.Pending || !o.OutOfRange(): // a pending offset belongs to an unfinished transaction
 		case o.Topic == lastTopic:
 			chosen[len(chosen)-1] += "," + text.Int(o.Partition)
 		default:

@@ -40,6 +40,7 @@ func (r *Report) Obstacles() []*Obstacle {
 	found := map[key]*Obstacle{}
 	for _, p := range r.Partitions {
 		for _, share := range p.Why {
+			// Expired (Due) and deleted data are no obstacle, because the broker removes them anyway.
 			if share.Reason == Due || share.Reason == Deleting || p.name.IsMetadata() {
 				continue
 			}

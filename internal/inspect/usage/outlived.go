@@ -10,8 +10,8 @@ import (
 
 // kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's
 // real retention. This file looks for evidence that the broker uses another retention, and then
-// marks those suggestions
-// (proposals) as losing data. "Due" segments are those that retention would delete.
+// marks those suggestions (proposals) as losing data. "Due" segments are those that retention
+// would delete.
 
 // Disproof is a segment that a running broker kept long after its supposed retention had
 // ended. So the broker has other settings than those that kafsck sees: from --override,
@@ -49,6 +49,7 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 		closed++
 	}
 	dueByOwnLimits := l.countDue(closed, l.ownLimits(), deadline)
+	// If the topic's own settings weren't seen (l.assumed), they may be the reason why a segment was kept.
 	if l.assumed || l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
 		return nil
 	}
@@ -68,7 +69,8 @@ func ranUntil(dir *logdir.Dir) (last time.Time) {
 // distrustBrokerRetention marks the proposals that rely on the broker's retention settings as losing
 // records. One segment that has outlived these settings disproves them for all partitions that inherit them.
 func (u *Partition) distrustBrokerRetention() {
-	// The bytes that only those settings made due now have an unknown retention.
+	// The bytes that only those settings made due now have an unknown retention. u.why divides the
+	// partition's bytes by the reason why they are still there, and u.free has its proposals.
 	u.why[Due] -= u.inheritedBytes
 	if u.why[Due] <= 0 {
 		delete(u.why, Due)

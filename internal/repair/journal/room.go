@@ -18,6 +18,7 @@ import (
 // This file handles a round (the changes of one Apply or Undo) on disks that don't have room for
 // all new files at once. The new files then wait in the journal's directory, and each is copied to a
 // temporary name in the log dir just before its step, which renames it into place.
+// A step replaces the files Before with the files After, and a place.Meter adds up the space on each disk.
 
 // planSpace chooses the safest way to carry out r for which the disks have room: with all new files
 // prepared at once, one by one, or one by one after directories have been moved away.
@@ -106,7 +107,7 @@ func (j *Journal) waitingPath(round, step int) string {
 
 // waits reports whether the temporary files of a step are yet to be made.
 func (r *round) waits(step int) bool {
-	recorded := r.prepared && step <= r.taken
+	recorded := r.prepared && step <= r.taken // the journal shows that the step is finished or has begun
 	return r.OneByOne && !recorded
 }
 
@@ -139,6 +140,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 			return err
 		}
 	}
+	// That step has freed space, so lock the log dirs that were too full for a .lock file.
 	if i > 0 && r.Steps[i-1].removesDir() {
 		if err := j.editor.LockRest(); err != nil {
 			return err

@@ -31,7 +31,8 @@ func isTar(head []byte) bool {
 	return err == nil && stored == sum || bytes.HasPrefix(head[magicAt:], []byte("ustar"))
 }
 
-// tarInput counts what archive/tar reads between the contents of members.
+// tarInput counts what archive/tar reads between the contents of members, so that headers and padding count
+// towards the limit on the unpacked size, which the meter enforces.
 type tarInput struct {
 	r              io.Reader
 	meter          *meter
@@ -67,7 +68,7 @@ func (u *unpacker) tar(content io.Reader) error {
 			in.betweenMembers = false
 			err = u.tarMember(h, from)
 		case !errors.Is(err, io.EOF):
-		case in.zeros < tarBlock:
+		case in.zeros < tarBlock: // a complete archive ends with blocks of zeros
 			return fmt.Errorf("%w after %d members", io.ErrUnexpectedEOF, u.members)
 		default:
 			if from, err = in.nextArchive(); from == nil {

@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
+// This file applies the metadata log's records about configs, ACLs, quotas and credentials to an Image, which is
+// the state of a controller. Each method that takes a message.Value handles one type of record.
+
 const resourceTopic = "topic"
 
 // Kafka's names by number (ConfigResource.Type, ResourceType, PatternType,

@@ -7,6 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
+// This file applies the metadata log's records about topics and partitions to an Image, which is the state of
+// a controller. Each method that takes a message.Value handles one type of record, such as TopicRecord.
+
 func (im *Image) topic(v *message.Value) error {
 	t := &Topic{Name: v.Get("name").Text(), ID: v.Get("topicId").UUID(), Partitions: map[int32]*Partition{}}
 	old, exists := im.topicIDs[t.Name]
@@ -32,7 +35,7 @@ func (im *Image) removeTopic(v *message.Value) error {
 		return err
 	}
 	for number, p := range t.Partitions {
-		im.retire(t.ID, number, p, nil)
+		im.retire(t.ID, number, p, nil) // records that its replicas were removed on purpose
 	}
 	delete(im.Topics, t.ID)
 	if im.topicIDs[t.Name] == t.ID {
@@ -81,7 +84,7 @@ func (im *Image) changePartition(v *message.Value) error {
 	}
 	if replicas := v.Get("replicas"); !replicas.Null {
 		list := replicas.Ints()
-		im.retire(t.ID, number, p, list)
+		im.retire(t.ID, number, p, list) // records that the replicas outside of list were removed
 		p.Directories = directories(p, list)
 		p.Replicas = list
 	}

@@ -26,7 +26,7 @@ type sideDecoder struct {
 	expected bool    // whether data without a schema is an error
 	last     *stored // the schema that was last found by id, which the next record usually has too
 	indexes  []int64 // for Protobuf, the path to the message type in the schema
-	writer
+	writer           // holds the input (data), the position in it (at), and the JSON (out)
 }
 
 // Decoder returns a decoder for a topic, whose name is "" if it is unknown. Keys or

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// guid identifies a schema by its content, in all contexts.
+// guid identifies a schema of Confluent's Schema Registry by its content. Unlike the numeric id, it is the same
+// in all of the registry's contexts (namespaces).
 type guid [16]byte
 
 func (g guid) String() string {
@@ -19,7 +20,7 @@ func (g guid) String() string {
 
 // identity has the fields of a stored schema that only matter for its GUID.
 type identity struct {
-	MD5      []byte `json:"md5"`  // in the topic
+	MD5      []byte `json:"md5"`  // in the topic _schemas
 	GUID     string `json:"guid"` // in an export
 	Metadata *struct {
 		Tags       map[string][]string

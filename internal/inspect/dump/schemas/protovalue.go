@@ -10,7 +10,7 @@ import (
 )
 
 // value writes one value of a field in Protobuf's standard JSON, in which integers
-// of 64 bits are strings.
+// of 64 bits are strings. The span s is the value on the wire: a number, or a range of w.data.
 func (w *writer) value(f *protoField, s span) *Error {
 	switch n := s.number; f.kind {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
@@ -61,7 +61,7 @@ func (w *writer) enum(d protoreflect.EnumDescriptor, n protoreflect.EnumNumber) 
 // timestamp writes a google.protobuf.Timestamp, the one well-known type that most
 // records have. It reports whether the time is valid.
 func (w *writer) timestamp(spans []span) bool {
-	var parts [2]uint64 // the fields seconds and nanos
+	var parts [2]uint64 // the fields seconds and nanos, whose indexes are 0 and 1
 	for _, s := range spans {
 		parts[s.field%2] = s.number
 	}
