@@ -24,6 +24,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 	offsetIndex := segment.Index
 	sparse := false
 	for i := range plan.Files {
+		// Hide the identical indexes from the check. segment is a copy.
 		if x := &plan.Files[i]; x.Identical {
 			*segment.File(indexKinds[x.Kind]) = nil
 		}
@@ -46,7 +47,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 			plan.Lost = run.store.LostRecords(run.partition, store.OffsetsOf(run.partition, plan.BaseOffset))
 		}
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
-		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() {
+		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() { // it has entries past the log
 			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
 		}
 	}

@@ -24,7 +24,7 @@ type brokenChain struct {
 // can be trusted: they lead to an intact batch, the end of the file or zeros,
 // or there are manyHeaders plausible ones in a row.
 func (insp *inspector) lengthsTrustedFrom(position int64) (bool, error) {
-	if position <= insp.trustedUpTo {
+	if position <= insp.trustedUpTo { // an earlier call has followed a good chain this far
 		return true, nil
 	}
 	var visited [manyHeaders]int64
@@ -88,6 +88,7 @@ func (insp *inspector) chainCacheEntry(position int64) *brokenChain {
 	if insp.chains == nil {
 		return nil
 	}
+	// This is Fibonacci hashing. The top 16 bits of the product index the chainCacheSize entries.
 	return &insp.chains[uint64(position)*0x9e3779b97f4a7c15>>48]
 }
 

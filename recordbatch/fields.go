@@ -14,7 +14,7 @@ type Field struct {
 	Value       string
 }
 
-// layoutV2 and layoutLegacy describe the headers as tables, for docs/format.md
+// layoutV2, layoutV0 and layoutV1 describe the headers as tables, for docs/format.md
 // and HeaderFields.
 var layoutV2 = []Field{
 	{0, 8, "baseOffset", ""}, {8, 4, "length", ""}, {12, 4, "partitionLeaderEpoch", ""},

@@ -65,7 +65,8 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 	env := s.partition.env
 	// After an unclean shutdown the newest segment is always recovered. Partitions
 	// that are being deleted don't matter.
-	recovered := env.live || s.next < 0 && !env.closedCleanly || env.marker.SetAside()
+	isNewest := s.next < 0
+	recovered := env.live || isNewest && !env.closedCleanly || env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated

@@ -61,7 +61,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 		p.report.add(f)
 		return
 	}
-	if p.env.marker != logdir.Delete {
+	if p.env.marker != logdir.Delete { // a broker loads a -delete directory as an empty log
 		p.epochs.checkpoint = epochs.Entries
 	}
 }
@@ -69,7 +69,8 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 // epochsPastEnd reports leader epochs that begin after the log's end.
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
-	if p.endOffset < 0 || p.trust.partition.any(damaged) || len(entries) == 0 || p.p.LeaderEpochs == nil {
+	endUnknown := p.endOffset < 0 || p.trust.partition.any(damaged) // damaged bytes may hide batches
+	if endUnknown || len(entries) == 0 || p.p.LeaderEpochs == nil {
 		return
 	}
 	var first *finding.Finding

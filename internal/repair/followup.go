@@ -46,7 +46,8 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 	}
 }
 
-// keepFollowUps withdraws all steps but those that may follow the ones that are done.
+// keepFollowUps withdraws all steps but those that may follow the ones that are done. That excludes the steps for a
+// whole log dir, such as the one that makes a broker leave the eligible leader replicas (ELR).
 func (plan *Plan) keepFollowUps(done []*Step) {
 	for _, p := range plan.partitions {
 		if !p.mayFollowUp(done) {
@@ -80,19 +81,20 @@ func (s *Step) repeats(earlier *Step) bool {
 func (a *Applied) add(after *Plan) {
 	a.Steps = append(a.Steps, after.Steps...)
 	a.Losses = withLosses(a.Losses, after.Losses)
-	filled := false
+	// A replica whose log this round has rewritten no longer needs startup to truncate it and fetch the rest.
+	anyRewritten := false
 	for _, p := range a.partitions {
 		for _, r := range p.local() {
-			fills := func(s *Step) bool { return s.Kind == WriteLog && s.Path == r.Path }
-			if r.leftToStart && slices.ContainsFunc(after.Steps, fills) {
+			rewritesLog := func(s *Step) bool { return s.Kind == WriteLog && s.Path == r.Path }
+			if r.leftToStart && slices.ContainsFunc(after.Steps, rewritesLog) {
 				r.leftToStart = false
 				r.refetched = false
 				a.LeftToStart--
-				filled = true
+				anyRewritten = true
 			}
 		}
 	}
-	if filled {
+	if anyRewritten {
 		a.Refetches = nil
 		a.measureRefetches()
 	}

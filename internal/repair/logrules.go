@@ -24,8 +24,9 @@ type logForecast struct {
 	// end is the log end offset after startup. reached is the end that the replica's own files
 	// show, and requiredEnd the end that it needs to have every acknowledged record.
 	end, reached, requiredEnd int64
-	inSync, mustCatchUp       bool
-	compacted, hasRecords     bool
+	// mustCatchUp means that it needs the records past its end before startup, because it may be elected.
+	inSync, mustCatchUp   bool
+	compacted, hasRecords bool
 }
 
 // usable reports whether the broker can go on with the log that startup leaves.

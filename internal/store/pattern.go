@@ -63,6 +63,8 @@ func (s *Store) foldPatterns(paths []string) (folded []string) {
 		whole[dir] = g.isWholeDir(dir)
 	}
 	for _, path := range paths {
+		// Archives stay separate paths, and so do directories that have Kafka's files but no partition's name
+		// (Foreign), because reading their parent would skip them.
 		switch dir, name := logdir.Parent(path), filepath.Base(path); {
 		case whole[dir] && !packed.NamedArchive(name) && (s.options.ConfigDirs || !s.fs.Foreign(path)):
 			if !added[dir] {

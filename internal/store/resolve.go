@@ -86,7 +86,7 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 // staticLayers returns the settings that the broker of a log dir is started with.
 func (s *Store) staticLayers(d *logdir.Dir) layers {
 	file := layer{source: FromConfig, brokerKeys: true}
-	f := s.fit(d)
+	f := s.fit(d) // whether the file of --config belongs to this broker
 	if f.used {
 		file.values, file.complete = s.properties.Settings, f.mismatch == ""
 	}
@@ -120,6 +120,7 @@ func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bo
 				continue
 			}
 			if value, ok := parse(key, strings.TrimSpace(text)); ok {
+				// A broker applies none of its dynamic settings if one of them is invalid.
 				refusable := layer.dynamic() && r.layers.mayBeRefused()
 				return Setting[T]{value, layer.source, known && !refusable}
 			}

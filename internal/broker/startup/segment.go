@@ -43,6 +43,8 @@ func (s *segment) walk(from, to int64, visit visitor) error {
 
 type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error)
 
+// walkOrSearch is walk. With search, it imitates a broker that looks for an offset, which in old releases throws at a
+// length that is too small. load.at adds the file and position to such an exception.
 func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {

@@ -35,7 +35,8 @@ func (d *Dir) HasOwnPast() bool {
 	return d.HasHistory() || d.Registered() || d.ownCopy().HasRun()
 }
 
-// BootstrapsTopics reports whether the node begins its metadata with the topics of rebuild-metadata.
+// BootstrapsTopics reports whether the node begins its metadata with the topics that kafsck rebuild-metadata
+// has written for it.
 func (d *Dir) BootstrapsTopics() bool { return bootstrapsTopics(d.Listing) }
 
 func hasTopics(d *logdir.Dir) bool {
@@ -66,7 +67,7 @@ func (d *Dir) PastMetadata() *Cluster {
 // weren't given.
 func (d *Dir) OnUnseenDisks() (names []string) {
 	here := d.Broker.partitionNames()
-	for _, id := range d.Elsewhere() {
+	for _, id := range d.Elsewhere() { // the ids of those log dirs
 		for name := range d.Cluster.partitionsOn(id) {
 			if !here[name] {
 				names = append(names, name)

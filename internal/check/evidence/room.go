@@ -8,6 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file checks whether a log dir's disks have enough space and inodes for broker startup. A fit collects the
+// findings about a log dir: certain ones in Faults, and possible ones in Unverified.
+
 // demand is the disk space and the number of files that startup needs before retention can free anything.
 type demand struct{ bytes, files int64 }
 
@@ -51,20 +54,21 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	if space.Size == 0 || space.ReadOnly || f.runner.readOnly {
 		return
 	}
-	if f.runner.UID == 0 {
+	if f.runner.UID == 0 { // the broker runs as root, which may use the reserved blocks
 		space.Free += space.Reserved
 	}
+	const certain, possible = true, false
 	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
 	need, limitsFiles := f.demand(volume, space), space.Inodes > 0
 	switch {
 	case space.Free < space.Block:
-		f.report(true, finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
+		f.report(certain, finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
 	case limitsFiles && space.FreeInodes == 0:
-		f.report(true, finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
+		f.report(certain, finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
 	case space.Free < need.bytes:
-		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
+		f.report(possible, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
 	case limitsFiles && space.FreeInodes < need.files:
-		f.report(false, finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
+		f.report(possible, finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
 	}
 }
 

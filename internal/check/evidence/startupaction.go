@@ -13,7 +13,8 @@ import (
 
 // At startup, a KRaft broker deletes the partitions that the metadata doesn't assign to it, or renames
 // them to -stray. This file predicts that. It is harmless if the partition was deleted or moved on
-// purpose ("retired"), but not if the metadata was lost. A "copy" is one node's metadata log.
+// purpose ("retired"), but not if the metadata was lost. A "copy" is one node's metadata log. It
+// is Whole if it has no damage. a.Topic is the metadata's entry for the directory's topic, or nil if there is none.
 
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
@@ -50,7 +51,7 @@ func (a *stateBuilder) findStartupAction() {
 		f.Broker = "the broker deletes the directory about a minute after the next startup"
 	}
 	if a.ID != statefile.ZeroUUID {
-		f.Severity = a.retirement()
+		f.Severity = a.retirement() // Info if it was retired, Error if it wasn't, Warning if that is unknown
 	}
 	switch f.Severity {
 	case finding.Info:

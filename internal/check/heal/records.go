@@ -15,6 +15,9 @@ import (
 // counts as over.
 const inARow = 8
 
+// minRecordLength is the length of a record whose six fields take one byte each.
+const minRecordLength = 6
+
 // resumeCost is the cost of testing whether records begin at one position.
 const resumeCost = 16
 
@@ -122,9 +125,10 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 // timestamp that is possible in the batch, and lengths that add up. It returns
 // the record's end and timestamp.
 func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
+	// A record begins with its length, a varint of up to 5 bytes, and with attributes that are always 0.
 	length, n := binary.Varint(b.data[at:min(len(b.data), at+5)])
 	end = at + n + int(length)
-	if n <= 0 || length < 6 || length > int64(len(b.data)) || end > len(b.data) || b.data[at+n] != 0 {
+	if n <= 0 || length < minRecordLength || length > int64(len(b.data)) || end > len(b.data) || b.data[at+n] != 0 {
 		return 0, 0, false
 	}
 	body := b.data[at+n+1 : end]
@@ -132,7 +136,7 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 		v, n := binary.Varint(body)
 		if n <= 0 {
 			body = nil
-			return -2
+			return -2 // not a valid size or count, whereas −1 means null
 		}
 		body = body[n:]
 		return v
@@ -178,7 +182,7 @@ func (b *batch) spend(cost int64) bool {
 func (b *batch) resume(from int, after int32) (int, int32) {
 	for at := from; at < len(b.data); at++ {
 		length, n := binary.Varint(b.data[at:min(len(b.data), at+5)])
-		if n <= 0 || length < 6 || at+n+2 > len(b.data) || b.data[at+n] != 0 {
+		if n <= 0 || length < minRecordLength || at+n+2 > len(b.data) || b.data[at+n] != 0 {
 			continue
 		}
 		_, skip := binary.Varint(b.data[at+n+1:])

@@ -13,7 +13,7 @@ import (
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {
-	view    *logdir.View  // nil for a file that was named by itself
+	view    *logdir.View  // the partition's files; nil for a file that was named by itself
 	waiting *logdir.Entry // the index whose check waits for the dump of its log, or nil
 	row     int           // the index in run.rows of the summary of the waiting index
 
@@ -46,10 +46,12 @@ func (checks *indexChecks) waitsFor(log *logdir.Entry) bool {
 }
 
 // checkedChunks yields the log for which an index waits, and checks its indexes meanwhile.
+// If that finds no fault, it records the segment as checked. Otherwise checkIndexNow reads the log again for details.
 func (r *run) checkedChunks(yield func(*recordbatch.Chunk, error) bool) {
 	checks := &r.indexChecks
 	segment := checks.view.SegmentOf(checks.waiting)
-	if sanity.TapSegment(r.ctx, r.store, checks.view.Partition, &segment, func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }) {
+	passOn := func(_ string, c *recordbatch.Chunk, err error) bool { return yield(c, err) }
+	if faultless := sanity.TapSegment(r.ctx, r.store, checks.view.Partition, &segment, passOn); faultless {
 		checks.log, checks.findings, checks.damage = segment.Log, nil, nil
 		checks.mixesConventions = false
 	}
@@ -87,6 +89,7 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 		checks.log, checks.findings, checks.damage = segment.Log, x.Findings, x.Damage
 		checks.mixesConventions = x.Offsets != nil && x.Offsets.Convention.Reverts
 	}
+	// Notes are left out, except the one about untrimmed zeros, which Kafka's tool may take for an entry.
 	faults := slices.DeleteFunc(slices.Clone(checks.findings), func(f finding.Finding) bool {
 		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
 	})

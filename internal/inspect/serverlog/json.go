@@ -75,6 +75,7 @@ func unwrap(line []byte) []byte {
 		return line
 	}
 	var r record
+	// A log level before the brace means that this is a plain line, whose message merely contains JSON.
 	if l, _ := levelOf(line[:from]); l != levelNone || json.Unmarshal(line[from:], &r) != nil {
 		return line
 	}

@@ -75,6 +75,7 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	if mereWarning := e.level == levelWarning && !anyLevel; found.fallback && mereWarning {
 		return nil, nil
 	}
+	// The rest of the entry may show that the message means something else here.
 	return inContext(found, e, shown), shown
 }
 

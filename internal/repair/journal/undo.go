@@ -42,7 +42,7 @@ func LogDirs(dir string) []string {
 }
 
 func (j *Journal) undo(ctx context.Context) (int, error) {
-	if j.open != nil {
+	if j.open != nil { // a killed run has left a round unfinished, so record how far it got
 		taken, err := j.countTakenSteps()
 		if err == nil {
 			err = j.end(taken)
@@ -52,6 +52,7 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 		}
 	}
 	if last := j.last(); last != nil {
+		// The log directories must still be as the last round left them.
 		if err := j.verify(last, last.taken); err != nil {
 			return 0, err
 		}
@@ -81,7 +82,7 @@ func (j *Journal) opposite(r *round) (*round, error) {
 	back := &round{Undo: true}
 	for _, s := range slices.Backward(r.Steps[:r.taken]) {
 		s.Before, s.After = s.After, slices.Clone(s.Before)
-		if s.Access {
+		if s.Access { // the step only changed owners or modes, so no file was kept
 			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
 		} else {
 			s.sources = linksTo(j.keptPath(r.number, s.location), s.After)

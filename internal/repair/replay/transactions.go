@@ -13,6 +13,10 @@ import (
 // This file checks that every transaction has the same outcome in the repaired log (the result) as
 // in the inputs: the replica before the repair, the other replicas and any backups. The logs are
 // read side by side, and a row has each log's batch at one offset.
+//
+// x.before is the replica before the repair. From the offset x.horizon on, the result may lack batches, because the
+// broker will fetch them. A log's limit is where it diverges from the partition's leader epochs, and its reach is its
+// end, or that limit if it is lower. A Refusal rejects the repair, and its Witness is the log or decision against it.
 
 // ledger records the outcomes of one log's transactions, according to that log's own markers.
 type ledger struct {

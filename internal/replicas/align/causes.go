@@ -11,6 +11,11 @@ import (
 // replica, the holder, still has. Compaction never removes the latest value of a key, so if such a
 // value is missing, that suggests a loss. The exception is a key that was deleted by a tombstone
 // which the holder never fetched, and which has since expired in the other replicas.
+//
+// A seam is a gap, or a batch with fewer records (its kind is then hasBatch). A needCount counts the missing records
+// of one holder that compaction should have kept. An offset is vacant if no replica has a record there, and also
+// unseen by a replica that is damaged or absent there. A replica's reach is the offset below which its own cleaner
+// may have removed records.
 
 // seamCause says why a replica lacks the records of a seam. Higher values are stronger evidence of
 // a loss.
@@ -66,7 +71,7 @@ func classifySeams(s *survey) *seamCauses {
 		for holder := range at.byHolder {
 			v.bySeam[id] = max(v.bySeam[id], v.causeAccordingTo(holder, at))
 		}
-		if s.beyondCleaners(at) {
+		if s.beyondCleaners(at) { // the gap extends past every offset that may have been compacted
 			v.bySeam[id] = lost
 		}
 	}
@@ -175,7 +180,7 @@ func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 // lostOrDeleted classifies a seam that either a loss or missed tombstones could explain.
 func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
-	confirmed := wasAway || at.byHolder[holder].shared
+	confirmed := wasAway || at.byHolder[holder].shared // shared means that several replicas lack one of the values
 	switch {
 	case confirmed && at.id.kind != gapBetweenFiles:
 		return deleted

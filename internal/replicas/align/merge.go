@@ -69,7 +69,7 @@ type Merger struct {
 	streams  []*stream
 	expected int64         // the offset after the last merged batch
 	kept     intact.Recent // the most recently merged batches
-	filling  filling
+	filling  filling       // the records that Compact has taken from other replicas where a compacted one is damaged
 }
 
 // Merge starts to read the replicas. l may be nil. The caller closes the merger.
@@ -236,6 +236,7 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
+	// Release the replica's own version of the last merged batch. GiveWay drops it if it is damaged.
 	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
@@ -270,7 +271,8 @@ func (m *Merger) advance(s *stream) error {
 // epoch histories decide, because no checksum covers the epoch of a batch.
 func (m *Merger) diverged(s *stream, e *intact.Entry) bool {
 	lineage, epoch := &m.partition.Lineage, e.Batch.PartitionLeaderEpoch
-	if e.First < lineage.Limits[s.number] || epoch < 0 {
+	divergesAt := lineage.Limits[s.number]
+	if e.First < divergesAt || epoch < 0 {
 		return false
 	}
 	right, _ := lineage.Epochs.At(e.First)
@@ -366,6 +368,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 // of a compressed v0 or v1 message shrinks, because it is derived from its records.
 func (m *Merger) versions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
+	// A rescued batch was rebuilt from the undamaged records of a damaged one.
 	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
 	if madeByRepair || x.Magic != y.Magic {
 		return false
@@ -373,7 +376,7 @@ func (m *Merger) versions(a, b *intact.Entry) bool {
 	if x.IsLegacy() {
 		return m.partition.compacted() && a.Records != b.Records && nested(a, b)
 	}
-	rewritten := intact.Rewritten(x) || intact.Rewritten(y)
+	rewritten := intact.Rewritten(x) || intact.Rewritten(y) // by the cleaner
 	sameWriter := x.ProducerID == y.ProducerID && x.BaseSequence == y.BaseSequence && x.PartitionLeaderEpoch == y.PartitionLeaderEpoch
 	return a.Span == b.Span && rewritten && sameWriter
 }

@@ -133,7 +133,7 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 	// The offsets of e are between two files of this replica.
 	switch {
 	case r.Dir == nil || r.swappedAt(e.First):
-		return absent
+		return absent // only single files were given, or a .swap file replaces the segment
 	case !r.lostLogAt(e.First):
 		return gapBetweenFiles
 	case r.Dir.Interrupted(r.segmentAt(e.First).BaseOffset):
@@ -157,7 +157,7 @@ func (s *stream) twin(e *intact.Entry) *intact.Entry {
 		}
 		confirmed := !e.AfterLoss && !o.OffsetUnconfirmed()
 		explained := confirmed || intact.OneBitApart(o.First, e.First)
-		if explained && e.Room.Has(o.First) {
+		if explained && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
 			twin = o
 		}
 		return o.First == e.First

@@ -4,7 +4,8 @@ package readonly
 
 import "syscall"
 
-// MostOpen returns how many files the process may have open.
+// MostOpen returns how many files the process may have open, or 0 if that is unknown. It caps the
+// result, because the limit may be infinite.
 func MostOpen() int64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

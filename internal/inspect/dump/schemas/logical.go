@@ -65,7 +65,9 @@ func (w *writer) logicalInteger(n int64, l logical) {
 			seconds, fraction = seconds-1, fraction+l.scale
 		}
 	}
-	if l.kind < date || seconds < firstSecond || seconds > lastSecond || l.kind == timeOfDay && (n < 0 || seconds >= day) {
+	isDateOrTime := l.kind >= date
+	outOfRange := seconds < firstSecond || seconds > lastSecond || l.kind == timeOfDay && (n < 0 || seconds >= day)
+	if !isDateOrTime || outOfRange {
 		w.out = strconv.AppendInt(w.out, n, 10)
 		return
 	}
