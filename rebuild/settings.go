@@ -23,7 +23,7 @@ type Settings struct {
 }
 
 func (r *Rebuilder) settings(p *logdir.Partition) Settings {
-	if r.store == nil {
+	if r.store == nil { // there is no metadata or configuration, so the options apply as they are
 		return Settings{
 			Version:            r.o.Version,
 			Interval:           r.o.Interval,

@@ -25,14 +25,15 @@ type inspector struct {
 	// Like intactFrom and intactAt, but for the last search that ignored batches inside the value of a record; see
 	// nextLogBatch.
 	logBatchFrom, logBatchAt int64
-	enclosed                 enclosed
-	walk                     walk
+	// enclosed and walk cache where the records of damaged batches are, to recognize a batch inside such a value.
+	enclosed enclosed
+	walk     walk
 	// The position classified last. Nothing before it is read again.
 	position int64
 	// The bytes read to compute checksums (limited by directCredit), and the bytes read to check whether a running
 	// broker has completed a batch (limited by rereadCredit).
 	checksumBytesRead, bytesReread int64
-	ranges                         ranges
+	ranges                         ranges // caches checksums, so that each byte is read only once
 	buffer                         []byte // for computing checksums
 	window                         []byte // of a search; separate, because a search may compute checksums
 }

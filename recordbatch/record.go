@@ -97,8 +97,9 @@ var (
 	errHeaderKeySize = errors.New("a header key has a negative size")
 )
 
-// positionError returns why a field could not be read, for a position that
-// varint or varlong returned.
+// positionError returns why a field could not be read. The parsers in this file return an error as one of the
+// positions cutShort, tooLong and nullKey. These are past the end of any data, so later reads fail too, and one
+// check after several fields is enough.
 func positionError(at int) error {
 	switch at {
 	case tooLong:

@@ -12,7 +12,8 @@ import (
 
 // This file has the additional checks for the KRaft metadata log: a snapshot must cover the offsets
 // before the log, each snapshot must be complete, and the records must replay. "Checkpoint" here means
-// a KRaft snapshot, whose name ends in .checkpoint.
+// a KRaft snapshot, whose name ends in .checkpoint. env.marker is the suffix of a directory that is not in use, such
+// as -delete, and env.live means that a node is running on the log dir.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
@@ -88,14 +89,14 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	}
 	defer f.Close()
 	p.countFile(size)
-	fold := newCombiner(p.report)
+	combiner := newCombiner(p.report)
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
 		x.Position = position
 		x.Message, x.Broker = fmt.Sprintf(format, args...), kraftBroker
-		fold.add(x)
+		combiner.add(x)
 	}
-	prober := p.c.takeProber(e.Path)
+	prober := p.c.takeProber(e.Path) // it decodes a batch's records, and lists their faults
 	defer p.c.returnProber(prober)
 	prober.decoder.Within(p.ctx)
 	k := kraftWalk{awaitsHeader: true}
@@ -194,6 +195,7 @@ func (p *partitionCheck) metadataReplay() {
 	case f.Code == finding.RecordMalformed:
 		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
 		p.report.add(f)
+	// A full check finds a gap when it reads the log, but a quick check doesn't read all of it.
 	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.c.survey.Quick:
 		f.Broker = "a controller fails when it replays a record that refers to an unknown topic, partition or broker"
 		p.report.add(f)

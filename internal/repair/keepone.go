@@ -12,7 +12,8 @@ import (
 // This file has the last resort for a partition whose repaired log fails the check. The check
 // refuses a log that another copy contradicts, so the operator keeps one replica, moves the others
 // out of the log dirs, and repairs the partition from that replica alone. The check still runs, and
-// no file is deleted.
+// no file is deleted. A replica's Held offsets are those of its intact batches. Its Known offsets also include what
+// compaction has removed, and end where it diverges.
 
 // offerToKeepOne adds that choice to a decision, if there is another copy to leave out.
 func (p *partition) offerToKeepOne(d *Decision) {
@@ -27,7 +28,7 @@ func (p *partition) offerToKeepOne(d *Decision) {
 		return
 	}
 	var elsewhere offsets.Spans
-	moved := slices.Clone(p.Spares)
+	moved := slices.Clone(p.Spares) // directories such as orders-0.bak
 	for _, r := range others {
 		elsewhere = elsewhere.Plus(r.Held())
 		if r.Dir != nil && !slices.Contains(moved, r.Path) {

@@ -17,7 +17,8 @@ import (
 
 // This file collects the objections to the preconditions of a safe startup. The reason of an objection may
 // become the "start?" line, and people act on that line alone. So no reason may permit a startup, not even
-// under a condition.
+// under a condition. A finding code's Claim is the precondition that it puts in question. Of a problem, Stops means
+// that startup fails, Lost that it loses records, and Cut that it truncates the log.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
@@ -109,6 +110,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	}
 	about, _ := finding.Explain(p.Code)
 	switch {
+	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
 	case p.Code == finding.OwnerMismatch:
@@ -119,7 +121,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
 	case p.Stops:
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
-	case p.Harmless, p.Action == advice.ToStart:
+	case p.Harmless, p.Action == advice.ToStart: // startup itself repairs the damage
 		return "", false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count
 		return p.Finding.Message, p.Lost

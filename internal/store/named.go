@@ -13,7 +13,8 @@ import (
 
 // This file adjusts the targets of a run, which are the files and directories that it reads. A
 // shell pattern often also matches "foreign" paths that aren't Kafka's. Those are moved to
-// s.foreign, so that they are neither checked nor treated as errors. Nothing is moved on disk.
+// s.foreign, so that they are neither checked nor treated as errors. Nothing is moved on disk. A fixture is a file
+// or partition that is outside of any broker's log dir, such as test data.
 
 // logFor returns the path of the log that belongs to an index, also to one that is missing.
 // It returns any other path as it is.

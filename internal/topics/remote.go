@@ -20,7 +20,7 @@ var (
 // for it, or the reason why Kafka can't create an object of that class.
 func (d *Decoded) appendRemote(dst []byte) []byte {
 	kafkaError := d.kafkaError
-	if d.printed != nil {
+	if d.printed != nil { // the message was parsed, so only the constructor can still fail
 		kafkaError = constructorError(d.Type, d.printed)
 	}
 	if kafkaError != "" {
@@ -81,7 +81,7 @@ func constructorError(kind string, m *message.Message) string {
 		}
 	case "REMOTE_PARTITION_DELETE_METADATA_RECORD":
 		if !isKnownState(m.Get("remotePartitionDeleteState"), deleteStates[:]) {
-			return "null"
+			return "null" // Kafka's exception has no message
 		}
 	case "REMOTE_LOG_SEGMENT_METADATA_SNAPSHOT_RECORD":
 		switch {

@@ -76,6 +76,7 @@ type rebuildExceptionJSON struct {
 }
 
 func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebuiltJSON {
+	// s.Fitted is 0 unless a larger interval was used to make the entries fit into the index.
 	s := &plan.Settings
 	o := rebuiltJSON{
 		Type: "rebuilt", File: x.File, Kind: rebuiltKind(x), Rule: "recover", Interval: cmp.Or(s.Fitted, s.Interval),

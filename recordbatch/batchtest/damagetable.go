@@ -9,7 +9,8 @@ var targetBatch = Data(3)
 func half(size int) int { return size / 2 }
 
 // LogDamages returns damages of logs. They are for segments with at least eight
-// uncompressed v2 data batches of two or more records, as [Plain] generates.
+// uncompressed v2 data batches of two or more records, as [Plain] generates. Strings such as
+// "batch-bad-size" are the finding codes with which a checker may report a damage.
 func LogDamages() []Damage {
 	return concat(framingDamages(), contentDamages(), zeroDamages(), tornDamages(), foreignDamages(), orderDamages())
 }

@@ -150,7 +150,7 @@ func walk(s *logdir.Segment, from int64) (end, largest int64, err error) {
 		return 0, -1, err
 	}
 	defer f.Close()
-	end = s.Position(f, size, from)
+	end = s.Position(f, size, from) // from the .index, or 0
 	largest = -1
 	for b, err := range recordbatch.Headers(f, size, end) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); damaged {

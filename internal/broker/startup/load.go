@@ -127,7 +127,7 @@ func (l *load) finish(end, recoveryPoint int64) error {
 		l.epochs.TruncateFromEnd(end)
 		l.epochs.TruncateFromStart(l.options.LogStart)
 	}
-	if l.options.Version.Before(0, 11) {
+	if l.options.Version.Before(0, 11) { // these releases have no producer state
 		return l.done(start, end, recoveryPoint)
 	}
 	if err := l.logProducers.removeStray(l.segments); err != nil {
@@ -152,6 +152,7 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	if !open {
 		first = math.MaxInt64
 	}
+	// A transaction also stays unstable if its marker is at or past the log end.
 	first = min(first, l.logProducers.unreplicated)
 	if first < math.MaxInt64 {
 		var err error
@@ -179,7 +180,8 @@ func (l *load) readTopicID() error {
 	if err == nil && m.Version > 0 && l.options.Version.Before(3, 7) {
 		err = &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Unrecognized version of partition metadata file (%s): %d", path, m.Version)}
 	}
-	if err == nil && l.prediction.Metadata && m.TopicID != MetadataTopicID {
+	isMetadataLog := l.prediction.Metadata
+	if err == nil && isMetadataLog && m.TopicID != MetadataTopicID {
 		err = throw(classTopicID, "Tried to assign topic ID %s to log for topic partition %s,but log already contained topic ID %s", MetadataTopicID, l.partition, m.TopicID)
 	}
 	// Turn a fault into the exception that this release throws, and name the file in it.

@@ -99,6 +99,7 @@ func (l *load) completeSwapOld(name string) error {
 	if err != nil {
 		return err
 	}
+	// Before 2.0, the search for the segments to replace throws if its range ends before it begins.
 	if s := floor(l.segments, base); s != nil && s.base > next && l.options.Version.Before(2) {
 		return throw(classIllegalArg, "inconsistent range")
 	}
@@ -138,7 +139,8 @@ func (l *load) completeSwapOld(name string) error {
 
 // checkIndexesOld checks the indexes like releases up to 2.2. Some releases
 // create a missing index before they look for it, so they never notice that it
-// was missing: 0.9 to 0.10.0, and 1.1 to 2.2.
+// was missing: 0.9 to 0.10.0, and 1.1 to 2.2. It returns why the broker recovers the segment, or "".
+// hadIndex and hadTimes say whether the .index and the .timeindex existed before the segment was opened.
 func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	v := l.options.Version
 	noticesMissingIndex := v.Before(0, 9) || !v.Before(0, 10, 1) && v.Before(1, 1)

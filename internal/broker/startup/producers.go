@@ -38,6 +38,8 @@ type producers struct {
 func (l *load) newProducers() (p *producers, err error) {
 	p = &producers{l: l, state: producerstate.New(l.options.Version, 0), unreplicated: math.MaxInt64}
 	p.state.Partition = l.partition
+	// If the caller wants the state that the log implies (Replay), and not a broker's, a batch that compaction has
+	// emptied opens no transaction.
 	p.state.IgnoresEmptied = l.options.replay
 	p.snapshots, err = l.listSnapshots()
 	return p, err

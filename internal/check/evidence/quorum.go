@@ -13,7 +13,8 @@ import (
 
 // This file checks that a KRaft node can rejoin its quorum, by comparing its configuration,
 // quorum-state and directory id with the recorded voters. f.report adds an error if its first argument
-// is true, and otherwise an unverified warning.
+// is true, and otherwise an unverified warning. A fit checks whether a log dir suits its node, a stateBuilder checks
+// one partition, and a Cluster is one node's replayed metadata log.
 
 // ownCopy returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownCopy() *Cluster {
@@ -29,6 +30,7 @@ func (d *Dir) ownCopy() *Cluster {
 // to 3.7 compare them (QuorumState.initialize).
 func (f *fit) staticVoters() {
 	b, own := &f.Broker, f.ownCopy()
+	// Voters in the metadata log, or a quorum-state of a later version than 0, mean that the quorum is dynamic.
 	if own == nil || b.Config == nil || len(own.Voters) > 0 || own.QuorumState == nil || own.QuorumState.DataVersion > 0 {
 		return
 	}
@@ -71,12 +73,14 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 
 const endsAsLeader = "the node exits as soon as another voter names it as the leader"
 
+// quorumState warns of a lost quorum-state file if the files of some voters weren't given.
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownCopy().Damage) == 0 {
 		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
 	}
 }
 
+// quorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
 func (a *stateBuilder) quorumState() {
 	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
 		return

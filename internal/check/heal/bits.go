@@ -33,6 +33,7 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 	// The lengths of headers are after the value, so the whole record is
 	// searched, if its own length is plausible.
 	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
+	// The search also covers the end of the previous record, and a margin in case the length is too small.
 	from := max(before, recordbatch.HeaderSize, at-64)
 	to := min(len(b.data), at+int(min(max(length, 0), maxTried))+256)
 	b.spend(triedCost * int64(to-from))
@@ -41,6 +42,7 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 		for n := range 8 {
 			b.data[i] ^= 1 << n
 			// The bit is a candidate if the records now parse, from the unreadable one or from the one before it.
+			// The last argument is how many consecutive records must parse.
 			if b.recordsParse(at, delta, 2) || i < at && before > 0 && b.recordsParse(before, delta-1, 3) {
 				scattered = true
 				tries++
@@ -63,7 +65,7 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 // findSecondBit uses the checksum to find the second flipped bit, while the first (bit n of byte i) is
 // flipped back. It stores the result in corrected, or sets corrected.To to −1 if that has another solution.
 func (b *batch) findSecondBit(i, n int, corrected *Batch) {
-	at, bit, ok := findFlippedBit(b.data, 2)
+	at, bit, ok := findFlippedBit(b.data, 2) // for magic 2
 	if !ok {
 		return
 	}

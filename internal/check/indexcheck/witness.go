@@ -76,6 +76,7 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 	}
 	var all offsetSeries
 	screen := Screen{Log: log, LogSize: end, Next: -1}
+	// inLog means that some entry points into the remaining log, and matches that such an entry fits its batch.
 	inLog, matches := false, false
 	for e, err := range r.Entries() {
 		if err != nil || int64(e.Position) >= end && e.Offset < next {
@@ -151,8 +152,8 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 	return last.Offset, matched > 0 || last.Offset == nextBase-1
 }
 
-// Outlives reports after End whether the log was longer: the index has entries
-// past it, and is otherwise valid.
+// Outlives reports whether the log was once longer: the index has entries past its end, and is otherwise
+// valid. Call it after End, when x.states has the result of comparing each entry with the log.
 func (x *Offsets) Outlives() bool {
 	if !slices.Contains(x.states, pastLog) {
 		return false
@@ -162,6 +163,7 @@ func (x *Offsets) Outlives() bool {
 	for i, s := range x.states {
 		all.add(x.entries[i].offset, x.entries[i].position)
 		// The entry of an append of several batches may begin in the log.
+		// Its offset is then outside of the segment (offsetRange).
 		straddles := s == offsetRange && i+1 < len(x.states) && x.states[i+1] == pastLog
 		valid = valid && (!s.wrong() || s == pastLog || straddles)
 	}

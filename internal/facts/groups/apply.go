@@ -8,7 +8,8 @@ import (
 )
 
 // This file applies records of __consumer_offsets and __share_group_state to the image, which is the
-// state of all groups so far in the replay.
+// state of all groups so far in the replay. im.group and im.drop take the type of group that a record is for, or ""
+// if it applies to any type.
 
 // Kafka's numbers for the record types in __consumer_offsets that describe a group.
 const (

@@ -72,6 +72,7 @@ func (c *Cluster) mayStartFirst(node int32, waiting []*Partition) bool {
 		if r == nil {
 			return slices.Contains(p.Assigned, node) // its replica wasn't given
 		}
+		// The replica lacks committed offsets, either past its end (Behind) or inside its log (Holes).
 		return p.Verdict.Behind(&r.Copy).Plus(p.Verdict.Holes(&r.Copy)) != nil
 	}
 	return !slices.ContainsFunc(waiting, mayLag) && !c.hasEmptyDisk(node)

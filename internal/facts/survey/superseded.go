@@ -8,7 +8,8 @@ import (
 )
 
 // The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to
-// recognise replicas of deleted topics, which need no repair.
+// recognise replicas of deleted topics, which need no repair. A partition is Described if the file lists it and was
+// saved after its brokers stopped, and Outdated if the file was saved before.
 
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
@@ -30,6 +31,7 @@ func (c *Cluster) markSuperseded() {
 			continue
 		}
 		for _, r := range p.InDirs {
+			// The missing directory of a deleted topic is no problem.
 			if r.Absent() {
 				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.Seen })
 			}
@@ -41,6 +43,7 @@ func (c *Cluster) markSuperseded() {
 // can be elected for that new topic.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
+	// Whole means that the file has all lines of the topic.
 	if topic == nil || equalOrUnknown(topic.ID, p.ID) || !topic.Whole() {
 		return false
 	}

@@ -78,6 +78,7 @@ func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
 func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) uncleanSources {
 	broker := &d.Evidence.Broker
 	files := d.Evidence.Listing
+	// Only the topic's name matters for its settings, so an empty listing of the partition (Absent) is enough.
 	setting := c.Store.Config(files.Absent(nameOf(line))).UncleanElection
 	sources := uncleanSources{
 		output:         c.Leaders.UncleanElections(line.Topic),
@@ -92,6 +93,7 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
+	// p.newest is the partition's election state from the newest source.
 	return p.unclean.isOn() || p.newest != nil && p.newest.Unclean
 }
 

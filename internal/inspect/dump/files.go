@@ -9,7 +9,7 @@ import (
 
 // filesOf returns the files of a partition that may hold what is asked for.
 func (r *run) filesOf(v *logdir.View) []logdir.Entry {
-	if !r.onlyLogs() {
+	if !r.onlyLogs() { // no flag selects records, so the dump includes indexes and snapshots
 		// A backup is the damaged file that a repair has replaced, so it is only dumped if it is named.
 		return slices.DeleteFunc(v.Files(), func(e logdir.Entry) bool { return e.File.Suffix == logdir.Backup })
 	}
@@ -23,7 +23,9 @@ func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 	}
 	for _, e := range others {
 		switch {
-		case e.File.Suffix == logdir.Backup, r.Committed: // left out without a note
+		// Backups are left out without a note. So are all of these files if the dump shows only what a read_committed
+		// consumer receives (r.Committed).
+		case e.File.Suffix == logdir.Backup, r.Committed:
 		case isObsolete(v, &e):
 			r.obsolete = append(r.obsolete, e.Path)
 		case !r.needsOffsets(): // for example, a search also looks into KRaft snapshots

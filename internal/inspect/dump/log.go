@@ -20,7 +20,7 @@ type logDump struct {
 	sink     *sink
 	file     string // path, starting with the argument
 	fileJSON []byte // the same, as a JSON string
-	base     int64  // base offset from the name; −1 for a checkpoint
+	base     int64  // base offset from the name; 0 for a checkpoint
 
 	keyText, valueText, headerText Decoder
 	template                       boundTemplate

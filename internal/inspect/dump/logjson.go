@@ -58,6 +58,7 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	if b.IsControl() {
 		return w.appendControlJSON(dst, b, r)
 	}
+	// w.object caches the text between the numbers, which is the same for all records of the file.
 	if w.object == nil {
 		w.object = newNumbers(`{"type":"record","file":`+string(w.fileJSON)+`,"batchPosition":`,
 			`,"offset":`, `,"timestamp":`, `,"sequence":`, `,"keySize":`, `,"valueSize":`, `,"key":`)
@@ -80,6 +81,8 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	} else if d.schema != nil {
 		dst = d.schema.AppendJSON(append(dst, `,"decoded":`...))
 	}
+	// Only a dump of committed records (w.consumer) has this field. It is null if damage hides the outcome of the
+	// transaction.
 	if w.markerMayBeLost {
 		dst = append(dst, `,"aborted":null`...)
 	} else if w.consumer != nil {

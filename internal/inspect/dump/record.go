@@ -44,7 +44,7 @@ func (w *recordWriter) flushIfFull(dst []byte) []byte {
 // longValue is the size of the parts in which longer values are rendered.
 const longValue = 64 << 10
 
-// value appends the text of a key or value.
+// value appends the text of a key or value. A long one is rendered in parts, if t.cut can say where to split it.
 func (w *recordWriter) value(dst, b []byte, t *Decoder) []byte {
 	for len(b) > longValue && t.cut != nil {
 		n := t.cut(b, longValue)

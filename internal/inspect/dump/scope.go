@@ -5,13 +5,16 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Scope returns the files that a dump with these options reads.
+// Scope returns the files that a dump with these options reads. The store uses it to report the files that
+// a run has left out.
 func (o *Options) Scope() store.Scope {
 	scope := store.Scope{
-		Logs:     true,
-		Indexes:  store.IndexesListed,
-		Selects:  o.onlyLogs(),
-		Offsets:  &offsets.Span{First: o.FromOffset, Last: o.ToOffset},
+		Logs:    true,
+		Indexes: store.IndexesListed,
+		// If the flags select records, the dump skips the segments that can't contain them.
+		Selects: o.onlyLogs(),
+		Offsets: &offsets.Span{First: o.FromOffset, Last: o.ToOffset},
+		// A dump of committed records opens only the files that a broker would serve.
 		AsBroker: o.Committed,
 	}
 	switch {

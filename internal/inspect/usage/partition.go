@@ -60,7 +60,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 		if dirReason == "" {
 			u.why.add(reasons[i], g.bytes)
 		}
-		if g.inherited {
+		if g.inherited { // it has expired by the broker's retention settings, but not by the topic's own
 			u.inheritedBytes += g.bytes
 		}
 	}
@@ -75,6 +75,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	}
 	u.why.add(rest, u.Bytes-u.why.sum())
 	u.BytesADay = growth(l.segments)
+	// Propose means that the user asked which segments can be deleted to free space.
 	if s.options.Propose && err == nil {
 		s.propose(u, p, &l, reasons)
 	}
@@ -101,6 +102,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 	config := s.store.Config(p)
 	zooKeeper := p.LogDir().Meta().Value.BrokerID != nil // KRaft writes node.id instead of broker.id
 	l = log{policy: policyOf(p.Dir, config, zooKeeper), now: s.options.Now, firstUnstable: endOfLog}
+	// If the topic's settings are unknown, let the report say why.
 	if metadata := s.store.Cluster(p.LogDir()); zooKeeper && config.Topic == nil {
 		s.report.ZooKeeper = true
 	} else if l.unknown && (metadata == nil || !metadata.Current()) {
@@ -118,7 +120,7 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 			g.largest, err = retention.Newest(g.Segment) // confirm it, so that a damaged time index can't cause a deletion
 		}
 		if _, gone := errors.AsType[*logdir.GoneError](p.FS().Listed(p.Path, err)); gone {
-			continue
+			continue // a running broker has deleted the segment since it was listed
 		}
 		if err != nil {
 			return l, err

@@ -18,7 +18,7 @@ import (
 type Options struct {
 	// Now is the current time, for the age of data.
 	Now time.Time
-	// Propose prepares what Report.Free needs.
+	// Propose also finds out which segments can be deleted to free space, as Report.Free needs.
 	Propose bool
 }
 
@@ -64,6 +64,7 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	}
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
+	// These commands list the replicas that can be moved off the disk, because other brokers lead them.
 	s.report.ListMovable = advice.Do("",
 		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
 		advice.Kafsck("status").With(from.SettingFlags()...).Args("--leaders", advice.LeadersFile).Paths(from.Named()...))

@@ -23,7 +23,7 @@ func (t *checker) checkBatches(ctx context.Context) error {
 		}
 		var mostRecords int64
 		for _, l := range logs {
-			if b := s.batch(l); b != nil && !b.overruled {
+			if b := s.batch(l); b != nil && !b.overruled { // overruled means that the operator prefers another copy here
 				mostRecords = max(mostRecords, b.records)
 			}
 		}
@@ -70,6 +70,7 @@ func (t *checker) checkConflict(s *row, input *log) error {
 		s.heads[input.index] = nil
 		return nil
 	}
+	// The plan already tells the operator that these offsets are lost.
 	if t.givenUp(theirs.first, theirs.last) {
 		return nil
 	}
@@ -149,12 +150,13 @@ func (s *row) records(l *log) int64 {
 }
 
 // canFetch reports whether the replica gets a batch back from its leader, or the operator
-// has chosen a copy without it.
+// has chosen a copy without it. A log's Standing is, in rising order, Unknown, Behind, InSync or Preferred.
+// The first input is the replica itself.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind
 		replicaWillFollow := t.before.Standing < InSync
-		supplies := mayLead && replicaWillFollow && l.reach() > b.last
+		supplies := mayLead && replicaWillFollow && l.reach() > b.last // reach is where l ends or diverges
 		return supplies || l.Standing == Preferred
 	})
 }

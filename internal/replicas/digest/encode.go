@@ -10,7 +10,8 @@ import (
 
 // A digest file summarises a broker's partitions, so that replicas on different machines can be
 // compared. This file encodes and parses its entries. Cells are the checksums of a log, one for each
-// range of offsets.
+// range of offsets. Cell i begins at the offset (First+i)<<Shift. Its Sum has the number of batches N, and two
+// checksums S1 and S2, which are computed modulo prime.
 
 func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)

@@ -1,5 +1,6 @@
 // Package ordered processes a sequence in several goroutines and yields the results
-// in the order of the sequence.
+// in the order of the sequence. The goroutines share a budget for memory and decompression. If
+// it runs short, the work on a value waits for its turn, which comes when all earlier values are done.
 package ordered
 
 import (

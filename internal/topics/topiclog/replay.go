@@ -29,7 +29,8 @@ type Replayed struct {
 // only meaningful for one.
 var ErrManyPartitions = errors.New("an offset only applies to one partition, but there are several")
 
-// Replay reads the logs of several partitions, one after the other.
+// Replay reads the logs of several partitions, one after the other. It stops after the offset last, unless that is
+// All.
 func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed, error) {
 	if last != All && len(logs) > 1 {
 		return nil, fmt.Errorf("%w: %s, %s", ErrManyPartitions, logs[0].Source.Name, logs[1].Source.Name)

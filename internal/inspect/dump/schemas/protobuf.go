@@ -40,6 +40,8 @@ type span struct {
 	number     uint64
 }
 
+// decode writes a record's message, and returns the name of its type. indexes is the path to that type in the
+// schema, from the record's Schema Registry prefix.
 func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
 	m := s.choose(indexes)
 	if m == nil {
