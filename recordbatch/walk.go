@@ -53,7 +53,7 @@ func (insp *inspector) endOfRecordByWalk(from, found int64) (int64, error) {
 }
 
 // beginsValue returns end if the value of the record at position begins at
-// found, or −1.
+// found, or −1. value is the position of the value's length within the record.
 func (insp *inspector) beginsValue(position, end, value, found int64) (int64, error) {
 	var buffer [5]byte
 	length, err := insp.peek(buffer[:], position+value)

@@ -15,6 +15,7 @@ import (
 
 // tiered reports what keeps a broker from serving the remote offsets of a partition.
 func (p *partitionCheck) tiered() {
+	// Skip a running broker, a directory with a suffix such as -stray, and one that startup won't keep in place.
 	if p.env.live || p.env.marker != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
@@ -24,7 +25,8 @@ func (p *partitionCheck) tiered() {
 	if bounds.Tiered() {
 		f.Offset, f.LastOffset = bounds.LogStart, bounds.LocalStart-1
 	}
-	// Only a clean shutdown leaves a log start that is as new as the epochs.
+	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
+	// offset may be older than the epochs.
 	_, listed := p.p.Checkpointed(logdir.KindLogStarts)
 	switch entries := epochs.Value.Entries; {
 	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):

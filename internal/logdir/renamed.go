@@ -52,6 +52,7 @@ func (e *Entry) recognise() {
 			files = append(files, *file)
 		}
 	}
+	// From now on, e belongs to a partition that has only these files.
 	e.in = newPartition(filepath.Dir(e.Path), listing{fs: e.FS(), files: files}).in
 }
 
@@ -117,7 +118,7 @@ func (e *Entry) renamedSiblingPath(kind Kind) string {
 	if !isUnpacked {
 		return plain
 	}
-	if _, err := fsys.Stat(plain); err == nil && !fsys.isMount(e.Path) {
+	if _, err := fsys.Stat(plain); err == nil && !fsys.isMount(e.Path) { // isMount means that e is compressed
 		return plain
 	}
 	return compressed

@@ -43,7 +43,7 @@ func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
 }
 
 // isStrayDir reports whether a log dir was only found by the search for stray files, for example in
-// a backup archive.
+// a backup archive. Stray files are segments and archives that belong to no partition.
 func (s *Store) isStrayDir(d *logdir.Dir) bool {
 	leadsThere := func(t *logdir.Target) bool { return t.Stray && t.LogDir() == d }
 	return d != nil && slices.ContainsFunc(s.targets, leadsThere) && !slices.Contains(s.Dirs(), d)

@@ -33,6 +33,7 @@ func (s *Store) Notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
+			// Misfit says why the server.properties may not belong to this log dir's broker.
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
 				notes = append(notes, why)
 			}
@@ -66,7 +67,7 @@ func (s *Store) strayNotes() (notes []string) {
 		for _, file := range left {
 			name, _ := filepath.Rel(root, file.path)
 			switch {
-			case file.root != root, file.reading != NotChosen:
+			case file.root != root, file.reading != NotChosen: // below another path, or not among the skipped files
 			case file.form == plainSegment:
 				segments = append(segments, name)
 			default:
@@ -123,7 +124,7 @@ func (s *Store) targetNote(t *logdir.Target) string {
 	const nothingNew = "all segments were skipped, because they are older than --modified-since"
 	f, p := s.Filter(), t.Partition
 	switch {
-	case t.Stray: // the user didn't name it
+	case t.Stray: // a loose file or an archive that the search found, and the user didn't name
 	case t.Dir != nil:
 		mayHaveNewSegment := func(ref logdir.PartitionRef) bool {
 			p, err := ref.Open()

@@ -49,6 +49,7 @@ func (s *Store) unpackFound(path string) (*packed.Unpacked, error) {
 // that a fixture reads the same after gzip -r. It leaves a broker's log dir as it is, because
 // the broker would not see these files.
 func (s *Store) unpackInPlace(root string) {
+	// Scope.InPlace is a different matter: that command writes beside the files that it reads, so it needs real ones.
 	if scope := &s.options.Scope; !scope.readsSegments() || scope.InPlace {
 		return
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
-// decodeFramed decodes a record without a key, whose value is uvarint 1 (the version of
-// this frame), uvarint type, uvarint version and the message
-// (AbstractApiMessageSerde).
+// decodeFramed decodes a record of a topic such as __cluster_metadata. It has no key, and its value is uvarint 1
+// (the version of this frame), uvarint type, uvarint version and the message (AbstractApiMessageSerde).
+// d.fail records a fault twice: as kafsck's error, and in the words of Kafka's dump tool.
 func (d *Decoded) decodeFramed() {
 	if d.RawValue == nil {
 		d.fail("value", errNoValue, "%s", d.nullValueError())
@@ -55,7 +55,7 @@ func AppendFramed(dst []byte, m *message.Message) []byte {
 }
 
 func (d *Decoded) framedValue(t recordType, rest []byte) {
-	m := &d.buffers[1].Message
+	m := &d.buffers[1].Message // buffer 0 is for keys, and 1 for values
 	n, err := t.value.ReadInto(&d.buffers[1], rest, d.Version)
 	switch left := len(rest) - n; {
 	case err != nil:

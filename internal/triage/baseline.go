@@ -29,11 +29,12 @@ import (
 // It keeps about 80 bytes per finding, whatever their texts.
 type Baseline struct {
 	known map[key]extent
-	// former has the findings of outputs without a version that have other codes today, by
-	// directory. pending are those of the output being read, whose summary has the version.
+	// Old releases of kafsck wrote no format version, and reported some faults under other codes. former has
+	// such findings by directory. pending are the candidates in the output being read, which must wait for its
+	// last line, the summary, to show the version.
 	former  map[string][]line
 	pending []line
-	// wrongEntries has their findings about index entries, by file.
+	// wrongEntries has the old releases' findings about index entries, by file.
 	wrongEntries map[string][]line
 }
 
@@ -92,7 +93,7 @@ func (b *Baseline) read(r io.Reader) error {
 	if objects == 0 {
 		return errors.New("holds neither a finding nor a summary: not the output of sanity-check --format json")
 	}
-	return b.endOutput(0)
+	return b.endOutput(0) // an output without a summary has no version
 }
 
 // line has the fields of an output object that are used.
@@ -140,7 +141,7 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 		lastSlot: l.Detail.LastSlot, count: l.Detail.Count,
 	}
 	if l.Slot != nil {
-		e.lastOffset = math.MaxInt64
+		e.lastOffset = math.MaxInt64 // the offsets of a wrong index entry don't count
 	}
 	if was, ok := b.known[k]; ok {
 		e = extent{

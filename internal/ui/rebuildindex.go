@@ -141,7 +141,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
-	v.partlyChecked = v.partlyChecked || plan.Spared
+	v.partlyChecked = v.partlyChecked || plan.Spared // a spared segment keeps indexes that couldn't be fully checked
 	for _, note := range plan.Notes {
 		v.Note("note: %s: %s", plan.Log, note)
 	}

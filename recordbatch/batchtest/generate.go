@@ -36,6 +36,8 @@ func GeneratePartition(seed uint64, p Profile, segments int) *Partition {
 	return partition
 }
 
+// generator writes random batches. chance(g.r, n) is true once in n times, on average. In the profile p, Odd allows
+// legal content that few clients write, and Huge is the size in bytes of a rare huge value.
 type generator struct {
 	r           *rand.Rand
 	p           Profile

@@ -2,6 +2,9 @@ package batchtest
 
 import "fmt"
 
+// This file generates the random batches and records of a test segment. g.p is the profile of features to use, in
+// which Odd allows legal content that few clients write. chance(g.r, n) is true once in n times, on average.
+
 // batch returns a v2 batch of n records at the next offset.
 func (g *generator) batch(n int) Batch {
 	records := make([]Record, n)

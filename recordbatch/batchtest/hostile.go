@@ -14,6 +14,8 @@ func HostileDamages() []Damage {
 	raw := func(name string, records []byte, codes ...string) Damage {
 		return hostile(name, func(b Batch) Batch { b.RawRecords = records; return b }, codes...)
 	}
+	// A record's body is its attributes, timestamp delta, offset delta, key, value and headers. Numbers are zigzag
+	// varints, so the byte 1 means −1 (null), and 2 means 1.
 	record := func(body ...byte) []byte { return append(AppendVarint(nil, int64(len(body))), body...) }
 	longest := bytes.Repeat([]byte{0xff}, 9)
 	header := func(fields ...byte) []byte { return record(append([]byte{0, 0, 0, 1, 1}, fields...)...) }

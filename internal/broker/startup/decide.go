@@ -12,7 +12,9 @@ import (
 
 // The methods in this file record what the simulated broker does with each file. They change only
 // l.dir, the model of the partition directory, and never the disk. A file's origin is its name
-// before startup, and l.logs has the decision for each .log by that name.
+// before startup, and l.logs has the decision for each .log by that name. A decision's raise method only
+// sets an action that has a greater effect than the previous one. If a log is replaced, only its records from the
+// offset p.above on are lost.
 
 // decide records what happens to a file that isn't a log.
 func (l *load) decide(d Decision) {

@@ -35,17 +35,18 @@ func (l *load) findPastEnd() error {
 // is impossible if the offsets rise and the last entry of the index refers to
 // an intact batch: the broker walks from there to the last batch.
 func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
-	if s.log.size == 0 || s.disordered {
+	if s.log.size == 0 || s.disordered { // disordered means that recovery found offsets that don't rise
 		return s.disordered, nil
 	}
 	last, err := s.lastIndexed()
 	if err != nil {
 		return false, err
 	}
+	// As in LogSegment.translateOffset, find the batch with the offset of the last index entry.
 	if _, found, err := s.translate(last); err != nil || !found {
 		return true, err
 	}
-	from, err := s.lookup(last)
+	from, err := s.lookup(last) // the position that the index gives for that offset
 	if err != nil || from <= 0 {
 		return false, err
 	}

@@ -33,15 +33,16 @@ const brokerDoesNotStart = "the broker does not start"
 // controllers. A running broker has passed them all, but may still be moved to another release.
 func (d *Dir) Fit() Fit {
 	f := &fit{Dir: d}
-	if d.Broker.Mode == Graylog {
+	if d.Broker.Mode == Graylog { // Graylog's journal is in Kafka's format, but has no ids and no cluster
 		f.journal()
 		return f.Fit
 	}
+	// Either check returns false if the real log dir is above or below this directory.
 	f.NoLogDir = !f.isAtRightLevel() || !f.nested()
 	if f.NoLogDir {
 		return f.Fit
 	}
-	if !d.Live {
+	if !d.Live { // each of these checks reports its own mismatches
 		f.listedTwice()
 		f.notListed()
 		f.access()
@@ -59,7 +60,7 @@ func (d *Dir) Fit() Fit {
 		f.metadataPlace()
 		f.unknownRecords()
 	}
-	if f.mode() && !d.Live {
+	if f.mode() && !d.Live { // the log dir and the broker agree on ZooKeeper or KRaft
 		f.metadataLog()
 	}
 	f.release()

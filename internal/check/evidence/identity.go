@@ -94,6 +94,7 @@ func (f *fit) otherDisks() {
 			why = f.Meta.String()
 		}
 		if why != "" {
+			// Log dirs that were found by searching a directory may be copies of each other, so this is uncertain.
 			f.report(!f.setup.Found, finding.MetaPropertiesConflict, f.metaPath(), "a broker with both directories does not start",
 				"one broker can't use both %s (%s) and %s (%s)", f.Path, why, o.Path, new(o.Meta().Value))
 			return

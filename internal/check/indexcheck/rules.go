@@ -1,6 +1,7 @@
 package indexcheck
 
-// The rules for single entries. The checks of whole indexes and the Probe both use them.
+// This file decides whether a single index entry fits a batch of the log. Both the check of a whole index and the
+// Probe, which tests only a few entries, use these rules. A batch's First and Last are its offsets.
 
 // mayBeIndexedAs reports whether an .index of any Kafka release may have offset in an entry that points
 // at this batch.
@@ -10,7 +11,8 @@ func (b *Batch) mayBeIndexedAs(offset int64) bool {
 
 // endsAppend reports whether an .index may have offset in an entry that points at an earlier
 // batch. Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its
-// last offset. The cleaner takes the offset of the last record that it kept.
+// last offset. The cleaner takes the offset of the last record that it kept. AllowsAnyOffset means
+// that this may be any offset of the batch, or that it is a v0 or v1 wrapper that wasn't decoded.
 func (b *Batch) endsAppend(offset int64) bool {
 	return offset == b.Last || b.AllowsAnyOffset && b.First <= offset && offset < b.Last
 }

@@ -30,7 +30,7 @@ func (s *Screen) lacksAbort() bool {
 	}
 	from := int64(0)
 	if s.txns.slots > 0 && reach < s.LogSize {
-		from = s.positionBefore(s.txns.last.offset)
+		from = s.positionBefore(s.txns.last.offset) // a cut .txnindex lacks the markers after its last entry
 	}
 	var decoder recordbatch.Decoder
 	hasRecords := make(map[int64]bool) // by producer: since its last marker
@@ -59,6 +59,7 @@ func (s *Screen) lacksAbort() bool {
 // abortReach returns how many bytes of the log are searched for an abort marker. Most
 // segments rightly have no .txnindex, so a large one is read whole only on suspicion.
 func (s *Screen) abortReach() int64 {
+	// A small log is read completely. Of a larger one, 1/share is read, but no fewer than least bytes.
 	const small, least, share = 256 << 10, 32 << 10, 256
 	switch hasEntries := s.txns.slots > 0; {
 	case s.active(), !hasEntries && !s.transactional && s.Aborts == NoAborts:

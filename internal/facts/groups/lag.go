@@ -105,6 +105,7 @@ func (t *consumedTopics) dropDeletedShares(g *Group) {
 func (t *consumedTopics) isDeleted(id statefile.UUID) (deleted bool) {
 	for _, d := range t.store.Dirs() {
 		c := t.store.Cluster(d)
+		// Metadata that doesn't have __share_group_state can't speak for the records in that topic.
 		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), statefile.UUID{}) == nil {
 			continue
 		}

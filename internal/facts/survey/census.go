@@ -27,7 +27,8 @@ import (
 // of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
 // files show.
 
-// isNewDisk reports whether a known, stopped broker has never run on a log dir.
+// isNewDisk reports whether a known, stopped broker has never run on a log dir, so that it has no
+// "history": no checkpoints that list its partitions.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
 	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
 	return ofStoppedBroker && !d.Evidence.HasHistory()
@@ -88,10 +89,11 @@ func (c *Cluster) takeCensus() {
 	for _, d := range c.Report.Dirs {
 		switch {
 		case d.OutsideLogDir, !c.Store.IsTarget(d.Evidence.Listing):
-			d.Census = facts.OnlyChosen
+			d.Census = facts.OnlyChosen // the user asked about some partitions, and not about the log dir
 		case c.isNewDisk(d):
 			counter.checkNewDisk(d)
 		case d.Evidence.Live, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
+			// A broker has run here. Graylog's journal has no cluster that could assign other partitions.
 			d.Census = facts.ByCheckpoints
 		}
 	}
@@ -140,7 +142,7 @@ func (u unusedDisk) census() facts.Census {
 // checkNewDisk sets the census of a log dir without checkpoints, and warns if no source shows which partitions
 // belong in it.
 func (c census) checkNewDisk(d *facts.LogDir) {
-	d.New = !d.Evidence.HasOwnPast()
+	d.New = !d.Evidence.HasOwnPast() // neither a registration nor its metadata log shows an earlier run
 	againstLeaders := c.leadersOutput(d).shortcoming()
 	d.Census = unusedDisk{
 		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),

@@ -106,7 +106,7 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 func (d *logDamage) suspiciousGap() (position int64, ok bool) {
 	r := d.run
 	position, ok = d.walk.Gap()
-	if !ok || !r.deep() || r.onlyLogs() {
+	if !ok || !r.deep() || r.onlyLogs() { // onlyLogs means that flags select among the records
 		return 0, false
 	}
 	return position, r.store.Compaction(d.log.Partition()).Policy != evidence.PolicyCompact

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file prints records in the shape of a kcat format string such as '%k %s\n' (a Template). A Decoder turns bytes
+// into text, and is verbatim if that text is just the bytes. The argument d is zero unless the record was
+// decoded with a schema, or as a record of one of Kafka's internal topics.
+
 // rawText prints bytes as they are. A long value is split only between characters, because on a
 // terminal each part is escaped separately.
 var rawText = Decoder{append: func(dst, b []byte) []byte { return append(dst, b...) }, cut: javatext.Boundary}

@@ -10,7 +10,7 @@ import (
 // removed the record. If there is no such record, the result says why.
 func (l *lookup) byOffset() error {
 	p, target := l.partition, l.result.Target.Offset
-	i := p.floor(target)
+	i := p.floor(target) // the last segment whose base offset isn't above target
 	if target < p.LogStart || i < 0 {
 		l.result.Why = BeforeStart
 		return nil
@@ -43,7 +43,7 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 		return 0, err
 	}
 	w := Walk{Segment: s, LogSize: f.size, FromOffset: target, FetchPosition: -1}
-	w.Offset = l.searchOffset(target)
+	w.Offset = l.searchOffset(target) // the result of the search in the .index
 	w.StartPosition = l.startPosition(&w.Offset, target)
 	w.EndPosition = w.StartPosition
 	last = s.BaseOffset - 1

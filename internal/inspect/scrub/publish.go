@@ -106,7 +106,7 @@ func (s *scrub) metrics() []byte {
 // validChecksums returns the checksums in a log's record, or nil if they no longer apply. For example, the
 // broker may have truncated the log since, and appended other batches.
 func (l *log) validChecksums() *digest.Segment {
-	if !l.grown {
+	if !l.grown { // the broker hasn't appended to it since it was read
 		return l.record.Segment
 	}
 	if l.Next < math.MaxInt64 {
@@ -128,7 +128,7 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 	var list []*digest.Partition
 	present := map[digest.Name]bool{}
 	for _, p := range s.partitions {
-		if p.Dir.Marker != logdir.NoMarker {
+		if p.Dir.Marker != logdir.NoMarker { // a -delete, -stray or -future directory
 			continue
 		}
 		entries, segments := make([]logdir.Entry, len(p.logs)), make([]*digest.Segment, len(p.logs))

@@ -14,16 +14,17 @@ import (
 
 // inContext corrects a reason if the entry shows that it is about something else. "Failed to
 // decompress record stream" is damage when a consumer reads the log, but not when a leader
-// refuses a request. It returns nil if the reason doesn't hold.
+// refuses a request. It returns nil if the reason doesn't hold. For a failed log dir, narrowFailure
+// keeps only the causes that fit its path.
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
-	case r == &lastWords && exceptionName.Match(e.text):
+	case r == &lastWords && exceptionName.Match(e.text): // lastWords is the general message of a broker that gives up
 		return nil // the text has the cause, and kafsck doesn't know it
 	case r.about == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // the tool uses the coordinator's decoder
 	case r.about == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart
-	case r.Kind != OnDisk:
+	case r.Kind != OnDisk: // the cause isn't in the log dirs
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
 		return &sentCorrupt

@@ -16,7 +16,8 @@ import (
 // repair, the other replicas and any backups. Records from k.horizon on are exempt, because the
 // broker will fetch them. A key is suspect if the logs differ about its last record, or if that record is
 // a tombstone below the cleaner offset. k.lastGap is the last offset at which no log has a record, so an
-// expired tombstone can't have been later.
+// expired tombstone can't have been later. Offsets are "given up" if the repair plan names them as lost, and a
+// damaged batch is "healed" if it can be corrected so that its checksum matches.
 
 // room limits the memory for keys.
 type room struct {
@@ -298,7 +299,7 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 	if !dropsValue || f.latest.tombstone || k.givenUp(f.before.offset, f.before.offset) {
 		return nil
 	}
-	notLonger := func(l *log) bool { return l.reach() <= k.horizon }
+	notLonger := func(l *log) bool { return l.reach() <= k.horizon } // reach is the end of its valid history
 	if k.inputLacking(f.before, notLonger) != nil {
 		return nil
 	}

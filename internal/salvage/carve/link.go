@@ -12,14 +12,15 @@ import (
 
 // A scan of a disk image finds runs (series of consecutive batches), but no file names. This file
 // groups the runs that belong to one partition, by checksums, offsets and producer sequences. A run is
-// torn if an incomplete batch follows it.
+// torn if an incomplete batch follows it. Its from and to are byte positions, first and last are offsets, and
+// head and tail are the sequences of its producers at its beginning and its end.
 
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {
 	f.byFirst = slices.Clone(f.runs)
 	slices.SortStableFunc(f.byFirst, func(a, b *run) int { return cmp.Compare(a.first, b.first) })
 	f.groups = newGroups(f.runs)
-	for _, p := range f.copied {
+	for _, p := range f.copied { // pairs of runs that have the same batches
 		f.groups.join(p.a, p.b)
 	}
 	for i, r := range f.runs {
@@ -59,6 +60,7 @@ func (f *finder) link(ctx context.Context) error {
 // header after which a producer continues its sequence.
 func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	size := b.from - a.to
+	// At a sector boundary, another file may follow a. maxCut is the size of the largest batch to consider.
 	if a.source != b.source || a.to%sector == 0 || size > maxCut || b.first <= a.last {
 		return false, nil
 	}
@@ -73,7 +75,7 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 		hasData := len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0
 		return hasData && compareProducers(a, b) == producerContinues, err
 	}
-	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.spend(size) {
+	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.spend(size) { // spend charges the read budget
 		return false, nil
 	}
 	data, err := f.read(a.source, a.to, size)

@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file searches a disk image or a damaged file for record batches. The pieces of a file begin at sector
+// boundaries, so another file can only begin there. No checksum covers the first 17 bytes of a batch, so if a sector
+// boundary falls within them, the base offset may be "foreign": it may consist of the bytes of another file.
+
 // Source is a file to look for batches in.
 type Source struct {
 	Path   string
@@ -89,7 +93,7 @@ func (f *finder) overlappedBatch(source int, position int64) (*recordbatch.Batch
 		return nil, err
 	}
 	var b recordbatch.Batch
-	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxCut || !f.spend(b.Size) {
+	if !recordbatch.LikelyHeader(&b, head, from) || b.Size > maxCut || !f.spend(b.Size) { // spend charges the read budget
 		return nil, nil
 	}
 	if b.Data, err = f.read(source, from, b.Size); err != nil || !recordbatch.Intact(b.Data) {

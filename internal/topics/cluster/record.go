@@ -37,7 +37,7 @@ func RemoveTopicRecord(id UUID) Record {
 // TopicConfigRecord returns a record that sets a config of a topic.
 func TopicConfigRecord(topic, name, value string) Record {
 	return newRecord("ConfigRecord", 0, func(m *Record) {
-		m.Get("resourceType").Int = 2
+		m.Get("resourceType").Int = 2 // ConfigResource.Type.TOPIC
 		m.Get("resourceName").SetText(topic)
 		m.Get("name").SetText(name)
 		m.Get("value").SetText(value)
