@@ -20,6 +20,7 @@ const maxPayload = 16 << 20
 // that belongs to the log and isn't part of a record, or −1. The caller knows
 // that no intact batch of the log begins at the byte before from.
 func (insp *inspector) nextLogBatch(from int64) (int64, error) {
+	// The last search began at logBatchFrom and found logBatchAt. Its result holds for any start between the two.
 	if insp.logBatchFrom >= 0 && from >= insp.logBatchFrom && (insp.logBatchAt < 0 || from <= insp.logBatchAt) {
 		return insp.logBatchAt, nil
 	}
@@ -220,7 +221,7 @@ func parseRecordHead(b []byte) (h recordHead, ok bool) {
 		return h, false
 	}
 	h.value = int64(at) + int64(max(key, 0))
-	return h, h.value+2 <= h.size
+	return h, h.value+2 <= h.size // the value's length and the header count take at least a byte each
 }
 
 // recordLengthsAddUp reports whether the lengths inside the record at position add up to
@@ -253,6 +254,7 @@ const sector = 512
 // another record or batch or, with allowEOF, the end of the file.
 func (insp *inspector) valueEndsAt(position int64, allowEOF bool) (bool, error) {
 	end, err := insp.headersEnd(position)
+	// In a disk image, what begins at a sector boundary may be another file, and so proves nothing.
 	if err != nil || end < 0 || insp.image && end%sector == 0 {
 		return false, err
 	}
@@ -316,7 +318,7 @@ func (insp *inspector) plausibleHeaderAt(position int64) (b Batch, err error) {
 		return b, nil
 	}
 	// The header doesn't include the value length, which follows the key.
-	key := 18 + 8*int64(b.Magic)
+	key := 18 + 8*int64(b.Magic) // the position of the key's length; v1 has 8 bytes of timestamp before it
 	value := key + 4 + int64(max(0, int32(binary.BigEndian.Uint32(head[key:]))))
 	if head, err = insp.peek(header[:4], position+value); err != nil || len(head) < 4 {
 		return Batch{}, err

@@ -12,12 +12,12 @@ import (
 const classifyTries = 4
 
 // rereadCredit is how many bytes a scan may always read again, to make sure that
-// what looked like damage wasn't a batch being written. The limit grows with
-// the position, as for directCredit.
+// what looked like damage wasn't a batch being written. The limit grows by
+// directPerByte for each byte of the file before the position.
 const rereadCredit = 64 << 20
 
-// classifyWithRetries is classify, but takes into account that a broker may be
-// appending to the file: into the zeros of a preallocated segment, or to the
+// classifyWithRetries finds out what is wrong at position, and takes into account that a broker
+// may be appending to the file: into the zeros of a preallocated segment, or to the
 // torn batch at the end. What the scan read as zeros, or as half a batch, may
 // be a whole batch a moment later. Batches are written in order
 // (FileRecords.append): the bytes after position have not changed unless those

@@ -65,7 +65,8 @@ func (a *crossCheck) see(r *unitResult) {
 	}
 }
 
-// topic compares the topic's id with the id in the partitions seen before.
+// topic compares the topic's id with the id in the partitions seen before. r.partition is the check of a partition,
+// and its field p is the listing of the directory.
 func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
 	hasTopicID := p.p.HasName && p.topicID != statefile.ZeroUUID && p.p.Metadata != nil
@@ -121,7 +122,7 @@ func firstOfTopic(d *logdir.Dir, topic string) seenTopic {
 func (a *crossCheck) duplicate(r *unitResult) {
 	p := r.partition
 	// Partitions that were named one by one may be a copy and its original.
-	if !p.p.HasName || !r.viaLogDir || p.env.marker != logdir.NoMarker {
+	if !p.p.HasName || !r.viaLogDir || p.env.marker != logdir.NoMarker { // a marker is a suffix such as -future
 		return
 	}
 	k := partitionKey{ownerOf(p.p.LogDir()), p.p.Dir.String()}

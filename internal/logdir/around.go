@@ -37,7 +37,7 @@ func (e *Entry) Partition() *Partition {
 // has none of a broker's own files, as with a copied partition.
 func (p *Partition) LogDir() *Dir {
 	in := p.in.orNew()
-	if in.logDir != nil || in.fs.isMount(p.Path) {
+	if in.logDir != nil || in.fs.isMount(p.Path) { // if p is an archive itself, the files next to it are unrelated
 		return in.logDir
 	}
 	if d := in.fs.dirAbove(p.Path); d.ofBroker {
@@ -74,7 +74,7 @@ func (fsys *FS) dirAbove(path string) *Dir {
 		return fsys.Dir(dir)
 	}
 	return fsys.above.get(dir, func() *Dir {
-		if d, ok := fsys.first.find(fsys.identity(dir)); ok {
+		if d, ok := fsys.first.find(fsys.identity(dir)); ok { // it was already listed under another path
 			return d
 		}
 		return fsys.Dir(dir)
@@ -91,7 +91,7 @@ func (fsys *FS) Dir(path string) *Dir {
 		}
 		l = listing{fs: fsys}
 		l.issue(path, Unreadable, withoutPath(err))
-		for _, kind := range table {
+		for _, kind := range table { // all kinds of file that Kafka writes
 			if info, err := fsys.Stat(filepath.Join(path, kind.Name)); kind.InLogDir && err == nil {
 				l.add(path, fs.FileInfoToDirEntry(info))
 			}

@@ -16,8 +16,8 @@ func owner(fs.FileInfo) (uid, gid int) { return -1, -1 }
 // directory.
 func (a Access) grant(*os.File) error { return nil }
 
-// lock does nothing: directories can't be locked. Files that another run has open
-// can't be removed.
+// lock would keep other runs of kafsck out of a directory. It does nothing:
+// Windows can't lock directories, but files that another run has open can't be removed there.
 func lock(*os.File) (busy bool, err error) { return false, nil }
 
 // entry describes what a name refers to.
@@ -33,7 +33,8 @@ func entryOf(path string) (entry, error) { return os.Stat(path) }
 
 func same(a, b entry) bool { return os.SameFile(a, b) }
 
-// onDisk returns false: disks can't be read on Windows.
+// onDisk reports whether a file is stored on a block device. It is always false, because kafsck can't read
+// devices on Windows.
 func onDisk(_, _ entry) bool { return false }
 
 // fileSystem identifies the file system of a file.

@@ -19,8 +19,9 @@ import (
 func (p *partition) planGhosts(r *replica) {
 	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
 	first := slices.IndexFunc(r.Findings, isGhost)
-	// Batches that the replica gets back may belong to these transactions, and a snapshot of
-	// another time has more faults than these. Then the snapshot is rebuilt from the log.
+	// In two cases the snapshot is rebuilt from the log instead. If the log is rewritten or has lost offsets, the
+	// batches that it gets back may belong to these transactions. And a snapshot that never matched the log
+	// (WrongSnapshot) has more faults than these.
 	isWrong := func(f *finding.Finding) bool { return f.Detail.WrongSnapshot }
 	if first < 0 || r.rewrites || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
 		return

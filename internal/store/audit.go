@@ -15,7 +15,8 @@ import (
 
 // audit works out which files a run should have read but didn't (its Coverage). It compares the
 // inventory of all files below the PATHs with the command's Scope, which says what the command
-// intends to read, and gives each file a Reading, such as Whole or NotRead.
+// intends to read, and gives each file a Reading, such as Whole or NotRead. Scope.Selects means
+// that the command skips segments on purpose if they can't contain its result.
 type audit struct {
 	store     *Store
 	scope     *Scope
@@ -40,6 +41,8 @@ func (a *audit) addWithCause(path string, r Reading, cause string) {
 	if r.Weight() == Harmless || interrupted {
 		return
 	}
+	// Of the weights, only Unproven can fail the run. A command that writes a file for each log has nothing to do
+	// without one, and the user can accept a file with a baseline or --ignore.
 	nothingToWrite := a.scope.Writes && (r == LogAbsent || r == NoLog)
 	fails := r.Weight() == Unproven && !nothingToWrite && !a.inventory.isAccepted(path)
 	a.coverage.tallies[r].add(Tally{Reading: r, Count: 1, First: path, Cause: cause, Fails: fails})
@@ -75,7 +78,7 @@ func (a *audit) listing(ref logdir.PartitionRef) *logdir.Partition {
 
 func (a *audit) partition(listed *logdir.Partition) {
 	filter := a.store.Filter()
-	p := listed.AfterSwaps()
+	p := listed.AfterSwaps() // as if the broker had already renamed the .swap files
 	chosen := map[int64]bool{}
 	for _, segment := range filter.Segments(p.Segments) {
 		chosen[segment.BaseOffset] = true
@@ -169,7 +172,7 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
-	olderThanAllLogs := !named && base < p.Next(-1)
+	olderThanAllLogs := !named && base < p.Next(-1) // Next(-1) is the base offset of the first log
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.File.Kind,
 		offsets:       OffsetsOf(p, base),

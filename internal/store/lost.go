@@ -50,7 +50,7 @@ func (s *Store) findLosses(path string) (lost []finding.Finding) {
 		if len(lost) == 0 {
 			return nil
 		}
-		return v.Confirm()
+		return v.Confirm() // View tries again if a running broker has changed the files meanwhile
 	})
 	if err != nil {
 		return nil

@@ -39,7 +39,7 @@ func oldestWriter(d *logdir.Dir) kafkaversion.Version {
 	switch {
 	case !meta.OK():
 		return kafkaversion.Version{}
-	case meta.Value.Version > 0:
+	case meta.Value.Version > 0: // formatted for KRaft
 		return kafkaversion.Latest
 	case hasTopicIDs(d):
 		return kafkaversion.Version{2, 8}
@@ -48,7 +48,7 @@ func oldestWriter(d *logdir.Dir) kafkaversion.Version {
 	case len(d.Partitions) == 0: // a new disk would have no topic id in any release
 		return kafkaversion.Version{2, 8}
 	}
-	return kafkaversion.Version{2, 4}
+	return kafkaversion.Version{2, 4} // the first release that stores the cluster id in meta.properties
 }
 
 func hasTopicIDs(d *logdir.Dir) bool {

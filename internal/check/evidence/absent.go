@@ -18,7 +18,7 @@ import (
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
 // had records, its state lists them as missing.
 func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
-	if d.Live {
+	if d.Live { // a broker is running
 		return nil
 	}
 	here := make(map[string]bool)
@@ -40,7 +40,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
 		if !beingAdded {
-			a.tail(nil, -1)
+			a.tail(nil, -1) // record the offsets that the checkpoints prove to be missing
 		}
 		absent = append(absent, &known)
 	}
@@ -64,7 +64,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 // standsForPartition reports whether a directory in one of the broker's log dirs counts as the
 // partition, so that the partition isn't reported as absent from this log dir.
 func (d *Dir) standsForPartition(ref logdir.PartitionRef, in *logdir.Dir) bool {
-	switch ref.Dir.Marker {
+	switch ref.Dir.Marker { // the suffix of the directory's name
 	case logdir.Future:
 		// Startup keeps a -future directory only if the partition is now assigned to that log dir
 		// (LogManager.recoverAbandonedFutureLogs). Otherwise it becomes a copy of the new, empty log.
@@ -105,11 +105,12 @@ func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 
 // seesAllDisks reports whether the given log dirs seem to be all that the broker has.
 func (d *Dir) seesAllDisks() bool {
-	if d.Broker.Configured {
+	if d.Broker.Configured { // the broker's configuration lists its log dirs
 		return true
 	}
 	metadataAlone := len(d.Broker.Dirs) == 1 && d.OnlyMetadata() && !d.Registered()
-	return len(d.Elsewhere()) == 0 && !metadataAlone
+	registeredButNotGiven := d.Elsewhere()
+	return len(registeredButNotGiven) == 0 && !metadataAlone
 }
 
 // partitionNames returns the partitions in the broker's log dirs, including those that are being moved or

@@ -76,7 +76,7 @@ type PartitionState struct {
 	// Damage is the damage near the ends of the logs that were read.
 	Damage []*finding.Finding
 
-	conversions []conversion
+	conversions []conversion // signs that converted line endings have damaged the logs
 }
 
 // Gone returns the number of missing offsets in all gaps, with the first and
@@ -98,7 +98,7 @@ type stateBuilder struct {
 	p     *logdir.Partition
 	known Known
 
-	producers bool
+	producers bool           // some batch has a producer id
 	swaps     []logdir.Entry // the .swap files, which p already treats as renamed
 }
 
@@ -139,13 +139,14 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 	if a.known.Damage == nil && !d.Live {
 		a.known.Damage = a.Damage
 	}
-	a.converted()
+	// Each of the following checks adds its findings to the state.
+	a.converted() // damage by converted line endings
 	a.unsafePlaceholders()
 	a.findStartupAction()
 	a.snapshots()
-	a.expiredEarly()
+	a.expiredEarly() // records that retention has deleted by mistake
 	a.quorumState()
-	a.owner()
+	a.owner() // file permissions
 	return a.PartitionState, errors.Join(errs...)
 }
 

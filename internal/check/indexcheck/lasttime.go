@@ -91,6 +91,8 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
+	// Unindexed is one past the log position of the last .index entry. x.due is the position of the first batch
+	// with a larger timestamp than the .timeindex has.
 	indexedLater := x.logEnd.Unindexed > max(x.due, 1)
 	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)

@@ -15,7 +15,7 @@ type Options struct {
 	CountHealable bool
 	// Rescue lets healing build a new batch from the intact records of a damaged batch.
 	Rescue bool
-	// Unproved also yields damaged batches whose records can all be read.
+	// Unproved also yields damaged batches whose records can all be read, although no checksum confirms them.
 	Unproved bool
 
 	// MayBeCompacted means that gaps in the offsets are normal, even if no batch shows signs of

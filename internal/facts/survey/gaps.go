@@ -46,7 +46,7 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	if !topic.needsEvidence() {
 		return nil
 	}
-	for _, m := range r.State.Uncertain {
+	for _, m := range r.State.Uncertain { // gaps that the replica's own files can't prove to be losses
 		gap = gap.Plus(offsets.Between(m.First, m.Last+1))
 	}
 	// Records that some replica has already deleted are no longer needed.

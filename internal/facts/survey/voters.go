@@ -78,11 +78,12 @@ func holdsMetadataLog(d *facts.LogDir) bool {
 	return d.Evidence.Listing.Has(logdir.MetadataTopic, 0)
 }
 
-// voterDirectories returns the voters in the --quorum file, or else those in the metadata log.
+// voterDirectories returns the voters in the --quorum file (saved output of kafka-metadata-quorum.sh), or else
+// those in the metadata log.
 func (c *Cluster) voterDirectories(d *facts.LogDir) map[int32]statefile.UUID {
 	voters := make(map[int32]statefile.UUID)
 	switch {
-	case c.MayRefetch(d):
+	case c.MayRefetch(d): // the --quorum file was given, and shows that this node can fetch the metadata log again
 		for _, member := range c.Quorum.Voters {
 			voters[member.Node] = member.DirectoryID
 		}

@@ -129,7 +129,7 @@ func (b *builder) addFileList(list []item) error {
 		if info, err := e.FS().Stat(e.Path); err == nil {
 			o.Mode = info.Mode().String()
 			if d := logdir.StatOnDisk(info); d.Known {
-				sparse := d.Bytes < info.Size()-info.Size()%4096
+				sparse := d.Bytes < info.Size()-info.Size()%4096 // a partial last block doesn't count
 				o.Allocated, o.Sparse = &d.Bytes, &sparse
 			}
 		}

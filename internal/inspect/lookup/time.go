@@ -64,7 +64,7 @@ func (l *lookup) findMissed(later []logdir.Segment) error {
 }
 
 // lowestOffset returns the offset below which a lookup by time ignores records. For the
-// largestTimestamp timestamp, a broker also considers deleted records that are still on its disk.
+// special timestamp MaxTimestamp, a broker also considers deleted records that are still on its disk.
 func (l *lookup) lowestOffset() int64 {
 	if l.result.Target.Special == MaxTimestamp {
 		return l.partition.Segments[0].BaseOffset
@@ -128,7 +128,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	search := l.searchTime(target)
 	w := Walk{Segment: s, LogSize: f.size, Time: &search}
 	w.FromOffset = max(search.Entry.Offset, l.lowestOffset())
-	w.Offset = l.searchOffset(w.FromOffset)
+	w.Offset = l.searchOffset(w.FromOffset) // the search in the .index, as w.Time is that in the .timeindex
 	w.StartPosition = l.startPosition(&w.Offset, w.FromOffset)
 	// An entry below the log start offset doesn't decide where the scan begins, so it isn't checked.
 	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()

@@ -37,7 +37,7 @@ type Partition struct {
 type finder struct {
 	sources []Source
 	runs    []*run
-	copies  copies
+	copies  copies // detects runs that repeat the batches of earlier ones
 	copied  []pair // of runs that have the same batches
 	byFirst []*run // by their first offset
 	groups  groups
@@ -61,7 +61,7 @@ const (
 // stopped.
 func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, error) {
 	f := &finder{sources: sources, copies: newCopies(), credit: cutCredit, memory: memory, saved: time.Now()}
-	at := f.restore()
+	at := f.restore() // where the earlier search stopped
 	for i := range sources {
 		if i >= at.source {
 			if err := f.scan(ctx, i, at); err != nil {
@@ -75,7 +75,7 @@ func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, e
 		f.credit += cutPerByte * sources[i].Size
 	}
 	f.copies = copies{}
-	if err := f.link(ctx); err != nil {
+	if err := f.link(ctx); err != nil { // fills f.groups with the runs of each partition
 		return nil, err
 	}
 	return f.partitions(), nil

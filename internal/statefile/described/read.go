@@ -37,10 +37,11 @@ func Is(head []byte) bool {
 	return false
 }
 
-// reader builds a Cluster from rows.
+// reader builds a Cluster from rows. A row is a series of labelled fields, and is either the summary of a topic
+// or describes one partition. The reader sets Cluster.Cut if the output is incomplete.
 type reader struct {
 	*Cluster
-	unwrapper unwrapper
+	unwrapper unwrapper // joins the lines that a terminal has wrapped
 	// lists lets partitions with the same replicas, ISR and so on share one Lists, which saves memory.
 	lists map[listsKey]*Lists
 	// printsELR means that a row has had the column Elr.

@@ -95,13 +95,15 @@ func (u *unpacker) add(m member) error {
 }
 
 func (u *unpacker) regular(name string, m member) error {
-	if u.name != "" && m.size > math.MaxInt32 { // refuse at once what can't fit
+	// Refuse at once what can't fit even if it is all zeros. Zeros beyond the 2 GiB of a segment can't be
+	// preallocation, so zerosPerByte of them count as one byte of data. A pipe's limit isn't known in advance.
+	if isPipe := u.name == ""; !isPipe && m.size > math.MaxInt32 {
 		if err := u.checkRoom((m.size - math.MaxInt32) / zerosPerByte); err != nil {
 			return err
 		}
 	}
 	if strings.HasPrefix(path.Base(name), "._") {
-		const appleDouble = "\x00\x05\x16\x07"
+		const appleDouble = "\x00\x05\x16\x07" // begins the files in which macOS stores attributes, which are skipped
 		head, err := io.ReadAll(io.LimitReader(m.content, int64(len(appleDouble))))
 		if err != nil || string(head) == appleDouble {
 			u.AppleFiles++

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// Buffer is the memory of a block. It is shared by reference counting, and reused
-// after the last user has released it.
+// Buffer is the memory of a block, which is the part of a log that is read at once (usually Size bytes). It is
+// shared by reference counting, and reused after the last user has released it.
 type Buffer struct {
 	bytes []byte
 	room  int64 // free bytes before the block, for the start of a batch that began in the previous block

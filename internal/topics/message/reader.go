@@ -26,7 +26,7 @@ func (e *Error) Error() string {
 // underflow is the text of java.nio.BufferUnderflowException, which has no message.
 const underflow = "null"
 
-// UnknownVersionError means that a message is newer than the tables. That isn't damage, but only
+// UnknownVersionError means that a message is newer than kafsck's schemas. That isn't damage, but only
 // its bytes can be shown.
 type UnknownVersionError struct {
 	Type    string
@@ -60,6 +60,7 @@ func (r *reader) fail(format string, args ...any) {
 	}
 }
 
+// tooLarge fails because the message has more values than kafsck is willing to hold.
 func (r *reader) tooLarge() {
 	r.fail("more than %d values in one message", maxValues)
 	r.err.TooLarge = true

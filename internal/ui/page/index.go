@@ -39,8 +39,10 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 	if err != nil {
 		return err
 	}
-	items := len(s.batches.text()) // merges neighbours as far as necessary
-	limit := min(maxOdd, s.batches.room(base64.StdEncoding.DecodedLen(items))/oddBytes)
+	// Odd entries get the room that the encoded items leave in the page. Encoding merges neighbouring batches
+	// as far as necessary, and batches.group is then the number of batches in an item.
+	encodedBytes := len(s.batches.text())
+	limit := min(maxOdd, s.batches.room(base64.StdEncoding.DecodedLen(encodedBytes))/oddBytes)
 	x := &drawnIndex{odd: [][2]int64{}, entries: layout.Entries, fileBytes: layout.FileBytes, marks: make([]byte, (len(s.batches.items)+7)/8)}
 	for e, err := range r.EntriesBetween(0, layout.Entries) {
 		if err != nil {
