@@ -97,7 +97,7 @@ func (d *Decompressor) zstdFrameAt() error {
 	z := &d.zstd
 	head := zstdPlainHeader(&f)
 	if window := int64(f.window); window > zstdKeptWindow && f.window > z.window {
-		if err := d.hold(window); err != nil {
+		if err := d.hold(window); err != nil { // a large window counts against the memory budget
 			return err
 		}
 	}

@@ -27,6 +27,7 @@ func (p *partitionCheck) predictStartup() {
 	if p.assumeCrash || p.c.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
+	// Avoid reading the logs a second time, unless the survey wants a plan for every partition.
 	if !o.Clean && !p.c.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
@@ -44,6 +45,7 @@ func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.c.survey.Unc
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
+	// The partition has no unusual files or formats, and the check could follow all producers (it isn't crowded).
 	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
 	if !sawEveryBatch || !plain || p.report.hasProblems() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
 		return false

@@ -12,7 +12,8 @@ import (
 
 // This file reads the .log of a segment. Workers (probers) decode chunks of batches in parallel. Their
 // results (probes) then go in file order to the segmentCheck, which compares the batches with each
-// other and with the indexes.
+// other and with the indexes. p.trust.lose(damaged) records that batches were missed, so that later checks don't raise
+// false alarms. The tap is an optional callback with which another command reuses the batches.
 
 // openEntry opens a listed file. If that fails, it reports the failure and
 // returns nil.
@@ -35,6 +36,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 // segment reads one segment: its log, and its indexes in parallel.
 func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCheck {
 	s := newSegmentCheck(p, segment.Log.Path, segment.BaseOffset, next)
+	// Only a log without a suffix such as .swap can be one that the broker appends to.
 	if segment.Log.File.Suffix == logdir.NoSuffix {
 		s.rules.Partition = p.p
 	}

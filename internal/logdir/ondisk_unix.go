@@ -15,7 +15,7 @@ func StatOnDisk(info fs.FileInfo) OnDisk {
 	}
 	d := OnDisk{Bytes: stat.Blocks * 512, Known: true, inode: inode{uint64(stat.Dev), stat.Ino}} //nolint:unconvert // the type depends on the system
 	if stat.Nlink > 1 && !info.IsDir() {
-		d.Shared = d.inode
+		d.Shared = d.inode // lets callers count a file with several hard links once
 	}
 	return d
 }

@@ -34,6 +34,8 @@ var ErrChanged = errors.New("the partition changed while it was read")
 // Nested calls get the same view, so that several readers see the same moment. Only the outermost
 // reader is called again: see Again.
 func (p *Partition) View(ctx context.Context, read func(*View) error) (err error) {
+	// The directory's shared state has its current view. enter(nil) joins that view, or returns nil if there is none,
+	// and enter(v) makes v the current one. The files stay open until the last user has called leave.
 	in := p.in.orNew()
 	switch outer := in.enter(nil); {
 	case outer != nil: // a nested call
@@ -98,11 +100,11 @@ func (v *View) openAll() bool {
 	older := max(0, len(logs)-1)
 	others := slices.DeleteFunc(v.Files(), func(e Entry) bool { return e.File.Kind == KindLog && e.File.Suffix == NoSuffix })
 	for _, e := range slices.Concat(logs[:older], others, logs[older:]) {
-		if heldFiles.Load() >= maxHeldFiles {
+		if heldFiles.Load() >= maxHeldFiles { // stay below the process's limit of open files
 			break
 		}
 		if f, _, err := e.Open(); err == nil {
-			_ = f.Close()
+			_ = f.Close() // the view still keeps the file open
 		} else if errors.Is(err, fs.ErrNotExist) {
 			return false
 		}

@@ -42,6 +42,8 @@ type strayFacts struct {
 }
 
 // strayReading returns Whole for a stray to open. For another one, it also says why it isn't read.
+// AsBroker is set for a command that must answer as a broker would, and InPlace for one that writes beside
+// the files that it reads.
 func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	switch {
 	case f.topicsChosen && !f.inPartition:

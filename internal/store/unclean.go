@@ -36,6 +36,7 @@ func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) S
 	for _, controller := range controllers {
 		asked := slices.Clone(brokerLayers)
 		asked[at] = controller
+		// The default is false, and the topic's key is the same as the node's.
 		theirs := resolve(&resolver{layers: asked}, false, boolean, uncleanKey, uncleanKey)
 		switch {
 		case !theirs.Value:

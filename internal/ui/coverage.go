@@ -68,7 +68,7 @@ func leftOutText(t store.Tally) string {
 		example += " (" + t.Cause + ")"
 	}
 	switch {
-	case t.Reading.Weight() < store.Incomplete:
+	case t.Reading.Weight() < store.Incomplete: // a minor omission needs no example
 		return t.String()
 	case t.Count == 1:
 		return t.String() + ": " + example

@@ -155,6 +155,8 @@ func (r *Repeat) head(dst []byte, round int64, batch int) int {
 		for _, field := range []int{PosBaseTimestamp, PosMaxTimestamp} {
 			be.PutUint64(dst[field:], be.Uint64(dst[field:])+uint64(round*r.timeStep))
 		}
+		// A CRC is linear, so the new one follows from the change in the header without reading the records:
+		// shifts[batch] carries that difference past the unchanged bytes.
 		before := crc32.Checksum(r.template.Data[c.Position+posCRCStart:][:PosRecords-posCRCStart], castagnoli)
 		after := crc32.Checksum(dst[posCRCStart:PosRecords], castagnoli)
 		be.PutUint32(dst[PosCRC:], c.CRC^r.shifts[batch].apply(before^after))

@@ -152,6 +152,8 @@ type Prediction struct {
 	// that is the one before the first segment to recover. It is zero if the broker reads none.
 	TrustedSnapshot SnapshotFile
 
+	// Forgotten are the producers in the log that the broker doesn't know, because it found no snapshot after a clean
+	// shutdown.
 	Forgotten Forgotten
 	Snapshots []Snapshot // producer snapshots that the broker writes, by offset
 	Segments  []Segment

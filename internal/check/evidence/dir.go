@@ -25,7 +25,7 @@ type Dir struct {
 	Broker Broker
 
 	setup  Setup
-	runner runner
+	runner runner // the operating system user that the broker runs as
 }
 
 // NewDir joins a log dir with its broker and the newest metadata of its cluster.
@@ -51,6 +51,7 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 		if b.Configured && d.newlyFormatted() { // it replaces the broker's only disk
 			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
 		}
+		// A metadata log suggests KRaft. That is only certain if the user named the log with --metadata.
 		if d.Cluster != nil && b.Mode == ZooKeeper {
 			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
 		}

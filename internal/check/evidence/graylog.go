@@ -21,7 +21,8 @@ func (f *fit) journal() {
 	}
 }
 
-// readOffset compares the offset that Graylog has processed with the end of its log.
+// readOffset compares the offset that Graylog has processed with the end of its log. Each
+// finding is certain (the first argument of report), and has its effect on Graylog before its message.
 func (f *fit) readOffset() {
 	file := f.Listing.ReadOffset()
 	switch {

@@ -29,10 +29,10 @@ func (a *stateBuilder) retirement() finding.Severity {
 		return finding.Error // no snapshot can hide a retirement, or the broker never ran with this metadata
 	case own != nil && own.assigns(replica):
 		return finding.Info // the broker had the replica when it stopped, so it was retired since
-	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed:
+	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed: // no entry in the high watermark checkpoint
 		return finding.Error // the broker has never served it
 	case a.Topic != nil:
-		return finding.Info // other brokers have it
+		return finding.Info // the topic still exists, so other brokers have the partition
 	}
 	return finding.Warning
 }

@@ -42,7 +42,7 @@ func (x *Txns) confirmAhead(b *Batch) {
 			switch stable := x.entries[slot].LastStableOffset; {
 			case stable == b.First:
 				x.states[slot] = right
-			case !b.Incomplete || stable > b.First:
+			case !b.Incomplete || stable > b.First: // if earlier records may be missing, a lower offset may be right
 				x.states[slot] = mismatch
 			}
 		}

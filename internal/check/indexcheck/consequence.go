@@ -15,7 +15,8 @@ import (
 // batch begins, but is only slower if it leads to an earlier batch.
 //
 // A slot is the number of an entry in the file. The field logEnd has the facts about the segment's
-// log, and logEnd.Size is negative if there is no log.
+// log, and logEnd.Size is negative if there is no log. An entry's field before is the last offset, or in a .timeindex
+// the largest timestamp, before the batch that the entry points at.
 
 // keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
 // high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
@@ -55,6 +56,7 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
+	// Growing means that a broker is writing the index, or that a recovery will trim it.
 	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
 	}

@@ -10,7 +10,9 @@ import (
 // This file checks that each entry of an .index points at the batch with its offset. x.states has the
 // result for each slot (the number of an entry), and x.nextSlot returns the next one to check.
 // The state rightLater is valid too: Kafka 2.0 to 4.0.0 index an append of several batches with its
-// first position and its last offset, so the offset can belong to a later batch.
+// first position and its last offset, so the offset can belong to a later batch. An entry stays unchecked if the log
+// itself is in doubt there: a Suspect batch has offsets that contradict its neighbours, and an Unreliable one has wrong
+// content.
 
 // leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
 // topic's index.interval.bytes, which may have changed since the entries were written.
@@ -194,6 +196,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 		x.states[slot] = x.pastBatches(&x.entries[slot], end)
 	}
 	for i := range x.states {
+		// Don't blame an entry for a batch that is already reported as out of order.
 		if x.states[i].wrong() && end.excuses(x.base+int64(x.entries[i].offset)) {
 			x.states[i] = unchecked
 		}
@@ -362,7 +365,7 @@ func (x *Offsets) markShiftedSeries(end *End) {
 		for i+1 < len(x.states) && x.shift(i+1) == by {
 			i++
 		}
-		if i == first && !end.Displaced {
+		if i == first && !end.Displaced { // one entry shows no shift, unless the log is damaged or out of order
 			continue
 		}
 		if first > 0 && x.states[first-1] == mismatch && x.entries[first-1].truePosition < 0 {

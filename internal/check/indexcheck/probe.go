@@ -46,6 +46,8 @@ func (p *Probe) TimeFits(e indexfile.TimeEntry, from int64) bool {
 	})
 }
 
+// batchOf returns the offsets of a batch. An entry may have any of them if the batch was compacted, so that it has
+// fewer records than offsets, or if it is a compressed message of format v0 or v1.
 func (p *Probe) batchOf(header *recordbatch.Batch) Batch {
 	b := Batch{First: header.Offset, Last: header.LastOffset()}
 	switch {

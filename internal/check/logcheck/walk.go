@@ -18,12 +18,12 @@ type Walk struct {
 	size           int64
 	mayBeCompacted func() bool
 
-	previous    int64
+	previous    int64 // the last offset so far, −1 before the first batch
 	before      Batch // its End is 0 before the first batch
 	afterDamage bool  // the offset at which the next batch should begin is unknown
 	skippedHead bool  // the walk begins inside the file, and has not seen a batch yet
 
-	gap       int64 // see Gap
+	gap       int64 // position of the batch before the first gap in the offsets, −1 if there is none
 	gapsLegal bool  // a batch was compacted, or has a format in which gaps can't be seen
 }
 
@@ -55,6 +55,8 @@ func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		w.skippedHead, w.previous = false, b.Offset-1
 	}
 	first, last := w.offsetsOf(b, w.previous)
+	// Fewer records than offsets show compaction, except in a placeholder, the batch that a repair writes at the end of
+	// a lost range. A gap before a placeholder is expected.
 	if b.IsLegacy() || b.Count <= b.LastOffsetDelta && !evidence.IsPlaceholder(b) {
 		w.gapsLegal = true
 	}

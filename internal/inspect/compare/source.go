@@ -95,7 +95,8 @@ func (s *set) load(ctx context.Context, from *store.Store, i int) (*digest.Parti
 	return digest.Of(ctx, from, s.dirs[i])
 }
 
-// pathOf returns the path of a copy: the directory of the partition, or the digest.
+// pathOf returns the path of a copy: the directory of the partition, or the digest. i is absent if the set lacks a
+// partition that is assigned to its broker.
 func (s *set) pathOf(i int) string {
 	if s.dirs == nil || i == absent {
 		return s.Path

@@ -175,7 +175,9 @@ func (r *run) files(list []logdir.Entry) {
 		e := &list[i]
 		misnamed := e.File.Kind.IsSegment() && !e.File.HasOffset
 		if r.ended() == nil && !misnamed && e.File.Kind != logdir.KindUnknown && e.File.Kind != logdir.KindLock {
+			// Listed marks the error if a running broker has deleted the file since the listing.
 			r.reportError(e.FS().Listed(e.Path, r.file(e)))
+			// An .index is dumped before its .log, but only checked once that log has been read.
 			r.reportError(r.checkWaitingIndex(e))
 		}
 	}
@@ -216,7 +218,7 @@ func (r *run) file(e *logdir.Entry) error {
 		return r.log(e, f, size)
 	case kind.IsSegment():
 		err = r.index(e, shown, f, size)
-	case kind.About().Content != nil:
+	case kind.About().Content != nil: // a small file that kafsck can parse, such as a checkpoint
 		err = r.stateFile(e, f, size)
 	}
 	if err != nil {

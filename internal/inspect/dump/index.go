@@ -212,6 +212,7 @@ func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.
 		return failure // the state of the index is unknown
 	}
 	code := kind.size
+	// A file that is too large for Java to map fails for its size. Any other fails because of its last entry.
 	if used := layout.UsedBytes(); used <= math.MaxInt32 {
 		last, err := kind.reader.Entry(int(used)/layout.Kind.EntrySize() - 1)
 		if err != nil {

@@ -75,7 +75,8 @@ func (s *sink) count(r *rendered) {
 }
 
 // excuseLeftover lowers an error in a file that a broker is going to delete, such as a .cleaned
-// file that a crash has cut short. sanity-check doesn't read these either, unless they are named.
+// file that a crash has cut short. sanity-check doesn't read these either, unless they are named. An Unchecked code,
+// which means that kafsck couldn't check the file, stays an error.
 func (s *sink) excuseLeftover(f *finding.Finding) {
 	suffix := s.entry.File.Suffix
 	isLeftover := suffix != logdir.NoSuffix && suffix != logdir.Swap

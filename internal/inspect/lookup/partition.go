@@ -85,6 +85,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	err = cmp.Or(logdir.Named(viewErr), err)
 	if err == nil {
 		p.markRemote(s, r)
+		// List the files that weren't read, such as a .log.gz, and may have offsets that the lookup has skipped.
 		r.Unread = s.Narrow(p.passedOver(r))
 		if in.File == nil && len(r.Unread) == 0 {
 			p.addLosses(r)

@@ -11,8 +11,8 @@ import (
 // indexes. If the two results differ, it keeps the second.
 func (l *lookup) verify() error {
 	indexesMatch := true
-	checked := false // whether there was any index to check
-	for i := range l.result.Walks {
+	checked := false                // whether there was any index to check
+	for i := range l.result.Walks { // one for each segment that was searched
 		if _, err := l.openSegment(l.result.Walks[i].Segment); err != nil {
 			return err
 		}

@@ -154,7 +154,7 @@ func (e *entry) isAside(reason *Reason) bool {
 	if e.level != levelNone || has(e.text, "Exception") {
 		return false
 	}
-	return reason.fallback || has(e.text, "VM warning:")
+	return reason.fallback || has(e.text, "VM warning:") // a fallback reason only shows which part of Kafka failed
 }
 
 // causeFor returns the cause that a reason has in the current run. It replaces the cause from an
@@ -182,6 +182,7 @@ func (h *history) markSurvivors(fatalAt time.Time) {
 	}
 }
 
+// endRecovery drops the cause that the broker is still recovering its logs, once it has loaded them.
 func (h *history) endRecovery() {
 	h.causes = slices.DeleteFunc(h.causes, func(c *Cause) bool { return c.Reason == &recovering })
 }
@@ -231,7 +232,7 @@ func (c *Cause) rank() int {
 	switch {
 	case c.Kind == Routine:
 		return rankRoutine
-	case c.Reason == &lastWords:
+	case c.Reason == &lastWords: // a message such as "Exiting Kafka", which gives no cause
 		return rankLastWords
 	case c.Kind == Echo:
 		return rankEcho
@@ -241,7 +242,7 @@ func (c *Cause) rank() int {
 		return rankSurvived
 	case c.level < levelError:
 		return rankWarning
-	case c.vague() && !c.beforeStart:
+	case c.vague() && !c.beforeStart: // beforeStart: a script logged it before it started the broker
 		return rankVague
 	case c.fatal:
 		return rankFatal

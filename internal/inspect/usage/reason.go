@@ -53,7 +53,7 @@ func (l *log) reasons() []Reason {
 			reasons[i] = RetentionUnknown
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
 			reasons[i] = FutureTimestamp
-		case !l.config.RetentionMs.Known && !l.assumed:
+		case !l.config.RetentionMs.Known && !l.assumed: // assumed: the broker's settings stand in for the topic's
 			reasons[i] = RetentionUnknown
 		case l.limits.Ms < 0 && l.limits.Bytes < 0:
 			reasons[i] = Forever

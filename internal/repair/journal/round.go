@@ -18,7 +18,9 @@ import (
 // This file carries out a round: the changes of one Apply or Undo. Each step changes one tree (a file,
 // or a directory with its content), and is recorded first, so that a killed run can be continued. The
 // open round is the one that hasn't ended. Kept files are the originals, saved for an undo. A stamp is
-// a fingerprint that shows whether files have changed.
+// a fingerprint that shows whether files have changed. A step renames its new tree (After) over the old one (Before),
+// except for an Access step, which only changes owners or modes. If a disk lacks room for all new trees at once
+// (OneByOne), they wait in the journal's directory, and each is copied just before its step.
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.

@@ -74,6 +74,7 @@ func (s *spill) read(index int, yield func(record)) error {
 	return nil
 }
 
+// appendRecord encodes a record. Its key and value are hashes, and holders is a bit set of the logs that have it.
 func appendRecord(data []byte, r record) []byte {
 	var flags byte
 	if r.tombstone {

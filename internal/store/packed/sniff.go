@@ -95,6 +95,7 @@ func beginsLikeBatch(head []byte) bool {
 		return hasKeyAt(keyAtV1)
 	case 2:
 		whole := len(head) >= headerV2 && length >= headerV2-recordbatch.LogOverhead
+		// The first of the two bytes of attributes is unused.
 		return whole && head[attributesAt] == 0 && number(countAt) >= 0
 	}
 	return false

@@ -37,7 +37,8 @@ func newGroup(t groupType) *group {
 	return &group{groupType: t, members: map[string]assignment{}, targets: map[string]bool{}, owned: map[partition]int64{}}
 }
 
-// set applies a record that has a value.
+// set applies a record that has a value. p is the part of the group that the record describes, and id is the
+// member's id if that part belongs to a member.
 func (g *group) set(p part, id string, value *message.Message) error {
 	switch p {
 	case member:

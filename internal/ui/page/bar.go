@@ -68,6 +68,8 @@ func newBar(logs []Log) bar {
 		gap = 0
 	}
 	scale := barWidth / float64(total)
+	// begin is the number of bytes before the next log, drawn the x of the last log that was drawn, and troubled the
+	// number of logs with ranges.
 	begin, drawn, troubled := int64(0), -1.0, 0
 	for i := range logs {
 		l := &logs[i]

@@ -36,6 +36,8 @@ const (
 // nil if no conversion explains the data. The error is a read error.
 //
 // Undo is for naming the cause of damage. Only UndoIn is sure enough to restore records.
+// Both find lost CRs by trying the line feeds (ends) one by one or in pairs. Each try may match the checksum
+// by chance, so pairs are only tried in a batch with at most mostEndsToName or mostEndsToProve line feeds.
 func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change Change, err error) {
 	head := make([]byte, min(size-position, headBytes))
 	if err := readFull(r, head, position); err != nil {
@@ -199,6 +201,7 @@ func Shortened(data []byte) bool {
 	}
 	batch := data[:end]
 	missing, ends := float64(b.Size-int64(end)), float64(bytes.Count(batch, lf))
+	// Undo can restore up to two CRs, and no more can be missing than there are line feeds.
 	if missing <= 2 || missing > ends || bytes.Count(batch, crlf) > 1 { // CR CR LF leaves a pair
 		return false
 	}

@@ -27,6 +27,8 @@ var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"map":     func(w *writer, t *avroType) *Error { return w.avroBlocks(t, '{', '}') },
 }
 
+// decode reads one Avro value from w.data, beginning at w.at, and appends its JSON to w.out. It ignores the message
+// indexes, which only Protobuf has.
 func (t *avroType) decode(w *writer, _ []int64) (string, *Error) {
 	if t.name == "bytes" { // Confluent's serializer writes these without a length
 		return t.name, w.logicalBytes(w.data[w.at:], t.logical)
@@ -208,6 +210,7 @@ func (w *writer) blockCount() (int, *Error) {
 		count = -count
 		_, err = w.long()
 	}
+	// Items such as null take no bytes, so the count may exceed the bytes left, up to the size limit of the JSON.
 	if left := len(w.data) - w.at; err == nil && uint64(count) > uint64(max(left, maxText)) {
 		w.at = start
 		err = w.fail("the count is %d, and %d bytes are left", count, left)
