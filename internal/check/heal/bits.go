@@ -66,7 +66,7 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 // flipped back. It stores the result in corrected, or sets corrected.To to −1 if that has another solution.
 func (b *batch) findSecondBit(i, n int, corrected *Batch) {
 	at, bit, ok := findFlippedBit(b.data, 2) // for magic 2
-	if !ok {
+	if isAmbiguous := corrected.To < 0; !ok || isAmbiguous {
 		return
 	}
 	fixed := append([]byte(nil), b.data...)
