@@ -190,7 +190,7 @@ func (d *Decompressor) budget() *budget.Share {
 // allow asks the budget for n more uncompressed bytes.
 func (d *Decompressor) allow(n int64) error {
 	for d.left < n {
-		more, err := d.budget().Unfold(max(n-d.left, extraBytesStep))
+		more, err := d.budget().TakeSpare(max(n-d.left, extraBytesStep))
 		if err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ var errNewerFormat = errors.New("a file may have the format of a newer Kafka")
 func (c *checker) markNewerFormats(u *unitResult) {
 	excused := make(map[string]bool) // by file; one finding says all about each
 	u.report.drop(func(f *finding.Finding) bool {
-		if !c.store.Unsupported(f) { // if it returns true, it has also changed the finding's code
+		if !c.store.MarkUnsupported(f) { // if it returns true, it has also changed the finding's code
 			return false
 		}
 		again := excused[f.File]

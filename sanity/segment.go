@@ -82,8 +82,8 @@ func (s *segmentCheck) fault(f finding.Finding) *finding.Finding {
 	return s.combiner.add(f)
 }
 
-// tooLarge reports a log that is too large for a broker to open (FileRecords).
-func (s *segmentCheck) tooLarge() {
+// reportIfTooLarge reports a log that is too large for a broker to open (FileRecords).
+func (s *segmentCheck) reportIfTooLarge() {
 	if s.size <= math.MaxInt32 {
 		return
 	}

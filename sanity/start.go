@@ -65,7 +65,7 @@ func (p *partitionCheck) planShowsProblems() bool {
 func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	fails := plan.Failure
 	broker := "the partition does not load, so the broker does not start"
-	if plan.Failed() {
+	if plan.TakesLogDirOffline() {
 		broker = "the partition does not load: the broker takes the log dir offline"
 	}
 	for _, f := range p.report.findings {

@@ -48,7 +48,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	}
 	defer f.close()
 	s.size = f.size
-	s.tooLarge()
+	s.reportIfTooLarge()
 	if err := p.scan(s, f); err != nil {
 		if p.ctx.Err() != nil {
 			s.stop()

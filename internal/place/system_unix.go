@@ -51,7 +51,11 @@ func entryAt(dir *os.File, path string) (e entry, err error) {
 	return e, nil
 }
 
-func entryOf(path string) (e entry, err error) { return e, unix.Stat(path, &e) }
+func entryOf(path string) (entry, error) {
+	var e entry
+	err := unix.Stat(path, &e)
+	return e, err
+}
 
 func same(a, b entry) bool { return a.Dev == b.Dev && a.Ino == b.Ino }
 

@@ -272,10 +272,9 @@ func (l *load) failed(f *Failure) {
 	f.KafkaError = renamed(f.KafkaError, l.options.Version)
 }
 
-// Failed describes the effect of the exception on the broker: an IOException
-// takes the log directory offline, any other one stops the broker. Before 1.0
-// every exception stops it (KIP-112).
-func (p *Prediction) Failed() (logDirOffline bool) {
+// TakesLogDirOffline reports whether loading fails with an IOException, which takes the log directory
+// offline. Any other exception stops the broker, and before 1.0 every exception does (KIP-112).
+func (p *Prediction) TakesLogDirOffline() bool {
 	return p.Failure != nil && !p.Options.Version.Before(1) && isIO(p.Failure.KafkaError)
 }
 

@@ -200,7 +200,7 @@ func (l *load) recoverUnflushed() error {
 		l.segments = l.segments[:len(l.segments)-len(later)]
 		l.deleteSegments(later, reasonAfterCut)
 		for _, s := range later {
-			l.markSnapshot(s.base)
+			l.markSnapshotDeleted(s.base)
 		}
 		return nil
 	}
@@ -225,9 +225,9 @@ func (l *load) deleteSegments(segments []*segment, reason string) {
 	}
 }
 
-// markSnapshot renames the snapshot of a deleted segment, if the log's manager
+// markSnapshotDeleted renames the snapshot of a deleted segment, if the log's manager
 // knows it and it still exists.
-func (l *load) markSnapshot(base int64) {
+func (l *load) markSnapshotDeleted(base int64) {
 	name := l.logProducers.snapshots.at(base)
 	if name == "" || l.options.Version.Before(3) { // up to 2.8 it is deleted later, with the segment
 		return

@@ -179,7 +179,7 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 		}
 		if pieces[0].base != s.base {
 			l.drop(s.base)
-			l.markSnapshot(s.base)
+			l.markSnapshotDeleted(s.base)
 		}
 	}
 	for _, p := range pieces {

@@ -60,7 +60,7 @@ func (d *Dir) Fit() Fit {
 		f.metadataPlace()
 		f.unknownRecords()
 	}
-	if f.mode() && !d.Live { // the log dir and the broker agree on ZooKeeper or KRaft
+	if f.modeMatches() && !d.Live { // the log dir and the broker agree on ZooKeeper or KRaft
 		f.metadataLog()
 	}
 	f.release()

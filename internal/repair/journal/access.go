@@ -43,7 +43,7 @@ func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 				user := os.Geteuid() // 0 for root, and −1 on Windows
 				involvesOtherUser := n.UID != user || after.UID != user
 				if user > 0 && involvesOtherUser {
-					return nil, fmt.Errorf("%s: %w: it belongs to user %d, and only root can change that; run kafsck as root", full, place.ErrRefused, n.UID)
+					return nil, fmt.Errorf("%s: %w: it belongs to user %d and must belong to user %d afterwards, so only root can repair it; run kafsck as root", full, place.ErrRefused, n.UID, after.UID)
 				}
 				planned[full] = after
 				s.Before = append(s.Before, n)

@@ -21,8 +21,8 @@ type write[Note comparable] struct {
 	note   Note
 }
 
-// followed reports whether the caller has attached a note.
-func (w *write[Note]) followed() bool {
+// hasNote reports whether the caller has attached a note.
+func (w *write[Note]) hasNote() bool {
 	var none Note
 	return w.note != none
 }
@@ -69,7 +69,7 @@ func (f *keyTracker[Note]) end(producer int64, committed bool) {
 		f.pendingCount--
 		if committed {
 			f.apply(w.key, w.write)
-		} else if w.followed() {
+		} else if w.hasNote() {
 			f.onReplace(w.write, write[Note]{})
 		}
 	}
@@ -85,13 +85,13 @@ func (f *keyTracker[Note]) apply(k key, w write[Note]) {
 		if overtaken {
 			old, w = w, old
 		}
-		if old.followed() {
+		if old.hasNote() {
 			w.note = f.onReplace(old, w)
 		}
 	}
 	// An open transaction may still commit a lower offset of this key, which must not win over w.
 	mayOvertake := len(f.pending) > 0 || overtaken
-	if mayOvertake || w.followed() {
+	if mayOvertake || w.hasNote() {
 		f.latest[k] = w
 	} else {
 		delete(f.latest, k)

@@ -16,7 +16,7 @@ func TestAnOvertakenTransactionLeavesNoLatestValue(t *testing.T) {
 	f.add(&transactional, k, write[bool]{offset: 1, note: true})
 	f.add(&plain, k, write[bool]{offset: 2})
 	f.end(producer, true)
-	if latest := f.latest[k]; latest.followed() {
+	if latest := f.latest[k]; latest.hasNote() {
 		t.Errorf("offset %d counts as the latest value", latest.offset)
 	}
 }

@@ -64,6 +64,7 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 			default:
 				b, err := f.overlappedBatch(source, s.held.to)
 				if err != nil {
+					chunk.Release()
 					return err
 				}
 				if b != nil {

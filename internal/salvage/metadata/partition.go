@@ -27,8 +27,8 @@ type Partition struct {
 // the copy only has those that were in sync last.
 func (p *Partition) InSync() []int32 { return electable(p.Partition) }
 
-// Leads returns the replica that leads after startup, −1 if there is none.
-func (p *Partition) Leads() int32 {
+// LeaderAfterStartup returns the replica that leads after startup, −1 if there is none.
+func (p *Partition) LeaderAfterStartup() int32 {
 	if in := p.InSync(); p.Leader < 0 && len(in) > 0 {
 		return in[0]
 	}
@@ -38,7 +38,7 @@ func (p *Partition) Leads() int32 {
 // LeaderReplica returns the directory of the leader, nil if it isn't in the log
 // dirs.
 func (p *Partition) LeaderReplica() *Replica {
-	if at := slices.IndexFunc(p.Held, func(r *Replica) bool { return r.Node == p.Leads() }); at >= 0 {
+	if at := slices.IndexFunc(p.Held, func(r *Replica) bool { return r.Node == p.LeaderAfterStartup() }); at >= 0 {
 		return p.Held[at]
 	}
 	return nil

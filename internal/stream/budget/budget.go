@@ -152,10 +152,10 @@ func (s *Share) Proportionate(compressed int) int64 {
 	return s.run.limits.Ratio * int64(compressed)
 }
 
-// Unfold asks for permission to decompress n more bytes than Proportionate allows, and returns how many are granted.
+// TakeSpare asks for permission to decompress n more bytes than Proportionate allows, and returns how many are granted.
 // They come from Limits.Spare, which the whole run shares. Unfold waits until all previous units are done, so that the
 // result doesn't depend on scheduling. The error is ErrSpent or ErrStopped.
-func (s *Share) Unfold(n int64) (int64, error) {
+func (s *Share) TakeSpare(n int64) (int64, error) {
 	r := s.run
 	r.mu.Lock()
 	defer r.mu.Unlock()

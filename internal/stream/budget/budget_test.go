@@ -89,7 +89,7 @@ func TestUnfoldInOrder(t *testing.T) {
 		for i := range granted {
 			var unit context.Context
 			unit, turns[i] = budget.Unit(ctx)
-			go func() { granted[i], _ = budget.Of(unit).Unfold(30) }()
+			go func() { granted[i], _ = budget.Of(unit).TakeSpare(30) }()
 		}
 		for _, turn := range turns {
 			turn()
@@ -107,7 +107,7 @@ func TestInterrupt(t *testing.T) {
 	unit, _ := budget.Unit(context.WithoutCancel(ctx))
 	got := make(chan error)
 	go func() { got <- budget.Of(unit).Hold(11) }()
-	go func() { _, err := budget.Of(unit).Unfold(1); got <- err }()
+	go func() { _, err := budget.Of(unit).TakeSpare(1); got <- err }()
 	if budget.Of(unit).Stopped() {
 		t.Error("stopped too early")
 	}

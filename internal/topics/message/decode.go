@@ -169,7 +169,7 @@ func (d *decoder) value(v *Value, f *Field, element string) {
 	*v = Value{}
 	v.Kind = f.Kind
 	if d.values++; d.values > maxValues {
-		d.tooLarge()
+		d.failTooLarge()
 	}
 	switch f.Kind {
 	case Bool:

@@ -60,8 +60,8 @@ func (r *reader) fail(format string, args ...any) {
 	}
 }
 
-// tooLarge fails because the message has more values than kafsck is willing to hold.
-func (r *reader) tooLarge() {
+// failTooLarge fails because the message has more values than kafsck is willing to hold.
+func (r *reader) failTooLarge() {
 	r.fail("more than %d values in one message", maxValues)
 	r.err.TooLarge = true
 }
