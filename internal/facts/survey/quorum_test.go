@@ -38,7 +38,7 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 	for _, c := range []row[refetch, string]{
 		{"two of three run without it", nil, ""},
 		{"its files name no voter", func(r *refetch) { r.own, r.voters = nil, nil }, ""},
-		{"the output of another cluster", func(r *refetch) { r.voters = nodes(1, 8, 9) }, "other controllers"},
+		{"the output of another cluster", func(r *refetch) { r.voters = nodes(1, 8, 9) }, "another cluster"},
 		{"saved while it ran", func(r *refetch) { r.quorum = quorumOf(running(2), running(3), running(1)) }, "running"},
 		{"saved before its last record", func(r *refetch) { r.own = ownLog(outputTime+1, 100) }, "older"},
 		{"the leader has less than it", func(r *refetch) { r.own = ownLog(outputTime, 101) }, "shorter"},
@@ -46,7 +46,7 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 		{"a cut that leaves a majority", func(r *refetch) { r.quorum = quorumOf(running(2), running(3)) }, ""},
 		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, "caught up"},
 		{"another voter has stopped since", func(r *refetch) { r.stopped = oneOf(1, 3) }, "stopped now"},
-		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "only --leaders"},
+		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "also needs the list of topics"},
 		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "has no topic"},
 	} {
 		r := refetch{
