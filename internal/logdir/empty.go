@@ -27,11 +27,11 @@ func (l *listing) asEmpty(path string) error {
 	}
 	const causes = "It may be a new disk, a disk that isn't mounted, or the wrong path"
 	if len(l.dirs) == 0 {
-		return &emptyError{fmt.Sprintf("%s %v. %s", path, ErrEmpty, causes)}
+		return &emptyError{fmt.Sprintf("%s: this directory %v. %s", path, ErrEmpty, causes)}
 	}
 	why := causes
 	if found, err := l.fs.readDir(l.dirs[0].Path); err == nil && !found.isEmpty() {
 		why = "A file system check has put files there, which you can search with kafsck salvage --carve"
 	}
-	return &emptyError{fmt.Sprintf("%s %v except for %s. %s", path, ErrEmpty, lostAndFound, why)}
+	return &emptyError{fmt.Sprintf("%s: this directory %v except for %s. %s", path, ErrEmpty, lostAndFound, why)}
 }
