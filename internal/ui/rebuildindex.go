@@ -47,7 +47,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	}
 	if p.Format == Table {
 		p.Table([]string{"file", "kind", "entries", "bytes", "before", "identical", "written"}, v.rows)
-		p.noteBelowTable(`"entries" and "bytes" describe the rebuilt file, "before" counts the entries of the old one, and "identical" compares the two.`)
+		p.noteBelowTable(`"entries" and "bytes" describe the rebuilt file, "before" counts the entries of the old one ("-" if there is none to read), and "identical" compares the two.`)
 	}
 	v.summary()
 	if p.Quiet {
