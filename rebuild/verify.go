@@ -15,8 +15,9 @@ import (
 // errVerify means that a newly written index has a wrong entry.
 var errVerify = errors.New("verify")
 
-// verify checks a written index like sanity-check: against the log or, if log
-// is nil, by itself.
+// verify reads back a new index before it gets its final name, and checks it as kafsck sanity-check would. f and
+// size are the index, base is the segment's base offset, and log is the open .log. If log is nil, only the index's
+// own consistency is checked.
 func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base int64, log *source) error {
 	index, logEntry := pendingEntry(base, kind.Suffix()), pendingEntry(base, ".log")
 	segment := logdir.Segment{BaseOffset: base}
@@ -45,6 +46,7 @@ func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base 
 	}
 	for _, wrong := range x.Findings {
 		// A finding without a position is about the file as a whole, and doesn't make an entry wrong.
+		// It only counts if it says that the file couldn't be checked (Unchecked).
 		if wrong.Position >= 0 || wrong.Code.Unchecked() {
 			return fmt.Errorf("%w: slot %d: %s: %s", errVerify, wrong.Slot, wrong.Code, wrong.Message)
 		}
@@ -53,7 +55,7 @@ func verify(ctx context.Context, kind indexfile.Kind, f io.ReaderAt, size, base 
 }
 
 // pendingEntry returns a made-up directory entry for a file that doesn't have its final name yet. The
-// check opens it through the Open option above, so the path never has to exist.
+// check opens it through the Open option in verify, so the path never has to exist.
 func pendingEntry(base int64, suffix string) *logdir.Entry {
 	name := fmt.Sprintf("%020d%s", base, suffix)
 	return &logdir.Entry{Name: name, Path: filepath.Join("new", "partition-0", name), File: logdir.ParseName(name)}

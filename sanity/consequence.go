@@ -2,10 +2,12 @@ package sanity
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// batchConsequence describes the consequence of a fault inside a batch whose
-// checksum is right. Recovery checks only size and checksum: it keeps such a
-// batch, and reading its records fails (LogSegment.recover,
-// DefaultRecordBatch).
+// batchConsequence says what brokers and consumers do about a fault inside a batch whose checksum is right. The
+// key is the code of the fault, and the text becomes the field Broker of its finding.
+//
+// Log recovery at startup checks only the size and the checksum of a batch. So it keeps such a batch, and the
+// fault only shows when its records are read (LogSegment.recover, DefaultRecordBatch). BatchCRCMismatch here means
+// a wrong checksum of a message inside a compressed wrapper of format v0 or v1, whose own checksum is right.
 var batchConsequence = map[finding.Code]string{
 	finding.BatchBadCodec:             "recovery keeps the batch; consumers fail with \"Unknown compression type\" and can't continue",
 	finding.BatchUnknownAttributes:    "the broker ignores the unknown bits, because it uses only the low seven",

@@ -14,6 +14,11 @@ import (
 // before the log, each snapshot must be complete, and the records must replay. "Checkpoint" here means
 // a KRaft snapshot, whose name ends in .checkpoint. env.marker is the suffix of a directory that is not in use, such
 // as -delete, and env.live means that a node is running on the log dir.
+//
+// A partitionCheck (p) checks one partition directory. p.p is its listing, in which Checkpoints are the KRaft
+// snapshots, Leftovers the files with a suffix such as .deleted, and Other the unknown names. The BaseOffset in a
+// snapshot's name is the offset up to which it covers the log. In a finding, Message describes the fault, and
+// Broker what a node does because of it.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
@@ -89,7 +94,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 	}
 	defer f.Close()
 	p.countFile(size)
-	combiner := newCombiner(p.report)
+	combiner := newCombiner(p.report) // merges a series of like faults into one finding
 	bad := func(position int64, format string, args ...any) {
 		x := finding.At(finding.KRaftCheckpointMalformed, e.Path)
 		x.Position = position
@@ -122,13 +127,14 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 			bad(b.Position, "%s: %s", out.faults[i].Code, out.faults[i].Message)
 			k.damaged = true
 		}
+		// If the user named a Kafka release, report control records that it doesn't know.
 		if what := p.c.release.kraftUnknown(b, &out); what != "" {
 			bad(b.Position, "%s", what)
 		}
 		k.batch(b, e, prober, bad)
 	}
 	switch {
-	case k.damaged:
+	case k.damaged: // already reported, and it may explain a missing footer
 	case k.batches == 0:
 		bad(0, "the snapshot has no batches")
 	case !k.endsWithFooter:
@@ -140,11 +146,13 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 type kraftWalk struct {
 	awaitsHeader   bool // the header record has not been read yet
 	endsWithFooter bool // the last record was a footer
-	damaged        bool
+	damaged        bool // damage was reported, so faults that may follow from it are not
 	batches        int
-	next           int64
+	next           int64 // the base offset that the next batch should have
 }
 
+// batch checks the offset and the epoch of the next batch, and looks for the header and the footer. It calls bad
+// with the position and the description of each fault.
 func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober, bad func(int64, string, ...any)) {
 	k.batches++
 	if b.Offset != k.next && !k.damaged {
@@ -181,9 +189,12 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 // metadataReplay reports the records at which a node's replay of its metadata log fails
 // (MetadataLoader, QuorumController.replay), unless other damage explains them.
 func (p *partitionCheck) metadataReplay() {
+	// Only replay a metadata log that a stopped node is going to load, and only if the check is asked to decode
+	// records.
 	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
 		return
 	}
+	// OwnMetadata replays this log dir's metadata log, and Damage has the faults that the replay met.
 	own, _ := p.c.store.OwnMetadata(p.p.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return

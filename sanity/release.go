@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// release is the release of the broker that is going to read the files, if the
-// caller names one. What it can't read becomes a finding. For the other
-// findings, it describes what this release does about them. A nil release
-// changes nothing.
+// release is the Kafka release of the broker that is going to read the files, if the caller names one. Anything
+// that this release can't read becomes a finding. For the other findings, it corrects the field Broker, which says
+// what a broker does about the fault, and sometimes the severity. A nil release changes nothing.
 //
 // The differences between releases are in three tables: releaseBatches (the
 // content of batches), releaseConsequences (the consequences of findings) and
@@ -52,11 +51,14 @@ func (r *release) is(releases kafkaversion.Range) bool { return r != nil && rele
 // name returns for example "Kafka 2.3".
 func (r *release) name() string { return "Kafka " + r.version.Name() }
 
-// addConsequences adds to the findings of a unit what the release does about them.
+// addConsequences adjusts the findings of a unit (a file, a partition, or a log dir's own files) to the release.
+// For each finding, the first rule for its code applies whose condition holds. The condition can depend on u.env,
+// which says for example whether the broker is running or has stopped cleanly.
 func (r *release) addConsequences(u *unitResult) {
 	if r == nil {
 		return
 	}
+	// A release from before time indexes doesn't miss one.
 	u.report.drop(func(f *finding.Finding) bool {
 		return f.Code == finding.TimeIndexMissing && !releaseReads(logdir.KindTimeIndex, r.version)
 	})
@@ -84,6 +86,8 @@ func releaseReads(kind logdir.Kind, v kafkaversion.Version) bool {
 // downgradeIfIgnored reports whether the release ignores the file of the finding. If so, it
 // makes the finding an info.
 func (r *release) downgradeIfIgnored(f *finding.Finding) bool {
+	// These findings aren't about a file's content, but say that it couldn't be checked, is left over or is
+	// misnamed.
 	if f.Code.Unchecked() || f.Code == finding.FileLeftover || f.Code == finding.FileName {
 		return false
 	}

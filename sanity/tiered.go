@@ -12,6 +12,11 @@ import (
 // With tiered storage, a broker can only serve the remote segments of a partition if remote storage is
 // enabled in its configuration, and leader-epoch-checkpoint covers their offsets. This file checks
 // both.
+//
+// A partitionCheck (p) checks one partition directory, and p.p is its listing. bounds.LogStart is the first offset
+// that consumers can fetch, and bounds.LocalStart the first one on this disk. bounds.Tiered means that they
+// differ, so the offsets between them are only in remote storage. In a finding, Message describes the fault, and
+// Broker what the broker does because of it.
 
 // tiered reports what keeps a broker from serving the remote offsets of a partition.
 func (p *partitionCheck) tiered() {
@@ -29,11 +34,13 @@ func (p *partitionCheck) tiered() {
 	// offset may be older than the epochs.
 	_, listed := p.p.Checkpointed(logdir.KindLogStarts)
 	switch entries := epochs.Value.Entries; {
+	// config is the broker's server.properties, if it is known. Remote is the topic's remote.storage.enable.
 	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
 		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent(): // nothing is remote, or the damaged file has its own finding
 		return
+	// There are no leader epochs, or the first one begins after the log start.
 	case len(entries) == 0, listed && p.env.closedCleanly && entries[0].StartOffset > bounds.LogStart:
 		if len(entries) > 0 {
 			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)

@@ -10,6 +10,11 @@ import (
 )
 
 // This file is about replicas that the operator has put on another disk than their log dir.
+// The directory of such a replica is "attached": it is a symbolic link or a mount point.
+//
+// The functions only plan. They return changes that package journal carries out later, in a way that can be
+// undone: MoveAway moves a file or a directory into the journal's own directory. r.Listing has the files of the
+// replica, and p.ID is the topic id.
 
 // isAttached reports whether the replica's directory is a link or a mount point. Moving a link
 // would leave the old files where they are, and a mount point can't be moved.
@@ -30,8 +35,9 @@ func (p *partition) takingAway(r *replica) []journal.Change {
 	return append(changes, p.emptyReplica(r))
 }
 
-// emptyReplica writes the one file that a replica without records needs. A broker takes a
-// directory without its topic id for a stray.
+// emptyReplica returns the change that writes the one file which a replica without records needs. That is
+// partition.metadata, because a broker renames a directory without a topic id to -stray. If there is no topic id,
+// it is an empty first segment.
 func (p *partition) emptyReplica(r *replica) journal.Change {
 	if p.ID == statefile.ZeroUUID { // before Kafka 2.8
 		return journal.Write(filepath.Join(r.Path, logdir.FileName(0, logdir.KindLog)), []byte{})

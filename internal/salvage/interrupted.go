@@ -13,6 +13,12 @@ import (
 // This file finds the transactions whose commit or abort marker may be lost. It is given the batches and
 // the lost ranges of a log in offset order, and notes each transaction that is open at such a range. Their
 // outcomes are decided later.
+//
+// For example, a producer writes transactional batches at offsets 10 and 30, and a commit marker at 40, and the
+// offsets 15 to 20 are lost. That may be one committed transaction. But the hole may also have had an abort marker
+// for offset 10. So the batches before the hole form a "stretch", whose outcome is decided separately.
+//
+// An intact.Entry (k) is a usable batch, with its First and Last offsets and its number of Records.
 
 // stretch is a series of batches of one transaction, with holes (lost offset ranges) between it
 // and the producer's next batch. The transaction's marker may have been in one of the holes.
@@ -53,12 +59,14 @@ func newInterruptions() *interruptions {
 	return &interruptions{open: map[int64]*interrupted{}, coordinator: map[int64]int32{}}
 }
 
+// hole notes a lost range, if any transaction is open there.
 func (n *interruptions) hole(h hole) {
 	if len(n.open) > 0 {
 		n.holes = append(n.holes, h)
 	}
 }
 
+// add handles the next batch of the log. A transaction that ends without having met a hole is forgotten.
 func (n *interruptions) add(k *intact.Entry) {
 	b := &k.Batch
 	if !b.IsTransactional() || k.Records == 0 {
@@ -91,6 +99,8 @@ func (n *interruptions) add(k *intact.Entry) {
 
 // end returns the interrupted transactions, given the log end offset.
 func (n *interruptions) end(offset int64) []*interrupted {
+	// The offsets after the end count as one more hole, because the marker of an open transaction may be lost
+	// there.
 	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
@@ -114,6 +124,8 @@ func (t *interrupted) endStretch(holes []hole, next int64) *stretch {
 	return &t.stretches[len(t.stretches)-1]
 }
 
+// add adds a data batch to the transaction. If there were holes since its previous batch, this one begins a new
+// stretch.
 func (t *interrupted) add(k *intact.Entry, holes []hole) {
 	b := &k.Batch
 	if s := t.endStretch(holes, k.First); s != nil {
@@ -121,6 +133,8 @@ func (t *interrupted) add(k *intact.Entry, holes []hole) {
 		for _, h := range s.holes {
 			lostOffsets += h.Last - h.First + 1
 		}
+		// Each record takes one offset and one sequence number, whereas a marker takes only an offset. If the
+		// sequence jumps from 4 to 11 across 6 lost offsets, all 6 were this producer's records.
 		skippedSequences := int64(b.BaseSequence) - int64(s.last.LastSequence()) - 1
 		s.spansHoles = s.last.ProducerEpoch == b.ProducerEpoch && skippedSequences == lostOffsets
 	}

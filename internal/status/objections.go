@@ -15,10 +15,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file collects the objections to the preconditions of a safe startup. The reason of an objection may
-// become the "start?" line, and people act on that line alone. So no reason may permit a startup, not even
-// under a condition. A finding code's Claim is the precondition that it puts in question. Of a problem, Stops means
-// that startup fails, Lost that it loses records, and Cut that it truncates the log.
+// This file collects the objections to the preconditions of a safe startup, such as that the broker can load its
+// files, or that it has all its partitions. An objection either refutes a precondition, or leaves it open because
+// it can't be verified. The reason of an objection may become the "start?" line in the output of kafsck status,
+// and people act on that line alone. So no reason may permit a startup, not even under a condition.
+//
+// A repair.Remedy (p) is a problem together with what a repair would do about it. Its Code names the kind of
+// fault, and Code.Claim is the precondition that this puts in question. Stops means that startup fails, Lost that
+// it loses records, Cut that it truncates the log, and Absent that the partition's directory is missing. Records
+// is the number of records at stake, or −1 if unknown. Unseen are the brokers whose replicas weren't compared, and
+// AllSeen means that every replica is known to have been.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
@@ -33,7 +39,8 @@ func leavesOpen(precondition finding.Precondition, reason string) *objection {
 	return &objection{Objection: facts.Objection{Precondition: precondition, Reason: reason}}
 }
 
-// objections returns all of them, the most important first.
+// objections returns all objections, the most important first. ofPlan are those that planning the repair has
+// found.
 func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	for _, p := range s.Problems {
 		all = append(all, objectionsOf(p)...)
@@ -64,12 +71,13 @@ func (s *Report) runningReason() string {
 	return "a controller is running already"
 }
 
-// allRunning reports whether no broker is left that could be started.
+// allRunning reports whether no broker is left that could be started. It is false for a forecast, which asks about
+// the next startup even if the broker is running now.
 func (s *Report) allRunning() bool {
 	return s.Live && !s.Forecasts() && !slices.ContainsFunc(s.Dirs, (*facts.LogDir).Stopped)
 }
 
-// onlyRunning reports whether a running broker is the reason against startup, and no damage.
+// onlyRunning reports whether the only reason against startup is that the broker is already running.
 func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damaged }
 
 func (s *Report) runsOrMayStart() bool { return s.Start == facts.Yes || s.onlyRunning() }
@@ -88,6 +96,8 @@ func objectionsOf(p *repair.Remedy) []*objection {
 		precondition = finding.NeedsLoadableFiles
 	}
 	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
+	// A replica whose log is truncated or damaged lacks records, and must not become the leader. That is a second
+	// precondition, which the same problem leaves open.
 	isShort := p.Cut || p.Code.Class().HarmsLog()
 	if isShort {
 		mayLead := leavesOpen(finding.NeedsNoShortLeader, reason)
@@ -105,6 +115,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	if p.Records >= 0 {
 		records = text.Count(p.Records, "record")
 	}
+	// Records counts offsets, and in a compacted topic some of them may have had no record any more.
 	if p.Records > 1 && p.Compacted && p.Code == finding.RecordsMissing {
 		records = "up to " + records
 	}
@@ -142,6 +153,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 // missingRecords calls records lost only if no replica is left that may have them.
 func missingRecords(p *repair.Remedy, name, records string) string {
 	switch {
+	// WaitsFor is the decision that the repair needs from the operator. Its IgnoredLogs are logs that the broker
+	// doesn't load, but that may have the records.
 	case p.WaitsFor != nil && len(p.WaitsFor.IgnoredLogs) > 0:
 		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.IgnoredLogs[0])
 	case len(p.Unseen) > 0:

@@ -11,6 +11,7 @@ import (
 // The rules for a broker's directories would raise false alarms there, so this file tells the two
 // apart. A target is a path that the run reads. A folder with segments is listed as a partition
 // even if its name isn't TOPIC-PARTITION; its HasName is then false.
+// A target's Dir is set if it is a log dir, and its Partition if it is listed as a partition.
 
 // isFolderOfLogDirs reports whether a target is a folder of log dirs that only looks like a
 // partition because it also has loose segments.
@@ -24,8 +25,10 @@ func (s *Store) isFolderOfLogDirs(folder *logdir.Target) bool {
 	})
 }
 
-// isLooseFolder reports whether the search for log dirs has also found a folder that has
-// neither the name nor the small files of a partition.
+// isLooseFolder reports whether a target is just a folder with segments, and no partition. That is so if it has
+// log dirs below it. It is also so if the search below a path found it along with real log dirs, and it has
+// neither a partition's name, nor partition.metadata, nor leader-epoch-checkpoint. The second rule doesn't apply
+// to a folder that the user named.
 func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 	p := folder.Partition
 	if p == nil || p.HasName || slices.Contains(s.givenPaths, folder.Path) {
@@ -39,6 +42,7 @@ func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 // one will. Otherwise it is a folder of fixtures, in which a name that would stop a broker is
 // no fault. d may be nil.
 func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
+	// s.properties is the broker's server.properties, if the user gave one.
 	return d.OfBroker() || d != nil && s.properties != nil && s.isConfigured(d)
 }
 

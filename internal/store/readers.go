@@ -1,7 +1,8 @@
 package store
 
-// Each partition that is being read holds its parsed indexes, up to 7 MiB for a segment
-// of the usual size. These bounds keep the memory independent of the cores.
+// These constants limit how many partitions a command works on at a time. Each partition that is being read holds
+// its parsed indexes, up to 7 MiB for a segment of the usual size. Fixed limits keep the memory from growing with
+// the number of cores. s.Workers is the number of cores that the run may use.
 const (
 	mostReaders = 8
 	waiters     = 16
@@ -10,8 +11,8 @@ const (
 // Readers returns how many partitions may be read in full at a time.
 func (s *Store) Readers() int { return min(s.Workers(), mostReaders) }
 
-// Waiters is like Readers, for work that mostly waits for small reads. That benefits from more
-// goroutines than cores, unless the run is limited to one worker.
+// Waiters returns how many partitions may be handled at a time by work that mostly waits for small reads, such as
+// a quick check. That benefits from more goroutines than cores, unless the run is limited to one worker.
 func (s *Store) Waiters() int {
 	if s.Workers() == 1 {
 		return 1

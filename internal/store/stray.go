@@ -15,6 +15,18 @@ import (
 // They are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it
 // to the targets that the command reads, or records why it isn't read, so that the result can say
 // so.
+//
+// A PATH is an argument of the command. A target is something that the command reads: a log dir (Dir), a Partition
+// or a File. The Scope says which kinds of files the command reads, and the filter which partitions the user
+// chose.
+//
+// A Reading says whether a file is read, and if not, why. Whole means that it is read. NotChosen means that the
+// user's selection excludes it, NotNeeded that the result doesn't depend on it, OnlyIfNamed that it is only read
+// as a PATH of its own, and NotRead that it is left out for the reason in cause.
+//
+// A file's form follows from clues, which are its name and its first bytes. plainSegment is a log or an index with
+// the name that a broker gives it, otherIndex is a renamed or compressed index, and notKafkas is anything that the
+// search ignores.
 
 // stray is a file that looks like a segment, an index or an archive, and belongs to no target.
 type stray struct {
@@ -144,6 +156,7 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 	inPartition := s.isPartition(dir)
 	for _, name := range names {
 		parsed := logdir.ParseName(name)
+		// Files with Kafka's own names are read as part of their partition.
 		if inPartition && (parsed.HasOffset || parsed.Canonical) {
 			continue
 		}
@@ -169,6 +182,7 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 func (s *Store) straysByName() (strays []stray) {
 	search := s.newStraySearch()
 	byName := func(c clues) form {
+		// Only consider archives, and names with 20 digits and the extension of a segment's file (numbered).
 		if c.numbered == logdir.KindUnknown && !c.archive {
 			return notKafkas
 		}
@@ -192,6 +206,7 @@ func (s *straySearch) adoptBelow(root string) {
 		failed, _ := errors.AsType[*PathError](err)
 		return failed.Path == root
 	})
+	// Don't search a PATH that failed for another reason than being neither a log dir nor a partition.
 	if failedAt >= 0 && !isForeignFolder(s.failed[failedAt]) {
 		return
 	}
@@ -210,7 +225,7 @@ func (s *straySearch) search(top string) {
 	isUnchosen := func(dir string) bool { return s.unchosen[filepath.Clean(dir)] }
 	s.fs.Walk(top, isUnchosen, func(dir string, names []string) {
 		if s.isPartition(dir) {
-			s.inventory.names[filepath.Clean(dir)] = names
+			s.inventory.names[filepath.Clean(dir)] = names // the inventory tracks which files the run has read
 		}
 		s.adoptIn(dir, names)
 	})
@@ -286,10 +301,11 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	base := t.File.File.BaseOffset
 	file.offsets = OffsetsOf(p, base)
-	return p.Next(base-1) == base
+	return p.Next(base-1) == base // Next returns the first base offset above its argument
 }
 
-// mount unpacks a stray, and reports whether it is an archive. If it can't, the stray stays unread.
+// mount unpacks a stray, and makes its content appear under the stray's own path. It reports whether the stray is
+// an archive, and not a single compressed file. If it can't be unpacked, the stray stays unread.
 func (s *straySearch) mount(file *stray) (isArchive bool) {
 	if s.depth == deepestArchive {
 		file.reading = NotRead
@@ -319,7 +335,7 @@ func (s *straySearch) adoptFiles(dir string, files []*stray) {
 	}
 	for _, file := range files {
 		path := file.path
-		if s.options.IndexMeansLog {
+		if s.options.IndexMeansLog { // the command reads an index's log instead of the index
 			path = s.logFor(path)
 		}
 		if s.covered[filepath.Clean(path)] == nil {
@@ -330,8 +346,8 @@ func (s *straySearch) adoptFiles(dir string, files []*stray) {
 
 // adoptArchive searches an archive as if it were a PATH. One without Kafka's files is no error.
 func (s *straySearch) adoptArchive(path string) {
-	s.unpackInPlace(path)
-	found, err := s.fs.Find(path)
+	s.unpackInPlace(path)         // lets compressed segments in it take their places in their partitions
+	found, err := s.fs.Find(path) // the log dirs and partitions in it
 	if err != nil {
 		s.failed = append(s.failed, &PathError{path, err})
 		return

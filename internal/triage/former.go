@@ -13,9 +13,15 @@ import (
 // A baseline is the saved output of an earlier sanity-check, whose findings no longer fail a run. Older
 // releases of kafsck reported some faults under other codes. This file matches those with today's
 // findings, so that an upgrade doesn't make known faults look new.
-// A line is one finding in the baseline. portable normalises the slashes of a path, and value turns null into −1.
+//
+// The output is one JSON object for each finding (a line), followed by a summary. Only the summary has the version
+// of the format, and the older releases wrote none. A slot is the number of an entry in an index file. One finding
+// can cover several wrong entries: Count of them, from Slot to LastSlot.
+//
+// portable normalises the slashes of a path, and value turns null into −1.
 
-// formerCodes maps a current code to the codes with which earlier releases reported the same fault.
+// formerCodes maps a current code to the codes with which earlier releases reported the same fault. same reports
+// whether today's finding f and the old line was describe the same place.
 var formerCodes = []struct {
 	today  finding.Code
 	former []finding.Code
@@ -36,6 +42,7 @@ var formerCodes = []struct {
 		return value(was.Offset) <= f.Offset && f.LastOffset <= value(was.LastOffset)
 	}},
 	{finding.RecordsMissing, []finding.Code{finding.SnapshotMismatch}, func(f *finding.Finding, was *line) bool {
+		// The old finding was about the producer snapshot just after the missing offsets.
 		return was.Offset != nil && stem(was.File) == fmt.Sprintf("%020d", f.LastOffset+1)
 	}},
 }
@@ -46,6 +53,7 @@ var brokenBatch = []finding.Code{
 
 func sameFile(f *finding.Finding, was *line) bool { return portable(f.File) == portable(was.File) }
 
+// stem returns a file's name up to the first dot, which for a segment's file is its base offset.
 func stem(file string) string {
 	name, _, _ := strings.Cut(path.Base(portable(file)), ".")
 	return name
@@ -56,7 +64,7 @@ func selects(codes []finding.Code, c finding.Code) bool {
 	return slices.Contains(codes, c) || c == finding.PartitionDelete && slices.Contains(codes, finding.FileLeftover)
 }
 
-// noteFormer keeps a line that may need these rules, until the summary shows which release wrote it.
+// noteFormer keeps a line that formerCodes or hadEntries may need, until the summary shows which release wrote it.
 func (b *Baseline) noteFormer(l *line) {
 	if l.Slot != nil || hasRule(finding.Code(l.Code)) {
 		b.pending = append(b.pending, *l)
@@ -116,12 +124,13 @@ func (b *Baseline) hadEntries(f *finding.Finding) bool {
 	var count int64
 	var hadFirst, hadLast bool
 	for _, was := range b.wrongEntries[portable(f.File)] {
-		if severity, _ := finding.ParseSeverity(was.Severity); severity < f.Severity { // add has checked it
+		// An old finding doesn't cover a more severe one. The severity was validated when the baseline was read.
+		if severity, _ := finding.ParseSeverity(was.Severity); severity < f.Severity {
 			continue
 		}
 		first, last := *was.Slot, max(*was.Slot, was.Detail.LastSlot)
 		if slices.Contains(outOfOrder, f.Code) {
-			first-- // of two entries in the wrong order, it blamed the second
+			first-- // of two entries in the wrong order, it blamed the second; now it may be the first
 		}
 		covers := func(slot int64) bool { return first <= slot && slot <= last }
 		hadFirst = hadFirst || covers(f.Slot)

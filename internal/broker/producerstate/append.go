@@ -8,6 +8,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file updates the producer state with one batch, as a broker does when it replays a log. A State has one
+// entry for each producer id, in the form that a producer snapshot stores. s.open has the open transactions by
+// their first offsets, s.end is the offset after the last applied batch, and s.version is the Kafka release whose
+// behaviour is simulated.
+
 const noSequence = -1
 
 // Outcome is the effect of a batch on transactions.
@@ -76,7 +81,9 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 	e.OffsetDelta = delta
 	e.FirstSequence = statefile.FirstSequence(e.LastSequence, delta)
 	e.LastTimestamp = b.MaxTimestamp
-	// The cleaner only empties batches of finished transactions, but a real broker opens a transaction for them.
+	// The cleaner only empties batches of finished transactions, and may have removed their markers. A real broker
+	// still opens a transaction for such a batch, which then never ends. With IgnoresEmptied, the batch opens
+	// none.
 	ignored := s.IgnoresEmptied && b.Count == 0
 	if !e.InTransaction() && b.IsTransactional() && !ignored {
 		outcome.Started = true
@@ -115,6 +122,8 @@ func (s *State) appendMarker(b *recordbatch.Batch, m marker) (Outcome, error) {
 		s.open.start(offset, b.ProducerID)
 	}
 	if outcome.Completed {
+		// The last stable offset moves past the marker, unless another producer's transaction is still open. Then
+		// it is the first offset of the oldest such transaction.
 		txn.LastStableOffset = offset + 1
 		if other, open := s.open.firstOfOthers(b.ProducerID); open {
 			txn.LastStableOffset = other
@@ -124,6 +133,7 @@ func (s *State) appendMarker(b *recordbatch.Batch, m marker) (Outcome, error) {
 			return outcome, s.exception(classIllegalArgument, "Attempted to complete transaction %v on partition %s which was not started", txn, s.Partition)
 		}
 	}
+	// Sequence numbers start again in a new producer epoch, so the entry forgets the producer's last batch.
 	if e.ProducerEpoch != b.ProducerEpoch {
 		e.ProducerEpoch = b.ProducerEpoch
 		e.LastSequence = noSequence

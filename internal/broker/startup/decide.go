@@ -10,13 +10,19 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The methods in this file record what the simulated broker does with each file. They change only
-// l.dir, the model of the partition directory, and never the disk. A file's origin is its name
-// before startup, and l.logs has the decision for each .log by that name. A decision's raise method only
-// sets an action that has a greater effect than the previous one. If a log is replaced, only its records from the
-// offset p.above on are lost.
+// The methods in this file record what the simulated broker does with each file. A load is one simulated startup
+// of a partition. It changes only l.dir, an in-memory model of the partition directory, and never the disk.
+//
+// A file's origin is its name before startup, or "" if the simulated broker has created it. A split divides a .log
+// into pieces, so s.log.from is the position in the original file at which a segment's log begins.
+//
+// l.logs has the decision for each .log, by its origin; p always stands for such a decision. p.raise sets the
+// action and its reason, unless p already has an action with a greater effect: Truncate replaces Recover, but not
+// Delete. If a .swap file replaces a log, p.above is the offset after the replacement's last record. Only the old
+// log's records from that offset on count as lost.
 
-// decide records what happens to a file that isn't a log.
+// decide records what happens to a file that isn't a log. If the caller has left Lost or Position unset, they get
+// the values that mean "none".
 func (l *load) decide(d Decision) {
 	if d.Lost == (Loss{}) {
 		d.Lost = NoLoss()
@@ -44,6 +50,7 @@ func (l *load) removeFile(name, reason string) {
 	l.decide(Decision{File: l.dir.abs(f.origin), BaseOffset: l.baseOf(name), Action: Remove, SizeBefore: f.size, Reason: reason})
 }
 
+// baseOf returns the offset in a file's name, or −1 if there is none.
 func (l *load) baseOf(name string) int64 {
 	if base, thrown := offsetOf(name); thrown == nil {
 		return base
@@ -64,7 +71,7 @@ func (l *load) renameFile(from, to, reason string) error {
 				end = max(end, b.LastOffset()+1)
 				return true, nil
 			})
-			var thrown *indexfile.KafkaError // ignored: a broker doesn't read it
+			var thrown *indexfile.KafkaError // ignored, because a real broker doesn't read the log here
 			if err != nil && !errors.As(err, &thrown) {
 				return err
 			}
@@ -82,7 +89,8 @@ func (l *load) renameFile(from, to, reason string) error {
 	return nil
 }
 
-// removeReplaced deletes a file whose content below an offset is in the .swap file named by.
+// removeReplaced deletes a file because a .swap file replaces it. by is the name of that .swap file, which covers
+// the offsets less than below.
 func (l *load) removeReplaced(name, by string, below int64) {
 	f := l.dir.files[name]
 	l.removeFile(name, reasonReplaced)
@@ -102,7 +110,9 @@ func (l *load) recordReplaced(s *segment, by string, below int64) {
 	}
 }
 
-// recordRecovery records the result of a segment's recovery.
+// recordRecovery records the result of a segment's recovery. reason says why the broker recovered the segment.
+// r.Failure is an exception that makes the recovery fail, and r.Caught one that the broker catches and answers by
+// truncating the log.
 func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	p := l.logs[s.log.origin]
 	if p == nil {
@@ -117,6 +127,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 		if r.Caught != nil {
 			p.Text = r.Caught.Error()
 		}
+		// This exception comes from a commit or abort marker that can't be decoded.
 		if r.Caught != nil && strings.HasSuffix(r.Caught.Class, ".InvalidRecordException") {
 			p.Reason = "control-malformed"
 		}
@@ -143,6 +154,8 @@ func (l *load) recordDeleted(s *segment, reason string) {
 	}
 }
 
+// recordSplit records that the broker splits a segment whose offsets are too far above its base offset. The
+// recorded position is where the first piece ends.
 func (l *load) recordSplit(s *segment, pieces []piece) {
 	if p := l.logs[s.log.origin]; p != nil {
 		p.raise(Split, "offset-overflow")

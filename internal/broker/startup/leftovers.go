@@ -19,9 +19,11 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 	smallest := int64(math.MaxInt64) // the lowest offset of a .cleaned file
 	var cleaned []string
 	for _, name := range l.dir.names() {
-		// Before 3.0, a broker ignores a .swap file that isn't a log or an index.
+		// Before 3.0, a broker ignores a .swap file that isn't a log or an index. l.exts returns the extensions of
+		// those.
 		countsAsSwap := !l.options.Version.Before(3) || hasSuffix(strings.TrimSuffix(name, sufSwap), l.exts())
 		switch {
+		// The broker deletes .deleted files here, except for KRaft snapshots (.checkpoint.deleted).
 		case strings.HasSuffix(name, sufDeleted) && !strings.HasSuffix(name, checkpointDeleted):
 			l.removeFile(name, reasonLeftover)
 		case strings.HasSuffix(name, sufCleaned):
@@ -62,6 +64,10 @@ func (l *load) removeTemporary() (swaps []string, err error) {
 
 // completeSwaps deletes the segments that the .swap files replace, and renames
 // the .swap files.
+//
+// A file is replaced if the offset in its name is among those that the .swap files cover. For example, if
+// 100.log.swap has the offsets 100 to 299, the files of the segments 100 and 200 are deleted, and segment 300
+// stays.
 func (l *load) completeSwaps(swaps []string) error {
 	// The .log.swap files cover the offsets from low up to high.
 	low := int64(math.MaxInt64)
@@ -88,9 +94,11 @@ func (l *load) completeSwaps(swaps []string) error {
 		firstSwap = cmp.Or(firstSwap, name)
 	}
 	for _, name := range l.dir.names() {
+		// thrown is the exception for a name without an offset. Here such a file is skipped, whereas l.offsetOf
+		// above makes the load fail.
 		offset, thrown := offsetOf(name)
 		if thrown == nil && !strings.HasSuffix(name, sufSwap) && offset >= low && offset < high {
-			l.removeReplaced(name, firstSwap, high)
+			l.removeReplaced(name, firstSwap, high) // firstSwap is only for the message; records from high on are lost
 		}
 	}
 	for _, name := range l.dir.names() {

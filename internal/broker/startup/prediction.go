@@ -16,6 +16,11 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// This file has the entry point of the simulation, Partition, and its result, a Prediction. The simulation (a
+// load) repeats the steps of a broker's startup on an in-memory model of the partition directory, and never
+// changes the disk. A directory's marker is the suffix -delete, -stray or -future in its name. A finding is a
+// fault that kafsck's checks report, and its code is a name such as file-leftover.
+
 // Options describe the broker that starts, and what it knows about the
 // partition.
 type Options struct {
@@ -190,10 +195,14 @@ const (
 	reasonRebuilt    = "snapshot-rebuilt"
 )
 
-// Partition returns what a broker does with the listed partition. An error means that this can't be
-// determined, because a file can't be read or the context ended. Within a view of the partition,
-// the prediction describes that view.
+// Partition returns what a broker does with the listed partition. An error means that this can't be determined,
+// because a file can't be read or the context ended.
+//
+// It reads through a view, which keeps the files of one moment open even if a running broker renames or deletes
+// them. If the caller is already inside p.View, the prediction describes the same files as the caller's view.
 func Partition(ctx context.Context, p *logdir.Partition, o Options) (plan *Prediction, err error) {
+	// View calls the function again if it returns ErrChanged while a broker is running. View's own error means
+	// that the partition couldn't be listed again, as when the broker has deleted it.
 	gone := p.View(ctx, func(v *logdir.View) error {
 		plan, err = predict(ctx, v, o)
 		// These errors suggest that a running broker has changed the files during the simulation.
@@ -238,7 +247,7 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 		}
 	}
 	if o.replay {
-		l.dir.forgetSnapshots()
+		l.dir.forgetSnapshots() // all producer snapshots above the first segment
 	}
 	err := l.at(l.run(), "", -1) // turns the broker's exception into a *Failure
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
@@ -251,18 +260,20 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if l.epochs != nil {
 		l.prediction.Epochs = l.epochs.Entries
 	}
-	l.prediction.Snapshots = l.dir.written()
+	l.prediction.Snapshots = l.dir.written() // the producer snapshots that the simulated broker wrote
 	if o.OnlyOutcome {
 		return l.prediction, nil
 	}
+	// listChanges compares the directory before and after startup to complete Decisions, Lost, Segments, Removed
+	// and Added. The other two calls fill in PastEnd and Forgotten.
 	if err := errors.Join(l.listChanges(), l.findPastEnd(), l.findForgotten()); err != nil {
 		return nil, err
 	}
 	return l.prediction, nil
 }
 
-// failed gives the exception the name it has in the release, and records it for
-// the log that caused it.
+// failed records an exception for the log that caused it. It also gives the exception the class name that it has
+// in the simulated Kafka release.
 func (l *load) failed(f *Failure) {
 	if p := l.logs[f.origin]; p != nil {
 		p.Position = f.Position

@@ -20,12 +20,14 @@ type End struct {
 	Next int64
 	// Position is the first byte after that batch.
 	Position int64
-	// Producers means that one of the last batches has a producer id.
+	// Producers means that the first batch, or one of the last ones, has a producer id.
 	Producers bool
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
 
-	emptyPlaceholder bool // the last batch is an empty one that a repair wrote; see Placeholder
+	// emptyPlaceholder means that the last batch is one without records that kafsck repair wrote to mark lost
+	// offsets.
+	emptyPlaceholder bool
 }
 
 // readEnd reads the end of a log: from the batch that the last matching entry
@@ -53,7 +55,8 @@ func readEnd(s *logdir.Segment) (End, error) {
 			return end, err
 		}
 		if damaged && from > 0 && damage.Position == from {
-			// The entry may be wrong, not the log.
+			// The damage is exactly where the index entry points, so the entry may be wrong, not the log. Read the
+			// log again without the index.
 			s := *s
 			s.Index = nil
 			return readEnd(&s)
@@ -74,6 +77,8 @@ func (e *End) See(b *recordbatch.Batch, damaged bool) {
 		return
 	}
 	delta := b.LastOffset() - b.BaseOffset()
+	// The header of a damaged batch is only believed if the batch begins at the expected offset, and has no more
+	// records than offsets.
 	continuesLog := b.BaseOffset() == e.Next && delta >= 0 && int64(b.Count) <= delta+1
 	if damaged && !continuesLog {
 		return
@@ -100,6 +105,7 @@ func lastIndexed(s *logdir.Segment, log io.ReaderAt, size int64) int64 {
 	}
 	defer f.Close()
 	r := indexfile.NewOffsetReader(f, length, s.BaseOffset)
+	// The first n entries point inside the log. Try the last of them, then those 2, 4, 8, … entries from the end.
 	n := sort.Search(usedSlots(r), func(i int) bool {
 		e, err := r.Entry(i)
 		return err != nil || int64(e.Position) >= size

@@ -17,10 +17,15 @@ import (
 // An End describes the end of a segment's log: Position is its byte position, and Next the offset after its
 // last batch. a.End is the end offset of the whole partition, and a.p.Next returns the base offset of the
 // following segment, or −1.
+//
+// A stateBuilder (a) collects what the files of one replica show, and a.p is the listing of its directory. A
+// finding.Claim is one file's statement that an offset existed. An index is "untrimmed" while it still has its
+// preallocated zeros; the broker trims them when it rolls the segment or stops cleanly.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
 // an index that is otherwise valid is evidence.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
+	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
 		return nil
 	}
@@ -43,11 +48,15 @@ func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64
 	hasBatches := end.Next > s.BaseOffset
 	nextBase := a.p.Next(s.BaseOffset)
 	endIsConfirmed := end.Next == nextBase || a.closedAt(end.Next)
+	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next
+	// segment nor a clean shutdown confirms that end.
 	if hasBatches && (endIsConfirmed || len(end.Damage) > 0) {
 		return 0, false
 	}
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewTimeReader(r, size, s.BaseOffset)
+		// Without batches, there is nothing to compare the entries with, so they only have to be plausible by
+		// themselves. Otherwise TimedOffsetPast also checks that the earlier entries match this log.
 		if !hasBatches {
 			offset, ok = indexcheck.LastTimedOffset(entries)
 			return
@@ -72,6 +81,8 @@ func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok 
 		} else {
 			a.withFile(s.Log, ask)
 		}
+		// If other files confirm the end of the log, the index only counts if its first entry points into this
+		// log.
 		if ok && s.Log != nil && a.endIsConfirmed(s, end) {
 			first, err := entries.Entry(0)
 			ok = err == nil && int64(first.Position) < end.Position
@@ -80,20 +91,26 @@ func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok 
 	return offset, ok
 }
 
-// endIsConfirmed reports whether other files agree with the end of a segment's log. That
-// outweighs an .index without an entry in the log, which may be another segment's.
+// endIsConfirmed reports whether other files agree with the end of a segment's log. They are then more credible
+// than an .index whose entries all point past that end, which may belong to another segment.
 func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	if end.Position > 0 && a.closedAt(end.Next) {
 		return true
 	}
-	// A broker gives both indexes their first entry together, and trims them together.
+	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
+	// whether to believe the .index. An empty .timeindex confirms an empty older segment, if the cleaner has run
+	// on the partition (Cleaned). withFile skips an empty file, so that result then stands.
 	newest := a.p.Next(s.BaseOffset) < 0
 	agrees := !newest && a.p.Cleaned() && end.Position == 0 && s.TimeIndex != nil && s.TimeIndex.Size == 0
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
+		// The time index ends within the log, and there is a producer snapshot at the log's end offset (rolledAt),
+		// as a broker writes when it rolls a segment.
 		rolledAtEnd := ok && offset < end.Next && a.rolledAt(end.Next)
+		// Or the segment was the active one at a crash: its time index is untrimmed, and the log dir has no
+		// clean-shutdown marker.
 		activeAtCrash := untrimmed && newest && !a.p.LogDir().Clean()
 		agrees = rolledAtEnd || activeAtCrash
 	})

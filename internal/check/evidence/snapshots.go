@@ -2,6 +2,10 @@ package evidence
 
 import "github.com/kafsck/kafsck/internal/finding"
 
+// This file warns about a partition whose producer snapshots (.snapshot files) are all gone. A stateBuilder (a)
+// collects what the files of one replica show: a.p is the listing of its directory, a.dir its log dir, and a.End
+// its log end offset.
+
 // producerFiles describes the files from which a broker restores the producer state of a partition.
 type producerFiles struct {
 	cleanShutdown bool
@@ -30,10 +34,13 @@ func (a *stateBuilder) snapshots() {
 		logStart:      a.logStart(),
 		logEnd:        a.End,
 	}
+	// This only matters for a topic's partition that a stopped broker is going to serve. That excludes the
+	// metadata log, and directories that are or will be renamed to -delete or -stray, or that end in -future.
 	if !a.servedAfterStartup() || !files.forgetsProducers() {
 		return
 	}
 	f := a.at(finding.SnapshotMissing)
+	// f.Message describes the fault, and f.Broker what the broker does because of it.
 	f.Offset = max(f.Offset, files.logStart)
 	f.Message = "the log has batches of idempotent producers, but there is no .snapshot file"
 	f.Broker = "the broker forgets all producers and open transactions at the next startup, so aborted records can become visible"

@@ -8,8 +8,13 @@ import (
 
 // This file gives the result of an index check for a single entry. A slot is the number of an entry in
 // its file, from 0. Offsets, Times and Txns are the checks of an .index, a .timeindex and a .txnindex.
+//
+// Each check is given the batches of the log, and its End method completes it. All three embed slots, whose states
+// has the result for each compared slot. codes translates the state of a wrong entry into the code under which
+// kafsck reports that fault in this kind of index.
 
-// Entry is the verdict on one entry, with the batch that decided it.
+// Entry is the verdict on one entry, with the batch that decided it. The zero value means that the entry wasn't
+// checked. BatchBase and BatchLast are only set if HasBatch is.
 type Entry struct {
 	Status    EntryStatus
 	Code      finding.Code // of a wrong one
@@ -27,6 +32,8 @@ type Checker interface {
 	Count() Count
 }
 
+// entry builds the verdict on a slot. The two functions depend on the kind of index: batch returns the offsets of
+// the batch that the entry was compared with, and why explains a fault.
 func (s *slots) entry(slot int, batch func(slot int) (first, last int64, ok bool), why func(slot int) string) Entry {
 	if slot >= len(s.states) {
 		return Entry{}
@@ -48,7 +55,8 @@ func (x *Times) Entry(slot int) Entry { return x.entry(slot, x.batchOf, x.why) }
 // Entry returns the verdict on a slot.
 func (x *Txns) Entry(slot int) Entry { return x.entry(slot, x.batchOf, x.why) }
 
-// KindOf returns the kind of index by the file's name, whatever suffix follows.
+// KindOf converts the kind of a file, as parsed from its name, into the kind of index. It returns false for a file
+// that isn't an index.
 func KindOf(kind logdir.Kind) (indexfile.Kind, bool) {
 	switch kind {
 	case logdir.KindOffsetIndex:

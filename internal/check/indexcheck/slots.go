@@ -15,6 +15,16 @@ import (
 // is the place of one entry in the file, counted from 0. Each check loads the entries, gives each
 // slot a state while the log is read once, and finally reports neighbouring slots with the same
 // fault as one finding.
+//
+// The key of an entry says where in the log it is compared: it is the position for an .index, the offset for a
+// .timeindex, and the offset of the abort marker for a .txnindex.
+//
+// Layout describes the file. Entries counts the slots up to the last one that isn't zero, Tail is the zero slots
+// after them (if there are any, the file is Preallocated), and Remainder is the bytes after the last whole slot.
+//
+// An End is what is known once the whole log was read. Newest means that this is the partition's last segment, and
+// Growing that a broker is writing it or that a recovery will trim its indexes. In a finding, Message describes
+// the fault, and Broker what a broker does because of it.
 
 // EntryStatus is what the log shows about an entry.
 type EntryStatus uint8
@@ -99,6 +109,7 @@ type slots struct {
 
 // load reads the entries to compare. If they are out of order in the file, it
 // also sorts them by key.
+// keep stores an entry in the caller's own list, and returns its key. It may be called twice for a slot.
 func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key int64)) error {
 	s.File, s.Kind = r.File, r.Kind()
 	var err error
@@ -115,6 +126,8 @@ func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key
 			break
 		}
 		key := keep(slot, e)
+		// This is the first entry that is out of order. The keys weren't kept so far, so read the earlier ones
+		// again.
 		if slot > 0 && key < last && keys == nil {
 			keys = make([]int64, 0, n)
 			for i := range slot {
@@ -152,11 +165,13 @@ func (s *slots) nextSlot() (int, bool) {
 	return s.next, true
 }
 
-// compareNeighbours looks for right entries that don't rise above the previous
-// one. conflict reports whether b can't follow a. Of two such entries, the
-// wrong one is the one that also contradicts the next entry, or that is right
-// only as the offset of a later batch. The next entry is looked for only within 64 slots. If there is no log,
-// unchecked entries are compared too.
+// compareNeighbours looks for entries that match the log, but don't rise above the previous entry. conflict
+// reports whether slot b can't follow slot a. If there is no log, unchecked entries are compared too.
+//
+// Of two conflicting entries, the later one is marked notRising, with two exceptions that blame the earlier one:
+// it is only rightLater while the later one is right, or it also conflicts with the entry after both while the
+// later one doesn't. For example, of the offsets 10, 90, 30, 40, the wrong one is 90. That third entry is looked
+// for only within 64 slots.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
 	counts := func(i int) bool {
 		return s.states[i] == right || s.states[i] == rightLater || withoutLog && s.states[i] == unchecked
@@ -272,7 +287,7 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 			runs[code] = r
 		}
 		if r.runs > 0 && (s.allWrongBetween(r.last, i) || r.runs == finding.MostOfCode) {
-			all[r.at].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1)
+			all[r.at].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1) // extend the finding by this slot
 			r.last = i
 			continue
 		}

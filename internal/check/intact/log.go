@@ -7,7 +7,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Log is a file of batches. A carved log is a range of batches that was found in a disk image.
+// Log is a file of batches, usually a segment's .log. It can also be "carved": a range of batches that was found
+// by searching a file of any kind, such as a disk image.
 type Log struct {
 	Path string
 	Base int64 // from its name
@@ -30,7 +31,9 @@ type Range struct {
 	EndPosition int64  `json:"endPosition"`
 }
 
-// Served returns the logs that a broker serves after its next startup.
+// Served returns the logs that a broker serves after its next startup. v has the files of a partition at one
+// moment, and v.Loaded is that partition with its complete .swap files in the place of the segments that they
+// replace.
 func Served(v *logdir.View) []*Log { return Logs(v.Logs(), v.Loaded()) }
 
 // Logs returns files as logs, by base offset. If they are segments of dir, its snapshots and
@@ -59,6 +62,7 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 // namesSegment reports whether a file is named like a segment. A negative base offset doesn't
 // count, although a broker parses it.
 func namesSegment(e *logdir.Entry) bool {
+	// RemoteID is the segment id in a name from tiered storage, as in OFFSET-ID.log.
 	isLocalLog := e.File.Kind == logdir.KindLog && e.File.RemoteID == ""
 	return isLocalLog && e.File.HasOffset && e.File.BaseOffset >= 0
 }
@@ -72,7 +76,7 @@ func Carved(fs *logdir.FS, parts []Range) *Log {
 // Entry returns the file in the listing of its directory; nil for a carved log.
 func (l *Log) Entry() *logdir.Entry { return l.entry }
 
-// Stored returns how many bytes of the log are stored on the disk.
+// Stored returns about how many bytes of the log are stored on the disk. The holes of a sparse file don't count.
 func (l *Log) Stored() (n int64) {
 	if l.entry != nil {
 		return l.entry.Stored
@@ -93,7 +97,8 @@ func (l *Log) open() (*logdir.File, int64, error) {
 	return l.fs.OpenFile(l.Path)
 }
 
-// openLogs counts the users of each open log. A log in memory is nil.
+// openLogs counts the users of each open log file. The key nil stands for data in memory, which has no file to
+// close.
 type openLogs map[*logdir.File]int
 
 // release closes a log after its last user.

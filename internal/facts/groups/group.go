@@ -40,8 +40,8 @@ type Group struct {
 	Members         []Member      `json:"-"`
 	Offsets         []Offset      `json:"-"`
 	ShareOffsets    []ShareOffset `json:"-"`
-	// Later is how many partitions only have commits after Options.At. Their earlier
-	// commits were removed by compaction, or never existed.
+	// Later counts the partitions for which all commits in the log are after Options.At, the time or offset up to
+	// which the user wants the log replayed. Their earlier commits were removed by compaction, or never existed.
 	Later int `json:"-"`
 }
 
@@ -73,11 +73,14 @@ type TopicPartitions struct {
 
 // Offset is a committed offset, or with Pending one that takes effect at the end of
 // its transaction.
+//
+// The type is also used for a history, which lists all commits of one group. There, the field Offset is −1 where a
+// commit was deleted or had expired. Log has the log start and end offsets of the consumed partition.
 type Offset struct {
 	Topic           string           `json:"topic"`
 	Partition       int32            `json:"partition"`
 	TopicID         *statefile.UUID  `json:"topicId"`
-	Offset          jsonvalue.Offset `json:"offset"` // −1 in a History if it was deleted or had expired
+	Offset          jsonvalue.Offset `json:"offset"` // −1 is null in JSON
 	LeaderEpoch     int32            `json:"leaderEpoch"`
 	Metadata        string           `json:"metadata"`
 	CommitTimestamp int64            `json:"commitTimestamp"`

@@ -26,6 +26,12 @@ import (
 // A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
 // of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
 // files show.
+// Its Node is the broker's id (−1 if unknown), Live means that the broker is running, and Broker.Has looks for a
+// partition in all available log dirs of that broker.
+//
+// Store.IsTarget means that the user gave the log dir itself, and not just a partition in it. MayLead means that a
+// replica can be elected before it has caught up. Report.LeaveOpen records that a precondition of a safe startup
+// is unverified, and Report.Withdraw removes unverified findings that another source has ruled out.
 
 // isNewDisk reports whether a known, stopped broker has never run on a log dir, so that it has no
 // "history": no checkpoints that list its partitions.
@@ -59,10 +65,12 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 		return
 	}
 	for dir, line := range g.linesOf(d.Evidence.Node()) {
-		// A line that is too old, or whose topic's settings are missing, proves nothing.
+		// A line that still has the stopped broker in its ISR may be older than the shutdown. And without the
+		// topic's settings, the rules of the election are unknown. Neither shows that the broker is electable.
 		usable := !line.InSync(d.Evidence.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
+		// The argument false means that a -future directory doesn't count as having the partition.
 		if !mayLead || g.hasPartition(d, dir, false) || !g.Store.Filter().Match(dir) {
 			continue
 		}
@@ -93,7 +101,8 @@ func (c *Cluster) takeCensus() {
 		case c.isNewDisk(d):
 			counter.checkNewDisk(d)
 		case d.Evidence.Live, d.Evidence.HasHistory(), d.Evidence.Broker.Mode == evidence.Graylog:
-			// A broker has run here. Graylog's journal has no cluster that could assign other partitions.
+			// A broker has run here. Or this is the journal of Graylog, which has Kafka's file format, but no
+			// cluster that could assign other partitions.
 			d.Census = facts.ByCheckpoints
 		}
 	}
@@ -144,6 +153,10 @@ func (u unusedDisk) census() facts.Census {
 func (c census) checkNewDisk(d *facts.LogDir) {
 	d.New = !d.Evidence.HasOwnPast() // neither a registration nor its metadata log shows an earlier run
 	againstLeaders := c.leadersOutput(d).shortcoming()
+	// OnUnseenDisks returns the partitions that the metadata assigns to log dirs of this broker that weren't
+	// given. BootstrapsTopics means that kafsck rebuild-metadata has written the topics with which the node
+	// begins. MayRefetch means that the saved state of the quorum (--quorum) lets the node start without its
+	// metadata log, and AgainstRefetch says why it doesn't.
 	d.Census = unusedDisk{
 		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),
 		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Evidence.HasHistory() }),
@@ -168,7 +181,7 @@ func (c census) checkNewDisk(d *facts.LogDir) {
 // metadataAccountsFor reports whether the KRaft metadata can serve as the list: every partition that it
 // assigns to the broker is either on disk, or missing with a known effect.
 func (c census) metadataAccountsFor(d *facts.LogDir) bool {
-	metadata := d.Evidence.PastMetadata()
+	metadata := d.Evidence.PastMetadata() // for a new disk, from another log dir of the same cluster
 	if metadata == nil {
 		return false
 	}
@@ -188,6 +201,8 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
 		r := p.On(d.Evidence.Node())
+		// r stands for the missing replica. It must be in a given log dir, and the copies of the partition must
+		// have been compared (Verdict).
 		if r == nil || r.Dir == nil || p.Verdict == nil {
 			return false
 		}
@@ -325,12 +340,16 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {
+		// The partition is offline, and this broker can be elected. The argument true assumes that the broker
+		// still knows its last broker epoch, as after a clean shutdown.
 		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
 		if waits && !d.Evidence.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
 			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return
 		}
 	}
+	// Log dirs that the broker has registered, but that weren't given, are no objection if a new disk may replace
+	// them, or if the broker's configuration lists all its log dirs (Configured).
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.Configured {
 		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))

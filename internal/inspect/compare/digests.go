@@ -10,6 +10,10 @@ import (
 // This file decides whether the copies of a partition agree, using only their digests. A digest has a
 // replica's leader epochs, and one checksum (sum) for each fixed range of offsets (cell). Copies are
 // identified by their index in the list, and "present" lists those that exist.
+//
+// In a digest, Start is the base offset of the first segment, LogStart the log start offset, and End the offset
+// after the last batch. Damaged has the offsets that can't be read. The "odd" copies are those that differ from
+// the majority.
 
 // Agreement is the result of comparing all copies of a partition.
 type Agreement string
@@ -74,6 +78,7 @@ func compareDigests(copies []*digest.Partition, byKeys []difference) digestResul
 	list = append(list, byKeys...)
 	for _, i := range present {
 		for _, r := range copies[i].Damaged {
+			// Damage below the log start doesn't count, because those records are deleted anyway.
 			if r.Last >= copies[i].LogStart {
 				list = append(list, difference{first: r.First, last: r.Last, exact: true, odd: []int{i}, lacks: true, provesLoss: true})
 			}
@@ -101,6 +106,8 @@ func divergences(copies []*digest.Partition, present []int) (result digestResult
 	for x, a := range present {
 		for _, b := range present[x+1:] {
 			d := divergence(copies[a].Epochs, copies[a].End, copies[b].Epochs, copies[b].End)
+			// d.Offset is where the epochs of the two copies part. It is ignored if it is before the start of
+			// either log.
 			if d == nil || d.Offset < max(copies[a].Start, copies[b].Start) {
 				continue
 			}
@@ -156,6 +163,8 @@ func differences(copies []*digest.Partition, present []int) (list []difference, 
 				c.copies = append(c.copies, member{i, begin, end, cells[i].At(n)})
 			}
 		}
+		// Only copies that cover the same offsets of the cell are compared, so a replica doesn't differ just
+		// because it lags.
 		d, differ := c.compare()
 		switch {
 		case differ && c.first < cleanedTo:
@@ -190,6 +199,8 @@ func combineDifferences(list []difference) digestResult {
 		lossProved = lossProved || d.provesLoss
 		result.odd = append(result.odd, d.odd...)
 	}
+	// The verdict is only Lacks if the odd copies have fewer batches at every difference, and at least one
+	// difference can't be anything but a loss. Otherwise it stays Differs.
 	if allLack && lossProved {
 		result.verdict = Lacks
 	}

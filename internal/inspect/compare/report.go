@@ -5,6 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
+// This file defines the JSON output of kafsck compare for two replicas of a partition, which are called a and b.
+// The output is a series of Range objects, followed by one Summary. Each object names its kind in the field Type.
+
 // Kind is how two replicas relate over a range of offsets.
 type Kind string
 
@@ -40,11 +43,11 @@ type Part struct {
 
 // Range is a run of offsets over which the replicas relate in the same way.
 type Range struct {
-	Type        string `json:"type"` // range
+	Type        string `json:"type"` // always "range"
 	Kind        Kind   `json:"kind"`
 	FirstOffset Offset `json:"firstOffset"`
 	LastOffset  Offset `json:"lastOffset"`
-	Reason      string `json:"reason"` // for only-a and only-b; else ""
+	Reason      string `json:"reason"` // one of the reasons above for only-a and only-b; else ""
 	Message     string `json:"message"`
 	A           *Part  `json:"a"` // null if it has no records there
 	B           *Part  `json:"b"`
@@ -64,7 +67,7 @@ type Replica struct {
 	LeaderEpoch    int32           `json:"leaderEpoch"` // the latest
 	Batches        int64           `json:"batches"`
 	Records        int64           `json:"records"`
-	Damaged        int64           `json:"damaged"` // damaged places
+	Damaged        int64           `json:"damaged"` // the number of damaged places
 }
 
 // Divergence describes where the leader epochs of the replicas diverge.
@@ -83,7 +86,7 @@ type Divergence struct {
 
 // Summary is the last object of the report.
 type Summary struct {
-	Type string  `json:"type"` // compare-summary
+	Type string  `json:"type"` // always "compare-summary"
 	A    Replica `json:"a"`
 	B    Replica `json:"b"`
 	// Number of offsets by kind of range.
@@ -97,5 +100,5 @@ type Summary struct {
 	FirstDifference Offset      `json:"firstDifference"`
 	Divergence      *Divergence `json:"divergence"`
 	Equal           bool        `json:"equal"` // the same records on both sides
-	Exit            int         `json:"exit"`  // set by the command
+	Exit            int         `json:"exit"`  // the exit code, set by the command
 }

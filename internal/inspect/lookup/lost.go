@@ -7,16 +7,22 @@ import (
 
 // A lookup returns the first record at or after its target. If a segment is missing, it would silently
 // return a later record. This file detects that case, and reports the lost offsets.
+//
+// A Result has the Target of the lookup and the record that was Found, or nil. The target is an offset, a time
+// (ByTime), or a Special value of ListOffsets, such as the earliest or the latest offset. LogEnd is −1 unless the
+// lookup had to determine it.
 
-// offsetBeforeAnswer returns an offset that the lookup has skipped, and whose record would have changed
-// the answer. It only does so between two segments or at an end of the log, where a loss leaves no
-// damaged bytes.
+// offsetBeforeAnswer returns an offset that the lookup may have skipped, and whose record could have changed the
+// answer. It only does so between two segments or at an end of the log, where a loss leaves no damaged bytes.
+//
+// For example, if a lookup of offset 150 finds the first batch of segment 200, it returns 150. If a lookup by time
+// finds that batch, it returns 199, because the time may belong to a record before the segment.
 func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 	byOffset := !r.Target.ByTime && r.Target.Special == NotSpecial
 	switch {
 	case r.Found == nil && byOffset:
 		return r.Target.Offset, true
-	case r.Found == nil:
+	case r.Found == nil: // the answer may have been in records that are lost after the end
 		return r.LogEnd, r.LogEnd >= 0
 	case r.Found.BatchPosition > 0: // the answer is in the middle of a segment
 		return 0, false
@@ -32,6 +38,7 @@ func (p *Partition) addLosses(r *Result) {
 	if !ok || !evidence.HasReached(p.listing, offset) { // no file shows that the offset was ever written
 		return
 	}
+	// LostRecords returns a finding for each proved loss that includes this offset.
 	lost := p.store.LostRecords(p.listing, offsets.Span{First: offset, Last: offset})
 	r.Lost = len(lost) > 0
 	r.Findings = append(r.Findings, lost...)

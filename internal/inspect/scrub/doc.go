@@ -2,11 +2,11 @@
 // unverified the longest. It finds bits that flipped in data that nobody reads, before a failure
 // makes this copy the last one.
 //
-// Its state directory records each segment as soon as it was read, so a killed scrub continues
-// where it stopped. A segment is identified by its path, size and modification time: cleaning it
-// or restoring a copy changes the time, a bit that flips on disk doesn't. In the active segment,
-// only the appended part is read.
+// Scrub keeps its progress in a state directory. It records each segment there as soon as it was read, so a killed
+// scrub continues where it stopped. A segment is identified by its path, size and modification time. Compaction or
+// restoring a copy changes the time, so the file then counts as a new segment. A bit that flips on disk doesn't
+// change it. In the active segment, only the appended part is read.
 //
-// The state directory also contains metrics for the node exporter, and the digest
-// by which package compare compares replicas.
+// The state directory also contains metrics for the Prometheus node exporter, and a digest: a small file with a
+// checksum for each range of offsets. Package compare uses digests to compare replicas on different machines.
 package scrub

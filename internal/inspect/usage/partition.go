@@ -12,20 +12,28 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
+// This file measures one partition directory, and assigns each of its bytes to a Reason why it is still on the
+// disk. u is the partition's entry in the report, and u.why has the bytes for each reason.
+//
+// A log (l) has the segments with the settings that decide when they go. l.limits are retention.ms and
+// retention.bytes, or −1 where there is no known limit, and l.unknown means that the cleanup policy is unknown.
+// For a segment (g), bytes is the disk space of all its files, size is the length of its batches, and oldest and
+// largest are record timestamps, or −1. Leftovers are files with a suffix such as .deleted or .swap.
+
 // measurePartition measures a partition directory.
 func (s *scan) measurePartition(ctx context.Context, p *logdir.Partition) {
 	u := &Partition{
 		Type: "usage-partition", Path: p.Path, Partition: p.Dir.String(), Segments: len(p.Logs()), Oldest: -1, BytesADay: -1,
 		Codecs: []string{}, name: p.Dir, why: shares{},
 	}
-	sizes := s.sizes(p.Path, nil)
+	sizes := s.sizes(p.Path, nil) // nil excludes no file
 	for _, bytes := range sizes {
 		u.Bytes += bytes
 	}
 	s.report.Bytes += u.Bytes
 	s.report.Segments += u.Segments
 	s.report.Partitions = append(s.report.Partitions, u)
-	s.fail(s.explain(ctx, u, p, sizes))
+	s.fail(s.explain(ctx, u, p, sizes)) // records the error, if there is one
 }
 
 // explain divides the bytes of a partition by the reason why they are still on the disk. sizes has the
@@ -46,7 +54,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 	u.Settings = l.settings()
 	var reasons []Reason
 	if dirReason == "" {
-		reasons = l.reasons()
+		reasons = l.reasons() // one for each segment
 		s.checkRetentionEvidence(u, p, &l)
 	}
 	for i := range l.segments {
@@ -64,6 +72,8 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 			u.inheritedBytes += g.bytes
 		}
 	}
+	// Remember what holds up the cleanup: the first segment with a timestamp in the future, which blocks
+	// retention, and the first offset of the oldest open transaction, which blocks compaction.
 	if i := slices.Index(reasons, FutureTimestamp); i >= 0 {
 		u.futureSegment = l.segments[i]
 	}
@@ -84,6 +94,7 @@ func (s *scan) explain(ctx context.Context, u *Partition, p *logdir.Partition, s
 
 // checkRetentionEvidence looks for a segment which shows that the broker runs with a longer retention than
 // kafsck assumes. One such segment per broker is enough.
+// The report calls it a disproof. A broker is identified by its first log dir.
 func (s *scan) checkRetentionEvidence(u *Partition, p *logdir.Partition, l *log) {
 	dir := s.store.Evidence(p)
 	u.broker = dir.Broker.Dirs[0]
@@ -128,10 +139,13 @@ func (s *scan) readLog(ctx context.Context, p *logdir.Partition) (l log, err err
 		l.segments = append(l.segments, g)
 	}
 	l.cleanedTo, _ = p.Checkpointed(logdir.KindCleanerOffsets)
-	// The active segment may be preallocated, so its file size can be larger than its batches.
+	// The active segment may be preallocated, so its file size can be larger than its batches. Its real size is
+	// only read if retention.bytes applies, or if no timestamp was found at its start, as in a file of zeros.
 	if n := len(l.segments); n > 0 && (l.limits.Bytes >= 0 || l.segments[n-1].oldest < 0) {
 		l.segments[n-1].size, err = retention.Size(l.segments[n-1].Segment)
 	}
+	// A stopped broker may truncate the log at its next startup, which changes what retention.bytes lets it
+	// delete.
 	if err == nil && s.options.Propose && l.limits.Bytes >= 0 && !p.Running() {
 		err = s.applyStartupTruncation(ctx, p, &l)
 	}
@@ -175,7 +189,7 @@ func growth(segments []segment) jsonvalue.Offset {
 	}
 	bytes := int64(0)
 	for _, s := range segments[1:] {
-		bytes += min(s.size, s.Log.Stored)
+		bytes += min(s.size, s.Log.Stored) // Stored excludes the holes of a sparse file
 	}
 	return jsonvalue.Offset(float64(bytes) / took.Hours() * 24)
 }

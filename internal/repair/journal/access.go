@@ -16,6 +16,11 @@ import (
 
 // This file decides the owners and modes ("access") of the files that a repair creates or corrects. A
 // place.Node describes one file or directory.
+//
+// A Change is what the caller asks for. Two kinds concern access, and both apply to a path and everything below
+// it: one sets the owner and the group (an id of −1 stays as it is), and OpPermit lets the owner read and write. A
+// step is the journal's record of a change, with the nodes Before and After it, so that it can be undone. A
+// location is a path relative to one of the log dirs.
 
 // accessSteps returns one step for each change of owners or modes that has an effect.
 func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
@@ -32,6 +37,8 @@ func (j *Journal) accessSteps(changes []Change) (steps []step, err error) {
 		if err != nil {
 			return nil, err
 		}
+		// The step is located at the parent directory, so the name of each node below gets the changed entry's own
+		// name as a prefix.
 		s := step{location: location{at.LogDir, path.Dir(at.Name)}, Access: true}
 		for _, n := range tree {
 			full := n.In(j.path(at))
@@ -78,6 +85,7 @@ func mayGiveTo(gid int) bool {
 	return os.Geteuid() <= 0 || gid == os.Getegid() || slices.Contains(groups, gid)
 }
 
+// ownersBits returns the permissions that the owner needs on a file or a directory.
 func ownersBits(mode fs.FileMode) fs.FileMode {
 	if mode.IsDir() {
 		return 0o700
@@ -87,7 +95,7 @@ func ownersBits(mode fs.FileMode) fs.FileMode {
 
 // accessFinder finds the owners and modes for new files. It lists each directory only once, so each
 // plan needs a new one.
-type accessFinder struct{ neighbours map[newEntry]string }
+type accessFinder struct{ neighbours map[newEntry]string } // caches the results of neighbour
 
 // newEntry is a kind of entry in a directory.
 type newEntry struct {
@@ -115,6 +123,7 @@ func (m *accessFinder) accessFor(at string, kind fs.FileMode) (place.Node, error
 		return place.Node{}, err
 	}
 	n, err := place.Describe(path, info)
+	// No file was found, so n is the directory. FileIn derives a file's access from it, without the execute bits.
 	if n.Mode.Type() != kind {
 		n = n.FileIn()
 	}
@@ -139,7 +148,7 @@ func neighbour(dir string, kind fs.FileMode) (string, error) {
 func brokerWrote(e fs.DirEntry) bool {
 	if e.IsDir() {
 		name, ok := logdir.ParsePartitionDir(e.Name())
-		return ok && name.Marker == logdir.NoMarker
+		return ok && name.Marker == logdir.NoMarker // no suffix such as -delete or -stray
 	}
 	kind := logdir.ParseName(e.Name()).Kind
 	return kind != logdir.KindUnknown && kind != logdir.KindMetaProperties && kind != logdir.KindBootstrapCheckpoint &&

@@ -15,12 +15,19 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file carries out a round: the changes of one Apply or Undo. Each step changes one tree (a file,
-// or a directory with its content), and is recorded first, so that a killed run can be continued. The
-// open round is the one that hasn't ended. Kept files are the originals, saved for an undo. A stamp is
-// a fingerprint that shows whether files have changed. A step renames its new tree (After) over the old one (Before),
-// except for an Access step, which only changes owners or modes. If a disk lacks room for all new trees at once
-// (OneByOne), they wait in the journal's directory, and each is copied just before its step.
+// This file carries out a round: a list of steps that Apply or Undo takes together. The journal is a file of
+// records in a directory of its own. Each step is recorded there before it is taken, so that a killed run can be
+// continued. j.open is the round that hasn't ended, and j.applied are the ended rounds that are still in effect.
+//
+// A step changes one tree, which is a file or a directory with its content. It renames the new tree (After) from a
+// temporary name over the old one (Before). An empty After means that the step only removes. An Access step
+// renames nothing, and only changes owners or modes.
+//
+// Before the first step, the round is prepared. The old trees are "kept": linked or copied into the journal's
+// directory, for an undo. The new trees are made under their temporary names. If a disk lacks room for all of them
+// at once (OneByOne), they "wait" in the journal's directory, and each is copied just before its step.
+//
+// A stamp is a hash that shows whether files have changed. j.editor performs the changes on disk.
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
@@ -66,7 +73,8 @@ func (j *Journal) keptPath(round int, l location) string {
 	return filepath.Join(j.keptDir(round), logDir, filepath.FromSlash(l.Name))
 }
 
-// linksTo returns the files of a tree as sources. Empty files need none.
+// linksTo returns, by name, where a copy of the tree at top gets the content of each file. It allows hard links
+// instead of copying. Empty files need no source.
 func linksTo(top string, t place.Tree) map[string]place.Source {
 	sources := make(map[string]place.Source)
 	for _, n := range t {
@@ -85,10 +93,11 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 			r.Steps[i].Temp = tempName(s, first+uint32(i))
 		}
 	}
-	if err := j.planSpace(r); err != nil {
+	if err := j.planSpace(r); err != nil { // checks the free space, and may set r.OneByOne
 		return err
 	}
 	copies := j.copiesFor(r)
+	// Stamp the entries that no step replaces, so that a later run notices if another program has changed them.
 	r.Stamps = make([]stamps, len(j.logDirs))
 	for i := range r.Stamps {
 		if r.Stamps[i], err = j.stamp(i, r); err != nil {
@@ -116,6 +125,8 @@ func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 		if s.Access {
 			continue
 		}
+		// Keep each original once. Private makes the copy belong to the current user, because the journal's file
+		// system may be unable to store owners.
 		if !r.Undo && len(s.Before) > 0 && !kept[s.location] {
 			kept[s.location] = true
 			copies = append(copies, place.Copy{
@@ -204,6 +215,7 @@ func (j *Journal) take(s step) error {
 	case len(s.After) > 0:
 		return j.editor.Rename(dir, s.Temp, name)
 	}
+	// The step only removes. The rename makes the whole tree disappear at once, before its files are deleted.
 	if err := j.editor.Rename(dir, name, s.Temp); err != nil {
 		return err
 	}
@@ -214,6 +226,8 @@ func (j *Journal) take(s step) error {
 // nobody else has written since.
 func (j *Journal) countTakenSteps() (taken int, err error) {
 	r := j.open
+	// prepared means that the journal has the record of at least one step. The steps before the last recorded one,
+	// r.taken, are finished. Only the disk shows whether that one is.
 	if !r.prepared {
 		return 0, nil
 	}
@@ -262,6 +276,8 @@ func (j *Journal) removeLeftovers() (err error) {
 	return err
 }
 
+// removeTempsIn removes the temporary files and directories in dir. If dir is a log dir, it also looks into the
+// directories one level below.
 func (j *Journal) removeTempsIn(dir string, isLogDir bool) (err error) {
 	entries, _ := os.ReadDir(dir) // nothing was written where nothing can be listed
 	for _, e := range entries {

@@ -6,6 +6,9 @@ import (
 	"io"
 )
 
+// Before a repaired log of a compacted topic is accepted, its records are compared key by key with those of the
+// other copies. This file stores the records in a temporary file if there are too many keys to do that in memory.
+
 // Scratch is an empty file that goes away when it is closed.
 type Scratch interface {
 	io.WriteCloser
@@ -13,7 +16,8 @@ type Scratch interface {
 }
 
 const (
-	// spilledSize is the size of a record in the file.
+	// spilledSize is the size of a record in the file: its offset, key, value and holders in 8 bytes each, and one
+	// byte of flags.
 	spilledSize = 4*8 + 1
 	// blockSize is how much of a pile is written at a time.
 	blockSize = 256 * spilledSize
@@ -36,6 +40,7 @@ type spill struct {
 	piles []pile
 }
 
+// pile has all records whose key hashes have the same remainder, so all records of one key are in one pile.
 type pile struct {
 	positions []int64 // where its full blocks are in the file
 	rest      []byte  // the records that don't fill a block yet

@@ -12,10 +12,19 @@ import (
 // value is missing, that suggests a loss. The exception is a key that was deleted by a tombstone
 // which the holder never fetched, and which has since expired in the other replicas.
 //
-// A seam is a gap, or a batch with fewer records (its kind is then hasBatch). A needCount counts the missing records
-// of one holder that compaction should have kept. An offset is vacant if no replica has a record there, and also
-// unseen by a replica that is damaged or absent there. A replica's reach is the offset below which its own cleaner
-// may have removed records.
+// A seam (at) has one of three kinds: a batch with fewer records (hasBatch), a gap inside a file, or a gap between
+// two files. at.id.replica is the replica that lacks the records, and at.First the seam's first offset. Replicas
+// are identified by their index. at.byHolder has a needCount for each holder, which counts the missing values and
+// tombstones that compaction should have kept.
+//
+// An offset is "vacant" if no replica has a record there; it may have held a tombstone that has expired. A vacant
+// offset is also "unseen" by a replica that is damaged there, or whose log doesn't cover it. total counts both for
+// the whole partition, and at.before up to the seam, so their difference is the count from the seam on.
+//
+// The survey has what reading all replicas has found: the seams, the end offset of each replica (ends) and of all
+// together (end), and the replicas with damaged bytes (withDamage). A replica's reach is the offset below which
+// its own cleaner may have removed records. cleaners.fetchedCleanedAfter reports whether a replica has batches
+// from an offset on that its leader had already compacted when it fetched them.
 
 // seamCause says why a replica lacks the records of a seam. Higher values are stronger evidence of
 // a loss.
@@ -67,6 +76,7 @@ func classifySeams(s *survey) *seamCauses {
 			v.noteMissedTombstones(at, holder)
 		}
 	}
+	// The holder with the strongest evidence of a loss decides.
 	for id, at := range s.seams {
 		for holder := range at.byHolder {
 			v.bySeam[id] = max(v.bySeam[id], v.causeAccordingTo(holder, at))
@@ -90,6 +100,8 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	}
 	reach := v.partition.Replicas[replica].Compaction.Reach()
 	// Each later offset that the holder can't show may have had a record that replaced one missing key.
+	// That includes the offsets that the cleaner has reached past the end of all given logs. For example, 3
+	// missing keys are explained if the holder can't show 3 or more later offsets.
 	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, reach-v.end)
 	mayBeReplaced := missing <= unseen
 	onlyTombstonesUnexplained := mayBeReplaced && missing+count.tombstones > unseen
@@ -104,6 +116,7 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 		return likelyLost // otherwise a repair would replace the holder's intact values by this gap
 	case mayBeReplaced || v.catchesUp(replica):
 		return mayBeDeleted
+	// The remaining keys must have been deleted, but there are too few vacant offsets for their tombstones.
 	case !v.tombstonesFit(at, count, missing-unseen):
 		return lost
 	}
@@ -115,6 +128,8 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 // then in many places and inside batches. So only a replica's single gap counts.
 func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
 	isOnlyGap := at.id.kind != hasBatch && v.removedEarlySeams[at.id.replica] == 1
+	// No batch may show compaction beyond the cleaner checkpoints, and no truncation or repair may have lowered
+	// this replica's checkpoint.
 	checkpointsReliable := v.cleaners.withinCheckpoints() && !v.partition.Replicas[at.id.replica].cleanerOffsetLowered()
 	switch {
 	case !isOnlyGap || !checkpointsReliable:
@@ -142,6 +157,9 @@ func (v *seamCauses) cleanerKnown(at *seam) bool {
 // catchesUp reports whether a replica is still fetching the compacted part of a leader that wasn't
 // given. The records that replace its missing ones may then be past the end of all given logs.
 func (v *seamCauses) catchesUp(replica int) bool {
+	// These are the replica's signs of compaction above every cleaner checkpoint, and signs.last is the offset of
+	// the last one. A cleaner never touches the active segment, so signs there were fetched from a leader. If no
+	// given replica has a later segment, none of them can be that leader.
 	signs := v.cleaners.beyondCheckpoints[replica]
 	r := &v.partition.Replicas[replica]
 	activeSegmentCompacted := signs.proveCompaction() && signs.last >= r.newestBase()
@@ -164,8 +182,9 @@ func (v *seamCauses) tombstonesFit(at *seam, count *needCount, missing int64) bo
 const convincingSeamCount = 3
 
 // noteMissedTombstones collects evidence that the holder has missed tombstones. A seam inside a file is such
-// evidence, because a disk fault doesn't neatly remove batches or records. A salvage does, so one
-// seam in one replica only counts if the log is old enough for a tombstone to have expired.
+// evidence, because a disk fault doesn't neatly remove batches or records. But kafsck salvage does, when it leaves
+// out damaged batches. So a seam only counts if several replicas lack its values (shared), if there are several
+// such seams, or if the log is old enough for a tombstone to have expired.
 func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 	count := &at.byHolder[holder]
 	if count.values == 0 || at.id.kind == gapBetweenFiles || !v.tombstonesFit(at, count, count.values) {
@@ -179,6 +198,8 @@ func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 
 // lostOrDeleted classifies a seam that either a loss or missed tombstones could explain.
 func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
+	// Both show that the holder fetched the log after the seam only once it was compacted, so tombstones there may
+	// have expired by then.
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
 	confirmed := wasAway || at.byHolder[holder].shared // shared means that several replicas lack one of the values
 	switch {
@@ -192,6 +213,8 @@ func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
 
 // missedEpochStart reports whether a replica never got the first batch of a leader epoch that
 // began after an offset.
+// The replica's checkpoint then lacks that epoch, or has another start offset for it than the partition's
+// authoritative history (Lineage).
 func (v *seamCauses) missedEpochStart(replica int, after int64) bool {
 	own := v.partition.Replicas[replica].epochs()
 	if len(own) == 0 {

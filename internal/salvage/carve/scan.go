@@ -10,6 +10,10 @@ import (
 // This file searches a disk image or a damaged file for record batches. The pieces of a file begin at sector
 // boundaries, so another file can only begin there. No checksum covers the first 17 bytes of a batch, so if a sector
 // boundary falls within them, the base offset may be "foreign": it may consist of the bytes of another file.
+//
+// A finder collects the runs of all sources. For a batch or a run, from and to are byte positions, first and last
+// are offsets, and expected is last+1. A run's tail has the last sequence numbers of its producers. A place is a
+// point from which an interrupted search can continue.
 
 // Source is a file to look for batches in.
 type Source struct {
@@ -50,12 +54,13 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 			case chunk.Items[i].Err == nil:
 				s.next(newBatch(&decoder, b))
 				if s.run == nil { // nothing depends on the bytes before b
+					// Save the progress. The argument false means only if the last save was long enough ago.
 					if err := f.save(place{source, b.Position, s.ended}, false); err != nil {
 						chunk.Release()
 						return err
 					}
 				}
-			case s.held == nil:
+			case s.held == nil: // this and the following cases are damaged or unrecognisable bytes
 				// Bytes before the first batch are of no use.
 			case chunk.Items[i].IsBatch() && s.inSameFile(b.Position, b.Offset):
 				// A damaged batch of the same file doesn't end the run.
@@ -77,8 +82,8 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 	return nil
 }
 
-// zerosAtEnds is how many zeros batches often begin or end with: the high bytes of an
-// offset.
+// zerosAtEnds is the longest overlap that overlappedBatch looks for. A batch begins with its 8-byte base offset,
+// whose high bytes are usually zeros.
 const zerosAtEnds = 7
 
 // overlappedBatch returns an intact batch that begins just before position, where another batch seems to
@@ -138,6 +143,8 @@ func (s *scanner) addHeld(next *batch) {
 		// sequence is enough. Elsewhere, the next batch must confirm the lower offset, which may be damaged.
 		goesBack := b.first <= s.run.last
 		atSector := b.from%sector == 0
+		// compareProducer returns contradiction if the producer's epoch falls, or its sequence skips more numbers
+		// than there are offsets between the run and b.
 		breaksAtSector := atSector && (goesBack || compareProducer(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction)
 		confirmedByNext := next != nil && next.first == b.expected()
 		if breaksAtSector || goesBack && confirmedByNext {
@@ -148,7 +155,7 @@ func (s *scanner) addHeld(next *batch) {
 		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.expected() {
 			return // the bytes of its base offset probably belong to another file
 		}
-		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended}
+		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended} // −1: no offsets yet
 	}
 	last := s.run.last
 	outOfPlace := b.first <= last
@@ -158,8 +165,9 @@ func (s *scanner) addHeld(next *batch) {
 		fillsGap := next.first == last+1+b.last-b.first+1
 		outOfPlace = outOfPlace || next.from%sector != 0 || fillsGap
 	}
+	// A batch that is out of place stays in the run's bytes, but its offsets are ignored.
 	s.run.add(b, outOfPlace)
-	s.finder.copies.note(int32(len(s.finder.runs)), b)
+	s.finder.copies.note(int32(len(s.finder.runs)), b) // to recognise other runs with the same batches
 }
 
 // finish ends the current run.
@@ -170,6 +178,8 @@ func (s *scanner) finish() {
 	s.end()
 }
 
+// end hands the current run to the finder, unless none of its batches had usable offsets. Unlike finish, it leaves
+// the held batch alone.
 func (s *scanner) end() {
 	if s.run == nil {
 		return

@@ -11,6 +11,11 @@ import (
 // When lost cluster metadata is rebuilt, this file chooses each partition's replicas, ISR, leader and
 // leader epoch from the brokers' logs. "The copy" is the surviving copy of the metadata log on which
 // the new metadata builds, if there is one.
+//
+// A cluster.Partition is the controller's state of a partition. Its Directories has the id of the log dir of each
+// of its Replicas, in the same order. A Replica is a partition directory as its broker's next startup will leave
+// it: Epoch is the leader epoch of its last record, LogDir the id of its log dir, Loads means that the broker can
+// load it, and Stray that its name ends in -stray.
 
 // Partition is a partition in the new metadata.
 type Partition struct {
@@ -19,12 +24,13 @@ type Partition struct {
 	// Held are the replicas found in the given log dirs, by node. If there are none, the
 	// restored partition is empty.
 	Held []*Replica
-	// Written is false if the state in the copy is kept.
+	// Written means that the new metadata needs a record for this partition. It is false if the state in the copy
+	// is kept.
 	Written bool
 }
 
-// InSync returns the replicas that can lead after startup. After a clean shutdown of all brokers,
-// the copy only has those that were in sync last.
+// InSync returns the replicas that can lead after startup. After a clean shutdown of all brokers, the ISR in the
+// copy may be empty, and these are then the replicas that were in sync last.
 func (p *Partition) InSync() []int32 { return electable(p.Partition) }
 
 // LeaderAfterStartup returns the replica that leads after startup, −1 if there is none.
@@ -67,7 +73,8 @@ func (r *Replica) rank() int {
 }
 
 // compare orders replicas by their records: first by the leader epoch of the last
-// one, then by the log end. A replica that its broker can't load comes before all others.
+// one, then by the log end. The best replica is the greatest. One that its broker can't load is less than all
+// others.
 func (r *Replica) compare(o *Replica) int {
 	// Capping the rank at 1 makes a stray directory equal to one in use.
 	return cmp.Or(cmp.Compare(min(r.rank(), 1), min(o.rank(), 1)), cmp.Compare(r.Epoch, o.Epoch), cmp.Compare(r.LogEnd, o.LogEnd))
@@ -152,6 +159,8 @@ func correctedState(known *cluster.Partition, held []*Replica) *cluster.Partitio
 	}
 	p.LeaderEpoch = max(known.LeaderEpoch, lastEpoch(held)) + 1
 	p.PartitionEpoch++
+	// The new ISR is authoritative, so drop what the controller kept for elections without one: the recovery state
+	// after an unclean election, and the eligible leader replicas.
 	p.Recovering = false
 	p.ELR = nil
 	p.LastKnownELR = nil
@@ -179,6 +188,7 @@ func relocated(known *cluster.Partition, held []*Replica) bool {
 			return false
 		}
 		recorded := known.Directories[at]
+		// Kafka reserves some directory ids for states such as "unassigned" and "lost". They name no real log dir.
 		bothKnown := !recorded.ReservedDirectory() && r.LogDir != statefile.UnassignedDirectoryID
 		return bothKnown && recorded != r.LogDir
 	})

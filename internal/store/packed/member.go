@@ -21,18 +21,23 @@ import (
 // This file writes the members of an archive into the scratch directory, a private temporary one.
 // The archive isn't trusted: no name or link may lead outside of it, and the number and size of its
 // members are limited.
+//
+// An unpacker handles one input, and counts what it writes. addData and addZeros add to that count, and checkRoom
+// tests whether more would fit. All three fail once the archive has unpacked to more than its limit, which grows
+// with its compressed size. Zeros take no disk space, so they count less, and not at all where they can be a
+// broker's preallocation in a log or an index.
 
 // member is one entry of a tar or zip archive.
 type member struct {
 	name    string
 	kind    fs.FileMode // only the bits of the type
-	link    string      // the target of a symbolic link, or the earlier name of a file
+	link    string      // the target of a symbolic link, or the member that a hard link refers to
 	size    int64       // as declared in the archive
 	modTime time.Time
 	content io.Reader
 }
 
-// archive unpacks all members into a directory.
+// archive unpacks all members into a directory. members reads the format of the archive, and calls add for each.
 func (u *unpacker) archive(name string, content io.Reader, members func(io.Reader) error) error {
 	u.root = path.Join("content", cmp.Or(name, "stdin"))
 	u.Path, u.Archive = u.scratch.Path(u.root), true
@@ -94,6 +99,7 @@ func (u *unpacker) add(m member) error {
 	return nil
 }
 
+// regular unpacks a plain file.
 func (u *unpacker) regular(name string, m member) error {
 	// Refuse at once what can't fit even if it is all zeros. Zeros beyond the 2 GiB of a segment can't be
 	// preallocation, so zerosPerByte of them count as one byte of data. A pipe's limit isn't known in advance.
@@ -124,13 +130,14 @@ func (u *unpacker) hardLink(name string, m member) error {
 		u.leaveOut(m)
 		return nil
 	}
-	return u.addData(logdir.StatOnDisk(info).Bytes) // it will be read once more
+	return u.addData(logdir.StatOnDisk(info).Bytes) // it takes no space, but counts because it will be read again
 }
 
 // leaveOut counts a member that isn't unpacked, and records its name if it looks like Kafka's data.
 func (u *unpacker) leaveOut(m member) {
 	const mostNamed = 20
 	u.LeftOut++
+	// Canonical means that the name is exactly one that a broker gives to a file.
 	_, partition := logdir.ParsePartitionDir(path.Base(m.name))
 	if (partition || logdir.ParseName(path.Base(m.name)).Canonical) && len(u.Missing) < mostNamed {
 		u.Missing = append(u.Missing, path.Clean(m.name))
@@ -146,9 +153,9 @@ func (u *unpacker) write(name string, from io.Reader, written time.Time) (err er
 	defer func() { err = cmp.Or(err, f.Close(written)) }()
 	inSegment, position := isSegmentFile(name), int64(0)
 	for {
-		n, end := from.Read(u.buffer)
+		n, end := from.Read(u.buffer) // end is io.EOF or a read error
 		position += int64(n)
-		stored, err := f.Append(u.buffer[:n])
+		stored, err := f.Append(u.buffer[:n]) // stored excludes the zeros that became holes
 		if err != nil {
 			return refusal("can't be unpacked below $TMPDIR: " + err.Error())
 		}
