@@ -10,6 +10,10 @@ import (
 // This file reports damaged bytes in a segment. It also records each "cut", a place where a
 // broker's recovery would truncate the log, with the number of batches and records before it. From
 // those, the check later works out how much intact data a recovery would discard.
+//
+// A segmentCheck reads one .log, and s.next is the base offset of the next segment, or −1 for the newest. p.env
+// describes the surroundings: whether a broker is running (live), whether it shut down cleanly, and the
+// directory's suffix (marker). The Broker field of a finding says what a broker does about the fault.
 
 // damage reports bytes that are not an intact batch.
 func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError) {
@@ -27,12 +31,15 @@ func (s *segmentCheck) damage(b *recordbatch.Batch, e *recordbatch.CorruptError)
 	recoveryKeeps := f.Code == finding.BatchBadMagic && b.Magic > 2 && !p.c.release.before(0, 11)
 	switch {
 	case f.Code.IsTail():
+		// An incomplete batch or zeros at the end of a file may be normal, depending on the broker's state.
+		// RateTail sets the severity accordingly.
 		s.rules.RateTail(&f, logcheck.Broker{Running: p.env.live, CleanShutdown: p.env.closedCleanly, Deletes: p.env.marker == logdir.Delete})
 	case s.next < 0 && p.env.live && p.p.Excuse(&f):
 		// A running broker was writing over preallocated zeros in the newest segment. Excuse has lowered f to a note.
 	case recoveryKeeps:
 		f.Broker = "recovery keeps the batch; consumers fail with UnsupportedVersionException and can't continue"
 	}
+	// The combiner merges consecutive faults with the same code, so added may be an earlier finding.
 	added := s.combiner.add(f)
 	if !recoveryKeeps {
 		s.cutAt(added)

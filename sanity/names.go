@@ -11,9 +11,14 @@ import (
 // A broker decides by a file's name whether to load, delete or ignore it. This file reports the
 // invalid names in a partition directory, leftovers (files with a temporary suffix such as .deleted),
 // and indexes without a .log.
+//
+// p.p is the listing of the directory. Its Issues are the entries that can't be read or aren't regular files. A
+// name is Canonical if it is spelled exactly as Kafka writes it. p.env.live means that a broker is running, and
+// the Broker field of a finding says what a broker does about the fault.
 
 // names reports names that a broker can't use, and leftovers.
 func (p *partitionCheck) names() {
+	// A combiner adds findings to the report, and normally merges consecutive ones with the same code.
 	fold := newCombiner(p.report)
 	each := func(f finding.Finding) {
 		// Every file is a fault of its own, so don't merge it with the previous one.
@@ -28,6 +33,8 @@ func (p *partitionCheck) names() {
 		if isSubfolder && !p.c.isForBroker(p.p.LogDir()) {
 			continue
 		}
+		// A broker ignores an entry that isn't a file, unless it has the name of an index that the broker will
+		// open.
 		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
 			p.report.issue(issue, p.env.live)
 			continue
@@ -95,6 +102,7 @@ func (p *partitionCheck) directoryName() {
 	}
 	d := p.p.Dir
 	switch reads := p.c.release; {
+	// reads is the Kafka release that the user named, which may be too old to know the directory's suffix.
 	case reads.refusesMarker(d.Marker):
 		p.report.add(reads.refusedName(p.p.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
 	case d.Marker != logdir.NoMarker:
@@ -163,6 +171,8 @@ func (r *report) issue(issue logdir.Issue, live bool) {
 func (p *partitionCheck) orphans() {
 	for i := range p.p.Segments {
 		s := &p.p.Segments[i]
+		// Interrupted means that the .log is only missing because a broker was about to delete or replace the
+		// segment.
 		if s.Log != nil || p.p.Interrupted(s.BaseOffset) {
 			continue
 		}

@@ -15,10 +15,13 @@ import (
 // an open transaction (p.forgetfulSnapshots), aborted records can become visible. If it has a
 // transaction whose end the broker will never see (a "ghost"), read_committed consumers stop there.
 // The plan is the prediction of what startup does with the partition.
+// Its TrustedSnapshot is the file that the broker would load. p.c.survey has the options of the check.
 
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
+	// This only matters if the broker is stopped, and its next startup will serve the directory: it has no
+	// suffix -delete or -stray (SetAside), and startup won't delete or rename it.
 	willBeServed := !p.env.live && !p.env.marker.SetAside() && p.partitionState.StartupAction == evidence.Stays
 	if !willBeServed || p.plan == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
@@ -42,8 +45,9 @@ func hidesBatches(f *finding.Finding) bool {
 	return f.Severity == finding.Error && f.Code.Class().HarmsLog() && !f.Code.IsTail()
 }
 
-// planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. The
-// forecast for a named partition recovers all segments instead, which loads no snapshot.
+// planAtCheckpoint returns the plan of a startup that uses the checkpointed recovery point. p.plan may not be
+// that one: for a partition that the user named by itself, the check can assume a crash without a recovery
+// point (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
 	o := p.c.store.StartupOptions(p.p)
 	// p.plan already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for

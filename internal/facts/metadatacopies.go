@@ -13,10 +13,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// Every KRaft node has a copy of the metadata log, __cluster_metadata-0. This file compares those copies, and
+// adds a finding to the Report if they have diverged unnoticed. A Replica is one partition directory, and its
+// State has its first offset (Start), its log end offset (End) and its leader epochs. The Evidence of a log dir
+// has its node id, its cluster's metadata (Cluster), and whether a broker is running on it (Live).
+
 // compareMetadata finds copies of the metadata log that differ from the controllers' copy at the same offset
 // and epoch. That happens when a leader loses its last records and writes new ones. Raft considers such copies
 // equal, so it never truncates them.
 func (s *Report) compareMetadata(ctx context.Context) {
+	// Group the undamaged copies by cluster.
 	clusters := map[*evidence.Cluster][]*Replica{}
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
@@ -27,6 +33,7 @@ func (s *Report) compareMetadata(ctx context.Context) {
 		}
 	}
 	for _, copies := range clusters {
+		// Compare the copy of each other stopped node with the one that is most likely the leader's.
 		leader := slices.MaxFunc(copies, likelierLeader)
 		for _, r := range copies {
 			if r.Dir.Evidence.Node() != leader.Dir.Evidence.Node() && !r.Dir.Evidence.Live {
@@ -88,6 +95,8 @@ func (s *Report) compareWithLeader(ctx context.Context, r, leader *Replica) {
 	f.Offset, f.LastOffset = max(own[0].first, led[0].first), r.State.End-1
 	f.Message = fmt.Sprintf("the metadata log differs from node %d's copy at offset %d, although both have epoch %d there", leader.Dir.Evidence.Node(), f.Offset, own[0].epoch)
 	f.Broker = "the node keeps metadata that the cluster doesn't have"
+	// If the node's log ends in the middle of one of the leader's batches, it can't continue from there.
+	// f.Broker says what the node will do, and Stops means that it doesn't come up.
 	endsInsideBatch := led[len(led)-1].last >= r.State.End
 	if endsInsideBatch {
 		f.Broker = "the node crashes at its first fetch"
@@ -116,6 +125,8 @@ func (r *Replica) headers(ctx context.Context, from, end int64) (all []header) {
 // at whatever can't be read: the check of the files reports that.
 func (r *Replica) eachBatch(ctx context.Context, from, end int64, visit func(*recordbatch.Batch)) {
 	_ = r.Partition.View(ctx, func(v *logdir.View) error {
+		// From and OnlyFrom only let the scan skip batches before and after that offset, so the range is
+		// checked again here.
 		for b, err := range v.Batches(logdir.ScanOptions{From: from, OnlyFrom: end == from+1, Headers: true}) {
 			if err != nil || b.BaseOffset() >= end {
 				break

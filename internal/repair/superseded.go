@@ -11,6 +11,8 @@ func (p *partition) planSuperseded() {
 	for _, r := range p.local() {
 		r.handle(func(*finding.Finding) bool { return true }) // marks all its findings as dealt with
 		problem := r.Seen.Problem()                           // what the check found in the replica
+		// Nothing needs to move if the directory is gone or undamaged, or if startup copes with its damage
+		// (Harmless).
 		if r.Absent() || problem == nil || problem.Harmless {
 			continue
 		}

@@ -17,11 +17,14 @@ import (
 // Each show method returns the evidence for one precondition. A precondition is then Shown (verified),
 // Refuted (false) or Open (unverified). LogDir.Evidence is what a log dir's own files show, and its Census
 // names the source that lists the partitions which belong in it.
+// A log dir is Live if a broker is running on it, and FullyChecked unless the user selected only some of its
+// partitions. The --leaders and --quorum files are the saved output of kafka-topics.sh and
+// kafka-metadata-quorum.sh.
 
 // Standing is how far a precondition is known to hold.
 type Standing uint8
 
-// The standings. Whatever nobody has looked at is open.
+// The standings. A precondition that hasn't been examined is Open.
 const (
 	Open Standing = iota
 	Shown
@@ -40,7 +43,9 @@ type Precondition struct {
 	// Next is what would show it, as far as that is known.
 	Next advice.Step
 
-	against *objection // the first of the strongest
+	// against is the strongest objection to the precondition, or the first of several equally strong ones. An
+	// objection is a reason not to start the broker.
+	against *objection
 }
 
 // grounds describe the evidence for a precondition, or say which evidence is missing.
@@ -79,6 +84,7 @@ func (s *Report) groundsFor(show func(*Report) grounds) grounds {
 	return show(s)
 }
 
+// showLoads returns the evidence that the broker can load its files.
 func (s *Report) showLoads() grounds {
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
@@ -90,6 +96,7 @@ func (s *Report) showLoads() grounds {
 	return shownBy("a simulation of broker startup")
 }
 
+// showOwnLogDir returns the evidence that each directory really is its broker's log dir.
 func (s *Report) showOwnLogDir() grounds {
 	var all []string
 	for _, d := range s.Dirs {
@@ -100,6 +107,7 @@ func (s *Report) showOwnLogDir() grounds {
 			all = append(all, "the ids in meta.properties")
 		case d.Evidence.Live:
 			all = append(all, "the lock of a running broker")
+		// Graylog is a log management product that stores its journal in Kafka's log format.
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
 			all = append(all, string(mode)+" needs no meta.properties")
 		case !d.FullyChecked:
@@ -113,6 +121,7 @@ func (s *Report) showOwnLogDir() grounds {
 
 const onlyChosen = "only the selected partitions were checked"
 
+// showAllPartitions returns the evidence that every partition which belongs in a log dir is there.
 func (s *Report) showAllPartitions() grounds {
 	var all []string
 	for _, d := range s.Dirs {
@@ -134,6 +143,7 @@ func (s *Report) showAllPartitions() grounds {
 	return shownBy(distinct(all))
 }
 
+// showCompleteLogs returns the evidence that no log has lost its beginning, its middle or its end.
 func (s *Report) showCompleteLogs() grounds {
 	if s.Full() {
 		return shownBy("every batch, and the offsets that the other files mention")
@@ -146,6 +156,9 @@ func (s *Report) showNoShortLeader() grounds {
 	if !s.Complete {
 		return lacking("the replicas were not compared")
 	}
+	// A replica is unproven if its own files can't show whether it has lost records, so that it needs a
+	// comparison with another one. Either nothing replaces that comparison (NoEvidence), or the operator has
+	// vouched for the replica with --assume-complete (ByOperator).
 	if open := s.UnprovenWith(facts.NoEvidence); len(open) > 0 {
 		return lacking(facts.UnprovenText(open))
 	}

@@ -19,6 +19,7 @@ import (
 // the cluster's metadata and the end of every log, so call it only for a partition that is
 // suspect, for example with a gap from [evidence.GapsAround].
 func (s *Store) LostRecords(p *logdir.Partition, span offsets.Span) (lost []finding.Finding) {
+	// The losses of each partition are computed once, and cached by its path.
 	k := s.cache.Load()
 	all := loadOrStore(k, k.losses, p.Path, sync.OnceValue(func() []finding.Finding { return s.findLosses(p.Path) }))
 	return append(lost, lossesIn(all(), span)...)
@@ -33,18 +34,20 @@ func lossesIn(losses []finding.Finding, span offsets.Span) []finding.Finding {
 	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Offset > span.Last })]
 }
 
-// findLosses returns the losses of a partition in offset order. It lists the partition again, because it
-// may need several attempts while a broker is running, and the caller can't repeat its output. Files that
-// can't be read prove no loss.
+// findLosses returns the losses of a partition in offset order. It lists the partition again to get a view of
+// its own. While a broker is running, View may call its function several times, and the caller's view must not
+// be repeated, because the caller may have printed output already. Files that can't be read prove no loss.
 func (s *Store) findLosses(path string) (lost []finding.Finding) {
 	p, err := s.fs.Partition(path)
 	if err != nil {
 		return nil
 	}
 	err = p.View(s.ctx, func(v *logdir.View) error {
+		// Compare the ends of the logs with the partition's other files, and with the cluster's metadata.
 		state, _ := s.Evidence(v.Partition).Partition(v.Partition, evidence.Known{})
 		lost = slices.DeleteFunc(state.Findings, func(f finding.Finding) bool {
-			// Records in a renamed or compressed log aren't lost, and the coverage names that file.
+			// Keep only missing records. They aren't lost if they may be in a file that the broker ignores,
+			// such as a .log.gz; the command's list of unchecked files names that file instead.
 			return f.Code != finding.RecordsMissing || len(v.IgnoredLogs(f.Offset, f.LastOffset)) > 0
 		})
 		if len(lost) == 0 {

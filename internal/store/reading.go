@@ -27,6 +27,10 @@ const (
 	readings
 )
 
+// A check that finds no damage only means something for the files that it has read. So a run notes a Reading
+// for each file, and the output counts the files that were left out, in phrases such as "3 indexes without a
+// .log". The Weight of a Reading decides whether that is harmless, must be mentioned, or fails the run.
+
 // Weight says how much a Reading limits the result of a run. Higher values are worse.
 type Weight uint8
 

@@ -18,7 +18,8 @@ func (s *Store) Tools() advice.Tools {
 	return s.tools
 }
 
-// oldestRelease returns the zero Version if nothing shows that the release may be an old one.
+// oldestRelease returns the release that the user named, or else the oldest one that can have written all the
+// log dirs. It returns the zero Version if the log dirs don't show that.
 func (s *Store) oldestRelease() (oldest kafkaversion.Version) {
 	if named := s.Version(); named != (kafkaversion.Version{}) {
 		return named

@@ -16,6 +16,9 @@ import (
 )
 
 // This file chooses the "next:" line after a check of files, such as sanity-check or index.
+// That line is an advice.Step: an instruction, and the commands that carry it out. The store gives access to
+// the files and their settings, and its SettingFlags are the flags with which a suggested command sees the same
+// settings as this run. A finding is marked Baseline if the user has accepted it with --baseline.
 
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {
@@ -53,6 +56,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		// A warning doesn't justify changing a log.
 	case isUsedByBroker(d):
 		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
+	// Outside a broker's log dir, kafsck repair doesn't apply, but salvage can copy what is intact.
 	case inLogBytes && !allEmpty(s, partitionsOf(findings, worst)):
 		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
 	}
@@ -150,6 +154,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	needsOwnCommand := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || settingsFromElsewhere(s, path) != nil
 	}
+	// guessed means that index.interval.bytes was estimated from the spacing of the intact indexes.
 	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
 		step.Instruction += " (with the same interval as the intact indexes)"
@@ -181,9 +186,10 @@ func pathsFor(s *store.Store, path string, findings []*finding.Finding) []string
 // MostNamed is how many paths a printed command names one by one.
 const MostNamed = 4
 
-// PathsToIndex returns what to give rebuild-index for some indexes of the partition at path:
-// their logs, so that no other log is read. For many, and in the middle of a swap, it returns
-// the directory. The names are sorted.
+// PathsToIndex returns the paths to give rebuild-index for the index files with these names, which must be
+// sorted, in the partition at path. It returns their .log files, so that no other log is read. It returns the
+// directory instead if there are more than MostNamed, if they are all its logs, if one is missing, or if a
+// .log.swap is waiting to replace segments.
 func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []string) {
 	for _, name := range names {
 		file := logdir.ParseName(name)

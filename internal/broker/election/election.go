@@ -27,12 +27,14 @@ type State struct {
 	Unclean bool
 }
 
-// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch means
-// that its .kafka_cleanshutdown has its last broker epoch. Without that it registers as after a
-// crash, and the controller takes it out of the ELR.
+// MayLead reports whether a stopped broker can be elected before it has caught up. knowsEpoch means that its
+// .kafka_cleanshutdown has its last broker epoch. Without that it registers as after a crash, and the
+// controller takes it out of the ELR.
 //
-// Pass true for knowsEpoch unless the controller has fenced the broker, as it does within seconds.
-// Until then, the controller may elect the dead broker, which then becomes the last known leader.
+// A missing epoch only proves something if this State is from after the controller fenced the broker, which
+// takes a few seconds. Until then, the controller may still elect the dead broker, which makes it the last
+// known leader, and that one can be elected even after a crash. So pass true for knowsEpoch if the broker may
+// not have been fenced yet.
 func (s *State) MayLead(broker int32, knowsEpoch bool) bool {
 	switch {
 	case s == nil, s.Unclean:
@@ -55,13 +57,13 @@ func (s *State) mayBeInELR(broker int32) bool {
 	return !enoughInSync && !s.hasNoELR()
 }
 
-// hasNoELR reports whether the state shows that the controller keeps no ELR. Only such a controller
-// leaves the last member in the ISR of an offline partition.
+// hasNoELR reports whether the state shows that the controller doesn't use ELRs at all. The sign is an offline
+// partition with a non-empty ISR: with KIP-966, the last replica would have left the ISR when it stopped.
 func (s *State) hasNoELR() bool { return s.Leader == NoLeader && len(s.ISR) > 0 }
 
-// Needs reports whether the partition needs a stopped broker to stay in the ELR. If the broker
-// registered as after a crash, the partition might wait for another broker, or elect one that has
-// fewer records.
+// Needs reports whether it matters to the partition that a stopped broker keeps its place in the ELR. The
+// broker loses that place if it registers as after a crash. The partition might then wait for another broker,
+// or elect one that has fewer records.
 func (s *State) Needs(broker int32) bool {
 	switch {
 	case s == nil:

@@ -17,6 +17,15 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file has the main sequence of the simulated startup of one partition. Nothing on disk changes. l.options
+// describes the broker: its Kafka release (Version), whether the log dir has a clean-shutdown marker (Clean),
+// the checkpointed log start offset (LogStart), and whether older segments may be in remote storage (Tiered).
+//
+// Java exceptions are modelled as errors. throw creates one, and l.at turns it into a Failure by adding the
+// file and the position that cause it (−1 for no position). A segment's translate method is Kafka's
+// LogSegment.translateOffset: it returns the position of the batch that contains an offset, or else of the next
+// one.
+
 // load simulates a broker loading one partition (LogLoader, UnifiedLog.create). It applies the
 // broker's steps to dir, an in-memory model of the directory, and records the outcome in the
 // Prediction.
@@ -41,7 +50,7 @@ type load struct {
 	logs       map[string]*logDecision // what happens to each .log, by its original name
 }
 
-// errEndless: the model can't predict the outcome for this directory.
+// errEndless means that the simulation has given up after too many splits, so the outcome is unknown.
 var errEndless = errors.New("the broker would split segments without end because of their offsets: the result can't be predicted")
 
 // errOverflow is LogSegmentOffsetOverflowException, which makes the loader
@@ -62,6 +71,8 @@ func (l *load) run() error {
 	}
 	var err error
 	if l.logProducers, err = l.newProducers(); err == nil {
+		// Since 2.8, this manager lists the snapshots once, and doesn't notice what recoveries do to them
+		// later.
 		err = l.logProducers.listOnce()
 	}
 	if err != nil {
@@ -92,9 +103,11 @@ func (l *load) run() error {
 		if err := l.retryAfterSplits(recoverLog); err != nil {
 			return err
 		}
+		// The broker extends the indexes of the active segment to their full size (LogSegment.resizeIndexes).
 		if err := l.growIndexes(l.last()); err != nil {
 			return err
 		}
+		// Releases before 0.9 check all indexes once more at the end.
 		if l.options.Version.Before(0, 9) {
 			if err := l.checkIndexes08(); err != nil {
 				return err
@@ -105,6 +118,7 @@ func (l *load) run() error {
 }
 
 // begin handles leftover files and opens the segments, since 3.0.
+// beginOld does the same for earlier releases.
 func (l *load) begin() error {
 	swaps, err := l.removeTemporary()
 	if err != nil {
@@ -130,6 +144,7 @@ func (l *load) finish(end, recoveryPoint int64) error {
 	if l.options.Version.Before(0, 11) { // these releases have no producer state
 		return l.done(start, end, recoveryPoint)
 	}
+	// Delete the snapshots that belong to no segment, then load the newest one and replay the log after it.
 	if err := l.logProducers.removeStray(l.segments); err != nil {
 		return err
 	}
@@ -152,7 +167,8 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	if !open {
 		first = math.MaxInt64
 	}
-	// A transaction also stays unstable if its marker is at or past the log end.
+	// A transaction also stays unstable if its marker is at or past the log end. unreplicated is the lowest
+	// first offset of such transactions, or math.MaxInt64.
 	first = min(first, l.logProducers.unreplicated)
 	if first < math.MaxInt64 {
 		var err error
@@ -256,8 +272,8 @@ func (l *load) retryAfterSplits(step func() error) error {
 	}
 }
 
-// refused returns the failure if a segment that has to be split can't be. Its
-// cause is the batch that made the split necessary.
+// refused returns the failure for a segment that has to be split, but whose split ended with err. If err is an
+// exception that names no file yet, it gets the file and position of the batch that made the split necessary.
 func (e errOverflow) refused(err error) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
 	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {

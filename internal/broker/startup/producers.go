@@ -18,6 +18,11 @@ import (
 // .snapshot, replays the later batches, and writes new snapshots. Files are only written and
 // deleted in l.dir, the in-memory model of the partition directory. A file without a source is one
 // that the simulation has written.
+//
+// The end offset of a state is the offset up to which it reflects the log (Kafka's mapEndOffset). A segment's
+// translate method returns the position of the batch that contains an offset, or else of the next one.
+// p.l.prediction is the result of the simulation; its TrustedSnapshot is the existing file from which the
+// producer state starts.
 
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
 // loader has one for the log and creates another for each recovery of a segment. They delete each
@@ -45,8 +50,9 @@ func (l *load) newProducers() (p *producers, err error) {
 	return p, err
 }
 
-// listOnce copies the current list of snapshots, because recoveries change it
-// later. Releases up to 2.7 list the directory each time instead.
+// listOnce gives the manager its own copy of the current list of snapshots. Since 2.8, Kafka's manager keeps
+// such a list, and doesn't notice the snapshots that recoveries write or delete later. Earlier releases list
+// the directory each time, so for them the manager goes on sharing the directory's list.
 func (p *producers) listOnce() error {
 	if p.l.options.Version.Before(2, 8) {
 		return nil
@@ -58,6 +64,7 @@ func (p *producers) listOnce() error {
 	return err
 }
 
+// remove deletes a snapshot. reason is the code with which the prediction explains the deletion.
 func (p *producers) remove(f snapshot, reason string) {
 	p.snapshots.remove(f.offset)
 	p.l.removeFile(f.name, reason)
@@ -92,7 +99,8 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		p.lastSnap = newest.offset
 		if f.source == "" {
-			// If the previous recovery wrote this snapshot, reuse its state instead of building it again.
+			// The simulation wrote this snapshot, so its content is in memory. If the state after the previous
+			// recovery still equals that content (Holds), reuse it, so that Restore needn't rebuild the table.
 			if s := p.l.lastRecovered; s != nil && s.Holds(f.producers) {
 				p.state = s
 				p.l.lastRecovered = nil
@@ -101,6 +109,8 @@ func (p *producers) loadSnapshot(logStart int64) error {
 			return nil
 		}
 		snapshot, err := parse(p.l, f, statefile.ReadProducerSnapshot)
+		// Only a fault in the content counts as corrupt. A read error, or a file that is too large for kafsck,
+		// ends the simulation instead.
 		if statefile.Damage(err) != nil {
 			p.remove(newest, "snapshot-corrupt")
 			continue
@@ -152,8 +162,8 @@ func (p *producers) startAt(offset int64) {
 	p.lastSnap = 0
 }
 
-// removeStray keeps the snapshots at base offsets of segments, and the one
-// after the last of these, which a clean shutdown wrote.
+// removeStray deletes the snapshots whose offset isn't the base offset of a segment. It keeps the newest of
+// them if it is after the base offset of the last segment, because a clean shutdown writes such a snapshot.
 func (p *producers) removeStray(segments []*segment) error {
 	if p.l.options.Version.Before(2, 8) {
 		return nil // this release keeps them all
@@ -183,6 +193,7 @@ func (p *producers) removeStray(segments []*segment) error {
 
 // rebuild updates the state to the offset end
 // (UnifiedLog.rebuildProducerState).
+// clean means that the broker was shut down cleanly.
 func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool) error {
 	// Before 2.0, a broker takes a snapshot before each segment that it replays, and none at the end.
 	before20 := p.l.options.Version.Before(2)
@@ -193,6 +204,7 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 	snapshotOffsets = append(snapshotOffsets, end)
 	if p.snapshots.len() == 0 && clean {
 		// After a clean shutdown without any snapshot, a broker assumes that there are no producers.
+		// If the log isn't empty, record that the broker skips it, and so forgets any producers in it.
 		p.l.prediction.Forgotten.NotReplayed = end > logStart
 		for _, offset := range snapshotOffsets {
 			p.state.SetEndOffset(offset)
@@ -211,6 +223,7 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 			if before20 || slices.Contains(snapshotOffsets, s.base) {
 				p.takeSnapshot()
 			}
+			// Replay to the end of the file, or only up to the batch with the offset end.
 			to := s.log.size
 			if p.l.options.Version.Before(2, 8) || floor(segments, end) == s {
 				position, found, err := s.translate(end)
@@ -256,8 +269,9 @@ func (p *producers) rebuildOld(segments []*segment, logStart, base int64) error 
 	return nil
 }
 
-// replay applies the batches of a segment from an offset up to a position, on
-// the way to the offset end. It verifies no checksums.
+// replay applies the batches of a segment to the state, from the batch with offset up to the byte position to.
+// end is the offset up to which the caller is rebuilding the state; a transaction whose marker is at or past it
+// is noted in p.unreplicated. replay verifies no checksums, and leaves the state's end offset as it was.
 func (p *producers) replay(s *segment, offset, to, end int64) error {
 	from, found, err := s.translate(offset)
 	if err != nil || !found {

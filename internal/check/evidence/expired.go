@@ -16,6 +16,9 @@ import (
 // A broker deletes a segment in two steps: it renames the files to .deleted, and removes them a
 // minute later, or at its next startup. If it was stopped in between, the files show whether
 // retention was misled by a damaged time index, and they are the last chance to save the records.
+//
+// The stateBuilder a collects the findings about one partition directory, a.p. a.Start is the base offset of
+// its first remaining segment, and a.p.Leftovers are its files with a temporary suffix.
 
 // deletedSegment describes a segment before the log whose files have the suffix .deleted.
 type deletedSegment struct {
@@ -24,12 +27,13 @@ type deletedSegment struct {
 	indexed, largest int64
 	// end is the offset after its last batch, and logBegin the base offset of the remaining log.
 	end, logBegin int64
-	// isNewest means that no other deleted segment comes between the two.
+	// isNewest means that this is the last deleted segment before the remaining log.
 	isNewest bool
 }
 
-// expiredEarly reports whether retention has deleted the segment only because of its time index.
-// The deletion happened some time between the broker's last write to the log and now.
+// expiredEarly reports whether retention has deleted the segment only because of its time index. The deletion
+// happened some time between the broker's last write to the log and now. So the timestamp in the index must
+// have expired by now, and the real one must not have expired yet at the last write.
 func (s deletedSegment) expiredEarly(limits retention.Limits, lastWrite, now time.Time) bool {
 	// A follower that has fallen behind its leader's log start drops its whole log, and continues
 	// after a gap. The time index of its active segment still ends in preallocated zeros then.
@@ -45,9 +49,13 @@ func (a *stateBuilder) expiredEarly() {
 		return
 	}
 	settings := a.dir.setup.Settings(a.p).Retention
+	// Skip topics whose cleanup.policy lacks delete, and tiered ones, whose local segments are deleted although
+	// their records stay in the log.
 	if !settings.Deletes || settings.Tiered {
 		return
 	}
+	// One finding covers all such segments, with a piece of evidence for each. f.Offset is negative until the
+	// first one is found, and f.Broker says what the broker will do.
 	f := finding.At(finding.ExpiredEarly, a.p.Path)
 	for i, files := range segments {
 		s, err := describeDeleted(files)
@@ -99,6 +107,7 @@ func (a *stateBuilder) deletedSegments() []*logdir.Segment {
 // describeDeleted reads the ends of a deleted segment's files.
 func describeDeleted(files *logdir.Segment) (s deletedSegment, err error) {
 	end, err := readEnd(files)
+	// end.Position is the byte after the last complete batch, so 0 means that the log has none.
 	if err != nil || end.Position == 0 {
 		return deletedSegment{indexed: -1}, err
 	}

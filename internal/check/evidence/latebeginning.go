@@ -22,7 +22,9 @@ type lateBeginning struct {
 	// tieringPossible means that the broker is able to use tiered storage.
 	tieringPossible bool
 
-	// overSize and overAge mean that the absent offsets exceeded that limit of the retention.
+	// retention has the topic's limits. Its BytesKnown and MsKnown mean that kafsck has seen every setting that
+	// could override them. overSize and overAge mean that the offsets before the first segment exceeded
+	// retention.bytes or retention.ms.
 	retention         Retention
 	overSize, overAge bool
 	// deletedElsewhere means that another replica's broker has deleted the same offsets.
@@ -31,14 +33,16 @@ type lateBeginning struct {
 	mayBeSplit bool
 }
 
-// explanation says why the offsets before the first segment may have been deleted on purpose, or
-// returns "". The severity is a warning if the explanation depends on topic settings that kafsck
-// hasn't seen.
+// explanation says why the offsets before the first segment may have been deleted on purpose, and how serious
+// their absence is. Without an explanation it returns "" and Error. The severity is a warning if the
+// explanation depends on topic settings that kafsck hasn't seen.
 func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 	const (
 		due      = "retention was due to delete them"
 		mayBeDue = "retention was due to delete them, unless the real retention is longer than the settings that kafsck could read"
 	)
+	// A tiered partition deletes local segments without moving its log start. That is only a possible
+	// explanation if the topic's settings are unknown, and the partition has a checkpointed log start.
 	mayBeTiered := !b.topicKnown && b.logStartListed
 	overLimit := b.overSize || b.overAge
 	switch {

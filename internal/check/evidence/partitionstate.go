@@ -12,17 +12,22 @@ import (
 
 // This file combines the ends of a replica's segments with its other files and the cluster's metadata.
 // The result says which offsets are lost, and whether the next startup keeps the directory.
+//
+// A Dir is a log dir together with its cluster's metadata (Cluster, which may be nil). It is Live if a broker
+// is running on it. An End describes the last batches of one .log, and its Next is the offset after them. A
+// finding.Claim is what one file says about offsets that must have existed.
 
 // Known is what the caller already knows about a partition.
 type Known struct {
 	// Unclean assumes that the broker crashed, even if there is a clean-shutdown marker.
 	Unclean bool
-	// ReportUnverified also reports files that the broker may be unable to write, if its user is only a guess.
+	// ReportUnverified reports files that the broker may be unable to write, even if kafsck has only guessed
+	// which operating system user the broker runs as.
 	ReportUnverified bool
 	// Damage is the damage that the caller found in the logs.
 	Damage []*finding.Finding
-	// Unended are producer snapshots after a gap. Each shows that a transaction has ended, although
-	// the log has no marker for it.
+	// Unended has a claim for each transaction that a producer snapshot after a gap in the log shows as ended,
+	// although the log has no marker for it.
 	Unended []finding.Claim
 	// Producers means that the caller has seen a batch with a producer id.
 	Producers bool
@@ -105,6 +110,7 @@ type stateBuilder struct {
 // Partition returns the state of a partition. The error is about files that could not be read; the
 // state is still based on the others.
 func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, error) {
+	// Look at the partition as startup will leave it, with complete .swap files in place of the old segments.
 	swaps := p.Swapped()
 	p = p.AfterSwaps()
 	a := &stateBuilder{PartitionState: &PartitionState{Path: p.Path, Start: -1, End: -1, Ends: make(map[int64]End)}, dir: d, p: p, known: known, producers: known.Producers, swaps: swaps}
@@ -120,6 +126,7 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 			continue
 		}
 		end, err := readEnd(s)
+		// A running broker may have deleted the segment since it was listed.
 		if err != nil && !(d.Live && errors.Is(err, fs.ErrNotExist)) {
 			errs = append(errs, err)
 		}
@@ -133,20 +140,30 @@ func (d *Dir) Partition(p *logdir.Partition, known Known) (*PartitionState, erro
 		}
 		a.End = max(a.End, end.Next)
 	}
+	// Find the missing offsets, but only if the end of every log is known.
 	if len(errs) == 0 {
 		a.missing()
 	}
+	// If the caller has passed no damage, use what was found at the ends of the logs, unless a broker is still
+	// writing there.
 	if a.known.Damage == nil && !d.Live {
 		a.known.Damage = a.Damage
 	}
-	// Each of the following checks adds its findings to the state.
-	a.converted() // damage by converted line endings
+	// Each of the following checks adds its findings to the state. In order, they look for:
+	//   - damage by converted line endings,
+	//   - empty batches from an earlier repair at which the transaction coordinator hangs,
+	//   - a directory that startup deletes or renames,
+	//   - missing snapshots that make the broker forget the producers,
+	//   - records that retention has deleted by mistake,
+	//   - a lost quorum-state file,
+	//   - wrong file permissions.
+	a.converted()
 	a.unsafePlaceholders()
 	a.findStartupAction()
 	a.snapshots()
-	a.expiredEarly() // records that retention has deleted by mistake
+	a.expiredEarly()
 	a.quorumState()
-	a.owner() // file permissions
+	a.owner()
 	return a.PartitionState, errors.Join(errs...)
 }
 

@@ -15,6 +15,11 @@ import (
 // them to -stray. This file predicts that. It is harmless if the partition was deleted or moved on
 // purpose ("retired"), but not if the metadata was lost. A "copy" is one node's metadata log. It
 // is Whole if it has no damage. a.Topic is the metadata's entry for the directory's topic, or nil if there is none.
+//
+// a.p is the partition directory, and a.p.Dir its parsed name, whose Marker is a suffix such as -delete. a.ID
+// is the topic id in its partition.metadata, and a.Start and a.End are the bounds of its offsets. a.dir is the
+// log dir: it is Live if a broker is running on it, and its Cluster is the copy of the metadata that applies to
+// it. The Broker field of a finding says what the broker will do.
 
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
@@ -60,6 +65,7 @@ func (a *stateBuilder) findStartupAction() {
 	case finding.Warning:
 		f.Message += "; the broker's own metadata log would show whether the topic was deleted"
 	}
+	// The files also fit a broker that has gone back to ZooKeeper, to which none of this applies.
 	if a.dir.Broker.ModeGuessed {
 		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (pass --config to check that), "+f.Broker
 	}
@@ -122,15 +128,18 @@ func (a *stateBuilder) strayReason() string {
 	return ""
 }
 
-// knowsTopics reports whether the available metadata proves that a topic doesn't exist. A broker's
-// own copy may have been emptied: then it lacks even the broker's registration.
+// knowsTopics reports whether the available metadata is reliable enough to say that a topic which it lacks
+// doesn't exist.
 func (d *Dir) knowsTopics() bool {
 	c := d.Cluster
 	if c == nil {
 		return false
 	}
 	if !c.Whole {
-		// The only controller truncates a damaged end, and continues with what is before it.
+		// A damaged copy only counts if it belongs to the only controller, and its only damage is what a crash
+		// leaves at the end of a .log, with no record after it (IntactOffset == LastOffset). That controller
+		// truncates the end and continues with what is before it, so this is the metadata that the cluster will
+		// have.
 		only := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
 		return only && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset && filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() &&
 			c.Damage[0].Code.IsTail()
@@ -138,6 +147,8 @@ func (d *Dir) knowsTopics() bool {
 	if d.emptiedVoter() {
 		return false
 	}
+	// A broker's own copy may have been emptied. If no other node confirms it, it only counts if it still has
+	// the broker's registration.
 	return !d.onlyOwnCopy() || d.Broker.Role != RoleBroker || c.Brokers[d.Node()] != nil
 }
 
@@ -148,7 +159,8 @@ func (d *Dir) emptiedVoter() bool {
 	if c == nil || d.Broker.Role == RoleBroker || len(d.Broker.Voters) == 1 {
 		return false
 	}
-	// Without a configuration, a format for a static quorum shows no voters.
+	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
+	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
 	return mayHavePeers && c.Whole && !c.HasRun() && d.onlyOwnCopy()
 }
@@ -163,8 +175,9 @@ func (d *Dir) onlyOwnCopy() bool {
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
 }
 
-// reportStrayDir reports the records that an earlier startup has set aside, unless other brokers have the
-// partition. That is an error unless somebody may have deleted the topic.
+// reportStrayDir reports the records in a directory that an earlier startup has renamed to -stray, unless the
+// metadata assigns the partition to other brokers. It is an error if this was the only replica, or if the
+// cluster has lost its metadata. Otherwise somebody may have deleted the topic on purpose.
 func (a *stateBuilder) reportStrayDir() {
 	f := a.at(finding.StrayRecords)
 	f.Message = fmt.Sprintf("the broker marked this directory as stray during an earlier startup; it holds the offsets %d to %d", a.Start, a.End-1)
@@ -184,8 +197,9 @@ func (a *stateBuilder) reportStrayDir() {
 	a.Findings = append(a.Findings, f)
 }
 
-// lostTopics reports whether the cluster has started again with empty metadata. Its clients may
-// have created topics again, but nobody deletes __consumer_offsets.
+// lostTopics reports whether the cluster has started again with empty metadata. Either it has no topics at all,
+// or an internal topic such as __consumer_offsets has both a -stray directory and a new one. Nobody deletes
+// such a topic on purpose, so it must have been created again after the loss.
 func (d *Dir) lostTopics() bool {
 	return len(d.Cluster.Topics) == 0 || slices.ContainsFunc(d.Listing.Partitions, func(ref logdir.PartitionRef) bool {
 		return ref.Dir.Marker == logdir.Stray && topics.IsInternal(ref.Dir.Topic) && d.Listing.Has(ref.Dir.Topic, ref.Dir.Partition)

@@ -10,6 +10,11 @@ import (
 // never compares it with the log. It chooses the segment for a lookup by time with that value,
 // and retention deletes the segment by it. So a file that was cut, emptied or deleted has only
 // right entries, and still changes the broker's answers.
+//
+// Times compares a .timeindex with its log, and Offsets does the same for an .index. Both are given every
+// batch, and then their End method is called. An entry is "right" if it agrees with the log. x.largest is the
+// largest timestamp in the log, and x.Last() that of the last right entry, or −1. Layout describes the file
+// itself: it is Preallocated if it ends in zeros, and Remainder counts the bytes of an incomplete last entry.
 
 // Use is what a broker is going to do with the indexes of a segment.
 type Use uint8
@@ -80,7 +85,8 @@ func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity 
 func (x *Times) lacksLastTime() bool {
 	count := x.Count()
 	otherFault := count.Right < count.Entries || x.Layout.Preallocated() || x.Layout.Remainder != 0
-	// Brokers create an empty index for the segments of 0.10.0, which had none.
+	// Segments from 0.10.0 and earlier had no time index, and later brokers create an empty one for them. x.v2
+	// means that the last batch has format v2, which rules that out.
 	fromBeforeTimeIndexes := !x.v2 && count.Entries == 0
 	return x.largest > x.Last() && !otherFault && !fromBeforeTimeIndexes
 }

@@ -13,6 +13,12 @@ import (
 // A rebuilt index only equals the original if it uses the same index.interval.bytes, which the
 // segment's files don't record. This file estimates that setting from the distances, in bytes of
 // the log, between the entries of intact indexes.
+//
+// A broker adds an entry once more than the interval has been appended since the last one. So if two entries
+// are 4200 bytes apart, and the batch just before the second has 300 bytes, the interval is from 3900 to 4199.
+// Offsets, which compares an .index with the batches of its log, yields such a range for each two neighbouring
+// entries (steps), and their intersection (Interval). The "usual" interval is the one that the caller would
+// otherwise assume.
 
 // Spacing is the range of values of index.interval.bytes that fit the entries of an index. High is
 // negative if nothing is known.
@@ -21,8 +27,8 @@ type Spacing struct{ Low, High int64 }
 // NoSpacing says nothing about the interval.
 var NoSpacing = Spacing{High: -1}
 
-// With narrows the range by the range of another index of the topic. A broker restart can lengthen the
-// distance between two entries, so other.Low is ignored if it is above other.High.
+// With narrows the range by the range of another index of the topic. A broker restart can lengthen the distance
+// between two entries, which raises Low too far. So other.Low is ignored if it is above other.High.
 func (s Spacing) With(other Spacing) Spacing {
 	if other.Low <= other.High {
 		s.Low = max(s.Low, other.Low)
@@ -55,7 +61,7 @@ const (
 	sampledLogBytes = 16 << 20
 )
 
-// fewestEntries is how many it takes to show a long interval: a few long
+// fewestEntries is how many correct entries an index needs for its lower bound to count, because a few long
 // distances may all come from restarts.
 const fewestEntries = 4
 
@@ -68,6 +74,7 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		return nil
 	}
 	for b, err := range recordbatch.Headers(log, min(logSize, sampledLogBytes), 0) {
+		// Stop at damage, or once every sampled entry has been compared with the log.
 		if _, more := x.nextSlot(); err != nil || !more {
 			break
 		}
@@ -77,18 +84,21 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 		}
 		x.Batch(&batch)
 	}
+	// states has the result for each entry. rightLater is a valid entry that has the offset of a later batch
+	// than the one at its position, which shows an append of several batches.
 	if slices.ContainsFunc(x.states, func(s state) bool { return s.wrong() || s == rightLater }) {
 		return nil
 	}
 	return x
 }
 
-// mostSampled is how many segments are asked for their interval.
+// mostSampled is how many of the newest segments are sampled.
 const mostSampled = 8
 
 // OtherInterval returns the interval that the intact indexes of a partition suggest, if
 // the usual one doesn't fit them.
 func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
+	// longer counts the distances that are too long for the usual interval, and fitting all others.
 	all, fitting, longer := NoSpacing, 0, 0
 	for _, segment := range p.Segments[max(0, len(p.Segments)-mostSampled):] {
 		x := sampleOf(segment)

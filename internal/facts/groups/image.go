@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file rebuilds the state of consumer, share and streams groups by replaying the records of
+// __consumer_offsets and __share_group_state. An Offset is one committed offset. Its RecordOffset is the offset
+// of the commit record itself in __consumer_offsets. The user may ask for the state at an earlier time (the
+// requested time); commits after it are only noted in image.later.
+
 // image is the state of all groups so far in the replay. apply needs the records of each
 // partition of the two topics in order. A group never spans several partitions of
 // __consumer_offsets.
@@ -248,6 +253,8 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		s := im.groups[name]
 		g := s.group()
 		g.Offsets = committed[s]
+		// Count the partitions that only have commits after the requested time. Their earlier commits were
+		// removed by compaction, or never existed.
 		for key := range im.later[name] {
 			if im.offsets[offsetKey{s, key}] == nil {
 				g.Later++
@@ -266,6 +273,7 @@ func (s *state) group() Group {
 	g := s.Group
 	g.State = s.stateName()
 	if g.Type == "" {
+		// No record has shown the type, so infer it from the kind of offsets that the group has.
 		g.Type = Classic
 		if len(s.shares) > 0 && s.offsets == 0 {
 			g.Type = Share

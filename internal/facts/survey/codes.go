@@ -10,6 +10,8 @@ import (
 
 // NeedsAction reports whether a repair plan must deal with a finding, either by fixing it or by asking the
 // operator.
+// That is true of errors, except those that only say that a file couldn't be checked, and of a few milder
+// findings such as a missing index.
 func NeedsAction(f *finding.Finding) bool {
 	return facts.IsProblem(f)
 }
@@ -23,6 +25,8 @@ func SpoilsRecords(f *finding.Finding) bool {
 // SpoilsMetadata reports whether a finding is an error in the KRaft metadata itself, and not just in a
 // file that can be rebuilt from the log, such as an index.
 func SpoilsMetadata(f *finding.Finding) bool {
+	// HarmsLog covers missing, damaged and misplaced batches. BadMetadataLog is a fault that only the metadata
+	// log can have, and BadContent a fault inside a batch whose checksum is valid.
 	spoils := f.Code.Class().HarmsLog() || f.Code.Class() == finding.BadMetadataLog || f.Code.Class() == finding.BadContent
 	return spoils && f.Severity == finding.Error
 }

@@ -12,8 +12,12 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// batchTap collects checksums of the batches while the first check reads them, so that equal replicas needn't
-// be read again. Each checksum (a sum) covers a cell, which is a fixed range of offsets.
+// batchTap collects checksums of the batches while the first check, that of each directory by itself, reads
+// them. Replicas with equal checksums then needn't be read again to compare them.
+//
+// Each checksum (a sum) covers a cell of 2^Shift offsets: with Shift 10, cell 3 has the offsets 3072 to 4095.
+// In a digest.Cells, First is the number of the first cell, At(i) is the sum of cell i, and the sum's N counts
+// its batches. A replica's Held offsets are those of its intact batches.
 type batchTap struct {
 	sums  bool // whether to compute sums, which is only useful with several log dirs
 	mutex sync.Mutex
@@ -32,6 +36,7 @@ type tappedReplica struct {
 // tap returns the callback through which the first check hands over the batches of a replica.
 func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 	seen := new(tappedReplica)
+	// expected is the offset at which the next batch should begin.
 	var expected int64
 	if logs := p.Logs(); len(logs) > 0 {
 		expected = logs[0].File.BaseOffset
@@ -73,7 +78,8 @@ func (s *batchTap) givenUpIn(path string) offsets.Spans {
 	return nil
 }
 
-// forgetSums frees the sums of a partition, unless its repair may ask which replicas are Alike.
+// forgetSums frees the sums of a partition's replicas in the given log dirs (InDirs). It keeps them if the
+// comparison (Verdict) has found a damaged replica, because the repair may then call Alike.
 func (p *Partition) forgetSums() {
 	harmed := func(r *Replica) bool { return p.Verdict != nil && p.Verdict.Damaged(&r.Copy) }
 	if slices.ContainsFunc(p.Replicas, harmed) {
@@ -84,8 +90,9 @@ func (p *Partition) forgetSums() {
 	}
 }
 
-// sameWhenClosed reports whether two replicas have equal checksums in the range that both have reached,
-// and that either may have compacted. The active segment is never compacted.
+// sameWhenClosed reports whether two replicas have equal checksums in their closed segments, the only ones that
+// can have been compacted. It compares up to the later of the two active segments, but not past the end of
+// either log.
 func (s *batchTap) sameWhenClosed(a, b *Replica) bool {
 	x, y, ok := s.cellsOf(a, b)
 	if !ok || len(a.Segments) == 0 || len(b.Segments) == 0 {
@@ -123,12 +130,14 @@ func (p *Partition) Alike(a, b *Replica) offsets.Spans {
 		return offsets.Between(0, a.Limit)
 	}
 	x, y, ok := p.cluster.batchTap.cellsOf(a, b)
+	// The sums are only complete if the check has read all logs of the partition.
 	if !ok || !p.InFull() {
 		return nil
 	}
 	var cells []offsets.Span
 	for i := x.First; i < x.First+int64(len(x.Sums)); i++ {
-		// A batch counts in the cell of its first offset, and may reach into the next one.
+		// A batch counts in the cell of its first offset, and may reach into the next one. So the cell before
+		// must be equal too.
 		if x.At(i).N > 0 && x.At(i) == y.At(i) && x.At(i-1) == y.At(i-1) {
 			cells = append(cells, offsets.Span{First: i << x.Shift, Last: (i+1)<<x.Shift - 1})
 		}

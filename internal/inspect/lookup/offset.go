@@ -5,6 +5,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file looks up an offset in a partition's files, and records each step so that it can be shown to the
+// user. A Walk is the search in one segment: a lookup in the .index, and then a scan of the batch headers from
+// StartPosition to EndPosition. Its FetchPosition is where a fetch would begin, at the first batch that doesn't
+// end below the target. The record may be in a later batch if compaction has removed the ones between.
+
 // byOffset finds the first record at or after the target offset, as a broker does for a fetch. It begins
 // in the segment that should have the offset, and continues in later ones, because compaction may have
 // removed the record. If there is no such record, the result says why.
@@ -30,6 +35,7 @@ func (l *lookup) byOffset() error {
 	case target > end:
 		l.result.Why = PastEnd
 	default:
+		// All records from the target to the log end were deleted.
 		l.result.Why = NothingLeft
 	}
 	return nil

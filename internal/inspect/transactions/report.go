@@ -10,6 +10,9 @@ const (
 	Aborted   State = "aborted"
 )
 
+// This file has the JSON objects of the report about a partition's transactions and producers. The Type field
+// of each is a constant that names the kind of object; its value is in the comment beside the field.
+
 // Transaction is one transaction of a producer in a partition.
 type Transaction struct {
 	Type          string `json:"type"` // transaction

@@ -9,6 +9,12 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// This file decides which cleanup policy and retention limits the report on disk usage applies to a partition.
+// kafsck can't ask a broker, so each setting in a store.TopicConfig has a Value, its Source (the topic,
+// server.properties as FromConfig, Kafka's default, and so on), and Known, which means that every source that
+// could override it was seen. BrokerKnown means that the broker's static settings are known, and Cleaned that
+// the log cleaner has compacted the partition at some time.
+
 // policy is what is known about the cleanup policy and the retention of a partition.
 type policy struct {
 	config store.TopicConfig
@@ -23,6 +29,7 @@ type policy struct {
 	assumed bool
 }
 
+// policyOf returns the policy of a partition. zooKeeper means that its cluster keeps its metadata in ZooKeeper.
 func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) policy {
 	p := policy{config: c, limits: retention.Limits{Ms: -1, Bytes: -1}}
 	own := func(s store.Setting[int64]) bool { return s.Known && s.Source == store.FromTopic }

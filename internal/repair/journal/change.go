@@ -11,6 +11,10 @@ const (
 	OpPermit   Op = "permit"
 )
 
+// A repair describes what it does to the log dirs as a list of Changes. The functions here only build those
+// descriptions. The journal applies them, and keeps the old files in its own directory so that the repair can
+// be undone.
+
 // Change is one change to an entry of a log directory or of a partition's directory. New files get
 // the owner and mode of the file that they replace, or of their neighbours.
 type Change struct {

@@ -20,6 +20,10 @@ import (
 // names, sizes and modification times of the files that it leaves alone. This file compares the
 // disk with those stamps, and with the state that each step expects. Steps marked Access only
 // change owners or permissions, which stamps don't cover.
+//
+// A step replaces the file or directory at one location, which is the index of a log dir and a path in it. Its
+// Before and After are place.Trees: lists of the names, sizes and times of everything at that location.
+// j.applied are the earlier rounds.
 
 // ErrWritten means that the log directories are not as the repair left them. Old or
 // prepared files would no longer fit, and could replace new records.
@@ -68,6 +72,7 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 	}
 	replaced := r.expected(0)
 	all := make(stamps)
+	// Leave out what the round replaces, the journal's temporary files, and the log dir's lock file.
 	skipped := func(name string) bool {
 		_, ok := replaced[location{logDir, name}]
 		return ok || isTemp(filepath.Base(name)) || strings.HasPrefix(name, brokerlock.Name)

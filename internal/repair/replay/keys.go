@@ -18,6 +18,12 @@ import (
 // a tombstone below the cleaner offset. k.lastGap is the last offset at which no log has a record, so an
 // expired tombstone can't have been later. Offsets are "given up" if the repair plan names them as lost, and a
 // damaged batch is "healed" if it can be corrected so that its checksum matches.
+//
+// The difficulty is that a log may lack a record for a good reason: a later tombstone deleted the key, and has
+// itself expired since. So if an undamaged input lacks a value, the key may have been deleted. k.result and
+// k.before are the replica after and before the repair. A Refusal rejects the result, and its Witness is the
+// copy that proves it wrong. Its kinds are KeyLost (a key lacks its latest value), KeyBack (a deleted key has a
+// value again) and TombstoneSkipped (the cleaner would drop a tombstone without applying it).
 
 // room limits the memory for keys.
 type room struct {
@@ -99,6 +105,7 @@ func earlier(a, b *Refusal) *Refusal {
 // suspects returns the keys that may be wrong in the result, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
+	// A sieve is a compact set that may wrongly claim to have a key, but never misses one.
 	keysWithValue := newGrowingSieve(k.recordCount)
 	err := k.records(ctx, func(r record) error {
 		inResult := r.holders.has(k.result)
@@ -300,6 +307,7 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 		return nil
 	}
 	notLonger := func(l *log) bool { return l.reach() <= k.horizon } // reach is the end of its valid history
+	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted.
 	if k.inputLacking(f.before, notLonger) != nil {
 		return nil
 	}
@@ -323,6 +331,7 @@ func (k *keys) checkKept(r record) *Refusal {
 	showsRest := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
 	had := r.holders.has(k.before) || touches(k.before.Healed, r.offset, r.offset)
 	stays := had && slices.ContainsFunc(k.inputs, showsRest)
+	// A record that no input has, such as one from a healed batch, passes too.
 	if k.holder(r) == nil || stays {
 		return nil
 	}
@@ -335,6 +344,8 @@ func (k *keys) checkLacking(f keyHistory) *Refusal {
 	if f.hasValue() && f.mine.value == f.latest.value {
 		return nil // the same record; one copy has a wrong offset
 	}
+	// excuses selects the inputs that count. mayInheritFrom is true for the replica itself and for the copy
+	// that the operator prefers, because the result may keep the flaws that Kafka has caused in those.
 	excuses := everyInput
 	if f.hasValue() {
 		// The result has an older value, so only an input with that same value excuses it. Any input may

@@ -46,6 +46,7 @@ func Is(path string) bool {
 		return false
 	case info.Mode()&fs.ModeNamedPipe != 0: // only a pipe from <(command): others may never open
 		return strings.HasPrefix(path, "/dev/") || strings.HasPrefix(path, "/proc/")
+	// Canonical means that the name is one that a broker writes.
 	case !info.Mode().IsRegular(), logdir.ParseName(info.Name()).Canonical:
 		return false
 	case slices.Contains(Extensions, extension(path)):
@@ -135,7 +136,8 @@ func asArchiveDamage(err error) error {
 	return fmt.Errorf("the archive is %s (%w): copy or pack the files again", state, err)
 }
 
-// unpacker unpacks one input.
+// unpacker unpacks one input. Its meter counts the bytes that were read (input) and unpacked (data), and
+// enforces the limits, including the caller's quota.
 type unpacker struct {
 	*Unpacked
 	meter
@@ -189,6 +191,7 @@ func (u *unpacker) unpack(in io.Reader) error {
 		return err
 	}
 	stem, namedArchive := cutExtensions(u.name)
+	// The input was compressed, so there is no random access to its content.
 	if content != raw {
 		u.file = nil
 	}
@@ -224,8 +227,9 @@ func (u *unpacker) single(name string, content *bufio.Reader) error {
 	return u.write(name, content, u.modTime)
 }
 
-// baseOffsetOf returns the base offset of the log that begins with head. If its first batch
-// is damaged or very large, the first bytes may still be its offset.
+// baseOffsetOf returns the base offset of the log that begins with head. That is the offset of the first intact
+// batch, if the log begins with it. If the first batch is damaged or longer than head, the first 8 bytes may
+// still be its base offset. They are used if they are plausible, and not above the first intact batch.
 func baseOffsetOf(head []byte) int64 {
 	offset, position := logdir.FirstBatch(io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))))
 	if position == 0 || len(head) < 8 {

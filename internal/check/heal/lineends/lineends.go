@@ -15,6 +15,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// The type search holds the two limits of an attempt: the credit, which is how many bytes it may still read,
+// and the most line feeds that a batch may have for two lost CRs to be tried. Its method spend takes bytes from
+// the credit, and reports whether it sufficed. Its method insert puts a CR before one or two of the given line
+// feeds so that the checksum matches, and returns that batch and the number of CRs.
+
 // Change is how line endings were converted.
 type Change string
 
@@ -74,6 +79,7 @@ func UndoIn(data []byte, credit *int64) (batch []byte, next int, change Change) 
 }
 
 func undo(data []byte, s search) (batch []byte, next int, change Change) {
+	// A conversion at most doubles the size of a batch.
 	data = data[:min(int64(len(data)), 2*maxOriginalSize(data[:min(len(data), headBytes)]))]
 	if !s.spend(len(data)) || len(data) == 0 || recordbatch.Intact(data[:min(int64(len(data)), sizeOf(data))]) {
 		return nil, 0, "" // the credit is used up, there is no plausible batch, or the batch is intact
@@ -131,6 +137,7 @@ func (s search) undoAdded(data []byte) ([]byte, int) {
 	if want <= len(plain) && s.intact(plain[:want]) {
 		return plain[:want], consumed(data, want, 0)
 	}
+	// Find the positions in plain of the line feeds that had a CR. taken counts the CRs removed so far.
 	var ends []int // the line feeds of pairs
 	for at, taken := 0, 0; ; taken++ {
 		i := bytes.Index(data[at:], crlf)
@@ -175,10 +182,10 @@ func (s search) undoRemoved(data []byte) ([]byte, int) {
 	return batch, len(batch) - inserted
 }
 
-// LackPairs reports whether the pairs of CR and LF seem to have been removed from
-// data: both bytes are so frequent that pairs would be expected by chance, with an
-// error rate of one in ten thousand. It detects batches with too many pairs for
-// Undo.
+// LackPairs reports whether the CR LF pairs seem to have been removed from data: it has none, although both
+// bytes are so frequent that some would occur by chance. For example, 1 MiB of compressed data has about 4096
+// CRs and 4096 LFs, and so about 16 pairs. The answer is wrong in less than one of ten thousand cases. It
+// detects batches that have lost too many CRs for Undo.
 func LackPairs(data []byte) bool {
 	const enoughPairs = 10 // with 10 pairs expected, the chance of none is e^-10
 	if bytes.Contains(data, crlf) {
@@ -194,6 +201,7 @@ func LackPairs(data []byte) bool {
 func Shortened(data []byte) bool {
 	var b recordbatch.Batch
 	recordbatch.ParseHeader(&b, data, 0)
+	// Find where the batch really ends by searching for the base offset of the next one.
 	nextOffset := binary.BigEndian.AppendUint64(nil, uint64(b.LastOffset()+1))
 	end := bytes.LastIndex(data[:min(int64(len(data)), sizeOf(data)+int64(len(nextOffset)))], nextOffset)
 	if end < recordbatch.HeaderSize || !follows(data[:end], data[end:]) {
@@ -206,5 +214,7 @@ func Shortened(data []byte) bool {
 		return false
 	}
 	byChance := float64(bytes.Count(batch, cr)) * ends / float64(len(batch))
+	// The first case is binary data, in which pairs occur by chance. The second is text with CR LF line
+	// endings.
 	return missing <= 2*byChance+6 || 2*missing >= ends
 }
