@@ -9,9 +9,17 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file handles logs that are still being written, or that a crash has left unfinished. A partitionRun
+// rebuilds the indexes of one partition, and run.live means that it is a dry run beside a running broker. A scan
+// is the reading of one segment in the way of a broker's recovery, and its Damage says at which position that
+// recovery would stop. A Plan is the result for one segment.
+
 // markExpectedEnd recognizes the two cases in which a log may end early without being damaged: a
 // running broker is writing there, or a crash has left an incomplete tail that startup truncates.
+// It sets d.InUse in the first case and d.Tail in the second. Either keeps the segment from being refused.
 func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
+	// LeftOpen means that this is the newest segment, and no clean shutdown has closed it. Its tail is only
+	// tolerated with OnlyDamaged, the option to write only the indexes that are missing or wrong.
 	crashed := run.o.OnlyDamaged && run.partition.LeftOpen(s.segment.BaseOffset)
 	if !run.live && !crashed {
 		return
@@ -22,7 +30,7 @@ func (run *partitionRun) markExpectedEnd(s *scan, d *Damage) {
 		if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
 			f := finding.FromCorrupt(damage)
 			d.InUse = run.live && run.partition.Excuse(&f) // Excuse reports whether an unfinished write explains f
-			d.Tail = !run.live && f.Code.IsTail()
+			d.Tail = !run.live && f.Code.IsTail()          // an incomplete batch, or zeros
 		} else {
 			d.InUse = run.live && err == nil // the broker has completed the batch since the scan
 		}

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// The content of an index depends on the topic's settings. This file finds them in the store, which combines
+// flags, the cluster's metadata and server.properties. A Source says which of these a value came from. A
+// partitionRun rebuilds the indexes of one partition, and a Plan is its result for one segment.
+
 // Settings are those with which the indexes of a segment were built.
 type Settings struct {
 	Version            Version
@@ -18,7 +22,8 @@ type Settings struct {
 	// Suggested is the interval that intact indexes of the partition suggest,
 	// if Interval is only a guess and doesn't fit them; else nil.
 	Suggested *int64
-	// Fitted is the interval that Options.Fit has used instead of Interval; else 0.
+	// Fitted is the larger interval that was used instead of Interval, so that the entries fit into
+	// MaxIndexSize; else 0. That only happens with Options.Fit.
 	Fitted int64
 }
 
@@ -33,7 +38,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 		}
 	}
 	c := r.store.Config(p)
-	if r.o.Fit { // use settings that the broker also accepts while it loads the partition
+	if r.o.Fit { // the broker may apply a smaller segment.index.bytes while it loads the log, so fit that too
 		c = r.store.ConfigForNewFiles(p)
 	}
 	return Settings{
@@ -49,7 +54,7 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 func (run *partitionRun) whySettingsMayBeMissing() string {
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
-	case c != nil && !c.Whole:
+	case c != nil && !c.Whole: // c is the replayed metadata log, and Whole means that it has no damage
 		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
 		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
@@ -61,9 +66,13 @@ func (run *partitionRun) whySettingsMayBeMissing() string {
 // used another index.interval.bytes. Once per partition, it derives the interval from the intact
 // indexes.
 func (run *partitionRun) suggestInterval(plan *Plan) {
+	// Diff compares the entries of the old index with the new ones. It is nil if there was nothing to compare
+	// with.
 	differs := func(x Index) bool {
 		return !x.Identical && (x.Diff == nil || x.Diff.Any()) && x.Kind == indexfile.Offset
 	}
+	// There is nothing to guess for the metadata log, which has no topic settings, or if the user gave the
+	// interval.
 	intervalIsCertain := run.partition.Dir.IsMetadata() || run.settings.IntervalSource == store.FromFlag
 	if run.intervalSampled || intervalIsCertain || !slices.ContainsFunc(plan.Files, differs) {
 		return

@@ -11,13 +11,21 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A unitResult r is the result of checking one partition (r.partition is set) or the own files of one log dir
+// (r.dir is set). r.viaLogDir means that the partition was reached through its log dir, and not named by itself.
+//
+// With p := r.partition, p.p is the listing of the directory. p.p.HasName means that it is named
+// TOPIC-PARTITION, p.p.Dir is that parsed name, and p.p.Metadata is its partition.metadata. p.env.marker is the
+// suffix -delete, -stray or -future of the name, and p.partitionState.Topic is the topic in the cluster's
+// metadata, or nil.
+
 // crossCheck finds the faults that no single partition shows: partitions of one topic with different
 // topic ids, and a partition that is in two log dirs of one broker. It is given the result of each
 // checked partition or log dir in turn.
 type crossCheck struct {
 	topics     map[topicKey]seenTopic
 	partitions map[partitionKey]string // path of the first one
-	apart      bool                    // partitions are compared only within one log dir
+	apart      bool                    // compare only within one log dir, as the others may be copies of it
 }
 
 // owner is a broker as identified by meta.properties. Topic ids and partitions
@@ -65,8 +73,7 @@ func (a *crossCheck) see(r *unitResult) {
 	}
 }
 
-// topic compares the topic's id with the id in the partitions seen before. r.partition is the check of a partition,
-// and its field p is the listing of the directory.
+// topic compares the partition's topic id with the id in the partitions of the same topic seen before.
 func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
 	hasTopicID := p.p.HasName && p.topicID != statefile.ZeroUUID && p.p.Metadata != nil
@@ -75,7 +82,8 @@ func (a *crossCheck) topic(r *unitResult) {
 		return
 	}
 	if p.partitionState != nil && p.partitionState.Topic != nil && p.partitionState.Topic.Name == p.p.Dir.Topic {
-		// The cluster's metadata has this id, so partitions with another one are strays.
+		// The cluster's metadata has this id, so it is the right one. Make it the id with which later partitions
+		// are compared.
 		a.topics[topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}] = seenTopic{p.topicID, p.p.Metadata.Path}
 		return
 	}
@@ -88,6 +96,8 @@ func (a *crossCheck) topic(r *unitResult) {
 	first, ok := a.topics[k]
 	if !ok {
 		first = seenTopic{p.topicID, p.p.Metadata.Path}
+		// If only some partitions of the log dir are checked, compare with the id that a check of all would use,
+		// so that the result doesn't depend on the selection.
 		if d := p.p.LogDir(); d != nil && !p.c.store.SelectsAllOf(d) {
 			first = cmp.Or(firstOfTopic(d, p.p.Dir.Topic), first)
 		}

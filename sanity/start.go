@@ -10,13 +10,20 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file asks package startup, a model of how a broker loads a log, whether a partition will load.
-// The model's prediction is called the plan. A survey is a check for kafsck's other commands, which
-// use the plan too.
+// This file asks package startup, a model of how a broker loads a log, whether a partition will load. The
+// model's prediction is called the plan.
+//
+// p is the check of one partition, p.p the listing of its directory, and p.c the checker of the whole run.
+// p.c.surveying means that status, recovery or repair runs the check, and uses the plan too. p.c.survey then has
+// their options: Quick reads little more than startup does, Plans asks for a plan for every partition, and
+// Unclean and NoRecoveryPoint ignore the clean-shutdown marker and the recovery point. p.assumeCrash ignores
+// both for this partition. A finding's Broker field says what Kafka does about the fault.
 
 // predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) predictStartup() {
+	// A failed load is only a finding if the files are on a real disk, no broker is running, and this isn't a
+	// -delete or -stray directory (SetAside). The check must also have read the logs, or be a quick survey.
 	reportsFailure := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.hasReadLogs || p.c.survey.Quick)
 	if !reportsFailure && !p.c.surveying {
 		return
@@ -45,18 +52,24 @@ func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.c.survey.Unc
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
-	// The partition has no unusual files or formats, and the check could follow all producers (it isn't crowded).
+	// The partition has no leftover or unknown files and no v0 or v1 messages. Nothing suggests that a broker's
+	// replay of the producers would differ from the check's, and there weren't too many producers to follow
+	// (crowded).
 	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
+	// The shortcut is also not taken for releases before 3.8, or for a metadata log without its fixed topic id.
 	if !sawEveryBatch || !plain || p.report.hasProblems() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
 		return false
 	}
-	// Recovery also fails if a log needs more entries than an index can hold.
+	// Recovery also fails if a log needs more entries than an index can hold. The .timeindex has the larger
+	// entries, so it holds fewer. A log needs at most one for each index interval, and for each batch.
 	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - 2
 	return !slices.ContainsFunc(p.p.Logs(), func(log logdir.Entry) bool { return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots })
 }
 
 // planShowsProblems reports whether the model has found more than an incomplete last batch.
 func (p *partitionCheck) planShowsProblems() bool {
+	// Lost is what startup deletes. PastEnd is what stays in the newest segment beyond the broker's log end
+	// offset.
 	return p.planErr != nil || p.plan != nil && (!p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any())
 }
 
@@ -71,13 +84,15 @@ func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	for _, f := range p.report.findings {
 		switch {
 		case !plan.FailsAt(f): // unrelated to the failure
+		// The finding is about an .index entry that makes the load fail in the .log.
 		case f.Severity == finding.Error && f.File != fails.File:
 			f.Broker = broker
 			return
+		// The finding is about the same place, but didn't say that it stops the load.
 		case f.Position == fails.Position && (f.Severity == finding.Warning || f.Code == finding.LogZeroTail):
 			f.Severity, f.Broker = finding.Error, broker+": "+fails.Error()
 			return
-		case f.Severity == finding.Error:
+		case f.Severity == finding.Error: // the file already has an error
 			return
 		}
 	}

@@ -15,18 +15,20 @@ const (
 	crowded                         // there are more producers than can be followed
 )
 
-// trust records why the log can't be fully trusted from here on.
+// trust records the reasons that have come up while a partition is read in order, for three periods. The reader
+// clears segment at the start of each segment, and here after each batch that is intact and in order.
 type trust struct {
 	partition distrust // since the first segment that was read
 	segment   distrust // since the segment began
-	here      distrust // since the last intact batch; explains the next faults
+	here      distrust // since the last intact batch; if set, a gap before the next batch is no new fault
 }
 
-// lose adds a reason to distrust everything that follows.
+// lose adds a reason for distrust to all three periods.
 func (t *trust) lose(d distrust) {
 	t.partition |= d
 	t.segment |= d
 	t.here |= d
 }
 
+// any reports whether d has at least one of the given reasons.
 func (d distrust) any(of distrust) bool { return d&of != 0 }

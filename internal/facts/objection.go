@@ -7,9 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all
-// its partitions are present. This file has the types for that answer, and records why a precondition is
-// false or couldn't be verified.
+// kafsck only says that a broker may start if a fixed list of preconditions holds, for example that all its
+// partitions are present. This file has the types for that answer, and records why a precondition is false or
+// couldn't be verified. A Report is the result of checking all given log dirs, and has a LogDir for each.
+// Objections that belong to one replica aren't recorded here.
 
 // When is the answer to whether the broker may be started.
 type When string
@@ -58,18 +59,19 @@ type Census uint8
 
 // The kinds of census.
 const (
-	Uncounted     Census = iota // nothing shows it
-	ByCheckpoints               // its broker has run on it, and has listed them
-	ByMetadata                  // of a cluster that has run
-	ByLeaders                   // the --leaders file
+	Uncounted     Census = iota // no source is available
+	ByCheckpoints               // its broker has run, and has listed the partitions in its checkpoint files
+	ByMetadata                  // the KRaft metadata log of a cluster that has run
+	ByLeaders                   // the --leaders file, which is the output of kafka-topics.sh --describe
 	ByQuorum                    // it has only the metadata log, which the running controllers supply
-	OnlyChosen                  // the question was about some partitions, not about the log dir
+	OnlyChosen                  // none is needed: the user asked about some partitions, not about the log dir
 )
 
-// Forecasts reports whether the report was read with Options.Forecast.
+// Forecasts reports whether the report was read with Options.Forecast, which prepares the detailed prediction of
+// startup that Report.Forecast returns.
 func (s *Report) Forecasts() bool { return s.options.Forecast }
 
-// Stopped reports whether no process holds any log dir of this one's broker.
+// Stopped reports whether the log dir's broker is stopped: no process holds the lock of any of its log dirs.
 func (d *LogDir) Stopped() bool {
 	return !slices.ContainsFunc(d.Evidence.Broker.Dirs, (*logdir.Dir).Running)
 }

@@ -4,7 +4,12 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file has the rules for a damaged copy of the metadata log. They read no file.
+// This file has the rules for a damaged copy of the KRaft metadata log. They read no file.
+//
+// Every node has a copy. A broker can simply fetch its copy again. But a controller (a voter) votes by the
+// content of its log, so kafsck only writes that log if it has the copies of all controllers to compare. If a
+// majority of the controllers is running, a damaged copy can be moved away instead, and the node fetches it from
+// them.
 
 // metadataRemedy is what the plan does with such a copy.
 type metadataRemedy int
@@ -13,9 +18,9 @@ const (
 	leaveMetadata       metadataRemedy = iota // startup deals with it, or it waits for another copy
 	refetchFromMajority                       // it is moved away, and the running controllers replace it
 	refetchAsBroker                           // it is moved away, because no vote depends on it
-	askForVoters                              // the operator has to show the other controllers
+	askForVoters                              // the operator has to supply the state of the other controllers
 	fetchSegments                             // segments have to come from another machine first
-	repairInPlace                             // its holes are filled from the other copies
+	repairInPlace                             // its lost offsets are filled in from the other copies
 	restoreFromCopy                           // the newest intact copy replaces it
 )
 
@@ -26,7 +31,7 @@ type damagedMetadata struct {
 	// votersSeen means that the copies of all controllers are available, and majorityRuns that
 	// a majority of them has caught up without this node.
 	votersSeen, majorityRuns bool
-	absent                   bool
+	absent                   bool // the node's metadata log directory doesn't exist
 	// repairable means that a repair loses no record. It may need segments from other machines.
 	repairable, needsFetch bool
 	// harmless means that startup removes the damage, as it does a torn tail.
@@ -51,7 +56,8 @@ func (m damagedMetadata) remedy() metadataRemedy {
 }
 
 func (m damagedMetadata) remedyForBroker() metadataRemedy {
-	// A restored controller may have fewer records, and a broker's copy must never be newer.
+	// A controller that gets another node's copy may end up with fewer records. A broker's copy must never be
+	// ahead of the controllers, so in that case it is fetched again even if it could be repaired.
 	if m.repairable && !m.needsFetch && !m.controllerRestored {
 		return repairInPlace
 	}
@@ -61,15 +67,16 @@ func (m damagedMetadata) remedyForBroker() metadataRemedy {
 	return refetchAsBroker
 }
 
-// remedyWithoutVoters never writes a controller's log: with fewer records, it could vote for
-// a leader that lacks committed ones.
+// remedyWithoutVoters returns the remedy for a possible controller if the copy of some other controller isn't
+// available. It never writes the log: with fewer records, the node could vote for a leader that lacks committed
+// ones.
 func (m damagedMetadata) remedyWithoutVoters() metadataRemedy {
 	switch {
 	case m.repairable && m.harmless:
 		return leaveMetadata
 	case !m.majorityRuns:
 		return askForVoters
-	case m.absent:
+	case m.absent: // there is nothing to move away, and the node fetches the log by itself
 		return leaveMetadata
 	}
 	return refetchFromMajority
@@ -87,7 +94,8 @@ type metadataSnapshot struct {
 func metadataLogUsable(start, end int64, snapshots []metadataSnapshot) bool {
 	hasBeginning := start == 0
 	for _, s := range snapshots {
-		// The snapshot at offset 0 has the first records, which the first leader copies into the log.
+		// A damaged snapshot is only dispensable if the log reaches its end. The snapshot at offset 0 has the
+		// first records, which the first leader copies into the log, so for that one the log must not be empty.
 		if s.damaged && end < max(1, s.end) {
 			return false
 		}
@@ -119,9 +127,10 @@ type metadataOutcome struct {
 	waitsFor *Decision
 }
 
-// mayChangeISR reports whether the controllers may start with other records than kafsck has read.
-// Nothing then proves that a replica can't be elected.
+// mayChangeISR reports whether the controllers may start with other records than kafsck has read. The ISRs that
+// kafsck knows may then be wrong, so the plan must assume that any replica can be elected.
 func (m metadataOutcome) mayChangeISR() bool {
+	// A decision of kind Fetch asks the operator to bring segments from another machine.
 	awaitsFetch := m.waitsFor != nil && m.waitsFor.Kind == Fetch
 	getsOtherRecords := m.replaced || m.gainsRecords || awaitsFetch
 	return m.mayVote && getsOtherRecords && !m.fromMajority

@@ -22,6 +22,11 @@ import (
 // This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
 // If a marker may have been lost in one, the outcome of its transaction may be unknown.
 
+// The reading is a pass, as in a salvage: p.walk calls one function for each hole and another for each usable
+// batch, and reports the batches that it leaves out as Left events. The embedded isolation.Outcomes follows the
+// transactions. Add gives it the next batch, Stable returns the offset before the first open transaction, and
+// Hides reports whether a batch is a marker or aborted.
+
 // Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
 // dump command use it.
 type Consumer struct {
@@ -38,6 +43,8 @@ type Consumer struct {
 // Consume reads the logs that a broker serves, until it knows the outcome of every transaction up
 // to the offset last. If only the log start is unknown, it returns both a result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
+	// The field carved is a ready-made list of logs to read. Here it has those that a broker serves after
+	// startup.
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
 	p := newPass(ctx, job, new(Options), nil)
@@ -87,6 +94,8 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		n.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
 	}
 	p.report.tell = func(e Event) error {
+		// These are batches with valid checksums whose offsets don't fit, or with which a broker wouldn't load
+		// the log.
 		if l, ok := e.(*Left); ok && (l.Reason == OutOfPlace || l.Reason == Overlap || l.Reason == Refused) {
 			n.Misplaced = append(n.Misplaced, l)
 		}
@@ -95,7 +104,9 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	err := p.walk(func(h hole) {
 		// Lose marks the outcome of an open transaction as unknown if the function returns true.
 		n.Lose(h.First, func(t isolation.Open) bool {
-			openBeforeHole := t.Records > 0 || h.Last >= resumed // else a snapshot has it open after the hole
+			// A transaction without records so far is only known from the snapshot at offset resumed. It was
+			// still open there, so it can't have ended in an earlier hole.
+			openBeforeHole := t.Records > 0 || h.Last >= resumed
 			return openBeforeHole && p.mayHaveEndedIn(t, h)
 		})
 		expected = h.Last + 1
@@ -103,8 +114,10 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.First > last && n.IsFinal(last) {
 			return errDecided
 		}
-		// A damaged (Unproved) batch may be a marker, and so may one that the walk has refused. That leaves a gap
-		// without a hole, unless c is a marker that kafsck has made in place of a lost one (markerOf).
+		// In two more cases a marker may have been missed, so the outcomes of all open transactions become
+		// unknown. First, c may be a damaged batch whose records merely parse (Unproved). Second, the walk may
+		// have left out a batch before c, which shows as a gap in the offsets for which no hole was reported. A
+		// gap before a marker that kafsck has made in place of a lost one (markerOf) doesn't count.
 		afterGap := expected >= 0 && c.First > expected
 		afterRefused := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
 		if c.Reliability() == intact.Unproved || afterRefused {
@@ -138,13 +151,15 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 // mayHaveEndedIn reports whether the marker of a transaction may have been in a hole, and no file shows
 // its outcome.
 func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
+	// endings.undecided lists the transactions for which an earlier search has found no outcome, each with the
+	// first hole that may have had its marker.
 	undecidedHere := func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// That list lacks two cases: a transaction of which no record was seen, and batches that vanished
-	// without visible damage from a topic that isn't compacted.
-	// h.lost means that there are damaged bytes in the hole, or that a file is missing or ends too early.
+	// That list lacks two cases: a transaction of which no record was seen, and batches that vanished without
+	// visible damage from a topic that isn't compacted. h.lost means that there are damaged bytes in the hole,
+	// or that a file is missing or ends too early. The tail is the endless hole after the last batch.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
 	if t.Records == 0 {
 		return vanished || h.lost && !h.isTail()

@@ -9,8 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// Beside each salvaged partition, NAME.manifest.ndjson records what was copied, what was left out, and
-// why. Each line is one Event.
+// kafsck salvage copies the intact batches of a damaged partition into a new directory. Beside it,
+// NAME.manifest.ndjson records what was copied, what was left out, and why. Each line is one Event. Options.Tell
+// is the caller's callback, which gets the same events.
 
 const (
 	manifestSuffix = ".manifest.ndjson"
@@ -32,6 +33,8 @@ type manifest struct {
 	added, told int
 }
 
+// begin starts an attempt with a new manifest file in set, the group of output files. Only the callback and the
+// count of the events that it has already received carry over from an earlier attempt.
 func (m *manifest) begin(set *place.Set, name string) error {
 	file, err := set.Create(name + manifestSuffix)
 	*m = manifest{tell: m.tell, encoder: json.NewEncoder(file), told: m.told}

@@ -2,13 +2,17 @@ package salvage
 
 import "sort"
 
-// This file narrows down where a lost transaction marker can have been. The evidence comes from the
-// witnesses: transaction indexes, producer snapshots, and the headers of damaged batches. A stretch is a
-// transaction's batches up to the next lost range.
+// This file narrows down where a lost transaction marker can have been. The evidence comes from the witnesses:
+// transaction indexes, producer snapshots, and the headers of damaged batches.
+//
+// A stretch is a series of batches of one transaction, with holes (ranges of offsets without a batch) between it
+// and the producer's next batch. s.holes are those holes, and s.holesBefore is the number of earlier holes in
+// the log. A hole is "covered" if all abort markers in it are known, so that any other marker in it was a
+// commit.
 
-// suspects are the holes (lost offset ranges) of a log that may have had a transaction marker. A
-// transaction whose producer never writes again spans all later holes, so each hole is classified
-// only once, and not for each transaction.
+// suspects are the holes of a log that may have had a transaction marker. A transaction whose producer never
+// writes again spans all later holes, so each hole is classified only once, and not for each transaction. The
+// two lists of running totals let suspects.of answer for any range of holes without walking through it.
 type suspects struct {
 	witnesses *witnesses
 	holes     []hole
@@ -41,7 +45,7 @@ func (all *suspects) consider(h hole) {
 			return
 		}
 	}
-	if w.onlyData(h.Span) {
+	if w.onlyData(h.Span) { // damaged batches fill the hole, and their headers show that none was a marker
 		return
 	}
 	uncovered := all.uncoveredBefore[len(all.holes)]
@@ -61,6 +65,9 @@ func (all *suspects) consider(h hole) {
 func (all *suspects) of(s *stretch) (holes []hole, covered bool) {
 	from := all.before[s.holesBefore]
 	to := all.before[s.holesBefore+len(s.holes)]
+	// mayHaveEndedBy is false if the first snapshot after suspect i still has this transaction open. first is
+	// where the producer's open transaction begins in that snapshot: −1 if there is none, and above s.LastOffset
+	// if it is a later transaction.
 	mayHaveEndedBy := func(i int) bool {
 		_, first, _ := all.witnesses.openAt(s.ProducerID, all.holes[i].Last+1)
 		return first < 0 || first > s.LastOffset

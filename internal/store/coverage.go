@@ -7,9 +7,12 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// "No damage found" only holds for the files that were read, so a run counts those that it skipped.
-// A Reading is the reason for skipping a file or a part of it, such as an index without its .log.
-// The reason's Weight says how much that limits the result, from Harmless to Failed.
+// "No damage found" only holds for the files that were read, so a run counts those that it skipped. A Reading is
+// the reason for skipping a file or a part of it, such as an index without its .log. readings is the number of
+// these reasons, and readingRows has the wording for each.
+//
+// A reason's Weight says how much it limits the result. Harmless changes nothing, and Failed fails every run. In
+// between, Unproven fails a run that found no damage, unless the user has accepted the omission.
 
 // Coverage counts the files that a run should have read, and didn't read completely. The last
 // line and the exit code of a command follow from it. The zero value leaves nothing out.
@@ -90,8 +93,8 @@ func (c Coverage) LeftOut() []Tally {
 	return slices.DeleteFunc(c.tallies[:], func(t Tally) bool { return t.Count == 0 || t.Reading == Unreadable })
 }
 
-// ForPeople is LeftOut with one tally for all indexes without a log, which JSON distinguishes
-// by whether a broker may have deleted the log.
+// ForPeople is LeftOut for the text output. It merges the two tallies for indexes without a .log (LogAbsent and
+// IndexAlone), which the JSON output distinguishes by whether a broker may have deleted the log.
 func (c Coverage) ForPeople() []Tally {
 	if absent := &c.tallies[LogAbsent]; absent.Count > 0 {
 		absent.Count += c.tallies[IndexAlone].Count

@@ -16,8 +16,12 @@ import (
 // s.foreign, so that they are neither checked nor treated as errors. Nothing is moved on disk. A fixture is a file
 // or partition that is outside of any broker's log dir, such as test data.
 
-// logFor returns the path of the log that belongs to an index, also to one that is missing.
-// It returns any other path as it is.
+// In a Target, exactly one of File, Partition and Dir (a log dir) is set. t.File.File is the parsed name of the
+// file: its Kind, and whether it begins with a base offset (HasOffset). s.failed has the errors of the paths
+// that couldn't be opened.
+
+// logFor returns the path of the .log that belongs to an index, even if the index itself doesn't exist. It
+// returns any other path as it is, and also that of an index without a .log.
 func (s *Store) logFor(path string) string {
 	t, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) && logdir.ParseName(filepath.Base(path)).Kind.IsIndex() {
@@ -76,6 +80,8 @@ func (s *Store) skipForeignFolders() {
 // isForeignFolder reports whether a directory could not be opened only because it is neither a
 // log dir nor a partition.
 func isForeignFolder(err error) bool {
+	// An empty directory stays an error. So does a TransformedError, which means data in a recognized other
+	// format, such as segments that a tiered storage plugin has encrypted.
 	_, otherFormat := errors.AsType[logdir.TransformedError](err)
 	return errors.Is(err, logdir.ErrNotKafka) && !errors.Is(err, logdir.ErrEmpty) && !otherFormat
 }
@@ -96,6 +102,7 @@ func (s *Store) isForeign(e *logdir.Entry) bool {
 	if slices.Contains(documents, strings.ToLower(filepath.Ext(e.Name))) {
 		return true
 	}
+	// Sniff looks at the first bytes of the content.
 	return packed.Sniff(s.fs, e.Path) == packed.Text
 }
 

@@ -8,8 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// This file decides whether an out-of-sync replica may be elected leader. A layer is one source of
-// settings, such as the topic's or a node's, and layers are listed in Kafka's order of precedence.
+// This file decides whether an out-of-sync replica may be elected leader. A layer is one source of settings,
+// such as the topic's or a node's, and layers are listed in Kafka's order of precedence. resolve returns the
+// first value that it finds in them, as a Setting with its Source. The source FromBroker is the dynamic config
+// of the broker's own node in the metadata log, and FromController that of a controller.
 
 // uncleanKey is the name of the setting for topics and for nodes.
 const uncleanKey = "unclean.leader.election.enable"
@@ -21,6 +23,8 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 	}
 	for _, node := range metadata.PossibleControllers() {
 		values := metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
+		// The layer uses the broker's names for the settings (brokerKeys), and no value is missing from it
+		// (complete).
 		all = append(all, layer{source: FromController, values: values, brokerKeys: true, complete: true})
 	}
 	return all
@@ -30,6 +34,10 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 // controller, which uses the dynamic settings of its own node in place of the broker's
 // (ConfigurationControlManager.getTopicConfig). Any controller may become the active one, so the
 // setting is on if it is on for one of them, or for the broker.
+//
+// ofBroker is the setting as resolved from brokerLayers. The function resolves it again for each controller,
+// with that controller's layer in place of the broker's. An "on" that comes from a controller's own layer is
+// preferred as the result, so that its Source shows this.
 func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) Setting[bool] {
 	at := slices.IndexFunc(brokerLayers, func(l layer) bool { return l.source == FromBroker })
 	setting := ofBroker

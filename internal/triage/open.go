@@ -9,14 +9,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// OpenBaseline reads the outputs of earlier runs from files, however a shell or an editor
-// has encoded them. The path "-" means stdin. It returns nil for no files.
+// OpenBaseline reads a baseline: the findings in the NDJSON output of earlier runs, by which a new run tells
+// known findings from new ones. The files may be in any encoding that a shell or an editor has given them. The
+// path "-" means stdin. It returns nil for no files.
 func OpenBaseline(paths []string, stdin io.Reader) (*Baseline, error) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
 	b := newBaseline()
 	for _, path := range paths {
+		// Input opens the file, and limits how much of it may be read.
 		f, err := limit.Baseline.Input(path, stdin)
 		if err != nil {
 			return nil, fmt.Errorf("baseline: %w", err)

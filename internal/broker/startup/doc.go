@@ -6,17 +6,20 @@
 //	plan, err := startup.Partition(ctx, partition, options)
 //	plan.Loads, plan.Failure, plan.LogEnd, plan.Decisions, plan.Lost …
 //
-// With Options.OnlyOutcome, a prediction only describes whether and how the log loads, and reads only what
-// the broker reads. After a clean shutdown, that is very little. A caller that reads all batches
-// anyway can use package producerstate to find what would fail after an unclean shutdown:
-// State.Append returns the same exceptions.
+// The result is a Prediction. It says whether the log loads or which exception prevents that, where the log ends
+// afterwards, what happens to its files (Decisions), and which records that destroys (Lost).
+//
+// With Options.OnlyOutcome, a prediction only describes whether and how the log loads, and reads only what the
+// broker reads. After a clean shutdown, that is very little. A caller that reads all batches anyway can instead
+// pass them to State.Append of package producerstate. It returns the exceptions that the broker's replay of
+// producers would throw after an unclean shutdown.
 //
 // The model follows LogManager.loadLogs, UnifiedLog.create, LogLoader.load, LogSegment,
 // ProducerStateManager and LocalLog.splitOverflowedSegment:
 //
 //  1. leader-epoch-checkpoint is read, and snapshots are listed by name
 //  2. *.deleted and *.cleaned are deleted, and so is *.swap at or above the lowest *.cleaned
-//  3. what a .log.swap covers is deleted, and .swap files are renamed
+//  3. the segments that a .log.swap replaces are deleted, and .swap files lose that suffix
 //  4. segments are opened in the order of their names: indexes without a log
 //     are deleted, a segment without .index or with a bad .txnindex is recovered
 //  5. after an unclean shutdown, segments from the recovery point on are recovered
@@ -27,17 +30,18 @@
 //  8. the first unstable offset is looked up, and partition.metadata is read
 //
 // The model includes Kafka's quirks. If step 4 truncates a segment, later ones are kept, so a hole
-// remains. A decreasing offset is noticed only where an index entry is due. Each recovery of a
+// remains. A decreasing offset is noticed only where recovery adds an index entry. Each recovery of a
 // segment deletes the snapshots above it. After a clean shutdown, the last index entry decides
 // where the log ends.
 //
 // An exception that a broker does not catch is part of the prediction. A file that this program
 // can't read is an error.
 //
-// The model follows the differences between releases: before 3.0 .swap files had another meaning,
-// up to 2.2 indexes were checked when a segment was loaded, and before 2.0 offsets that don't fit
-// were handled differently. TestEarlierKafkaLoads compares it with the real releases from 0.8.1 to
-// 3.9. The model does not include the expiry of producers (it has no effect on the result since
-// 2.3), and releases before 0.10.2 whose heap is too small for a length in a damaged batch. What
-// depends on the cluster's metadata is in package evidence.
+// The model follows the differences between releases: before 3.0 .swap files had another meaning, up to 2.2
+// indexes were checked when a segment was loaded, and before 2.0 offsets too far from the segment's base offset
+// were handled differently. TestEarlierKafkaLoads compares it with the real releases from 0.8.1 to 3.9.
+//
+// Two things are not modelled: the expiry of producers, which has no effect on the result since 2.3, and a
+// release before 0.10.2 running out of heap because of a huge length in a damaged batch. The steps of startup
+// that depend on the cluster's metadata are in package evidence.
 package startup

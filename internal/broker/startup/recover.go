@@ -11,10 +11,18 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file simulates log recovery at broker startup. To recover a segment, the broker rereads it,
-// rebuilds its indexes, and truncates it at the first invalid batch. The methods change only l.dir,
-// the in-memory model of the partition directory. A reason argument is the explanation that the
-// prediction gives for a change.
+// This file simulates log recovery at broker startup. To recover a segment, the broker rereads it, rebuilds its
+// indexes, and truncates it at the first invalid batch.
+//
+// A load is the simulated loading of one partition. Its methods change only l.dir, the in-memory model of the
+// partition directory. A file in that model has an origin, which is its name before startup, and a source, which
+// is the path on disk that has its content. Both are "" if the broker creates the file. l.decide and the
+// l.record… methods add what happens to a file to the prediction, and a reason argument is the explanation given
+// there.
+//
+// A producers value models a ProducerStateManager. l.logProducers is the log's own, and each recovery of a
+// segment gets a temporary one. A *Failure is a Java exception together with the file and position that cause
+// it, which l.at adds.
 
 // recoverSegment recovers a segment, with the producer state before it
 // (LogLoader.recoverSegment), and returns how many bytes were truncated. If the
@@ -29,6 +37,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 		if l.options.Version.Before(2) {
 			err = p.rebuildOld(l.segments, l.options.LogStart, s.base)
 		} else {
+			// false means "not after a clean shutdown", so the log is replayed even if there is no snapshot.
 			err = p.rebuild(l.segments, l.options.LogStart, s.base, false)
 		}
 		if err != nil {
@@ -40,7 +49,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 		return 0, err
 	}
 	s.disordered = !rising
-	if result.Offset != nil {
+	if result.Offset != nil { // the rebuilt .index; nil if not even an empty one could be created
 		if err := l.resetIndexes(s, result, newBuiltIndex(result.Offset, s.base, rising)); err != nil {
 			return 0, err
 		}
@@ -49,7 +58,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	if f := result.Failure; f != nil {
 		err := l.at(f, s.log.name, result.StopPosition)
 		if failure, ok := errors.AsType[*Failure](err); ok && f.Class == classOffsetOverflow {
-			return 0, errOverflow{failure, s}
+			return 0, errOverflow{failure, s} // the loader splits the segment and starts again
 		}
 		return 0, err
 	}
@@ -57,7 +66,7 @@ func (l *load) recoverSegment(s *segment, reason string) (truncated int64, err e
 	s.log.size = result.ValidBytes
 	if p != nil {
 		p.takeSnapshot()
-		l.lastRecovered = p.state
+		l.lastRecovered = p.state // the next segment's recovery continues from this state
 	}
 	return truncated, nil
 }
@@ -126,8 +135,8 @@ func (l *load) resetIndexes(s *segment, result *logsegment.Result, index *builtI
 	return nil
 }
 
-// recoverLog recovers the segments that may not have been flushed to disk, and
-// creates a segment if none is left (LogLoader.recoverLog).
+// recoverLog recovers the segments that may not have been flushed to disk, and creates a segment if none is left
+// (LogLoader.recoverLog). It returns the log end offset and the new recovery point.
 func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 	if !l.options.Clean {
 		if err := l.recoverUnflushed(); err != nil {
@@ -141,8 +150,9 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 		}
 		endFromSegments = true
 		if end < l.options.LogStart && !l.options.Version.Before(2, 2, 1) { // KAFKA-8306
-			// The log ends below its start offset, so the broker deletes all segments. Their snapshots
-			// aren't renamed; startAt deletes them.
+			// The log ends below its start offset, so the broker deletes all segments. Their snapshots aren't
+			// renamed. Since 2.8, it also rewrites leader-epoch-checkpoint as empty, and drops the producer
+			// state with all snapshots (startAt).
 			l.deleteSegments(l.segments, reasonBelowStart)
 			l.segments = nil
 			if !l.options.Version.Before(2, 8) {
@@ -166,6 +176,7 @@ func (l *load) recoverLog() (end, recoveryPoint int64, err error) {
 			return 0, 0, err
 		}
 	}
+	// After a clean shutdown everything is flushed, so the recovery point moves up to the log end.
 	if l.options.Clean && endFromSegments {
 		return end, end, nil
 	}
@@ -225,7 +236,7 @@ func (l *load) deleteSegments(segments []*segment, reason string) {
 	}
 }
 
-// markSnapshotDeleted renames the snapshot of a deleted segment, if the log's manager
+// markSnapshotDeleted renames the producer snapshot of a deleted segment, if the log's ProducerStateManager
 // knows it and it still exists.
 func (l *load) markSnapshotDeleted(base int64) {
 	name := l.logProducers.snapshots.at(base)

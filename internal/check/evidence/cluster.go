@@ -14,7 +14,9 @@ import (
 // Every KRaft node has its own copy of the metadata log, which may be behind or damaged. This file
 // replays a copy, and chooses the copy against which a log dir is checked.
 
-// Cluster is the content of a copy of the metadata log.
+// Cluster is the content of a copy of the metadata log. The embedded Result has the replayed brokers, topics and
+// configs. Its LastOffset and LastEpoch are those of the last record that was replayed. Its IntactOffset is the
+// offset of the last record before the first gap, so it is lower if the log continues after damage.
 type Cluster struct {
 	*cluster.Result
 	// Whole means that the copy has no damage. Only then does it prove that a
@@ -54,6 +56,8 @@ func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
 	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
 		return true // the user chose the copy, it is the log dir's own, or there are no ids to compare
 	}
+	// With equal cluster ids, the copy is only ruled out if it has registered this broker with directory ids,
+	// and the id of this log dir isn't among them.
 	b := c.Brokers[m.ID()]
 	return *c.ClusterID == *m.ClusterID && (b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID))
 }
@@ -83,6 +87,7 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	c := &Cluster{Whole: true, topicsByName: make(map[string]*cluster.Topic)}
 	var err error
 	c.Result, err = cluster.Newest(ctx, p, func(f finding.Finding) {
+		// quorum-state has no metadata records, so its damage doesn't make the replayed content incomplete.
 		c.Whole = c.Whole && (f.Severity < finding.Error || f.Code == finding.QuorumStateMalformed)
 		if len(c.Damage) < mostDamage {
 			c.Damage = append(c.Damage, f)
@@ -95,7 +100,9 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
-	// Check whether other files, such as the leader epochs, name offsets after the last record that was replayed.
+	// Check whether other files, such as the leader epochs, name offsets after the last record that was
+	// replayed. This reuses the search for lost offsets in ordinary partitions: a.missing puts them into
+	// a.Missing.
 	a := &stateBuilder{PartitionState: &PartitionState{End: c.LastOffset + 1, Epochs: p.ValidEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
 	a.missing()
 	c.lostEnd = len(a.Missing) > 0

@@ -9,9 +9,15 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// One cause can produce many findings. For example, a deleted .log leaves a gap in the offsets,
-// orphaned indexes, and producer snapshots that no longer match. PartitionState has the cause, and
-// this file recognizes the symptoms, so that they needn't be reported separately.
+// One cause can produce many findings. For example, a deleted .log leaves a gap in the offsets, orphaned
+// indexes, and producer snapshots that no longer match. This file recognizes such symptoms, so that they needn't
+// be reported separately.
+//
+// PartitionState, which is what all files of a partition show together, has three such causes:
+//   - Missing are the ranges of offsets that existed and are gone, in order. Proofs maps each file that has
+//     evidence of such a loss to the first offset that it proves missing.
+//   - conversions are the byte ranges of logs that were damaged by a conversion of line endings.
+//   - A StartupAction of Delete means that the broker deletes the directory at its next startup.
 
 // Explains reports whether a finding about the partition only repeats what its state already
 // shows: it follows from missing records, from converted line endings, or from an unfinished
@@ -41,10 +47,13 @@ func (a *PartitionState) missingExplains(f *finding.Finding) bool {
 		i := sort.Search(len(a.Missing), func(i int) bool { return a.Missing[i].Last >= f.Offset })
 		return i < len(a.Missing) && a.Missing[i].First <= f.Offset
 	case f.Code == finding.SnapshotMismatch:
+		// A producer snapshot covers the offsets below the one in its name, so it includes lost batches.
 		return name.BaseOffset > a.Missing[0].First
 	case name.Kind == logdir.KindLog, name.Kind.IsIndex() && f.Code != finding.FileOrphan:
 		return false
 	}
+	// The finding is a symptom if its file proves the loss, unless it is about an offset before the loss. A
+	// negative Offset means that the finding names none.
 	first, proves := a.Proofs[f.File]
 	return proves && (f.Offset < 0 || f.Offset >= first)
 }

@@ -9,9 +9,15 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// A checkpointed offset past the end of a log suggests that records were lost. This file decides
-// whether it proves that. After a crash, the checkpoint may predate a truncation, or refer to a
-// "namesake": a deleted topic of the same name.
+// A checkpointed offset past the end of a log suggests that records were lost. This file decides whether it
+// proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
+// of the same name.
+//
+// The receiver a collects what the files show about one partition. a.p is the listing of its directory, and
+// a.dir its log dir, which is Live if a broker is running and Clean if it has a clean-shutdown marker.
+// a.newest() is the last segment with a .log, and a.Ends says where the last complete batch of each .log ends.
+// a.Epochs are the entries of leader-epoch-checkpoint, and a.Topic is the topic in the cluster's metadata, or
+// nil. A finding.Claim is one file's statement that offsets existed.
 
 // checkpointLine is a partition's entry in a checkpoint of its log dir.
 type checkpointLine struct {
@@ -47,13 +53,15 @@ func evidencePast(end int64, lines ...checkpointLine) (evidence []finding.Claim)
 // doesn't prove a loss, caveat says why.
 //
 // A clean shutdown rewrites the recovery points and the high watermarks. After a crash they are
-// seconds or a minute old. The cleaner's line may be of any age, so it proves nothing.
+// seconds or a minute old. The line in cleaner-offset-checkpoint may be of any age, so it proves nothing.
 func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat string) {
+	// Without a TOPIC-PARTITION name there is no line to look up, and a running broker keeps changing the files.
 	if !a.p.HasName || a.dir.Live {
 		return nil, ""
 	}
 	flushed := a.line(logdir.KindRecoveryPoints, "the log was flushed up to offset %d")
 	committed := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
+	// Only the cleaner's line is left, which always comes with a caveat.
 	if !flushed.listed && !committed.listed {
 		return evidencePast(end, a.line(logdir.KindCleanerOffsets, "the log was compacted up to offset %d")), namesakesLine
 	}
@@ -106,8 +114,10 @@ func (a *stateBuilder) endsInDamage() bool {
 	})
 }
 
-// mayHaveHadNamesake reports whether the directory may have replaced another one of its name
-// just before a crash, when the broker hadn't yet rewritten its checkpoints.
+// mayHaveHadNamesake reports whether the directory may have replaced another one of its name just before a
+// crash, when the broker hadn't yet rewritten its checkpoints. The directory must still be in its first segment,
+// and there must be one of three signs: a -delete or -stray directory of the same partition (setAside), a log
+// that was never written, or a missing recovery point.
 func (a *stateBuilder) mayHaveHadNamesake(flushed checkpointLine) bool {
 	if slices.ContainsFunc(a.p.Segments, func(s logdir.Segment) bool { return s.BaseOffset > 0 }) {
 		return false // it is old enough to have rolled

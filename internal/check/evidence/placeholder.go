@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A placeholder is the batch that takes the last offset of an accepted loss, so that the log keeps
-// its end and no offset is used twice. It normally has no records, like the batches that the log
-// cleaner leaves for the same purpose.
+// When a repair gives up a range of lost offsets, it writes a placeholder: a batch at the last offset of that
+// range. The log thus keeps its end, and no offset is used twice. A placeholder normally has no records, like
+// the batches that the log cleaner leaves for the same purpose.
 //
 // That doesn't work in __transaction_state. Before Kafka 4, the transaction coordinator advances
 // its offset only when it reads a record (TransactionStateManager.loadTransactionMetadata). A read
@@ -69,15 +69,19 @@ func mayHangOnEmptyBatch(named kafkaversion.Version, metadataLevel int16) bool {
 	if named != (kafkaversion.Version{}) {
 		return named.Before(4)
 	}
+	// No broker can be older than the metadata.version, so only a level above that of 3.9 rules such releases
+	// out.
 	return metadataLevel <= kafkaversion.Version{3, 9}.MetadataLevel()
 }
 
-// unsafePlaceholders reports the segments at whose end the transaction coordinator hangs.
+// unsafePlaceholders adds a finding for each segment of the partition a.p at whose end the transaction
+// coordinator hangs. a.Ends has, for each segment, the position and the offset (Next) after its last batch.
 func (a *stateBuilder) unsafePlaceholders() {
 	var metadataLevel int16
 	if c := a.dir.Cluster; c != nil {
 		metadataLevel = c.Features[kafkaversion.MetadataVersion]
 	}
+	// No coordinator reads a -delete or -stray directory (SetAside).
 	loaded := !a.p.Dir.Marker.SetAside() && needsRecordInPlaceholder(a.p.Dir.String())
 	if !loaded || !mayHangOnEmptyBatch(a.dir.setup.Version, metadataLevel) {
 		return

@@ -9,11 +9,14 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// A Cluster is the replayed content of one node's copy of the KRaft metadata log. This file reduces it to a
+// Summary, and turns a Summary back into a Cluster on another machine.
+
 // Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
 // the files that "kafsck digest" writes, which are copied to other machines, so it must contain no
 // secrets. Fields may be added, but not changed.
 type Summary struct {
-	Epoch     int32                  `json:"epoch"`
+	Epoch     int32                  `json:"epoch"` // Epoch, Offset and Timestamp are those of the last record
 	Offset    int64                  `json:"offset"`
 	Timestamp int64                  `json:"timestamp"`
 	Features  map[string]int16       `json:"features"`
@@ -64,7 +67,8 @@ func (c *Cluster) Summary() *Summary {
 	return s
 }
 
-// Cluster returns the copy that a node has summarised in the file at path.
+// Cluster returns the copy that a node has summarised in the file at path. Only intact logs are summarised, so
+// the result is marked as undamaged (Whole), and as intact up to its last offset.
 func (s *Summary) Cluster(path, clusterID string, node int32) *Cluster {
 	c := &Cluster{Whole: true, summarised: true, topicsByName: make(map[string]*cluster.Topic), Result: &cluster.Result{
 		Path: path, ClusterID: &clusterID, NodeID: &node, LastEpoch: s.Epoch, LastOffset: s.Offset, IntactOffset: s.Offset, LastTimestamp: s.Timestamp,

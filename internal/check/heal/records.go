@@ -8,8 +8,12 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file rescues the undamaged records of a damaged batch. So that hostile input can't make the
-// search slow, each attempt is charged against a credit, which is measured in bytes read.
+// This file rescues the undamaged records of a damaged batch. So that hostile input can't make the search slow,
+// each attempt is charged against a credit, which is measured in bytes read.
+//
+// The result is a Batch, whose Data is a new batch with a valid checksum. It was made from the damaged bytes up
+// to position To, How names the method, and Lost counts the records that couldn't be kept. The lower-case batch
+// is the damaged input.
 
 // inARow is how many consecutive records must be readable before the damage
 // counts as over.
@@ -22,8 +26,8 @@ const minRecordLength = 6
 const resumeCost = 16
 
 const (
-	// freeHeaders is how many headers of a record the flat costs cover. Each tried bit reads all headers
-	// again, so each further header is charged separately.
+	// freeHeaders is how many headers of a record are read without a charge of their own. The search for flipped
+	// bits parses the record again for each bit that it tries, so each further header is charged.
 	freeHeaders = 64
 	// headerCost is the cost of skipping one header.
 	headerCost = 16
@@ -52,6 +56,8 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
 		return Batch{}, false
 	}
+	// The records are recognized by their consecutive offset deltas and by timestamps that fit the header, so
+	// the header must be plausible, and compaction must not have removed records.
 	noOffsetGaps := b.Count == b.LastOffsetDelta+1
 	timesPossible := b.BaseTimestamp >= 0 && (b.MaxTimestamp >= b.BaseTimestamp || b.usesAppendTime())
 	if !noOffsetGaps || !timesPossible {
@@ -75,9 +81,11 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 			kept++
 			continue
 		}
-		// If one flipped bit explains this record, more bits may have flipped in records that still parse, so
-		// none can be trusted. Zeros at the end of the batch are an exception: one bit in a length would
-		// explain them too, by making them part of a value.
+		// The record can't be read. repairTwoBits tries to correct the whole batch by flipping two bits, and
+		// sets corrected.Data if it succeeds. If it fails, scattered says that one flipped bit would explain
+		// this record (or that the credit ran out). The other flipped bits may then be in records that still
+		// parse, so no record can be trusted. A last record that ends in zeros is an exception: one bit in a
+		// length would explain those too, by making them part of a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
 		if corrected, scattered := b.repairTwoBits(before, at, delta); corrected.Data != nil || scattered && !zeroed {
 			return corrected, corrected.Data != nil
@@ -177,8 +185,9 @@ func (b *batch) spend(cost int64) bool {
 	return *b.credit >= 0
 }
 
-// resume returns where records follow one another again, and the offset delta
-// of the first of them, or −1.
+// resume searches from position from on for the place where records follow one another again. It returns that
+// position and the offset delta of the first record there, which must be above after. The position is −1 if
+// there is no such place.
 func (b *batch) resume(from int, after int32) (int, int32) {
 	for at := from; at < len(b.data); at++ {
 		length, n := binary.Varint(b.data[at:min(len(b.data), at+5)])

@@ -7,12 +7,20 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file checks that each entry of an .index points at the batch with its offset. x.states has the
-// result for each slot (the number of an entry), and x.nextSlot returns the next one to check.
-// The state rightLater is valid too: Kafka 2.0 to 4.0.0 index an append of several batches with its
-// first position and its last offset, so the offset can belong to a later batch. An entry stays unchecked if the log
-// itself is in doubt there: a Suspect batch has offsets that contradict its neighbours, and an Unreliable one has wrong
-// content.
+// This file checks that each entry of an .index points at the batch with its offset.
+//
+// A slot is the number of an entry in the file. The embedded slots has the result for each slot in x.states.
+// x.nextSlot returns the next slot in the order of positions, and x.next++ consumes it. The results are:
+//   - right: the entry has the first or the last offset of the batch at its position.
+//   - rightLater: it has the last offset of a later batch. That is valid too, because Kafka 2.0 to 4.0.0 index
+//     an append of several batches with its first position and its last offset.
+//   - unchecked: the log itself is in doubt there, so the index isn't blamed.
+//   - the faults, such as mismatch and insideBatch. The method why has the message for each.
+//
+// A Batch has the byte range from Position to End, and the offsets from First to Last. A Suspect batch has
+// offsets that contradict its neighbours, an Unreliable one has wrong content, and AfterGap means that the bytes
+// before it can't be trusted. b.mayBeIndexedAs reports whether an offset would make an entry for b right, and
+// b.endsAppend whether it would make an entry for an earlier batch rightLater. clamp limits a number to 32 bits.
 
 // leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
 // topic's index.interval.bytes, which may have changed since the entries were written.
@@ -33,10 +41,10 @@ type Offsets struct {
 	end       int64 // of the last batch
 	damageEnd int64 // end of the last damaged range
 
-	Batches      int   // intact ones
-	Displaced    int64 // entries that are wrong because of damage of the log
-	LargestBatch int64 // bytes
-	Convention   Convention
+	Batches      int        // intact ones
+	Displaced    int64      // entries that are wrong because of damage of the log
+	LargestBatch int64      // bytes
+	Convention   Convention // tracks whether the entries have the first or the last offset of their batches
 }
 
 // offsetEntry is an entry, with what the log has at its position. Offsets are
@@ -91,7 +99,8 @@ func (x *Offsets) Batch(b *Batch) {
 		x.next++
 		x.states[slot] = x.checkEntry(&x.entries[slot], int32(slot), b)
 	}
-	// Note where the batch of each entry really is, so that End can recognise shifted positions.
+	// Note where the batch of each entry really is, so that End can recognise shifted positions. The loop stops
+	// at an entry whose offset is still to come, or is inside b without identifying it reliably.
 	for ; x.nextByOffset < len(x.states); x.nextByOffset++ {
 		e := &x.entries[x.nextByOffset]
 		if offset := x.base + int64(e.offset); offset > b.Last || offset >= b.First && (b.Suspect || !b.mayBeIndexedAs(offset)) {
@@ -132,6 +141,7 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	case offset <= b.Last:
 		return mismatch
 	}
+	// The offset is past b, so the entry waits for a later batch. If too many wait, the oldest stays a mismatch.
 	if len(x.waiting) == mostWaiting {
 		x.waiting = append(x.waiting[:0], x.waiting[1:]...)
 	}
@@ -180,7 +190,9 @@ func (x *Offsets) Damage(from, to int64) {
 	x.damageEnd = max(x.damageEnd, to)
 }
 
-// End checks the remaining entries, and compares the entries with each other.
+// End checks the remaining entries, and compares the entries with each other. end describes the whole log. Its
+// Size is negative if there is no .log, Damaged means that its last offset is unknown, and Displaced that some
+// of its bytes are damaged or out of order.
 func (x *Offsets) End(end *End) []finding.Finding {
 	x.logEnd = *end
 	for _, slot := range x.waiting {
@@ -201,14 +213,19 @@ func (x *Offsets) End(end *End) []finding.Finding {
 			x.states[i] = unchecked
 		}
 	}
+	// The function says whether entry b can't follow entry a. One of two such entries becomes notRising.
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
+		// a's offset says that its append went on into b's batch, where b says that another append began.
 		appendsOverlap := x.states[a] == rightLater && eb.atBatch() && ea.offset > eb.before
 		return eb.offset <= ea.offset || eb.position <= ea.position || appendsOverlap
 	})
+	// Wrong entries at the end of a preallocated index are harmless leftovers of a truncation, unless the broker
+	// should have overwritten them by now.
 	x.markStaleTail(end, x.overdue())
 	x.markShiftedSeries(end)
 	all := x.report(end, x.describe)
+	// Add to each finding which lookups the wrong entries lead astray, and how that affects consumers.
 	x.consequences(all, x.misdirected, x.explain)
 	return all
 }
@@ -248,7 +265,8 @@ func (x *Offsets) Distance() int64 {
 	return distance
 }
 
-// Unindexed returns the log position of the last right entry plus 1, or 0 if the index has wrong ones.
+// Unindexed returns the log position from which on the index has no entry, which is the position of the last
+// right entry plus 1. It returns 0 for "unknown" if the index has wrong entries.
 func (x *Offsets) Unindexed() int64 {
 	if x.Count().Wrong > 0 {
 		return 0
@@ -305,7 +323,9 @@ func (x *Offsets) Interval() (low, high int64) {
 	return low, high
 }
 
-// steps yields the intervals that fit each two adjacent right entries.
+// steps yields, for each two adjacent right entries, the values of index.interval.bytes that fit them. A broker
+// adds an entry once more than that many bytes follow the previous one. So if two entries are 5000 bytes apart,
+// and the batch before the second has 1000 bytes, the interval is from 4000 to 4999.
 func (x *Offsets) steps(yield func(Spacing) bool) {
 	before := -1
 	for i, s := range x.states {
@@ -373,6 +393,7 @@ func (x *Offsets) markShiftedSeries(end *End) {
 			first--
 			x.entries[first].truePosition = clamp(int64(x.entries[first].position) + by)
 		}
+		// If damage of the log explains the shift, the entries are only counted, and not reported as faults.
 		for slot := first; slot <= i; slot++ {
 			x.states[slot] = insideBatch
 			if end.Displaced {

@@ -13,12 +13,14 @@ import (
 // batch has reached it (the old message formats allow a tie). Entries that point into a damaged
 // part of the log stay unchecked, so that the index isn't blamed for the log's damage.
 //
-// A slot is the number of an entry in the file. The embedded slots has the result for each entry
-// (states), the next entry in offset order that the log hasn't reached (nextSlot), and, once End is
-// called, the facts about the whole log (logEnd).
+// A slot is the number of an entry in the file. The embedded slots has the result for each entry (states), the
+// next entry in offset order that the log hasn't reached (nextSlot, consumed by x.next++), and, once End is
+// called, the facts about the whole log (logEnd). A result is right, unchecked, or one of the faults for which
+// the method why has a message.
 //
-// Two kinds of batch have a valid checksum, but can't be trusted: a Suspect one has offsets that contradict
-// its neighbours, and an Unreliable one has wrong content, so its header may be wrong too.
+// Two kinds of batch have a valid checksum, but can't be trusted: a Suspect one has offsets that contradict its
+// neighbours, and an Unreliable one has wrong content, so its header may be wrong too. AfterGap means that the
+// bytes before a batch couldn't be read or trusted. clamp limits a number to 32 bits.
 
 // Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
@@ -37,8 +39,7 @@ type Times struct {
 	lastRightTime int64 // timestamp of the last right entry
 }
 
-// timeEntry is an entry, with the batch that has its offset. Offsets are
-// relative, as in offsetEntry.
+// timeEntry is an entry, with the batch that has its offset. Offsets are relative to the segment's base offset.
 type timeEntry struct {
 	timestamp   int64
 	before      int64 // largest timestamp before that batch
@@ -87,6 +88,8 @@ func (x *Times) Batch(b *Batch) {
 // acceptZeroEntry treats a file of twelve zeros as an entry, and not as preallocated space. A
 // broker writes such a file if the segment begins with its largest timestamp, and that is 0.
 func (x *Times) acceptZeroEntry() {
+	// The Layout says that the file has room for one entry, and counts it as unused. Change it to one used entry
+	// with no preallocated slots (Tail) after it.
 	if l := &x.Layout; l.Slots == 1 && l.Entries == 0 {
 		l.Entries, l.Used, l.Tail = 1, 1, indexfile.Run{First: 1}
 		x.states, x.entries = []state{unchecked}, []timeEntry{{before: math.MinInt64, last: -1}}
@@ -100,13 +103,16 @@ func (x *Times) checkEntry(slot int, b *Batch) state {
 	offset := x.base + int64(e.offset)
 	e.first, e.last, e.before, e.largest = clamp(b.First-x.base), clamp(b.Last-x.base), x.largest, b.MaxTimestamp
 	switch {
-	// If the first batch has timestamp 0, its entry has only zero bytes.
+	// An entry of only zero bytes is a fault, unless it is the first one and its batch really has timestamp 0.
 	case e.timestamp == 0 && e.offset == 0 && (slot > 0 || b.MaxTimestamp != 0):
 		return zero
 	case e.offset < 0:
 		return offsetRange
+	// The entry can't be judged if its batch may have been in the untrusted bytes before b, if b has format v0
+	// and so no timestamp, or if b's own timestamp may be the wrong one.
 	case x.gap && offset < b.First, b.Magic < 1, b.Unreliable && e.timestamp != b.MaxTimestamp:
 		return unchecked
+	// The offset is in an earlier batch, or b breaks the rule at the top of this file.
 	case offset <= x.last, !b.confirmsTime(offset, e.timestamp, x.largest):
 		return mismatch
 	}
@@ -173,6 +179,8 @@ func (x *Times) End(end *End) []finding.Finding {
 // part of the log either.
 func (x *Times) overdue() bool {
 	// Unindexed is the log position from which on the .index has no entry, or 0 if that is unknown.
+	// logEnd.Interval is the largest distance between entries of the .index, in bytes. EntryRequired reports
+	// whether a part of the log is too long to have no entry, given that distance and the largest batch.
 	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
 	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.logEnd.Interval, x.largestBatch)
 }

@@ -9,8 +9,13 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// No checksum covers the base offset of a batch. This file finds wrong base offsets by comparing each
-// batch with its neighbours and with the offset range of its segment.
+// No checksum covers the base offset of a batch. This file finds wrong base offsets by comparing each batch with
+// its neighbours and with the offset range of its segment.
+//
+// A Segment has the base offsets of itself (Base) and of the next segment (Next, −1 for the newest), and
+// s.expected returns the offset at which a batch begins if there is no gap. A Batch has the byte range from
+// Position to End. First and Last are the offsets that its header declares, and LastRecord is the offset of its
+// last record, or −1 if that is unknown. A finding's Broker field says what Kafka does about the fault.
 
 // Fault is what is wrong with the offsets of a batch.
 type Fault uint8
@@ -41,8 +46,8 @@ func (s *Segment) Continues(previous, first, last int64) bool {
 	return first == s.expected(previous) && !s.overflows(last) && !s.reachesNext(last)
 }
 
-// overflows reports whether an index of the segment can't store an offset. The distance from
-// the negative base offset of an unusual name needs all 64 bits.
+// overflows reports whether an index of the segment can't store an offset, because it is too far above the base
+// offset. A file name can have a negative base offset, so the difference is compared as unsigned.
 func (s *Segment) overflows(offset int64) bool {
 	return offset >= s.Base && uint64(offset-s.Base) > math.MaxInt32
 }
@@ -59,12 +64,15 @@ func (s *Segment) Order(w Window) (fault Fault, previous int64) {
 	case b.First < s.Base:
 		return BelowBase, w.Previous
 	case w.Previous >= 0 && b.First <= w.Previous:
+		// If the next batch overlaps this one too, this one's offsets don't count. Otherwise the log goes on
+		// from them.
 		if overlapsNext {
 			return GoesBack, w.Previous
 		}
 		return GoesBack, max(w.Previous, b.Last)
 	case overlapsNext && s.jumps(w):
 		return Jumps, w.Previous
+	// The records themselves end before the next batch, so only the header's last offset is wrong.
 	case overlapsNext && b.First <= b.LastRecord && b.LastRecord < w.Next.First:
 		return LastTooHigh, max(w.Previous, b.LastRecord)
 	case s.overflows(b.Last):
@@ -144,12 +152,16 @@ func (s *Segment) about(b *Batch, code finding.Code, format string, args ...any)
 	return f
 }
 
-// MisplacedLast returns a finding if the batch in a window is the last one of the partition, and
-// the other files show that its base offset is too high. The finding has the offsets at which the
-// batch belongs. There must be no damage directly before the batch. mayBeCompacted is only called
-// if a gap precedes it.
+// MisplacedLast returns a finding if the batch in a window is the last one of the partition, and its base offset
+// is too high. No later batch can show that, so intact.TrueOffset judges by where producer snapshots and
+// checkpoints say that the log ended, or by whether one flipped bit explains the gap. A jump in the producer's
+// sequence numbers shows instead that the gap is real.
+//
+// The finding has the offsets at which the batch belongs. There must be no damage directly before the batch.
+// mayBeCompacted is only called if a gap precedes it.
 func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.Finding {
 	b, expected := w.Batch, s.expected(w.Previous)
+	// s.Partition is nil for a file to which no broker appends, such as a KRaft snapshot.
 	endsPartition := w.Next == nil && s.Next < 0 && s.Partition != nil
 	if !endsPartition || b.First <= expected || b.Magic < 2 || s.overflows(b.Last) {
 		return nil

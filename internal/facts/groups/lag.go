@@ -11,6 +11,11 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
+// This file compares the committed offsets of groups with the logs that they consume. An Offset is one group's
+// commit for one partition. Its Log is the Extent of that partition, or nil if the given log dirs have no
+// readable replica of it. The store has the given log dirs, and store.Cluster returns the newest KRaft metadata
+// of a log dir's cluster, or nil.
+
 // Extent is the log start offset and the log end offset of a partition. A consumer can fetch at both.
 type Extent struct{ Start, End int64 }
 
@@ -89,6 +94,7 @@ func (t *consumedTopics) addLogExtents(ctx context.Context, g *Group) {
 	for i := range g.Offsets {
 		o := &g.Offsets[i]
 		r := t.furthest(ctx, partition{o.Topic, o.Partition})
+		// If the commit or the replica has no topic id, the name has to do. A negative offset is no real commit.
 		if sameTopic := o.TopicID == nil || r.topicID == (statefile.UUID{}) || r.topicID == *o.TopicID; sameTopic && o.Offset >= 0 {
 			o.Log = r.extent
 		}
@@ -105,7 +111,8 @@ func (t *consumedTopics) dropDeletedShares(g *Group) {
 func (t *consumedTopics) isDeleted(id statefile.UUID) (deleted bool) {
 	for _, d := range t.store.Dirs() {
 		c := t.store.Cluster(d)
-		// Metadata that doesn't have __share_group_state can't speak for the records in that topic.
+		// Only a Current copy counts, which is one that is neither damaged nor cut short. It must also have the
+		// topic __share_group_state, or it says nothing about the records that were read from that topic.
 		if c == nil || !c.Current() || c.Topic(topics.ShareGroupState.String(), statefile.UUID{}) == nil {
 			continue
 		}
@@ -117,8 +124,8 @@ func (t *consumedTopics) isDeleted(id statefile.UUID) (deleted bool) {
 	return deleted
 }
 
-// furthest returns the replica that is furthest ahead. One that can't be read counts
-// as absent.
+// furthest returns the replica that is furthest ahead: the one whose log ends in the highest leader epoch and,
+// among these, at the highest offset. One that can't be read counts as absent.
 func (t *consumedTopics) furthest(ctx context.Context, key partition) replica {
 	if r, known := t.furthestCache[key]; known {
 		return r

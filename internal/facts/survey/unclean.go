@@ -15,7 +15,9 @@ import (
 
 // uncleanSources is what the sources say about the unclean.leader.election.enable of one topic.
 type uncleanSources struct {
-	// output is the value in the --leaders file, which is newer than the broker's files.
+	// output is the value in the --leaders file, which is newer than the broker's files. It is Unset if the file
+	// doesn't show the setting. A "false" is OffForTopic if it is certainly the topic's own value, and Off if it
+	// may be inherited from a broker.
 	output described.Switch
 	// onInFiles means that the metadata log or --config has the setting on. onController means
 	// that this value comes from the dynamic settings of a controller.
@@ -56,8 +58,9 @@ func (s *uncleanSources) add(setting store.Setting[bool]) {
 	}
 }
 
-// uncleanByDefault reports whether a broker is older than Kafka 0.11, which turned unclean elections
-// off by default. Later releases write the checkpoint of the log starts beside that of the recovery points.
+// uncleanByDefault reports whether a broker is older than Kafka 0.11, which turned unclean elections off by
+// default. The files can show that too: since 0.11, a log dir that has recovery-point-offset-checkpoint also has
+// log-start-offset-checkpoint.
 func uncleanByDefault(release kafkaversion.Version, mode evidence.Mode, hasRecoveryPoints, hasLogStarts bool) bool {
 	writtenBefore011 := mode == evidence.ZooKeeper && hasRecoveryPoints && !hasLogStarts
 	return release.Before(0, 11) || writtenBefore011
@@ -74,7 +77,8 @@ func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
 	return lacksSummary(d.Evidence.Broker.Mode, !topic.LacksSettings(), c.Leaders.HasSummaries)
 }
 
-// uncleanSourcesOf returns what the output and the files of a log dir say about the topic of a line.
+// uncleanSourcesOf returns what the output and the files of a log dir say about a topic. line is the row of one
+// of its partitions in the output.
 func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) uncleanSources {
 	broker := &d.Evidence.Broker
 	files := d.Evidence.Listing
@@ -93,7 +97,7 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
-	// p.newest is the partition's election state from the newest source.
+	// p.newest is the controller's state of the partition according to the newest source, or nil.
 	return p.unclean.isOn() || p.newest != nil && p.newest.Unclean
 }
 
@@ -105,5 +109,6 @@ func (p *Partition) UncleanDespiteOutput() bool {
 
 // LacksSettings reports whether the --leaders file has the partition without the summary of its topic.
 func (p *Partition) LacksSettings() bool {
+	// Described means that the file has the partition, and was saved after the given brokers stopped.
 	return p.Described && p.cluster.lacksSettings(p.cluster.Leaders.Topics[p.Name.Topic], p.InDirs[0].Dir)
 }

@@ -7,9 +7,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Two replicas can hold the same records in different batches, for example with another compression. Where
-// their batches aren't identical, this file compares them record by record. A side is one replica being
-// read, and its head is its next batch.
+// Two replicas can hold the same records in different batches, for example with another compression. Where their
+// batches aren't identical, this file compares them record by record.
+//
+// It does so for one group of overlapping batches at a time. If replica a has the batches 0–4 and 5–9, and b has
+// 0–6 and 7–9, all four are one group, because 9 is the first offset at which both end a batch. The result for a
+// group is a Range, with a Part for each replica that sums up its batches, records and bytes. A side is one
+// replica being read: its head is its next batch, part describes that batch, and advance moves on.
 
 // cursor iterates over the records of one replica in a group of batches that
 // overlap those of the other.
@@ -73,7 +77,9 @@ func (c *comparison) compareRecords() error {
 		return err
 	}
 	for {
-		// Batches that one side added to the group may overlap more of the other's.
+		// A cursor without a record either needs its next one, or has reached the end of the group. That end can
+		// still move, because a batch that one side adds may overlap more batches of the other. So the loop only
+		// stops when neither side has a record and the end has stayed where it was.
 		before := end
 		if b.record == nil {
 			if err := b.next(&end); err != nil {

@@ -12,9 +12,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// This file opens the paths given to kafsck compare. Replicas are compared by their digests, which are
-// checksums over ranges of offsets. A path is either a digest file that was made on a broker, or a
-// directory, whose digests are computed here.
+// This file opens the paths given to kafsck compare. Replicas are compared by their digests, which are checksums
+// over ranges of offsets. A path is either a digest file that was made on a broker, or a directory, whose
+// digests are computed here. The store has a Target for each path, in which exactly one of File, Partition and
+// Dir (a log dir) is set.
 
 // set is the partitions at one path: a log dir, a partition directory, or a digest.
 // For a directory, File only has the path, the header and the partition names, and load computes the checksums.
@@ -57,6 +58,7 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 		f.Dirs = []string{t.Path} // name the digest file in messages, because all brokers may use the same log dir path
 		return &set{File: f}, nil
 	}
+	// The header describes the broker. A partition outside of any log dir gets the header of an empty one.
 	header, err := digest.HeaderOf(cmp.Or(t.LogDir(), new(logdir.Dir)))
 	if err != nil {
 		return nil, err
@@ -75,13 +77,15 @@ func openSet(ctx context.Context, s *store.Store, t *logdir.Target) (*set, error
 	if t.Dir == nil {
 		return opened, add(t.Partition, nil)
 	}
+	// Collect the errors of the log dir's own files that can't be read (Unread).
 	_, err = s.OwnMetadata(t.Dir) // reads the log dir's copy of the cluster metadata
 	errs := []error{err, t.Dir.Unread(), s.DirEvidence(t.Dir).Unread()}
 	for _, ref := range t.Dir.Partitions {
-		if ref.Dir.Marker == logdir.NoMarker {
+		if ref.Dir.Marker == logdir.NoMarker { // not a -delete, -stray or -future directory
 			errs = append(errs, add(ref.Open()))
 		}
 	}
+	// Absent are the partitions that the cluster's metadata assigns to this log dir, but that it doesn't have.
 	opened.Absent = digest.Absent(ctx, s, t.Dir, present)
 	return opened, errors.Join(errs...)
 }
@@ -95,8 +99,8 @@ func (s *set) load(ctx context.Context, from *store.Store, i int) (*digest.Parti
 	return digest.Of(ctx, from, s.dirs[i])
 }
 
-// pathOf returns the path of a copy: the directory of the partition, or the digest. i is absent if the set lacks a
-// partition that is assigned to its broker.
+// pathOf returns the path of partition i: its directory, or the digest file. i is the constant absent if the set
+// lacks a partition that is assigned to its broker, and the result is then the path of the set.
 func (s *set) pathOf(i int) string {
 	if s.dirs == nil || i == absent {
 		return s.Path

@@ -12,6 +12,11 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// A lookup finds a record by offset or by time, as a broker does. Two types are called Target: a logdir.Target
+// is the path to search, and this package's Target is what to look for. Its Special is one of the symbolic
+// timestamps of a ListOffsets request, such as MaxTimestamp. A Result has the record (Found) or the reason why
+// there is none (Why), and a Walk for each segment that was searched.
+
 // Partition is the part of a partition's state that a lookup needs: its segments in
 // order of base offsets, and the start of its log.
 type Partition struct {
@@ -49,6 +54,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		}
 		// An archive with a single partition needs no --topic or --partition.
 		isArchive := s.FS().InArchive(in.Path)
+		// Any other log dir needs one of these flags, even if it has only one partition.
 		if len(chosen) != 1 || !s.Filter().ChoosesPartitions() && !isArchive {
 			return nil, nil, fmt.Errorf("%s is a log dir, but lookup needs one partition of it. Name the partition directory, or add --topic and --partition", in.Path)
 		}
@@ -63,7 +69,9 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 	default:
 		listing = in.File.Partition()
 	}
-	// ErrChanged asks View to repeat the function if a running broker may have changed the files.
+	// A view keeps the partition's files open as they were at one moment. If a broker is running, ErrChanged
+	// makes View call the function again with a new view, for about a second. ErrChanged itself is never
+	// returned, so the real error is kept in err.
 	viewErr := listing.View(ctx, func(v *logdir.View) error {
 		if p, err = partitionOf(s, v, in.File); err != nil {
 			return logdir.ErrChanged
@@ -73,6 +81,7 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		for i := range r.Findings {
 			f := &r.Findings[i]
 			explainedByBroker := v.Excuse(f) // for example, a batch that is still being written
+			// Unchecked means that something could not be checked, which is worth another try too.
 			if !explainedByBroker || f.Code.Unchecked() {
 				hasProblem = true
 			}
@@ -82,11 +91,13 @@ func At(ctx context.Context, s *store.Store, in *logdir.Target, target Target, o
 		}
 		return nil
 	})
+	// The user named this path, so if the broker has just deleted it, Named makes that a "does not exist" error.
 	err = cmp.Or(logdir.Named(viewErr), err)
 	if err == nil {
 		p.markRemote(s, r)
 		// List the files that weren't read, such as a .log.gz, and may have offsets that the lookup has skipped.
 		r.Unread = s.Narrow(p.passedOver(r))
+		// If the whole partition was available, report the lost records that the answer skips.
 		if in.File == nil && len(r.Unread) == 0 {
 			p.addLosses(r)
 		}
@@ -109,7 +120,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		}
 	} else {
 		p.Unread = errors.Join(v.Unread(), p.Unread)
-		p.listing = v.Loaded()
+		p.listing = v.Loaded() // the segments as after startup, with complete .swap files in place
 		p.Segments = slices.DeleteFunc(slices.Clone(p.listing.Segments), func(s logdir.Segment) bool { return s.Log == nil })
 	}
 	if len(p.Segments) == 0 {
@@ -128,12 +139,15 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 	empty := len(p.Segments) == 1 && p.Segments[0].Log.Size == 0
 	anywhere := r.Target.Special == MaxTimestamp // the largest timestamp may be in any segment
 	atStart := empty || r.Found != nil && r.Found.Offset <= p.LogStart
+	// A lookup by time may have an answer in remote storage if it ended at the first local record. That only
+	// matters if the search began at the partition's first local segment, and not at a later one that was named.
 	remoteMayMatch := r.Target.ByTime && (anywhere || atStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
 	if r.Why != BeforeStart && !remoteMayMatch {
 		return
 	}
 	if bounds := s.Bounds(p.listing); bounds.Tiered() {
 		r.Tiered = &bounds
+		// Only remote storage can have the answer: the local log is empty, or the offset is in the remote range.
 		if remoteMayMatch && empty || r.Why == BeforeStart && bounds.Remote(r.Target.Offset, r.Target.Offset) {
 			r.Why = Remote
 		}

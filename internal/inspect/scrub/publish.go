@@ -14,9 +14,13 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/digest"
 )
 
-// This file writes the two outputs of kafsck scrub: Prometheus metrics, and a digest, whose checksums let
-// kafsck compare check this broker against others. A "record" here is what the state file remembers about
-// the last verification of one .log file.
+// kafsck scrub verifies a broker's logs over repeated runs, and remembers its progress in a state file. A pass
+// ends when all data that existed at its start has been verified.
+//
+// This file writes the two outputs: Prometheus metrics, and a digest, whose checksums let kafsck compare check
+// this broker against others. A "record" here is what the state file remembers about one .log file. Its Verified
+// is the time of the last full verification (0 if the file was unreadable), Read is the time at which its newest
+// part was read, Size is the size then, and Segment has its checksums.
 
 // forgetDeletedLogs drops the records of logs that no longer exist in the listed log dirs.
 // Those of other log dirs, such as one on a disk that isn't mounted now, are kept.
@@ -109,6 +113,7 @@ func (l *log) validChecksums() *digest.Segment {
 	if !l.grown { // the broker hasn't appended to it since it was read
 		return l.record.Segment
 	}
+	// Next is the base offset of the next segment, or math.MaxInt64 for the active one.
 	if l.Next < math.MaxInt64 {
 		return nil // the segment has been rolled since, so its unread end would look like a gap in the log
 	}
@@ -117,7 +122,7 @@ func (l *log) validChecksums() *digest.Segment {
 		return nil
 	}
 	defer func() { _ = f.Close() }()
-	if !l.record.Segment.Continues(f, size) {
+	if !l.record.Segment.Continues(f, size) { // the last batch that was read is no longer in its place
 		return nil
 	}
 	return l.record.Segment
@@ -149,9 +154,12 @@ func (s *scrub) digest(ctx context.Context) ([]byte, error) {
 		}
 	}
 	h := *s.header
-	// compare relies on the log end offsets of a stopped broker, but they may be outdated if data is unread.
+	// kafsck compare relies on the log end offsets in the digest of a stopped broker. If some bytes were never
+	// read, these offsets may be too low, so the digest doesn't say that the broker was stopped.
 	h.Stopped = h.Stopped && s.summary.BytesNever == 0
 	for _, d := range s.dirs {
+		// Absent are the partitions that the cluster's metadata assigns to the log dir, but that it doesn't
+		// have.
 		h.Absent = append(h.Absent, digest.Absent(ctx, s.store, d, present)...)
 	}
 	var out bytes.Buffer

@@ -13,6 +13,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file finds the transactions of a partition by replaying its batches. Each batch is applied to a model of
+// the broker's producer state, which says whether it starts or completes a transaction, or whether a broker
+// would refuse it. The embedded source is what is read: a partition, or one .log of it.
+
 // txn is a compact form of Transaction, because a log may have millions of them.
 type txn struct {
 	producer, first, last int64
@@ -126,6 +130,8 @@ func (s *scan) replayBatch(file string, b *recordbatch.Batch) {
 	case !b.IsControl() && (open || outcome.Started): // a data batch of a transaction
 		t.batches++
 		t.records += int64(b.Count)
+		// Opens is true for every batch with records. For one that compaction has emptied, it is only true if
+		// the broker nevertheless takes it for the start of a transaction.
 		if t.blocksFrom < 0 && s.brokerSnapshot.Opens(b) {
 			t.blocksFrom = b.BaseOffset()
 		}
@@ -133,8 +139,9 @@ func (s *scan) replayBatch(file string, b *recordbatch.Batch) {
 	}
 }
 
-// began returns the time of a batch's first record. If the header doesn't contain that time, began
-// returns the batch's largest timestamp instead.
+// began returns the time of a batch's first record, which is normally the base timestamp. It returns the largest
+// timestamp instead if the base timestamp is unset, if the cleaner has stored a delete horizon there, or if the
+// broker's append time overrides it.
 func began(b *recordbatch.Batch) int64 {
 	if b.Attributes.HasDeleteHorizon() || b.TimestampType() == recordbatch.LogAppendTime || b.BaseTimestamp < 0 {
 		return b.MaxTimestamp
@@ -156,9 +163,9 @@ func (s *scan) countEnded(t txn) {
 	}
 }
 
-// keep stores an ended transaction until the whole log has been read, because its age is relative to the
-// log's largest timestamp.
-// If there are more than half a million, Report.Ended reads the log again instead.
+// keep stores an ended transaction until the whole log has been read, because its age is relative to the log's
+// largest timestamp. If there are more than half a million, it drops them all to save memory, and Report.Ended
+// reads the log again instead.
 func (s *scan) keep(t txn) {
 	const block, blocks = 1 << 10, 1 << 9
 	if n := len(s.kept); n == 0 || len(s.kept[n-1]) == block {

@@ -10,6 +10,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file works out why each segment of a partition still takes disk space. The answer is a Reason, such as
+// Due (the broker will delete it) or Retention (it is within the retention limits).
+//
+// The embedded policy has the topic's settings. compact and delete are the parts of cleanup.policy, and unknown
+// means that the policy isn't known. limits has retention.ms and retention.bytes, with −1 for a limit that
+// doesn't apply or isn't known, and ownLimits leaves out those inherited from the broker. A segment's end is the
+// offset after its last one, and largest its largest timestamp. endOfLog is larger than any offset or position.
+
 // log is a partition in use, with everything that decides how long its segments are
 // kept.
 type log struct {
@@ -51,6 +59,7 @@ func (l *log) reasons() []Reason {
 			reasons[i] = Forever
 		case l.config.Remote.Value || l.unknown: // tiered storage, or an unknown cleanup.policy
 			reasons[i] = RetentionUnknown
+		// This is the segment with the future time, or a later one that would otherwise have been deleted.
 		case blockedByFuture && (i == due || l.limits.Expired(l.segments[i].largest, l.now)):
 			reasons[i] = FutureTimestamp
 		case !l.config.RetentionMs.Known && !l.assumed: // assumed: the broker's settings stand in for the topic's
@@ -95,6 +104,8 @@ func firstUnstable(p *logdir.Partition) (int64, error) {
 	for i := range logs {
 		endsAfterSnapshot := i+1 == len(logs) || logs[i+1].File.BaseOffset > newest.File.BaseOffset
 		if len(open) > 0 && endsAfterSnapshot {
+			// Visit all batch headers of the log, up to any damage. A marker after the snapshot ends a
+			// transaction.
 			err := headers(&logs[i], endOfLog, func(b *recordbatch.Batch) {
 				if b.IsControl() && b.BaseOffset() >= newest.File.BaseOffset {
 					open = slices.DeleteFunc(open, func(e statefile.ProducerEntry) bool { return e.ProducerID == b.ProducerID })

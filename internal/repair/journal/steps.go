@@ -18,9 +18,14 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file turns the requested changes into steps, each of which is a single rename. It merges the
-// changes into one goal per path, and compares each goal with what is on disk. A tree is a file, or a
-// directory with its content.
+// This file turns the requested changes into steps, each of which is a single rename. It merges the changes into
+// one goal per path, and compares each goal with what is on disk.
+//
+// A Change either moves a path away, or gives it new content: the bytes in data, or a copy of the file or
+// directory from. A location is the index of a log dir with a path inside it. A tree describes a file, or a
+// directory with its content, as a list of nodes with their names, owners and modes. A step has the trees at its
+// location Before and After the rename, and an empty tree means that nothing is there. A staged file is one that
+// this run has built in the journal's directory.
 
 // goal is the state that one path should have after all changes.
 type goal struct {
@@ -64,8 +69,11 @@ func (j *Journal) locate(name string) (location, error) {
 	return location{}, fmt.Errorf("%s: %w: it is neither in a log dir of this repair nor in one of its partitions", name, place.ErrRefused)
 }
 
-// fileSteps returns the renames that make the changes, in a safe order.
+// fileSteps returns the renames that make the changes. They are ordered so that a broker that starts between two
+// of them loses no more than it would have lost before the first.
 func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
+	// The accessFinder chooses the owners and modes of new files. It caches listings, so each plan needs a new
+	// one.
 	j.accessFinder = accessFinder{neighbours: make(map[newEntry]string)}
 	goals := make([]goal, len(j.logDirs))
 	for _, c := range changes {
@@ -84,7 +92,7 @@ func (j *Journal) fileSteps(changes []Change) (steps []step, err error) {
 }
 
 func (j *Journal) addGoal(goals []goal, c Change) error {
-	if c.setsAccess() {
+	if c.setsAccess() { // a change of owner or mode needs no rename
 		return nil
 	}
 	at, err := j.locate(c.Path)
@@ -205,7 +213,7 @@ func (j *Journal) addNodes(s *step, n place.Node, g *goal) error {
 	for _, name := range slices.Sorted(maps.Keys(g.dir)) {
 		inner := n
 		if g.dir[name].dir == nil {
-			inner = n.FileIn()
+			inner = n.FileIn() // a file gets the directory's owner, and its mode without the execute bits
 		}
 		inner.Name = path.Join(n.Name, name)
 		if err := j.addNodes(s, inner, g.dir[name]); err != nil {
@@ -248,7 +256,7 @@ func (j *Journal) mayLink(path string) bool {
 	}
 	j.linked[name] = true
 	disk := logdir.StatOnDisk(info)
-	return disk.Known && disk.Shared == nil
+	return disk.Known && disk.Shared == nil // Shared is set if the file has other hard links
 }
 
 // sameBytes reports whether a file can be read, and begins with the bytes of a source.

@@ -14,9 +14,19 @@ import (
 // in the inputs: the replica before the repair, the other replicas and any backups. The logs are
 // read side by side, and a row has each log's batch at one offset.
 //
-// x.before is the replica before the repair. From the offset x.horizon on, the result may lack batches, because the
-// broker will fetch them. A log's limit is where it diverges from the partition's leader epochs, and its reach is its
-// end, or that limit if it is lower. A Refusal rejects the repair, and its Witness is the log or decision against it.
+// x.before is the replica before the repair. From the offset x.horizon on, the result may lack batches, because
+// the broker will fetch them. x.Compacted means that any of the logs may be compacted. x.Decided has the
+// outcomes that the plan gives to transactions whose markers may be lost, by first offset. x.givenUp reports
+// whether the plan declares any offset in a range as lost.
+//
+// A log's limit is where it diverges from the partition's leader epochs, and its reach is its end, or that limit
+// if it is lower. Its unverified offsets are those at which damage may hide a batch, and isIntactAt reports
+// whether it covers a range without such damage. aborts and abortsOf have its .txnindex entries, by the offset
+// of the marker and by producer.
+//
+// A Refusal rejects the repair, and its Witness is the log or decision against it. Its Kind is Ending if a
+// transaction gets another outcome, Hanging if one stays open, and AbortUnindexed if no .txnindex lists an
+// abort.
 
 // ledger records the outcomes of one log's transactions, according to that log's own markers.
 type ledger struct {
@@ -85,6 +95,7 @@ func (x *transactions) marker(b *batch) Outcome {
 	return Aborted
 }
 
+// add processes the next row. Markers are only checked at the offsets that the result must have.
 func (x *transactions) add(s *row) error {
 	if s.last >= x.LogStart && s.last < x.horizon {
 		if err := x.checkMarker(s); err != nil {
@@ -116,6 +127,8 @@ func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 	}
 	if !open {
 		t = transaction{first: b.first}
+		// In a compacted topic, an input that is intact here and lacks the records has compacted them away. The
+		// cleaner only does that once the transaction has ended.
 		lacksBatch := func(o *log) bool { return s.records(o) == 0 && o.isIntactAt(b.first, b.last) }
 		if i := slices.IndexFunc(x.inputs, lacksBatch); i >= 0 && x.Compacted {
 			t.removedBy = x.inputs[i]
@@ -141,6 +154,7 @@ func (x *transactions) checkMarker(s *row) error {
 	for _, input := range x.inputs {
 		b := s.batch(input)
 		theirs := x.marker(b)
+		// A marker that an earlier repair wrote in place of a lost one (a substitute) is no evidence.
 		if theirs == Open || theirs == mine || isSubstituteMarker(b) {
 			continue
 		}
@@ -172,6 +186,7 @@ func (x *transactions) checkMarker(s *row) error {
 	if mine == Aborted {
 		return x.checkIndexed(s, producer, t)
 	}
+	// The marker commits, so the .txnindex must not list it as an abort.
 	if e, indexed := x.result.aborts[s.last]; indexed && e.ProducerID == producer {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: x.before.Path}
 	}
@@ -184,6 +199,8 @@ func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
 	return x.Compacted && slices.ContainsFunc(x.inputs, func(l *log) bool {
 		_, open := l.ledger.open[producer]
 		lacksMarker := s.records(l) == 0 && l.isIntactAt(s.last, s.last)
+		// The result may only keep this flaw from the replica itself, or from the copy that the operator
+		// prefers.
 		return x.mayInheritFrom(l) && open && lacksMarker
 	})
 }
@@ -192,6 +209,7 @@ func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
 // index alone. It accepts an entry that was already missing, since startup rebuilds it after a
 // crash.
 func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error {
+	// hides reports whether a log's .txnindex hides all of the transaction that consumers can still fetch.
 	hides := func(l *log) bool {
 		e, ok := l.aborts[s.last]
 		return ok && e.ProducerID == producer && e.FirstOffset <= max(t.first, x.LogStart)
@@ -255,12 +273,17 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })
 	markerMayBeLost := x.givenUp(t.last+1, math.MaxInt64) // the plan gives up offsets after t's records
 	switch {
+	// The plan leaves it open on purpose, or the broker may still fetch the marker. An undecided transaction has
+	// the zero Outcome, which is not Open.
 	case decided == Open || mayFetchMarker:
 		return nil
 	case isDecided || markerMayBeLost:
 		return x.before
 	}
-	// A marker that no copy has any more can only have been in a gap.
+	// An input in which the same transaction is open too shows that it is really open, provided that it has no
+	// damage where the marker could have been. A marker that no copy has any more can only have been at an
+	// offset without any record, and x.lastGap is the last of those. Without such an input, t.removedBy (if set)
+	// proves that the transaction has ended.
 	last := max(t.last, min(x.result.reach()-1, x.lastGap))
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]

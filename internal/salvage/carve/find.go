@@ -9,8 +9,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file drives the search for partitions in sources such as disk images. It scans for runs (series
-// of consecutive batches), groups the runs by partition, and sorts each group by offset.
+// This file drives the search for partitions in sources such as disk images. It scans for runs (series of
+// consecutive batches), groups the runs by partition, and sorts each group by offset.
+//
+// A span is a first and a last offset. A run has a span, and the positions from and to in its source. It is torn
+// if the start of an incomplete batch follows it. A group's ending is its run with the highest offset. A cut is
+// a batch that the file system stored in two pieces, and the search for the second piece is limited by a credit.
+// A place is a source and a position in it.
 
 // Extent is a range of a source.
 type Extent struct {
@@ -25,10 +30,11 @@ type Stretch struct {
 	Extents []Extent
 }
 
-// Partition is a candidate: data that probably belongs to one partition.
+// Partition is data that probably belongs to one partition.
 type Partition struct {
-	// Layers are parts of its log by rising offsets. There are several if a
-	// disk has batches with the same offsets more than once.
+	// Layers each have stretches with rising offsets that don't overlap. There are several if a disk has batches
+	// with the same offsets more than once. For example, the stretches 0–99, 50–149 and 100–199 make the layers
+	// [0–99, 100–199] and [50–149].
 	Layers [][]Stretch
 	Bytes  int64
 }
@@ -68,13 +74,14 @@ func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, e
 				return nil, err
 			}
 			at = place{source: i + 1}
+			// After the last source, the progress is always saved. Before that, it is only saved at intervals.
 			if err := f.save(at, i+1 == len(sources)); err != nil {
 				return nil, err
 			}
 		}
 		f.credit += cutPerByte * sources[i].Size
 	}
-	f.copies = copies{}
+	f.copies = copies{}                 // frees its memory, since f.copied has the result
 	if err := f.link(ctx); err != nil { // fills f.groups with the runs of each partition
 		return nil, err
 	}
@@ -84,6 +91,7 @@ func Find(ctx context.Context, sources []Source, memory *Memory) ([]Partition, e
 // add adds a finished run.
 func (f *finder) add(r *run) {
 	n := int32(len(f.runs))
+	// end calls the function for each earlier run of which this one is a copy, completely or in part.
 	f.copies.end(func(other int32) { f.copied = append(f.copied, pair{other, n}) })
 	r.number = n
 	f.runs = append(f.runs, r)

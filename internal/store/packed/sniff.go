@@ -19,7 +19,7 @@ import (
 // Content is what the first bytes of a file show, after decompression.
 type Content uint8
 
-// An archive that can't be looked into counts as Segments.
+// The kinds of content. In doubt, an archive or a compressed file counts as Segments.
 const (
 	Other    Content = iota // also a file that can't be read
 	Text                    // such as a server.log
@@ -51,6 +51,7 @@ func Sniff(fsys *logdir.FS, name string) Content {
 		return Segments
 	case !compressed && isZip(head) && !zipHasSegments(f, size):
 		return Other // such as a .jar
+	// Sniff doesn't look into a tar archive, or into a second layer of compression (codecOf).
 	case isTar(head), isZip(head), codecOf(head) != nil:
 		return Segments
 	case beginsLikeBatch(head), hasIntactBatch(head):
@@ -64,15 +65,18 @@ func Sniff(fsys *logdir.FS, name string) Content {
 // zipHasSegments reports whether any member of a zip archive is named like a segment. It is true if
 // they can't be listed.
 func zipHasSegments(r io.ReaderAt, size int64) bool {
+	// archive/zip reads the whole list of members into memory, so zipInput limits its size.
 	archive, err := zip.NewReader(&zipInput{r, limits.zipDirectory}, size)
 	return err != nil || slices.ContainsFunc(archive.File, func(f *zip.File) bool {
+		// stem is the name without extensions such as .gz. A nested archive may hold segments too.
 		stem, archive := cutExtensions(path.Base(f.Name))
 		return archive || isSegmentFile(stem)
 	})
 }
 
-// beginsLikeBatch reports whether head begins with a plausible header. The batch may be
-// damaged or cut.
+// beginsLikeBatch reports whether head begins with a plausible batch header. The batch may be damaged or cut.
+// The constants that end in At are the byte positions of header fields, and keyAtV0 and keyAtV1 those of the key
+// length in the old message formats. A base offset from mostOffsets on is implausible.
 func beginsLikeBatch(head []byte) bool {
 	const (
 		lengthAt, magicAt     = 8, 16
@@ -101,7 +105,9 @@ func beginsLikeBatch(head []byte) bool {
 	return false
 }
 
-// beginsLikeText only looks at the first bytes, because a dump may show binary values later.
+// beginsLikeText reports whether head begins without control characters, other than white space and the escape
+// of a colour code. It only looks at the first bytes, because the output of a dump tool may show binary values
+// later.
 func beginsLikeText(head []byte) bool {
 	const (
 		firstWords = 64
