@@ -17,7 +17,9 @@ import (
 // only hashed.
 const maxCompared = 64 << 20
 
-// compare reads the existing file of a rebuilt index, and sets x.Before, x.Identical and x.Diff.
+// compare compares a rebuilt index, whose bytes are in x.content, with the old file at x.File. It sets x.Before,
+// which describes the old file, x.Identical, and x.Diff, which counts the added, removed and changed entries. If
+// there is no old file, it sets nothing. hashes asks for the old file's SHA-256 too.
 func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	f, size, err := p.OpenFile(x.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,6 +31,7 @@ func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	defer f.Close()
 	x.Before = &Before{Bytes: size}
 	var old io.ReaderAt = f
+	// readBack returns nil if the file has exactly these bytes.
 	x.Identical = size == x.Bytes && readBack(f, x.content) == nil
 	if x.Identical {
 		old = bytes.NewReader(x.content) // saves reading the file again
@@ -55,6 +58,8 @@ func (x *Index) compare(p *logdir.Partition, hashes bool) error {
 	return nil
 }
 
+// layoutOf finds out how many entries of an index file are in use (Used), and whether preallocated zeros follow
+// them. The base offset doesn't matter for that, so it passes 0.
 func layoutOf(kind indexfile.Kind, f io.ReaderAt, size int64) (indexfile.Layout, error) {
 	switch kind {
 	case indexfile.Offset:

@@ -17,6 +17,12 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// This file rebuilds the producer snapshots (.snapshot) of a partition. A partitionRun is the state of
+// rebuilding one partition, and run.o has its options. A Plan reports what is done for one segment, with an
+// Index for each rebuilt file; snapshots use that type too. An Index's Before describes the existing file, or is
+// nil. A pendingSegment holds the new files under temporary names, until all in run.group get their final names
+// together.
+
 // snapshots writes the producer snapshots that result from replaying all logs.
 // They belong to the whole partition; the plan names its newest log.
 func (run *partitionRun) snapshots(newest logdir.Segment) {
@@ -34,6 +40,7 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 		return err
 	}
 	defer w.source.Close()
+	// Open the partition through a store, so that the simulation reads it with the options of this run.
 	wrapped := store.Of(run.ctx, []*logdir.Target{{Partition: run.partition}}, store.Options{FSOptions: logdir.FSOptions{Reading: run.o.Reading}})
 	o := startup.Options{Version: run.o.Version, Interval: run.settings.Interval, MaxIndexSize: run.settings.MaxIndexSize, LogStart: run.logStart}
 	if run.o.Fit { // an index that outgrows segment.index.bytes must not fail the replay
@@ -51,16 +58,20 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	state := start.Producers
 	w.plan.Files = make([]Index, len(start.Snapshots))
 	for i, s := range start.Snapshots {
+		// Reset state to what it was at this snapshot's offset.
 		state.Restore(s.Producers, s.Offset)
 		x := &w.plan.Files[i]
 		if err := x.snapshot(run.partition, filepath.Join(run.partition.Path, logdir.FileName(s.Offset, logdir.KindProducerSnapshot)), state); err != nil {
 			return err
 		}
+		// With OnlyDamaged, a file that differs is only replaced if it is marked as Damaged. checkInPartition
+		// does that if a check of the whole partition finds a fault in the file.
 		if run.o.OnlyDamaged && !x.Identical {
 			if err := run.checkInPartition(w.plan, x); err != nil {
 				return err
 			}
-			// At startup, a broker reads only the newest snapshot.
+			// A missing snapshot only counts as damage if it is the newest, which is the one that a broker reads
+			// at startup, and if it would have any producers.
 			isNeeded := x.Entries > 0 && i == len(start.Snapshots)-1
 			if isMissing := x.Before == nil; isNeeded && isMissing {
 				x.Damaged = true
@@ -71,14 +82,16 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 		}
 		run.freeContent(x)
 	}
+	// In a dry run, check now whether the log has changed since it was opened. That is an error, or only a note
+	// if a broker is running.
 	if !run.o.writes() {
 		return run.noteChange(w.plan, w.source.unchanged())
 	}
 	return nil
 }
 
-// snapshot makes x the snapshot of a producer state. It compares the existing file entry by entry,
-// because a broker writes the entries in any order.
+// snapshot fills in x with the snapshot file for a producer state, and compares it with the existing file at
+// path. It compares entry by entry, because a broker writes the entries in any order.
 func (x *Index) snapshot(p *logdir.Partition, path string, state *producerstate.State) error {
 	content := state.File()
 	sum := sha256.Sum256(content)
@@ -99,6 +112,7 @@ func (x *Index) snapshot(p *logdir.Partition, path string, state *producerstate.
 		x.Before.Entries++
 		return nil
 	})
+	// A malformed old file just isn't identical. Only a failure to read it is an error.
 	if err != nil && statefile.Damage(err) == nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}

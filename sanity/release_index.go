@@ -17,6 +17,11 @@ import (
 // LogSegment.sanityCheck). If one fails, the broker recovers the segment and
 // rebuilds all of its indexes; up to 0.8.2 it does not start. Since 2.3 indexes
 // are trusted (KAFKA-7283).
+//
+// This file repeats that check if the user has named such a release. r.before(2, 3) means a release older than
+// 2.3, and is false if none was named. A segmentCheck checks one segment, whose base offset is s.base. A slot is
+// the space for one index entry, and KafkaSanity returns the exception that Kafka's sanityCheck throws, if any.
+// A finding's Broker field says what a broker does about it.
 
 // loadsIndexes reports whether the release checks indexes when it loads them.
 func (r *release) loadsIndexes() bool { return r.before(2, 3) }
@@ -28,8 +33,8 @@ func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 	}
 	failed := failsLoad(x.KafkaSanity(x.File))
 	if n := x.Slots(); n > 0 && r.before(2) {
-		// The entry must be larger than the base offset, so one zero slot at
-		// the end fails the check.
+		// Before 2.0, the last entry's offset must be above the base offset. So a slot of zeros at the end fails
+		// the check.
 		last, err := x.Entry(n - 1)
 		failed = failed || err == nil && last.Offset <= s.base
 	}
@@ -63,14 +68,19 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		}
 	}
 	env := s.partition.env
-	// After an unclean shutdown the newest segment is always recovered. Partitions
-	// that are being deleted don't matter.
+	// recovered means that the failing check has no effect of its own. The broker is already running (live), or
+	// it recovers the segment anyway, as it does with the newest one after an unclean shutdown, or the directory
+	// ends in -delete or -stray (SetAside) and is never served.
 	isNewest := s.next < 0
 	recovered := env.live || isNewest && !env.closedCleanly || env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
+		// Preallocated zeros only matter if they make this index fail in a segment that isn't recovered anyway.
+		// Other findings only matter if they are errors.
 		harmless := padding && (recovered || !fails) || !padding && f.Severity < finding.Error
+		// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
+		// broker even in a segment that it would recover.
 		preventsStartup := r.before(0, 9) && (!recovered || f.Code == finding.IndexSize && r.before(0, 8, 1))
 		switch {
 		case !slices.Contains(files, f.File), harmless:

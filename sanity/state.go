@@ -12,6 +12,11 @@ import (
 
 // This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and
 // quorum-state. p.c.release adds the rules of the Kafka release that the user has named, if any.
+//
+// A partitionCheck checks one partition directory. p.p is the listing of its files, which parses the small ones
+// on demand, and p.report collects the findings. p.env describes the surroundings: whether the broker shut down
+// cleanly, and the directory's suffix (marker), such as -delete. A finding's Broker field says what a broker
+// does about it. loadFails is that text for a partition that doesn't load.
 
 // checkState reports what is wrong with a small file, and returns whether it is intact. broker says
 // what a broker does if the file is malformed.
@@ -19,10 +24,12 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 	switch {
 	case file.OK():
 		p.countFile(file.Size)
-	case errors.As(file.Err, new(*statefile.Error)):
+	case errors.As(file.Err, new(*statefile.Error)): // the parser has rejected the file
 		p.countFile(file.Size)
 		p.report.stateFault(code, file.Path, file.Err, broker)
-	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)): // issues come with the listing
+	// The file exists, but can't be opened. If the error is an Issue, it was already found while the directory
+	// was listed, and p.names reports it.
+	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)):
 		p.cantOpen(file.Path, file.Err)
 	}
 	return file.OK()
@@ -30,8 +37,8 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 
 // smallFiles checks the names in the directory, and its text files.
 func (p *partitionCheck) smallFiles() {
-	p.names()
-	p.orphans()
+	p.names()   // names that a broker can't use, and leftover files
+	p.orphans() // indexes without their .log
 	p.partitionMetadata(p.p.PartitionMetadata())
 	p.leaderEpochs(p.p.Epochs())
 	p.quorum(p.p.Quorum())
@@ -44,7 +51,8 @@ func (p *partitionCheck) partitionMetadata(m logdir.Parsed[statefile.PartitionMe
 	}
 }
 
-// leaderEpochs reads the checkpoint and keeps it if it can be trusted.
+// leaderEpochs checks leader-epoch-checkpoint. If it can be trusted, it keeps the entries in
+// p.epochs.checkpoint, for the comparison with the batches.
 func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]) {
 	if !checkState(p, file, finding.CheckpointMalformed, loadFails) {
 		return
@@ -67,6 +75,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 }
 
 // epochsPastEnd reports leader epochs that begin after the log's end.
+// They share one finding, which describes the first and counts the others.
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
 	endUnknown := p.endOffset < 0 || p.trust.partition.any(damaged) // damaged bytes may hide batches

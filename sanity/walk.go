@@ -14,6 +14,9 @@ import (
 // results (probes) then go in file order to the segmentCheck, which compares the batches with each
 // other and with the indexes. p.trust.lose(damaged) records that batches were missed, so that later checks don't raise
 // false alarms. The tap is an optional callback with which another command reuses the batches.
+//
+// A partitionCheck checks one partition directory. p.p is the listing of its files, in which an Entry is one
+// file. p.c has what the whole run shares, such as the options, and p.env.live means that a broker is running.
 
 // openEntry opens a listed file. If that fails, it reports the failure and
 // returns nil.
@@ -27,16 +30,20 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 		return nil
 	}
 	if p.env.live {
-		size = f.Grow() // the indexes show what was appended since the view began
+		// Include what the broker has appended since the file was first opened, because the indexes may already
+		// refer to it.
+		size = f.Grow()
 	}
 	p.countFile(size)
 	return &file{f, size}
 }
 
-// segment reads one segment: its log, and its indexes in parallel.
+// segment checks one segment: it reads the log, and compares the indexes with it on the way. next is the base
+// offset of the next segment, or −1.
 func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCheck {
 	s := newSegmentCheck(p, segment.Log.Path, segment.BaseOffset, next)
-	// Only a log without a suffix such as .swap can be one that the broker appends to.
+	// Given the partition, the rules about offsets can check the end of its log against the other files. That
+	// only makes sense for a log that the broker may append to, and so not for one with a suffix such as .swap.
 	if segment.Log.File.Suffix == logdir.NoSuffix {
 		s.rules.Partition = p.p
 	}
@@ -50,14 +57,16 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	s.size = f.size
 	s.reportIfTooLarge()
 	if err := p.scan(s, f); err != nil {
-		if p.ctx.Err() != nil {
+		if p.ctx.Err() != nil { // the run was cancelled, which is no fault of the file
 			s.stop()
 			return s
 		}
 		p.report.unreadable(s.file, -1, err)
 		p.trust.lose(damaged)
 	}
-	s.end()
+	s.end() // the checks that need the whole log
+	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
+	// it.
 	p.c.release.applyLoadCheck(s, segment)
 	p.missingIndexes(segment, s.size, s.log)
 	return s
@@ -66,7 +75,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 // probed is a chunk of a log with the workers' results.
 type probed struct {
 	chunk  *recordbatch.Chunk
-	probes []probe
+	probes []probe // one for each of chunk.Items, which are batches or damaged ranges
 }
 
 var probedPool = sync.Pool{New: func() any { return new(probed) }}
@@ -84,7 +93,7 @@ func (r *probed) release() {
 func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	scanner := recordbatch.NewScanner(f, f.size, recordbatch.Options{File: s.file, Base: s.base, FramingOnly: p.c.options.Depth == Headers})
 	workers := p.cores()
-	if f.size < p.c.parallelFrom {
+	if f.size < p.c.parallelFrom { // too small to be worth several workers
 		workers = 1
 	}
 	probers := make([]*prober, workers)
@@ -111,6 +120,7 @@ func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 		}
 		return r
 	}
+	// ordered.Map runs work in parallel, yields the results in file order, and releases each after its use.
 	for r, err := range ordered.Map(p.ctx, workers, scanner.Chunks(), work, (*probed).release) {
 		if err != nil {
 			return p.passToTap(s.file, nil, err)

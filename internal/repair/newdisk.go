@@ -11,6 +11,15 @@ import (
 
 // This file has the advice for a log dir on which no broker has run. It may replace a failed disk,
 // and no file shows which partitions belong in it.
+//
+// A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
+// d.recommend puts a step first among them and makes it d.next, and d.brief is the advice in a few words. A
+// step's More are alternatives that are printed below it. plan.Status returns the step that runs kafsck status
+// again with more flags.
+//
+// dir.Evidence is what the log dir's files show. Node is its node id, or −1, and Broker.Configured means that
+// the given server.properties names this log dir. plan.cluster.Lists(node) reports whether the --leaders file
+// assigns any partition to a node.
 
 // askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
 // saved output of kafka-topics.sh --describe. d.next is the choice that status prints.
@@ -38,7 +47,8 @@ var startUnlisted = advice.Step{
 	Instruction: "if you saved the complete output of kafka-topics.sh for this cluster, start the broker",
 }
 
-// askWhoseDisk is for an empty directory. With ZooKeeper, only the configuration has the broker's id.
+// askWhoseDisk adds the choices for a log dir whose node id is unknown, such as an empty directory. With
+// ZooKeeper, only the configuration has the broker's id then.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
 	if dir.Evidence.Broker.Configured {
@@ -71,6 +81,8 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 	return plan.Status(advice.Run("--config", "server.properties")...).WithInstruction(reason)
 }
 
+// askNewBroker adds the choices for a broker's new log dir. The running cluster knows which partitions the
+// broker should have, so the main choice is to check again with --leaders.
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
 	d.brief = "find out which partitions depend on this broker"
@@ -84,6 +96,8 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	ask := advice.Do("if this disk replaces another one, save the list of partition leaders, and check again with it", plan.describeCommand()).Then(plan.statusWithLeaders())
 	if lacking := plan.cluster.Undescribed(dir); lacking != nil { // a partition of this broker that --leaders omits
 		d.brief = "check that the output is complete"
+		// Either the file is cut short, or the topic was deleted. Offer a choice for each, and recommend
+		// neither.
 		d.next = advice.Step{}
 		d.Choices = []advice.Step{
 			ask.WithInstruction(saveWhole),
@@ -93,13 +107,13 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	}
 	d.Choices = slices.Insert(d.Choices, 0, ask)
 	d.next = ask
-	d.newDisk = dir
+	d.newDisk = dir // for newDiskQuestion
 }
 
 // besideLeaders returns what to do about a new disk if no running broker can be asked.
 func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	first := advice.Do("if this is a new broker or cluster that has never run, start it")
-	if len(dir.Replicas) > 1 || dir.HasRecords() { // it has more than the metadata log of a format
+	if len(dir.Replicas) > 1 || dir.HasRecords() { // more than the metadata log that formatting creates
 		first = advice.Do("if this disk doesn't replace another one, start the broker")
 	}
 	stopped := advice.Do("if all brokers are stopped, start the other brokers first, and then run this check again")
@@ -117,7 +131,8 @@ func (plan *Plan) statusWithLeaders() advice.Step {
 	return plan.Status(advice.Run("--leaders", leadersFile)...)
 }
 
-// newDiskQuestion returns the question that shows the partitions of a new disk, or nil.
+// newDiskQuestion returns the question to the running cluster whose answer shows which partitions belong on a
+// new disk. It returns nil if no decision needs it, or if there is damage to deal with first.
 func (plan *Plan) newDiskQuestion() *advice.Question {
 	i := slices.IndexFunc(plan.Decisions, func(d *Decision) bool { return d.newDisk != nil })
 	if i < 0 || plan.hasOtherWork() {

@@ -11,34 +11,37 @@ import (
 	"github.com/kafsck/kafsck/internal/repair/journal"
 )
 
-// This file has the proof that a broker may start without records of a replica. If Kafka elected
-// such a replica, the others would truncate their intact logs to its end.
+// A repair may drop records of a damaged replica, and let the broker fetch them again from a running leader.
+// That is only safe if the replica can't be elected before it has caught up, because the others would then
+// truncate their intact logs to its end. This file decides whether that is ruled out.
 //
-// Usually the broker is neither in sync nor eligible, which is proof enough. But after a clean
-// shutdown, it stays among the eligible leader replicas (ELR) of each partition that fell below
-// min.insync.replicas:
+// Usually the broker is neither in sync nor eligible, which is proof enough. But after a clean shutdown, it
+// stays among the eligible leader replicas (ELR) of each partition that fell below min.insync.replicas. Here
+// broker 1 is stopped, but can be elected:
 //
 //	Leader: 2  Isr: 2  Elr: 1
 //
-// It leaves the ELR if it registers without the epoch in its .kafka_cleanshutdown. So the plan
-// empties that file. The file stays, and the broker loads its logs as after any clean shutdown.
-// That file is called the marker below.
+// A broker leaves the ELR if it registers without the broker epoch in its .kafka_cleanshutdown, which is called
+// the marker below. So the plan empties that file. The file stays, and the broker loads its logs as after any
+// clean shutdown. But the broker then leaves the ELR of all its partitions, so none of them may depend on it.
 
 // staysFollower reports whether a replica can't be elected before it has caught up, or whether a
 // step can see to that.
 func (p *partition) staysFollower(r *replica) bool {
 	switch {
-	// The repair changes the controllers' log, and with it who was in sync. Only a current --leaders file (the saved
-	// output of kafka-topics.sh --describe) would still show who can be elected.
+	// anyMayLead means that the repair changes the metadata log, and with it the record of who was in sync. Only
+	// a current --leaders file (Described), the saved output of kafka-topics.sh --describe, would still show who
+	// can be elected.
 	case p.plan.anyMayLead && !p.Described:
 		return false
 	case !r.MayLead():
 		return true
 	}
+	// The replica can be elected. Emptying the marker prevents that if only the ELR makes it electable.
 	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == nil
 }
 
-// refetch notes that the broker fetches records of a replica again. That needs staysFollower.
+// refetch notes that the broker will fetch records of a replica again. Call it only if staysFollower is true.
 func (p *partition) refetch(r *replica) {
 	r.refetched = true
 	r.leavesELR = r.MayLead()
@@ -81,8 +84,9 @@ func (plan *Plan) planLeavingELR() {
 	}
 }
 
-// markerChanges returns the changes of those steps. They follow the replicas, so that none is
-// missing if the check withdraws the steps of one partition.
+// markerChanges returns the file changes that empty the markers. It derives them from the replicas, not from
+// plan.Steps. One marker can serve several partitions, and must still be emptied for the others if the steps of
+// one are withdrawn after a failed check.
 func (plan *Plan) markerChanges() (changes []journal.Change) {
 	for _, d := range plan.report.Dirs {
 		if plan.leavingELR(d) != nil {
@@ -97,6 +101,7 @@ func (a *adviser) holdForELR() {
 	for _, d := range a.report.Dirs {
 		if p := a.leavingELR(d); p != nil {
 			reason := fmt.Sprintf("broker %d may be elected for %s before it has fetched it again", d.Evidence.Node(), p.Name)
+			// Record that "no leader lacks records", a precondition of a safe startup, isn't shown yet.
 			a.leaveOpen(finding.NeedsNoShortLeader, reason, a.Command("take the broker out of the eligible leaders"))
 		}
 	}
@@ -105,6 +110,8 @@ func (a *adviser) holdForELR() {
 // whyElectable says why a replica could be elected although a running broker leads, and returns the
 // choice that prevents its election.
 func (p *partition) whyElectable(r *replica) (why string, preventElection advice.Step) {
+	// again returns a step that runs the commands in first, saves the output of kafka-topics.sh --describe anew,
+	// and repeats the repair with it.
 	describe := p.plan.describeCommand()
 	again := func(reason string, first ...advice.Command) advice.Step {
 		step := p.plan.withLeaders()

@@ -12,13 +12,18 @@ import (
 // partition after a crash, or it has an unexplained gap. This file tells the operator how to compare it
 // with the other replicas before startup, by copying either their directories or a digest (a summary file)
 // of their brokers.
+//
+// Evidence that such a replica is complete is another copy, a recent repair, or the operator's
+// --assume-complete. Below, open are the unproven replicas without any. plan.Status returns the step that runs
+// kafsck status with more flags, and a step's More are alternatives that are printed below it.
 
-// askAboutUnproven adds one decision for the replicas without evidence. It leaves out those that
-// a step writes, or that wait for another decision.
+// askAboutUnproven adds one decision, a question for the operator, about all replicas without evidence. It
+// leaves out those that the repair rewrites or replaces, and those whose partition is blocked by another
+// decision.
 func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
-		for _, r := range p.inDirs {
+		for _, r := range p.inDirs { // the replicas in the given log dirs; r.Seen is their entry in the report
 			dealtWith[r.Seen] = p.blocked != nil || r.rewrites || r.replaced
 		}
 	}
@@ -55,7 +60,7 @@ func (plan *Plan) AskForEvidence() advice.Step {
 // evidenceChoices returns the ways to show that the replicas are complete. A few partitions are best
 // copied, because the other broker can then go on running.
 func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
-	sources := wantedReplicas{}
+	sources := wantedReplicas{} // for each other broker, the partitions to copy from it
 	var assume advice.Command
 	for _, a := range open {
 		sources.add(a.Partition, a.Others...)
@@ -63,7 +68,7 @@ func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
 	}
 	byDigest := plan.compareByDigest(sources.nodes())
 	choices := []advice.Step{plan.compareByCopy(sources), byDigest.WithInstruction("or " + byDigest.Instruction)}
-	if len(open) > MostNamed {
+	if len(open) > MostNamed { // too many to name one by one
 		choices = []advice.Step{byDigest}
 		assume = advice.Run("--assume-complete", "*")
 	}
@@ -71,11 +76,15 @@ func (plan *Plan) evidenceChoices(open []facts.UnprovenReplica) []advice.Step {
 	return append(choices, plan.Status(assume...).WithInstruction(risk))
 }
 
+// compareByCopy returns the step that copies the other replicas into a directory, shown as FETCHED, and runs
+// status with it.
 func (plan *Plan) compareByCopy(sources wantedReplicas) advice.Step {
 	compare := plan.Status(advice.Literal("--from"), advice.Placeholder("FETCHED"))
 	return sources.copyStep("compare the copies").Then(compare)
 }
 
+// compareByDigest returns the step that makes a digest on each of these brokers, copies it here, and runs status
+// with all digests.
 func (plan *Plan) compareByDigest(nodes []int32) advice.Step {
 	step := advice.Do("compare it with a digest of each broker that has another replica. BROKERn is the host of broker n, which must be stopped while its digest is made")
 	status := plan.Status().Commands[0]

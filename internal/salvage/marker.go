@@ -6,6 +6,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// If a log has lost the COMMIT or ABORT marker of a transaction, that transaction stays open, or the producer's
+// next marker decides it. So salvage writes a substitute marker at one of the lost offsets. This file encodes
+// such markers, and decodes existing ones.
+
 // Outcome is how a transaction ends.
 type Outcome string
 
@@ -38,9 +42,10 @@ type Marker struct {
 // marker encodes the commit or abort marker (Kafka's EndTransactionMarker) for a stretch, which is a
 // transaction's batches before a lost range. In a broker's marker, the record has the base timestamp of its
 // batch. Here the record is a millisecond later, so that kafsck can recognize its own markers afterwards.
+// s.last is the header of the transaction's last batch.
 func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
-	const transactional = 1 << 4
-	time := max(s.last.MaxTimestamp, 1)
+	const transactional = 1 << 4        // the bit in a batch's attributes
+	time := max(s.last.MaxTimestamp, 1) // at least 1, so that the base timestamp isn't negative
 	b := recordbatch.Batch{
 		Offset: offset, PartitionLeaderEpoch: s.last.PartitionLeaderEpoch, Attributes: recordbatch.ControlBatch | transactional,
 		BaseTimestamp: time - 1, MaxTimestamp: time, ProducerID: s.ProducerID, ProducerEpoch: s.last.ProducerEpoch, BaseSequence: -1, Count: 1,
@@ -49,6 +54,7 @@ func (s *stretch) marker(offset int64, outcome Outcome, proved bool) Marker {
 	if outcome == Commit {
 		kind = recordbatch.ControlCommit
 	}
+	// The key and the value each begin with a two-byte version, which is 0.
 	record := recordbatch.Record{
 		Offset: offset, Timestamp: time, HasKey: true, HasValue: true,
 		Key:   binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(kind)),

@@ -17,6 +17,11 @@ import (
 // is certain. For example, log.retention.hours from server.properties is only a guess if no
 // metadata log is available, because the topic may override it with retention.ms. A synonym is the
 // broker's key for a topic setting.
+//
+// The layers that this file builds are the topic's own settings (FromTopic), the dynamic settings of its broker
+// (FromBroker) and of all brokers (FromCluster), and server.properties (FromConfig). The first three are in the
+// KRaft metadata log. FromFlag stands for kafsck's own flags, which Typed holds. A Setting is a value, its
+// source, and whether it is certain, which needs every layer down to that source to be complete.
 
 // layer is one source of settings.
 type layer struct {
@@ -49,7 +54,7 @@ func (t *Typed) values() map[string]string {
 	return values
 }
 
-// configs are dynamic settings.
+// configs are the dynamic settings of the metadata log, by the topic or broker that they apply to.
 type configs = map[cluster.Resource]map[string]string
 
 // whileLoading returns the dynamic broker settings that a KRaft node knows while it loads
@@ -60,20 +65,24 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 		return new(configs)
 	}
 	for _, d := range b.Dirs {
-		if own, _ := s.OwnMetadata(d); own != nil { // its check reports the error
+		// own is the metadata log in this log dir, and BrokerConfigs are the settings in its newest snapshot. An
+		// error is reported when that log is checked.
+		if own, _ := s.OwnMetadata(d); own != nil {
 			return &own.BrokerConfigs
 		}
 	}
 	return nil
 }
 
-// dynamicLayers returns the settings in the metadata log. loading, if not nil, replaces the dynamic
-// broker settings.
+// dynamicLayers returns the layers from the metadata log. metadata and topic are nil if they are unknown, and
+// node is −1. loading, if not nil, is the result of whileLoading, and replaces the current dynamic broker
+// settings.
 func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
 	if metadata == nil {
 		return l
 	}
+	// Current means that this copy of the metadata log is undamaged and isn't known to have lost its end.
 	if topic != nil {
 		l[0].values, l[0].complete = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
 	}
@@ -86,7 +95,9 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 // staticLayers returns the settings that the broker of a log dir is started with.
 func (s *Store) staticLayers(d *logdir.Dir) layers {
 	file := layer{source: FromConfig, brokerKeys: true}
-	f := s.fit(d) // whether the file of --config belongs to this broker
+	// f says whether the file of --config belongs to this broker. used means that its settings are applied, and
+	// mismatch is a reason why the broker may nevertheless have others.
+	f := s.fit(d)
 	if f.used {
 		file.values, file.complete = s.properties.Settings, f.mismatch == ""
 	}
@@ -108,8 +119,9 @@ type resolver struct {
 	unparsed []statefile.Property
 }
 
-// resolve returns the first value of a topic's key or of the broker's synonyms for it. A value that
-// can't be parsed, such as one from a config provider, is unknown. fallback is Kafka's default.
+// resolve returns the first value in the layers for a topic's key, or for the broker's synonyms of it. fallback
+// is Kafka's default. A value that can't be parsed, such as one from a config provider, is skipped, and makes
+// the result uncertain.
 func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
 	known := true
 	for _, layer := range r.layers {
@@ -131,6 +143,7 @@ func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bo
 	return Setting[T]{fallback, FromDefault, known}
 }
 
+// between returns a parser for an integer from least to most.
 func between(least, most int64) func(_, text string) (int64, bool) {
 	return func(_, text string) (int64, bool) {
 		n, err := strconv.ParseInt(text, 10, 64)
@@ -138,7 +151,7 @@ func between(least, most int64) func(_, text string) (int64, bool) {
 	}
 }
 
-// milliseconds parses a period in the unit that its key names.
+// milliseconds parses a period in the unit that its key names. Any negative number gives −1, for no limit.
 func milliseconds(key, text string) (int64, bool) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	unit := int64(1)
@@ -155,6 +168,7 @@ func milliseconds(key, text string) (int64, bool) {
 	return min(n, math.MaxInt64/unit) * unit, err == nil
 }
 
+// cleanup parses cleanup.policy.
 func cleanup(_, text string) (c Cleanup, ok bool) {
 	for policy := range strings.SplitSeq(text, ",") {
 		switch strings.ToLower(strings.TrimSpace(policy)) {

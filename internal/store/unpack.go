@@ -13,8 +13,8 @@ import (
 // They go into temporary directories. "In place" only means that directory listings show NAME.log
 // instead of NAME.log.gz: the user's directory never changes.
 
-// unnamedQuota is how many bytes a run unpacks from files that the user didn't name. It is ample
-// for fixtures, and keeps the backup of a broker from filling $TMPDIR.
+// unnamedQuota is how many bytes a run unpacks from files that it has found below a path, and that the user
+// didn't name. It is ample for test fixtures, and keeps the compressed backup of a broker from filling $TMPDIR.
 var unnamedQuota int64 = 1 << 30
 
 // unpacker unpacks the files that the search finds below the PATHs.
@@ -45,14 +45,17 @@ func (s *Store) unpackFound(path string) (*packed.Unpacked, error) {
 	return unpacked, nil
 }
 
-// unpackInPlace lets the compressed files below root take their places in their partitions, so
-// that a fixture reads the same after gzip -r. It leaves a broker's log dir as it is, because
-// the broker would not see these files.
+// unpackInPlace makes the listings show the compressed files below root as decompressed, so that a test fixture
+// reads the same after gzip -r. It skips a broker's log dir and its partitions, because the broker would not see
+// these files either.
 func (s *Store) unpackInPlace(root string) {
-	// Scope.InPlace is a different matter: that command writes beside the files that it reads, so it needs real ones.
+	// The scope says what the command reads. Its field InPlace has another meaning than in this file: the
+	// command writes beside the files that it reads, so it can't work on temporary ones.
 	if scope := &s.options.Scope; !scope.readsSegments() || scope.InPlace {
 		return
 	}
+	// ofBroker has the log dirs found so far, which are recognized by a file that only log dirs have. Walk
+	// visits a directory before its subdirectories, and skips those for which isPartitionOfBroker is true.
 	ofBroker := map[string]bool{}
 	isPartitionOfBroker := func(dir string) bool {
 		_, named := logdir.ParsePartitionDir(filepath.Base(dir))
@@ -78,8 +81,9 @@ func (s *Store) unpackInPlace(root string) {
 	})
 }
 
-// canStandIn reports whether name is a compressed form of a broker's file, and the first name
-// that decompresses to that file. names must be sorted.
+// canStandIn reports whether name is a compressed file, not an archive, whose name without the extension (its
+// stem) is one that a broker writes. It must also be the first of names with that stem. So NAME.log.gz is
+// ignored if NAME.log or NAME.log.bz2 exists. names must be sorted.
 func canStandIn(name string, names []string) bool {
 	stem := packed.Stem(name)
 	if stem == name || packed.NamedArchive(name) || !logdir.ParseName(stem).Canonical {
@@ -90,6 +94,7 @@ func canStandIn(name string, names []string) bool {
 	return names[from+first] == name
 }
 
+// isInLogDir reports whether a partition directory is in a broker's log dir.
 func (s *Store) isInLogDir(partition string) bool {
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	return s.IsLogDirOfBroker(p.LogDir())
@@ -105,7 +110,8 @@ func (s *Store) replaceCompressed(path string) {
 	}
 }
 
-// causeOf turns the error about a file into a clause about it.
+// causeOf turns an error from unpacking a file into a clause without the path, for use in a longer message. A
+// refusal, which says what kind of file it is, begins with a verb, and gets "it" as its subject.
 func causeOf(path string, err error) string {
 	clause := strings.TrimPrefix(err.Error(), path+": ")
 	if packed.IsRefusal(err) {

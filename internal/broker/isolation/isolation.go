@@ -7,6 +7,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file works out which records a read_committed consumer gets: it skips aborted records, and stops at the
+// first open transaction. A marker is the control batch that commits or aborts a transaction. If that marker may
+// have been among lost or damaged batches, the transaction has a third outcome, unknown.
+//
+// A broker loads the open transactions from its newest producer snapshot, and replays only the batches after it.
+// So at the snapshot's offset (Snapshot.offset), its list (Snapshot.open, the first offset of each producer's
+// transaction) overrides what the log has shown so far.
+
 // Outcomes tracks how the transactions of a log ended. Add the intact batches in
 // order, then ask about any of them, from any goroutine. The zero value is ready.
 type Outcomes struct {
@@ -94,6 +102,7 @@ func (o *Outcomes) applySnapshot() {
 	for producer, first := range s.open {
 		t, open := o.open[producer]
 		if !open {
+			// No batch that was added belongs to this transaction, so only later ones can.
 			t = Open{Producer: producer, First: s.offset}
 		}
 		t.stopsAt = first
@@ -101,8 +110,8 @@ func (o *Outcomes) applySnapshot() {
 	}
 }
 
-// marker ends a transaction. If the marker can't be read, the outcome is unknown. If the
-// cleaner has emptied its batch, the transaction goes on, as it does for a broker.
+// marker ends a transaction. If the marker can't be read, the outcome is unknown. If the cleaner has removed the
+// marker's record and left an empty batch, the transaction stays open, as it does for a broker.
 func (o *Outcomes) marker(t Open, b *recordbatch.Batch) {
 	if b.Count == 0 {
 		t.unmarked = t.Records
@@ -127,8 +136,8 @@ func (o *Outcomes) controlType(b *recordbatch.Batch) (kind recordbatch.ControlTy
 	return c.Type, err == nil
 }
 
-// commit ends a transaction. A consumer also gets the records before an emptied marker,
-// although that marker may have aborted them.
+// commit ends a transaction with a COMMIT marker. If an emptied marker came earlier in the transaction, the
+// records before that marker get an unknown outcome: a consumer gets them, but it may have aborted them.
 func (o *Outcomes) commit(t Open) {
 	delete(o.open, t.Producer)
 	if t.unmarked > 0 {
@@ -137,8 +146,9 @@ func (o *Outcomes) commit(t Open) {
 	}
 }
 
-// Lose records that batches below an offset are lost or damaged. A later marker doesn't
-// decide a transaction that may have ended among them; with a nil mayEnd, any may have.
+// Lose records that the batches just before the offset below are lost or damaged. Each open transaction for
+// which mayEnd is true may have had its marker among them, so it ends here with an unknown outcome, whatever a
+// later marker says. A nil mayEnd selects all open transactions.
 func (o *Outcomes) Lose(below int64, mayEnd func(Open) bool) {
 	for producer, t := range o.open {
 		if mayEnd == nil || mayEnd(t) {
@@ -147,6 +157,7 @@ func (o *Outcomes) Lose(below int64, mayEnd func(Open) bool) {
 	}
 }
 
+// end closes a producer's transaction at the offset last, as aborted or else with an unknown outcome.
 func (o *Outcomes) end(producer, last int64, aborted bool) {
 	t := o.open[producer]
 	delete(o.open, producer)
@@ -169,6 +180,7 @@ func (o *Outcomes) Undecided() int64 {
 // IsFinal reports whether later batches can't change the outcome of any batch that
 // was added up to an offset.
 func (o *Outcomes) IsFinal(offset int64) bool {
+	// The snapshot is yet to be applied, and it lists an open transaction that begins at or before offset.
 	if o.next < o.Snapshot.offset && o.Snapshot.holdsBack(offset) {
 		return false
 	}
@@ -193,8 +205,8 @@ func (o *Outcomes) Aborted(b *recordbatch.Batch) *bool {
 	return nil
 }
 
-// Hides reports whether a consumer skips a batch up to Stable: a marker, or aborted
-// records. Records whose marker may be lost are not hidden.
+// Hides reports whether a read_committed consumer skips a batch, because it is a marker or has aborted records.
+// Call it only for batches up to Stable. Records whose marker may be lost are not hidden.
 func (o *Outcomes) Hides(b *recordbatch.Batch) bool {
 	aborted, _ := o.outcome(b)
 	return aborted || b.IsControl()

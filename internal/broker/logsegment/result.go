@@ -6,7 +6,7 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
-// Timestamp is the largest timestamp and its offset.
+// Timestamp is the largest record timestamp in a segment, and its offset.
 type Timestamp struct {
 	Timestamp int64 // epoch milliseconds; −1 none
 	Offset    int64
@@ -23,11 +23,13 @@ type Result struct {
 	NextOffset int64
 	// Largest is (−1, base offset) if no batch has a timestamp.
 	Largest Timestamp
-	// ProducerBatches and TransactionalBatches count v2 batches of producers.
+	// ProducerBatches counts the v2 batches that have a producer id, and TransactionalBatches the transactional
+	// ones.
 	ProducerBatches, TransactionalBatches int64
 
-	// The indexes, trimmed. If the recovery failed, they end at the failure;
-	// Offset and Time are nil if not even an empty one could be created.
+	// Offset, Time and Txn are the rebuilt .index, .timeindex and .txnindex, without preallocated space. If the
+	// recovery failed, they end at the failure. Offset and Time are nil if not even an empty index could be
+	// created.
 	Offset *indexfile.OffsetBuilder
 	Time   *indexfile.TimeBuilder
 	Txn    indexfile.TxnBuilder
@@ -60,7 +62,8 @@ func (r *Result) Full() bool {
 	return errors.Is(r.Cause, indexfile.ErrFull) || errors.Is(r.Cause, indexfile.ErrMaxIndexSize)
 }
 
-// Failed returns what happens after an exception that isn't caught.
+// Failed returns what the broker's log loader does next, which depends on the class of Failure. It returns
+// Recovered if there is no Failure.
 func (r *Result) Failed() Consequence {
 	switch {
 	case r.Failure == nil:

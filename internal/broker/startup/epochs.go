@@ -13,6 +13,11 @@ import (
 // This file simulates how a starting broker reads leader-epoch-checkpoint, and predicts the Java
 // exception that a malformed state file causes. The class of the exception differs between Kafka
 // releases. It matters because it decides whether the broker stops or only the log dir fails.
+//
+// A load is the simulation for one partition. l.view reads the real files, and l.dir is an in-memory model of
+// the directory, so nothing on disk changes. A Java exception is an error of type *indexfile.KafkaError, and
+// l.at adds the file and the position (−1 for none) at which it is thrown. Version.Before(2, 7) means a release
+// older than 2.7.
 
 // readEpochs reads leader-epoch-checkpoint. A broker creates it if it is
 // missing (LeaderEpochFileCache).
@@ -29,7 +34,9 @@ func (l *load) readEpochs() error {
 	}
 	read := l.view.Epochs()
 	if errors.Is(read.Err, statefile.ErrNegativeEpoch) && l.options.Version.Before(2, 7) {
-		read.Value, _ = parse(l, f, statefile.ReadLeaderEpochs) // these releases use the entries
+		// These releases accept negative numbers, so parse the file again and keep its entries despite the
+		// error.
+		read.Value, _ = parse(l, f, statefile.ReadLeaderEpochs)
 		read.Err = nil
 	}
 	path := l.dir.abs(f.name)
@@ -42,8 +49,9 @@ func (l *load) readEpochs() error {
 	return nil
 }
 
-// asMalformedLine converts the exception for an invalid number or a negative count in a
-// checkpoint: up to 3.0 that is an IOException too (CheckpointFile.read).
+// asMalformedLine adapts the exception for a malformed checkpoint to the releases up to 3.0. They throw an
+// IOException "Malformed line" even for an invalid number or a negative count (CheckpointFile.read). For later
+// releases, and for an error that is no exception, it returns err unchanged.
 func (l *load) asMalformedLine(err error, name string) error {
 	var thrown *indexfile.KafkaError
 	if !errors.As(err, &thrown) || !l.options.Version.Before(3, 1) {
@@ -55,10 +63,9 @@ func (l *load) asMalformedLine(err error, name string) error {
 	return &indexfile.KafkaError{Class: classIO, Message: fmt.Sprintf("Malformed line in checkpoint file (%s)", l.dir.abs(name))}
 }
 
-// asStorage returns the exception for a fault of a file of the partition. Since
-// 1.0 an IOException is always the cause of a KafkaStorageException. Since 3.2
-// the broker treats that as a failure of the log directory; before, it stopped.
-// Other errors, and nil, are returned unchanged.
+// asStorage wraps an IOException from reading a checkpoint in a KafkaStorageException, for the releases from 1.0
+// to 3.1, in which it stops the broker. Since 3.2 the broker wraps it too, but treats it as a failure of the log
+// directory, so it stays an IOException here. Other errors, and nil, are returned unchanged.
 func (l *load) asStorage(err error, path string) error {
 	var thrown *indexfile.KafkaError
 	wrapsIOException := !l.options.Version.Before(1) && l.options.Version.Before(3, 2)
@@ -73,8 +80,9 @@ func isIO(thrown *indexfile.KafkaError) bool {
 	return strings.HasPrefix(thrown.Class, "java.io.") || strings.HasPrefix(thrown.Class, "java.nio.file.") || strings.HasPrefix(thrown.Class, "java.nio.charset.")
 }
 
-// thrownBy returns the broker's exception for a fault of a state file. Other
-// errors, and nil, are returned unchanged.
+// thrownBy converts a parser's error about the content of a state file to the exception that a broker throws for
+// it. It returns nil if a broker ignores that fault. Other errors, such as a failed read, are returned
+// unchanged.
 func thrownBy(err error, path string) error {
 	fault := statefile.Damage(err)
 	if fault == nil {

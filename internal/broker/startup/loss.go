@@ -17,17 +17,24 @@ import (
 
 // This file compares the model of a partition directory after the simulated startup with the real
 // directory, and counts the records that startup would remove.
+//
+// A load is the simulation for one partition, and l.prediction its result. l.dir is the model: l.dir.files has
+// the files after startup, and l.dir.before the sizes of those before. A Decision says what the broker does with
+// one file (its Action) and why (its Reason). The action Remove is for a file that isn't part of the log, such
+// as a leftover, or a segment that a .swap file replaces. Deleting a segment of the log is another action.
 
 // logDecision is what happens to a .log.
 type logDecision struct {
 	Decision
-	// above is set if another file replaces this log. Only records from this offset on are lost.
+	// above is nonzero if another file, normally a .swap file, replaces this log. The new file covers the
+	// offsets below it, so only the records from this offset on are lost.
 	above int64
 	kept  int64 // bytes of it that remain
 	next  int64 // the offset after the remaining records, if it was truncated
 }
 
-// raise sets the action, if it has a greater effect than the previous one.
+// raise sets the action, unless the previous one was more drastic. For example, a log that is truncated and then
+// deleted counts as deleted.
 func (p *logDecision) raise(a Action, reason string) {
 	if a.rank() >= p.Action.rank() {
 		p.Action = a
@@ -35,19 +42,22 @@ func (p *logDecision) raise(a Action, reason string) {
 	}
 }
 
-// listChanges compares the directory before and after.
+// listChanges completes the prediction after the simulation. It lists a decision for each .log and then those
+// for other files, the lost records, the remaining segments, and the names that disappear or are new.
 func (l *load) listChanges() error {
 	plan := l.prediction
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // the broker writes the checkpoint under this name first
 	}
-	// What remains of each log: the files whose content comes from it.
+	// Work out how many bytes of each original log remain. A file in the model has f.size bytes from position
+	// f.from of the real file f.source, whose name was f.origin. A split makes several such files from one log.
+	// f.source is empty for a file that the broker creates.
 	for name, f := range l.dir.files {
 		if p := l.logs[f.origin]; p != nil && f.source != "" && !strings.HasSuffix(name, sufDeleted) {
 			p.kept = max(p.kept, f.from+f.size)
 		}
 	}
-	others := plan.Decisions
+	others := plan.Decisions // so far it only has the decisions about files other than logs
 	plan.Decisions = nil
 	for _, p := range slices.SortedFunc(maps.Values(l.logs), func(a, b *logDecision) int {
 		return cmp.Or(cmp.Compare(a.BaseOffset, b.BaseOffset), cmp.Compare(a.File, b.File))
@@ -67,6 +77,8 @@ func (l *load) listChanges() error {
 			d.Reason = reasonRebuilt
 			d.SizeAfter = l.dir.files[name].size
 		}
+		// A snapshot was removed during the recovery of an earlier segment. If it is also past the final log
+		// end, report that as the reason.
 		if d.Reason == reasonRecovered && plan.Loads && d.BaseOffset > plan.LogEnd {
 			d.Reason = reasonAboveEnd
 		}
@@ -78,6 +90,7 @@ func (l *load) listChanges() error {
 	if !plan.Loads {
 		l.filesAsSegments()
 	}
+	// The broker has dropped entries of leader-epoch-checkpoint that lie outside the log.
 	if gone := plan.EpochsBefore - len(plan.Epochs); plan.Loads && gone > 0 {
 		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
 			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries are removed", gone, plan.EpochsBefore)})
@@ -97,7 +110,8 @@ func (l *load) listChanges() error {
 	return nil
 }
 
-// filesAsSegments lists the existing segments if the log does not load.
+// filesAsSegments lists every .log in the model as a segment. It is for a log that fails to load, whose list of
+// loaded segments may be incomplete.
 func (l *load) filesAsSegments() {
 	l.prediction.Segments = nil
 	for _, name := range l.dir.names() {
@@ -143,10 +157,12 @@ func (l *load) countLoss(p *logDecision) error {
 		c.first = finding.LogZeroTail
 	}
 	if p.Action == Truncate && c.lost.Any() {
+		// Extend the lost range down to the new end of the segment, even if the first lost header is unreadable.
 		c.lost.offsets(p.next, c.lost.LastOffset)
 	}
 	p.Lost = c.lost
 	if p.Action == Truncate && p.Reason == "" {
+		// unknown is the reason to give if the scan has found no damage where the broker truncates.
 		unknown := finding.BatchBadSize
 		if l.options.Version.Before(0, 11) {
 			unknown = finding.BatchBadMagic // intact, but in a later format
@@ -186,6 +202,7 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 		case b == nil && errors.Is(err, recordbatch.ErrZeroTail):
 			zeroTail = size - damage.Position
 		case b == nil: // damaged bytes without a usable header
+			// Believe the offsets that the damaged bytes declare only if they continue the previous batch.
 			if damage.Offset == c.next && damage.Offset >= c.above {
 				c.lost.offsets(damage.Offset, damage.LastOffset)
 			}
@@ -219,6 +236,8 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 	records := int64(b.Count)
 	first := b.BaseOffset()
 	switch {
+	// A message of format v0 or v1 has no record count. It is one record, unless it is compressed: then it must
+	// be decoded to count the messages inside, and to find the first offset.
 	case b.IsLegacy() && b.Codec() == recordbatch.CodecNone:
 		records = 1
 	case b.IsLegacy():

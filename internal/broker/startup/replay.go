@@ -16,21 +16,26 @@ type Snapshot struct {
 	Producers *producerstate.Saved
 }
 
-// Replay computes what the producer snapshots of a partition should contain, by simulating a
-// recovery of the whole log that ignores the existing snapshots. Only those up to the first
-// segment's base offset are kept, because the log can't supply the state before it. Unlike in a
-// broker's recovery, a transaction that the cleaner has emptied doesn't become open again.
+// Replay computes what the producer snapshots of a partition should contain, and returns them in
+// Prediction.Snapshots. It simulates a startup after a crash with recovery point 0, so that the broker recovers
+// every segment and writes new snapshots. Nothing on disk changes.
+//
+// The simulation ignores the existing snapshots, except those up to the first segment's base offset, because the
+// log can't supply the state before that offset. Unlike in a broker's recovery, a transaction whose batches the
+// cleaner has emptied doesn't become open again.
 func Replay(ctx context.Context, p *logdir.Partition, o Options) (*Prediction, error) {
 	o.Clean = false
 	o.RecoveryPoint = 0
-	o.replay = true
+	o.replay = true // makes Partition, the simulation, apply the two rules above
 	return Partition(ctx, p, o)
 }
 
-// forgetSnapshots removes the snapshots above the first segment.
+// forgetSnapshots removes the snapshots above the first segment's base offset from d, which is the simulation's
+// in-memory model of the partition directory.
 func (d *directory) forgetSnapshots() {
 	var first int64
 	for _, name := range d.names() {
+		// thrown is the exception that a broker gets for a name that doesn't begin with a number.
 		if base, thrown := offsetOf(name); thrown == nil && strings.HasSuffix(name, extLog) {
 			first = base
 			break
@@ -41,7 +46,8 @@ func (d *directory) forgetSnapshots() {
 	}
 }
 
-// written returns the snapshots that the broker wrote and that remain.
+// written returns the snapshots that the simulated broker wrote and didn't delete again, by offset. Only those
+// files have their content in the field producers.
 func (d *directory) written() (all []Snapshot) {
 	for _, f := range d.files {
 		if offset, thrown := offsetOf(f.name); thrown == nil && f.producers != nil && strings.HasSuffix(f.name, extSnapshot) {

@@ -12,15 +12,19 @@ import (
 // listed twice, and one that is left out. A fit checks one log dir against the broker that will use it,
 // and f.report(true, ...) adds an error. Broker.Configured means that the broker's configuration is available,
 // and names this log dir.
+// f.Listing has the files of the log dir, and Meta() is the meta.properties of a directory. f.setup.isConfigured
+// reports whether the configuration names a directory. The third and fourth arguments of f.report are the path
+// and what the broker will do about the mistake.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
 // it. It returns false after reporting a wrong path.
 func (f *fit) isAtRightLevel() bool {
 	d := f.Listing
+	// A path with meta.properties or partitions is a log dir, so only a configured path with neither is suspect.
 	if !f.Broker.Configured || !d.Meta().Absent() || len(d.Partitions) > 0 {
 		return true
 	}
-	near, _ := d.FS().Find(d.Path) // searches below the path; an error here is reported separately
+	near, _ := d.FS().Find(d.Path) // candidates below the path; an error here is reported separately
 	// Segment files directly in the path mean that it is a partition, so the log dir is its parent.
 	if slices.ContainsFunc(d.Other, func(e logdir.Entry) bool { return e.File.HasOffset }) {
 		near = []string{logdir.Parent(d.Path)}
@@ -41,11 +45,15 @@ func (f *fit) listedTwice() {
 	if !b.Configured {
 		return
 	}
+	// Dirs is log.dirs plus metadata.log.dir, which only KRaft uses. Neither Dirs nor LogDirs has exact
+	// repetitions: those are in Repeated.
 	names := b.Config.Dirs()
 	if b.Mode != KRaft {
 		names = b.Config.LogDirs
 	}
-	if b.Release.Before(4, 2) && !f.OnlyMetadata() { // later ones drop a repeated item (KIP-1161)
+	// Since 4.2 Kafka drops an exact repetition (KIP-1161). Nor does one matter for a directory that only holds
+	// the metadata log, from which no partitions are loaded.
+	if b.Release.Before(4, 2) && !f.OnlyMetadata() {
 		names = slices.Concat(names, b.Config.Repeated)
 	}
 	names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) })
@@ -54,8 +62,10 @@ func (f *fit) listedTwice() {
 	}
 }
 
-// notListed reports a given log dir that is missing from log.dirs, if there are no directory ids
-// that would show it. A log dir that shares partitions with a configured one is only a copy.
+// notListed reports a log dir with partitions that the user gave, and that log.dirs omits although it lists
+// another log dir of the same broker. It skips a log dir whose directory id is in a broker's registration
+// (f.Registered), because the check of those ids covers it. It also skips one that shares partitions with a
+// configured log dir, because that is only a copy.
 func (f *fit) notListed() {
 	i := slices.IndexFunc(f.Broker.Dirs, f.setup.isConfigured)
 	if f.Broker.Configured || i < 0 || len(f.Listing.Partitions) == 0 || f.Registered() {

@@ -15,6 +15,12 @@ import (
 // quorum-state and directory id with the recorded voters. f.report adds an error if its first argument
 // is true, and otherwise an unverified warning. A fit checks whether a log dir suits its node, a stateBuilder checks
 // one partition, and a Cluster is one node's replayed metadata log.
+//
+// A static quorum takes its voters from controller.quorum.voters, and a dynamic one records them in the metadata
+// log (Cluster.Voters). A Cluster also has the quorum-state file next to that log, and LastEpoch, the leader
+// epoch of its last record, which is positive once the node has been in a quorum with a leader. d.setup.Clusters
+// are the metadata logs of all given nodes, and d.Cluster is the one that is used for this log dir, which may be
+// another node's. d.Live means that the node is running.
 
 // ownCopy returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownCopy() *Cluster {
@@ -35,15 +41,18 @@ func (f *fit) staticVoters() {
 		return
 	}
 	before, now := own.voterIDs(), b.Config.Voters()
+	// changed are the ids that are in only one of the two lists.
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(id int32) bool { return slices.Contains(before, id) && slices.Contains(now, id) })
 	const differ = "controller.quorum.voters has the nodes %v, but quorum-state has %v"
 	switch settings := b.Config.Settings; {
+	// A controller that has run in a static quorum is now configured as for a dynamic one.
 	case b.Role == RoleController && own.LastEpoch > 0 && settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != "":
 		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
 	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0: // there is nothing to compare
 	case len(changed) > 0 && b.Release.Before(3, 8):
 		f.report(true, finding.QuorumMismatch, f.Path, brokerDoesNotStart, differ, now, before)
-	case len(changed) > 1 && b.Role == RoleController: // after one change, an old and a new majority still overlap
+	// After one change, every old majority overlaps every new one. After more changes, that isn't guaranteed.
+	case len(changed) > 1 && b.Role == RoleController:
 		f.report(false, finding.QuorumMismatch, f.Path, "nodes without the newest metadata may elect a leader", differ, now, before)
 	}
 }
@@ -57,6 +66,7 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 		return -1, false
 	}
 	for _, id := range d.Broker.Voters {
+		// Find this voter's metadata log. isAbout rules out a node of another cluster with the same id.
 		i := slices.IndexFunc(d.setup.Clusters, func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == id && c.isAbout(d.Path, d.Meta) })
 		if i < 0 {
 			unseen = unseen || id != d.Node()
@@ -73,7 +83,8 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 
 const endsAsLeader = "the node exits as soon as another voter names it as the leader"
 
-// quorumState warns of a lost quorum-state file if the files of some voters weren't given.
+// quorumState warns of a lost quorum-state file if the files of some voters weren't given, so that one of them
+// may still name this node as the leader. It says nothing if the node's metadata log is damaged.
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownCopy().Damage) == 0 {
 		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
@@ -82,6 +93,7 @@ func (f *fit) quorumState() {
 
 // quorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
 func (a *stateBuilder) quorumState() {
+	// Only the metadata partition has this file. A Marker is a suffix such as -delete on its directory.
 	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
 		return
 	}
@@ -101,6 +113,7 @@ func (f *fit) voterID() {
 	voters := f.Cluster.Voters
 	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
 	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
+		// This is an error if the node is the only voter, and otherwise an unverified warning.
 		f.report(len(voters) == 1, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
 			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
 	}

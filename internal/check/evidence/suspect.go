@@ -13,8 +13,9 @@ import (
 // there is any reason to ask for that proof. They don't know whether compaction or retention
 // explains a gap.
 
-// GapsAround returns the offsets that may be lost next to the log with a base offset. end is the
-// offset after its last batch. The gap between two logs belongs to the earlier one.
+// GapsAround returns the offsets that may be lost next to one .log, which has the base offset base. end is the
+// offset after its last batch. The gap between two logs is returned for the earlier one, so only the first log
+// can have a gap before it. A gap after the last log has no known end, and reaches to offsets.All.Last.
 func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
 	// p.Next returns the base offset of the first log after an offset, or −1.
 	if isFirstLog := base == p.Next(-1); isFirstLog && beganBefore(p, base) {
@@ -29,8 +30,8 @@ func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
 	return gaps
 }
 
-// beganBefore reports whether an index or a leader epoch is older than the first log. Retention
-// removes both together with a log.
+// beganBefore reports whether an index file or a leader epoch begins before the first .log. That suggests a
+// loss, because retention removes both together with a log. p.Segments includes segments that have only indexes.
 func beganBefore(p *logdir.Partition, firstBase int64) bool {
 	if firstBase <= 0 {
 		return false
@@ -42,6 +43,7 @@ func beganBefore(p *logdir.Partition, firstBase int64) bool {
 
 // HasReached reports whether any file suggests that a record was once written at an offset.
 func HasReached(p *logdir.Partition, offset int64) bool {
+	// A .log begins after the offset.
 	if p.Next(offset) >= 0 {
 		return true
 	}
@@ -71,10 +73,12 @@ func newestIndexReaches(p *logdir.Partition, offset int64) bool {
 		return false
 	}
 	s := &p.Segments[len(p.Segments)-1]
+	// Indexes without their .log are reason enough to suspect a loss.
 	if s.Log == nil {
 		return true
 	}
-	// Only a trimmed index is a proof, so the last slot is enough.
+	// Read only the last slot (the space for one entry) of each index. In a trimmed index it has the highest
+	// offset. In a preallocated index it is zero and is ignored, because such an index doesn't count as proof.
 	last := logdir.Parse(s.Index, func(r io.ReaderAt, size int64) (indexfile.OffsetEntry, error) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
 		return entries.Entry(entries.Slots() - 1)

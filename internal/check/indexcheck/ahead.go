@@ -16,6 +16,13 @@ import (
 // (UnifiedLog.append). If no transaction is open at a marker, its last stable
 // offset is then where another producer begins one later in that fetch
 // (ProducerStateManager.lastStableOffset). This file calls such an entry "ahead".
+//
+// For example, one fetch has the abort marker of producer 1 at offset 10, and the first batch of a transaction
+// of producer 2 at offset 15. The leader's entry has the last stable offset 11, and the follower's has 15.
+//
+// Txns checks one .txnindex while the log is read. A slot is the number of an entry, and x.states has the result
+// for each: right, mismatch (it differs from the log) or unchecked. x.ahead has the slots of the entries that
+// are ahead and wait for confirmation, by producer.
 
 func isAhead(e indexfile.TxnEntry) bool { return e.LastStableOffset > e.LastOffset+1 }
 
@@ -32,7 +39,8 @@ func (x *Txns) awaitAhead(slot int) {
 	x.ahead[producer] = append(x.ahead[producer], slot)
 }
 
-// confirmAhead checks the entries that wait for the transaction that b begins.
+// confirmAhead is called for a batch b that begins a transaction. The waiting entries of all other producers are
+// right if their last stable offset is b's first offset.
 func (x *Txns) confirmAhead(b *Batch) {
 	for producer, slots := range x.ahead {
 		if producer == b.ProducerID {
@@ -42,7 +50,9 @@ func (x *Txns) confirmAhead(b *Batch) {
 			switch stable := x.entries[slot].LastStableOffset; {
 			case stable == b.First:
 				x.states[slot] = right
-			case !b.Incomplete || stable > b.First: // if earlier records may be missing, a lower offset may be right
+			// If batches may be missing before b (Incomplete), one of them may have begun a transaction at a
+			// lower offset. Such an entry stays unchecked.
+			case !b.Incomplete || stable > b.First:
 				x.states[slot] = mismatch
 			}
 		}
@@ -56,6 +66,8 @@ func (x *Txns) endAhead(end *End) {
 	for _, slots := range x.ahead {
 		for _, slot := range slots {
 			stable := x.entries[slot].LastStableOffset
+			// end.LastOffset is the last offset that was read, and end.Next the base offset of the next segment.
+			// The cleaner can only have removed a batch within this segment's range.
 			beforeNextSegment := !end.Newest && stable < end.Next
 			cleaned := end.Compacted && (stable <= end.LastOffset || beforeNextSegment)
 			if !cleaned && !end.Damaged {
@@ -65,16 +77,18 @@ func (x *Txns) endAhead(end *End) {
 	}
 }
 
-// hiddenAborts reports the first entry that is ahead of a later aborted transaction.
-// TransactionIndex.collectAbortedTxns stops there for a fetch that ends before
-// its last stable offset.
+// hiddenAborts reports the first entry that is ahead and hides a later entry, whose aborted transaction begins
+// below its last stable offset. TransactionIndex.collectAbortedTxns stops at the first entry whose last stable
+// offset reaches the end of the fetch. So for a fetch that ends between the two offsets, it never sees the later
+// entry, and the consumer gets the aborted records.
 func (x *Txns) hiddenAborts() (all []finding.Finding) {
-	earliest := int64(math.MaxInt64)
+	earliest := int64(math.MaxInt64) // the lowest first offset of the entries after slot
 	for slot, s := range slices.Backward(x.states) {
 		e := &x.entries[slot]
 		if s.wrong() {
 			continue
 		}
+		// e.marker is set if the log has an abort marker at the entry's last offset.
 		if e.marker != nil && isAhead(e.TxnEntry) && earliest < e.LastStableOffset {
 			f := x.at(finding.TxnIndexMismatch, slot, slot)
 			f.Severity, f.Offset, f.LastOffset = finding.Warning, earliest, e.LastStableOffset-1

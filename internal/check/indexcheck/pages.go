@@ -8,7 +8,7 @@ import (
 // pageSize is the unit in which file systems lose data, or write it to the wrong file.
 const pageSize = 4096
 
-// fewPages is the size of an index up to which each of its pages is sampled.
+// fewPages is the number of pages up to which every page of an index is sampled.
 const fewPages = 16
 
 // point has the two values of an entry that must rise. One is its offset, and the other its position,
@@ -23,11 +23,13 @@ type point struct{ offset, value int64 }
 // too slow. Two signs make such a page suspicious: the step (the difference between consecutive
 // entries) at its boundary is unusual, or it shares fewer offsets with the segment's other index
 // than the neighbouring pages do.
+//
+// The other index is the .timeindex for an .index, and the reverse. A slot is the number of an entry, from 0.
 type sampler struct {
-	width      int // of an entry, bytes
-	slots      int // entries so far
-	last       point
-	all        []page
+	width      int    // of an entry, bytes
+	slots      int    // entries so far
+	last       point  // the previous entry
+	all        []page // by page number
 	boundaries []boundary
 }
 
@@ -36,7 +38,7 @@ type page struct {
 	entries     int
 	shared      int   // entries whose offset the other index has too
 	lastWhole   int   // slot of the last entry that also ends here
-	least, most point // steps between its entries
+	least, most point // the smallest and the largest step between its entries
 }
 
 // boundary is a step between two entries that aren't within one page.
@@ -46,6 +48,8 @@ type boundary struct {
 	step point
 }
 
+// add takes the next entry of the index. An entry can begin in one page and end in the next, because the page
+// size isn't a multiple of every entry size.
 func (p *sampler) add(at point) {
 	begin := p.slots * p.width
 	number, endsIn := begin/pageSize, (begin+p.width-1)/pageSize
@@ -58,8 +62,8 @@ func (p *sampler) add(at point) {
 		own.lastWhole = p.slots
 	}
 	switch step := (point{at.offset - p.last.offset, at.value - p.last.value}); {
-	case p.slots == 0:
-	case (begin-p.width)/pageSize != endsIn:
+	case p.slots == 0: // the first entry has no step
+	case (begin-p.width)/pageSize != endsIn: // the previous entry begins in an earlier page than this one ends in
 		p.boundaries = append(p.boundaries, boundary{p.slots, endsIn, step})
 	default:
 		own.least = point{min(own.least.offset, step.offset), min(own.least.value, step.value)}
@@ -71,8 +75,9 @@ func (p *sampler) add(at point) {
 // markShared notes that the other index has the offset of a slot too.
 func (p *sampler) markShared(slot int) { p.all[slot*p.width/pageSize].shared++ }
 
-// sample returns the slots to compare with the log, in order: the first and the last, and
-// one of each suspicious page.
+// sample returns the slots to compare with the log, in order: the first and the last, one of each page that
+// shares too few offsets, and the two around each unusual boundary. For a small index it returns one of every
+// page.
 func (p *sampler) sample() []int {
 	if p.slots == 0 {
 		return nil
@@ -92,7 +97,8 @@ func (p *sampler) sample() []int {
 	return slices.Compact(slots)
 }
 
-// usual reports whether the pages on both sides of a boundary have steps of a similar size.
+// usual reports whether the step at a boundary is between the smallest and the largest step within the two pages
+// next to it.
 func (p *sampler) usual(s boundary) bool {
 	a, b := &p.all[s.page-1], &p.all[min(s.page, len(p.all)-1)]
 	offsetFits := min(a.least.offset, b.least.offset) <= s.step.offset && s.step.offset <= max(a.most.offset, b.most.offset)
@@ -100,8 +106,9 @@ func (p *sampler) usual(s boundary) bool {
 	return offsetFits && valueFits
 }
 
-// sharesTooFew reports whether a page shares clearly fewer offsets with the other index than a
-// page next to it. A few shared offsets say nothing.
+// sharesTooFew reports whether the fraction of a page's entries that the other index shares is below 3/4 of that
+// fraction in a page next to it. For example, 50% next to 80% is too few. A neighbour with only a few shared
+// offsets says nothing.
 func (p *sampler) sharesTooFew(number int) bool {
 	const enoughShared = 32
 	own := &p.all[number]

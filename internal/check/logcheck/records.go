@@ -8,14 +8,17 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The checksum covers the offsets inside a batch, so these faults were written by a faulty
-// client or tool. Only a reader that decodes the records can see them.
+// This file checks the offsets of the records inside one batch. The batch's checksum covers them, so a fault
+// here is no damage of the disk: a faulty client or tool wrote it. Only a reader that decodes the records can
+// see it.
 
 // NoRecord is the previous offset for the first record of a batch.
 const NoRecord = math.MinInt64
 
-// RecordFollows reports whether a record of a batch may have an offset, if the record before it
-// has offset previous. The header of an old wrapper has no base offset to compare with.
+// RecordFollows reports whether offset is valid for a record of b, if the record before it has the offset
+// previous. It must be higher than previous, and at least the base offset, b.Offset. The second rule doesn't
+// apply to the legacy formats v0 and v1, in which the header of a compressed message has its last offset
+// instead.
 func RecordFollows(b *recordbatch.Batch, previous, offset int64) bool {
 	return offset > previous && (offset >= b.Offset || b.IsLegacy())
 }
@@ -46,6 +49,7 @@ func HeaderEndsEarly(file string, b *recordbatch.Batch, lastRecord int64) *findi
 	return &f
 }
 
+// aboutContent returns a finding that spans the bytes and the offsets of a batch.
 func aboutContent(file string, b *recordbatch.Batch, code finding.Code) finding.Finding {
 	f := finding.At(code, file)
 	f.Position, f.EndPosition = b.Position, b.EndPosition()

@@ -17,6 +17,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file reconstructs consumer groups and share groups from the files of Kafka's internal topics. It replays
+// their records, as a coordinator does, into an image, which is the state of all groups so far. im.groups has
+// the groups by name, and im.later those with commits after the time that the user asked for.
+
 // Result is the result of Load.
 type Result struct {
 	Groups     []Group  // the chosen ones, by name
@@ -31,11 +35,13 @@ type Result struct {
 
 // Options choose what to read. The zero value reads nothing: see All.
 type Options struct {
-	// At is the last offset to read, for one partition, or the last time.
+	// At is where the replay ends: at an offset, which only works for a single partition, or at a time. The one
+	// of its two fields that isn't given is math.MaxInt64, and in typed.Newest both are.
 	At typed.Moment
 	// Groups are names or patterns; none means all groups.
 	Groups []string
-	// History is the group whose commits are listed instead; "" for none.
+	// History names a group whose commits are all listed in Result.History. Result.Groups is then empty. ""
+	// lists the groups instead.
 	History string
 }
 
@@ -50,6 +56,8 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	logs, err := topiclog.Logs(ctx, s.Targets(), topics.ConsumerOffsets, topics.ShareGroupState)
 	im := newImage()
 	im.historyOf = o.History
+	// Replay calls Record for each data record, Control for each transaction marker, and End after each
+	// partition.
 	partitions, readErr := topiclog.Replay(ctx, logs, o.At.Offset, topiclog.Visitor{
 		Finding: finding, End: im.endLog,
 		Record: func(r *topiclog.Record) {
@@ -68,6 +76,7 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	if errors.Is(readErr, topiclog.ErrManyPartitions) {
 		return nil, readErr
 	}
+	// consumed looks up the topics that the groups read, in the log dirs and the cluster's metadata.
 	consumed := newConsumedTopics(s)
 	result := &Result{Partitions: partitions, Skipped: im.skipped, Total: consumed.offsetsPartitions()}
 	for i := range logs {
@@ -77,7 +86,8 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 	}
 	result.choose(im, im.list(consumed.name), &o)
 	for i := range result.Groups {
-		consumed.addLogExtents(ctx, &result.Groups[i])
+		consumed.addLogExtents(ctx, &result.Groups[i]) // adds the range of the log next to each committed offset
+		// A share group's records can outlive a deleted topic, but no coordinator shows them any more.
 		if o.At == typed.Newest {
 			consumed.dropDeletedShares(&result.Groups[i])
 		}
@@ -106,6 +116,8 @@ func (r *Result) choose(im *image, all []Group, o *Options) {
 		_, found := slices.BinarySearch(chosen, g.Name)
 		return !found
 	})
+	// A group that has only later commits is reported as missing if the user named it exactly, or if the names
+	// and patterns leave no group to show.
 	for _, name := range chosen {
 		onlyLaterCommits := im.groups[name] == nil
 		nothingToShow := len(o.Groups) > 0 && len(r.Groups) == 0

@@ -12,6 +12,8 @@ import (
 //
 // A partition's Verdict is the result of comparing its replicas. Verdict.Behind returns the committed
 // offsets that a replica hasn't reached.
+// A replica's Dir is its log dir, which is nil for a backup or a replica on another machine. Absent means that
+// its partition directory is gone.
 
 // leftISRCleanly reports whether a lagging replica is just the normal result of stopping brokers one by
 // one: its broker shut down cleanly, and so did a broker that has every committed record. The lagging
@@ -37,6 +39,7 @@ func (c *Cluster) reportLag() {
 		if !p.wasCompared() {
 			continue
 		}
+		// Risks selects the intact replicas that can be elected although they lack committed records.
 		lagging := p.Where(p.Risks)
 		c.Report.Lagging += len(lagging)
 		if len(lagging) > 0 {

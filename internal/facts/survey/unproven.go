@@ -18,12 +18,17 @@ import (
 //
 // The --leaders file is the saved output of kafka-topics.sh --describe. Described means that this file is
 // current for a partition.
+//
+// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no
+// Dir: they are on another machine, or were given with --from (Backup). r.Seen is the result of checking a local
+// replica by itself. p.wasCompared means that the copies were compared without an error, and p.Verdict is the
+// result.
 
 // nextLeader is what decides whether a replica needs such evidence.
 type nextLeader struct {
 	// offline means that a current --leaders file has the partition without a leader.
 	offline       bool
-	mayLead       bool
+	mayLead       bool // Kafka can elect this replica
 	cleanShutdown bool
 	otherReplicas int
 }
@@ -70,11 +75,13 @@ func (c *Cluster) reportUnproven() {
 	}
 }
 
-// evidenceFor returns what shows that a replica is complete. gap may be nil. A copy that ends before
-// the end of the gap says nothing about it, and neither does a repair that has left the gap.
+// evidenceFor returns what shows that a replica is complete. gap has its unexplained offsets, or is nil if only
+// its end is in doubt. A copy that ends before the end of the gap says nothing about the gap, and neither does a
+// repair that has left it.
 func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
-	saved := p.cluster.Leaders.Saved
+	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gap.End() }
+	// AllSeen means that the copies include every replica of the partition.
 	compared := p.AllSeen() || slices.ContainsFunc(p.Replicas, isWitness)
 	repaired := gap == nil && repairedSince(saved, r.Listing) && !copiedSince(saved, r.Dir)
 	assumed := matchesAny(p.cluster.AssumeComplete, p.Name.String())
@@ -95,7 +102,8 @@ func (p *Partition) isUnprovenLeader(r *Replica) bool {
 	}.needsEvidence()
 }
 
-// othersThan returns the other brokers in the --leaders file, which must have the partition.
+// othersThan returns the other brokers with a replica, according to the --leaders file. Call it only if that
+// file lists the partition.
 func (p *Partition) othersThan(r *Replica) []int32 {
 	return slices.DeleteFunc(slices.Clone(p.describedState().Replicas), func(node int32) bool { return node == r.Node })
 }
@@ -108,7 +116,9 @@ func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
 	}
 	for _, o := range p.Replicas {
 		if o.Backup {
-			// Take the offsets from r's known log end up to o's last batch before o diverges.
+			// The range begins at the log end that r is known to have had (Reached), but not among offsets that
+			// a replica has already deleted (below Start). It ends after o's last intact batch (Held) that
+			// agrees with the partition's leader epochs (History).
 			lacks = lacks.Plus(offsets.Between(max(p.Verdict.Start, r.Reached()), o.Held().Intersect(o.History()).End()))
 		}
 	}
@@ -118,6 +128,7 @@ func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
 // isOtherCopy reports whether a copy has segments, and comes from somewhere else than the disks of
 // a replica's broker. Those may all have been restored together.
 func (p *Partition) isOtherCopy(other, r *Replica) bool {
+	// Spares are directories such as orders-0.bak that were found in the log dirs.
 	onOwnDisk := other.Node == r.Node || slices.Contains(p.Spares, other.Path)
 	return !onOwnDisk && len(other.Segments) > 0
 }
@@ -138,8 +149,9 @@ func repairedSince(saved time.Time, replica *logdir.Partition) bool {
 	})
 }
 
-// copiedSince reports whether a used log dir was copied as a whole after a time. Its files then
-// have new times, which some file systems round too.
+// copiedSince reports whether a log dir on which a broker has run (HasHistory) was copied as a whole after a
+// time, judging by its meta.properties. All its files then have new times, and some file systems round those, so
+// that repairedSince could mistake them for a repair's.
 func copiedSince(saved time.Time, d *facts.LogDir) bool {
 	meta := d.Evidence.Listing.MetaProperties
 	return d.Evidence.HasHistory() && meta != nil && meta.ModTime.After(saved)

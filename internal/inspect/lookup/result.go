@@ -7,13 +7,18 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
+// A lookup finds an offset or a timestamp as a broker does: it chooses a segment, searches its indexes for a
+// position, and scans the .log from there. The types in this file record each of those steps, so that they can
+// be shown to the user.
+
 // Target is what to look up: an offset, or with ByTime a timestamp in epoch
 // milliseconds.
 type Target struct {
 	ByTime    bool
 	Offset    int64
 	Timestamp int64
-	// Special, if it is set, decides the other fields. The target of a Result has them filled in.
+	// Special, if it is set, is one of the special timestamps of a ListOffsets request, such as earliest or
+	// latest. The lookup then derives the other fields from it, and Result.Target has them filled in.
 	Special Special
 }
 
@@ -35,7 +40,7 @@ type Result struct {
 	// Unread names files of segments that were not read, and that may have a better answer. With
 	// any of them, Found and Why only describe the other segments.
 	Unread []string
-	// Lost means that the answer skips records that are proven to be lost. Findings has them.
+	// Lost means that the answer skips records that are proven to be lost. Findings describes that loss.
 	Lost bool
 
 	// Missed is set only if Why is NoTimeInside. It is the first record at or after the target time,
@@ -48,11 +53,11 @@ type Result struct {
 	// is NoSuchTime; else −1.
 	LargestTimestamp int64
 
-	// Tiered is where a tiered partition begins, if the lookup ended at or before its
+	// Tiered has the start offsets of a partition with tiered storage, if the lookup ended at or before its
 	// first local record; else nil.
 	Tiered *store.Bounds
-	// Truthful reports whether Options.Verify found that the indexes match the log. It is nil without
-	// that option, or if no index was used.
+	// Truthful says whether the indexes match the log. It is nil unless Options.Verify asked for all their
+	// entries to be checked, or if no index was used.
 	Truthful *bool
 	// Verified names the indexes that Truthful is about.
 	Verified []string
@@ -122,7 +127,7 @@ type Search[E any] struct {
 	State   IndexState
 	Entries int // current entries, not counting Zeros and Stale
 	Zeros   int // preallocated slots at the end of the file; a slot is the space for one entry
-	Stale   int // slots left over from a truncation
+	Stale   int // slots with outdated entries, which a truncation of the log has left behind
 
 	Read []Read[E] // entries compared, in order
 	Warm bool      // whether the search ended in the warm section

@@ -19,6 +19,11 @@ import (
 // A scrub verifies the checksums of a broker's logs a part at a time, so that regular runs cover all data once
 // in a period (a pass). The state directory has a record for each log that says when it was verified. A run also
 // publishes metrics there, and a digest: a file of checksums with which replicas can be compared.
+//
+// A log here is one .log file. l.record is its record from an earlier run, or nil, and l.grown means that the
+// broker has appended to it since. A log is overdue if it wasn't verified within the period. s.due() lists the
+// logs to read: first those with errors, then those that have grown, and then the overdue ones. A record's
+// Segment has the log's checksums, and the Position up to which it was read.
 
 // Options configure a run.
 type Options struct {
@@ -55,7 +60,7 @@ type Summary struct {
 	// BytesTotal is the size of all logs, BytesNever the size of the logs never read by any run.
 	BytesTotal int64 `json:"bytesTotal"`
 	BytesNever int64 `json:"bytesNever"`
-	Exit       int   `json:"exit"`
+	Exit       int   `json:"exit"` // the exit code of the command
 }
 
 type scrub struct {
@@ -84,6 +89,8 @@ func Run(ctx context.Context, from *store.Store, o Options) (_ *Summary, err err
 	defer func() { err = errors.Join(err, s.state.dir.Close()) }()
 	listErr := s.list(ctx)
 	s.failed(listErr)
+	// runs has three times, in epoch milliseconds: the start of the last run (Last), the start of the current
+	// pass (Began), and the end of the last complete pass (Passed).
 	runs := s.state.runs
 	if runs.Began == 0 {
 		runs.Began = s.now.UnixMilli()
@@ -111,13 +118,15 @@ func (s *scrub) open() (err error) {
 		}
 		s.dirs = append(s.dirs, t.Dir)
 		sources = append(sources, s.store.FS().Actual(t.Path))
+		// Unread is the error, if any, from reading the log dir's own files.
 		s.failed(s.store.DirEvidence(t.Dir).Unread())
 	}
 	if len(s.dirs) == 0 {
 		return cmp.Or(err, errors.New("there is no log dir to scrub"))
 	}
-	_, unread := s.store.Clusters()
+	_, unread := s.store.Clusters() // reads the metadata logs, only to report their errors
 	s.failed(errors.Join(err, unread))
+	// The header of the digest has the cluster id and the broker id.
 	if s.header, err = digest.HeaderOf(s.dirs...); err == nil {
 		err = s.sameBrokerAsBefore()
 	}
@@ -207,8 +216,10 @@ func (s *scrub) quota() int64 {
 // verifyLog reads one log and records the result. Unless fromStart is set, it only reads what was appended
 // since the last run. An error that it returns ends the run.
 func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
+	// l.Next is the base offset of the next segment, or math.MaxInt64 for the active one.
 	r := &record{Path: l.key, Size: l.Size, Modified: l.ModTime.UnixNano(), Verified: time.Now().UnixMilli(), Active: l.Next == math.MaxInt64, Segment: &digest.Segment{}}
 	if !fromStart {
+		// The start of the log isn't read again, so it keeps the time of its last full verification.
 		r.Verified = l.record.Verified
 		r.Segment = l.record.Segment.Clone()
 	}
@@ -217,6 +228,7 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	// The running broker has deleted the log since it was listed, which is no error.
 	if _, gone := errors.AsType[*logdir.GoneError](err); gone {
 		return nil
 	}
@@ -248,6 +260,7 @@ func (s *scrub) verifyLog(ctx context.Context, l *log, fromStart bool) error {
 func (s *scrub) read(ctx context.Context, l *log, r *record) (damaged bool, err error) {
 	f, size, err := l.Open()
 	if err != nil {
+		// Listed returns a GoneError if the broker has deleted the file in the meantime.
 		return false, l.FS().Listed(l.Path, err)
 	}
 	info, err := f.Stat()

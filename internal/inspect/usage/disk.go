@@ -8,12 +8,13 @@ import (
 // Disk is a file system that holds some of the paths.
 type Disk struct {
 	Type string `json:"type"` // usage-disk
-	Path string `json:"path"` // the first path on it
+	Path string `json:"path"` // the first of the checked paths that is on it
 	Size int64  `json:"size"`
 	Free int64  `json:"free"`
 	// Reserved is free space that only root may use. Free doesn't include it.
 	Reserved int64 `json:"reserved"`
-	// FreeInodes is null if their number isn't limited.
+	// FreeInodes is −1 if their number isn't limited. It is no Kafka offset: the type only makes −1 null in
+	// JSON.
 	FreeInodes jsonvalue.Offset `json:"freeInodes"`
 	ReadOnly   bool             `json:"readOnly"`
 }
@@ -21,7 +22,8 @@ type Disk struct {
 // Used returns the bytes of all files on the disk, whoever owns them.
 func (d *Disk) Used() int64 { return d.Size - d.Free - d.Reserved }
 
-// disksOf returns the file systems of the targets that report their size.
+// disksOf returns each file system that the targets use once, and skips those that don't report their size. A
+// target is a file, a partition or a log dir that the user gave; only a log dir has Dir set.
 func disksOf(fsys *logdir.FS, targets []*logdir.Target) (disks []Disk) {
 	seen := map[string]bool{}
 	for _, path := range pathsOnDisks(targets) {

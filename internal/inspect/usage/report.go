@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
+// This file has the result of scanning the disk usage: how much space each topic and partition takes, and why
+// Kafka hasn't deleted it. A jsonvalue.Offset is any number, not only a Kafka offset, that is −1 in Go and null
+// in JSON if it is unknown. Times are epoch milliseconds.
+
 // Reason is why data is still on the disk.
 type Reason string
 
@@ -19,16 +23,16 @@ const (
 	RetentionUnknown Reason = "retention-unknown" // neither retention nor policy is known, or only the broker knows it
 	Forever          Reason = "forever"           // the topic keeps everything
 	Due              Reason = "due"               // the broker will delete it
-	ActiveSegment    Reason = "active-segment"
-	FutureTimestamp  Reason = "future-timestamp" // held back by a record dated in the future
-	Compacted        Reason = "compacted"        // kept by compaction
-	NotCleanedYet    Reason = "not-cleaned-yet"
-	CleanerBehind    Reason = "cleaner-behind"   // not cleaned, and older than a day
-	OpenTransaction  Reason = "open-transaction" // the cleaner stops there
-	Deleting         Reason = "deleting"         // -delete directories, .deleted files
-	Stray            Reason = "stray"
-	FutureCopy       Reason = "future-copy" // a partition that is being moved from another log dir
-	Leftover         Reason = "leftover"    // from a cleaning, a rename or a repair
+	ActiveSegment    Reason = "active-segment"    // it is in the segment that the broker writes to
+	FutureTimestamp  Reason = "future-timestamp"  // held back by a record dated in the future
+	Compacted        Reason = "compacted"         // kept by compaction
+	NotCleanedYet    Reason = "not-cleaned-yet"   // waits for the log cleaner
+	CleanerBehind    Reason = "cleaner-behind"    // not cleaned, and older than a day
+	OpenTransaction  Reason = "open-transaction"  // the cleaner stops there
+	Deleting         Reason = "deleting"          // -delete directories, .deleted files
+	Stray            Reason = "stray"             // -stray directories, which the broker doesn't serve
+	FutureCopy       Reason = "future-copy"       // a partition that is being moved from another log dir
+	Leftover         Reason = "leftover"          // from a cleaning, a rename or a repair
 )
 
 // Share is the number of bytes with the same reason.
@@ -37,8 +41,8 @@ type Share struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-// Topic is the disk space of a topic. Bytes are always allocated ones, and a file
-// with several hard links counts once.
+// Topic is the disk space of a topic. Bytes are the space allocated on the disk, not the lengths of the files,
+// and a file with several hard links counts once.
 type Topic struct {
 	Type       string           `json:"type"` // usage-topic
 	Topic      string           `json:"topic"`
@@ -78,7 +82,8 @@ type Partition struct {
 	mayHaveOtherLeader bool
 	// broker identifies the partition's broker by that broker's first log dir.
 	broker *logdir.Dir
-	// inheritedBytes have only expired by settings that the topic inherits from the broker.
+	// inheritedBytes are the bytes that have expired only by a retention that the topic inherits from the
+	// broker's settings, and doesn't set itself.
 	inheritedBytes int64
 	// futureSegment is the segment whose future timestamp stops retention.
 	futureSegment segment
@@ -93,8 +98,8 @@ type Report struct {
 	Topics     []*Topic     // largest first
 	Partitions []*Partition // largest first
 	Disks      []Disk
-	// Disproofs are segments which show that a broker uses another retention than kafsck has seen. There is
-	// at most one for each broker.
+	// Disproofs are segments that a broker would already have deleted under the retention that kafsck has found
+	// in its settings. They show that it really uses another one. There is at most one for each broker.
 	Disproofs []*Disproof
 	// NoMetadata means that the settings of topics are unknown because there is no
 	// metadata log.
@@ -105,7 +110,7 @@ type Report struct {
 	// brokers lead them.
 	ListMovable advice.Step
 
-	tools advice.Tools
+	tools advice.Tools // builds the command lines of Kafka's tools
 }
 
 // shares sums bytes by reason.

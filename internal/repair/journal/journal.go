@@ -18,6 +18,12 @@ import (
 // A journal records a repair as rounds. A round is a list of steps that Apply takes together, and
 // a step is one rename, or one change of owners or modes. A round is prepared once all its new files
 // and the copies of its old files exist. The open round is the one that has begun but not ended.
+//
+// The journal is in the directory that the user names with --keep-in. That has the journal file (fileName), the
+// files that the steps replaced (oldName), and new files that wait to be put into place (stagedName). The
+// embedded history is the state read from the journal file: j.open is the open round, j.last() the newest round
+// that is in effect, and j.size the bytes of its complete records. A round's taken counts its finished steps. A
+// step with Access set changes owners or modes.
 
 // ErrUsed means that the log directories have changed since the journal's last round.
 var ErrUsed = errors.New("the --keep-in directory belongs to that earlier repair, so name a new one")
@@ -26,9 +32,9 @@ var ErrUsed = errors.New("the --keep-in directory belongs to that earlier repair
 type Options struct {
 	// Progress is called with the bytes of a round that are prepared so far.
 	Progress func(done, total int64)
-	// Fault is place.EditorOptions.Fault, for tests.
+	// Fault lets tests make a file operation fail.
 	Fault func(operation, path string) error
-	// Space is place.Meter.Space, for tests.
+	// Space lets tests fake the free space of a disk.
 	Space func(path string) (logdir.Space, error)
 }
 
@@ -36,12 +42,12 @@ type Options struct {
 type Journal struct {
 	history
 	dir          string
-	editor       *place.Editor
+	editor       *place.Editor // holds the locks, and changes the files
 	progress     func(done, total int64)
 	space        func(path string) (logdir.Space, error)
-	stages       int    // how many directories Stage has created
-	resumed      *round // the interrupted round that Resume found, or nil
-	accessFinder accessFinder
+	stages       int             // how many directories Stage has created
+	resumed      *round          // the interrupted round that Resume found, or nil
+	accessFinder accessFinder    // finds the owners and modes for new files
 	linked       map[string]bool // staged files that have a name in a log directory
 }
 
@@ -67,6 +73,8 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 	logDirs = slices.Compact(logDirs)
 
 	_, statErr := os.Stat(filepath.Join(dir, fileName))
+	// Refuse a directory with foreign content. Names like the journal's own count as foreign if it has no
+	// journal.
 	hasJournal := statErr == nil
 	mayExistInDir := func(name string) bool {
 		belongsToJournal := name == fileName || name == oldName || name == stagedName
@@ -106,6 +114,7 @@ func (j *Journal) load(logDirs []string) (err error) {
 		return fmt.Errorf("%s: %w: it belongs to a repair of %s; give the same log dirs, or use a new directory for --keep-in",
 			j.dir, place.ErrRefused, strings.Join(j.logDirs, ", "))
 	}
+	// Discard the files that an earlier run has staged.
 	return j.editor.RemoveAll(j.staged())
 }
 
@@ -116,8 +125,8 @@ func (j *Journal) Close() error {
 	return errors.Join(j.editor.RemoveAll(j.staged()), j.editor.Close())
 }
 
-// Stage returns a new, empty directory for files that will be put into place. They
-// must not change afterwards.
+// Stage returns a new, empty directory in which the caller writes files for Apply to put into place. Those files
+// must not change after that.
 func (j *Journal) Stage() (string, error) {
 	j.stages++
 	path := filepath.Join(j.staged(), strconv.Itoa(j.stages))
@@ -127,14 +136,15 @@ func (j *Journal) Stage() (string, error) {
 // Changed reports whether there is anything to undo.
 func (j *Journal) Changed() bool { return j.last() != nil || j.open != nil && j.open.prepared }
 
-// Resume finishes the round of a killed run, and returns the number of steps that
-// were left. A round that wasn't prepared is dropped. Plan the changes afterwards.
+// Resume finishes the round of a killed run, and returns the number of steps that were left. A round that wasn't
+// prepared is dropped. Call it before planning further changes, because it may change the log directories.
 func (j *Journal) Resume(ctx context.Context) (int, error) {
 	r := j.open
 	if r == nil {
 		return 0, j.removeLeftovers()
 	}
 	j.resumed = r
+	// This looks at the files too, because the run may have been killed between a step and its record.
 	taken, err := j.countTakenSteps()
 	if err != nil {
 		return 0, err
@@ -150,6 +160,8 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 }
 
 // Untold returns the losses of the round that Resume found, which the interrupted run could not report.
+// A Loss is a range of offsets that a repair gives up. It only counts if the round is in effect, and replaces
+// files rather than changing their owners.
 func (j *Journal) Untold() []Loss {
 	if r := j.resumed; r != nil && r == j.last() && !r.Steps[0].Access {
 		return r.Lost
@@ -160,6 +172,7 @@ func (j *Journal) Untold() []Loss {
 // Apply makes the changes, in the order that is safest if a broker starts between two
 // of them. It skips those that change nothing. After an error, Resume or [Undo] can
 // follow.
+// lost are the offsets that the changes give up, which are recorded for Untold.
 func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) error {
 	if j.open != nil {
 		return fmt.Errorf("%s: an interrupted repair must be resumed first", j.dir)
@@ -173,6 +186,7 @@ func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) err
 		if len(steps) == 0 {
 			continue
 		}
+		// Only add to an earlier repair if the log directories are still as its last round left them.
 		if last := j.last(); last != nil {
 			if err := j.verify(last, last.taken); err != nil {
 				return fmt.Errorf("%w; %w", err, ErrUsed)

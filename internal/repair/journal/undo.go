@@ -15,6 +15,10 @@ import (
 // undo runs a new round for each recorded one, newest first, with the steps reversed and their
 // Before and After exchanged. Because those rounds are recorded too, an interrupted undo can be run
 // again.
+//
+// A step replaces one file or directory, its location. Before and After list the files there with their sizes,
+// owners and modes. A round's taken counts the steps that were carried out, and j.applied are the rounds that
+// are in effect. j.open is a round that has begun but not ended.
 
 // Undo reverts all changes of the journal in dir, including those of a killed run, and returns the
 // number of paths that it restored. If a broker has written to a changed log directory since, it
@@ -24,7 +28,7 @@ func Undo(ctx context.Context, dir string, o Options) (restored int, err error) 
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, fmt.Errorf("%s holds no journal of a repair: %w", dir, err)
 	}
-	if err != nil || h.size == 0 {
+	if err != nil || h.size == 0 { // an empty journal has nothing to undo
 		return 0, err
 	}
 	j, err := Open(dir, h.logDirs, o)
@@ -85,6 +89,8 @@ func (j *Journal) opposite(r *round) (*round, error) {
 		if s.Access { // the step only changed owners or modes, so no file was kept
 			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
 		} else {
+			// The files to put back are hard links to those that the repair has kept. Empty files need no
+			// source.
 			s.sources = linksTo(j.keptPath(r.number, s.location), s.After)
 		}
 		for _, n := range s.After {

@@ -5,19 +5,24 @@ import (
 	"hash/fnv"
 )
 
-// Passed remembers a repaired log that has passed Check. Each log is checked twice: before it is
-// written, and again from its files. If the batches are the same, the second check only has to
-// verify the .txnindex files. Only share a Passed between checks with the same inputs and plan.
+// Passed remembers a repaired log that has passed Check, which compares it with the copies that it was made from
+// (the inputs). Each repaired log is checked twice: before it is written, and again from its files. If the
+// batches are the same both times, the second check only has to verify the .txnindex files. Only share a Passed
+// between checks with the same inputs and plan. A nil Passed remembers nothing.
 type Passed struct{ result *outline }
 
 // outline is a fingerprint of a log, which is equal for logs with the same batches.
 type outline struct {
+	// batches is the hash from addToSum. start and end are the log's first offset and its end offset, and
+	// cleanerOffset is where the log cleaner would continue.
 	batches                   uint64
 	start, end, cleanerOffset int64
 	intact                    bool
 }
 
 func (l *log) outline() outline {
+	// The log has no damage after its last batch, no offsets at which damage may hide a batch (unverified), and
+	// no batch with an implausible base offset (misplaced).
 	intact := !l.endsDamaged && l.unverified == nil && len(l.misplaced) == 0
 	return outline{batches: l.batchSum, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
 }

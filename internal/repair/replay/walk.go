@@ -6,6 +6,10 @@ import (
 	"math"
 )
 
+// A repaired log (the result) is checked against the copies of the partition that it was made from (the inputs).
+// This file reads them all side by side, so that the checks can compare their versions of each batch. A log is
+// one of these copies, and its index is its number, 0 for the result. A batch's first and last are its offsets.
+
 // maxLogs is how many logs fit into a set.
 const maxLogs = 64
 
@@ -18,6 +22,7 @@ func (s *set) add(l *log)     { *s |= 1 << l.index }
 // row has the batches of all logs that end at one offset. Compaction preserves the last offset of
 // a batch, so these are versions of the same batch.
 type row struct {
+	// last is the offset at which these batches end, and first the lowest offset at which one of them begins.
 	first, last int64
 	// heads has the next batch of each log, by its index. It may end at a later offset.
 	heads [maxLogs]*batch
@@ -33,6 +38,8 @@ func (s *row) batch(l *log) *batch {
 
 // walk reads copies of a partition side by side, and calls visit for each offset at which a batch
 // ends.
+// The offsets rise, and the row is only valid during the call. For example, if log 0 has the batches 0-4 and
+// 5-9, and log 1 only 5-9, the first row has a batch of log 0 alone, and the second has one of each.
 func walk(ctx context.Context, logs []*log, visit func(*row) error) error {
 	var pulls [maxLogs]func() (*batch, error, bool)
 	for _, l := range logs {

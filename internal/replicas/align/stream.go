@@ -12,6 +12,10 @@ import (
 // for each range of offsets. This file records what each replica has at those offsets: the batch,
 // damage, a gap, or no information. The search for losses needs that distinction, because compaction
 // can explain a gap, but not damage.
+//
+// An intact.Entry is a usable batch, with the offsets First to Last, from the file Log. Below, e is usually the
+// merged batch, and h the replica's head: its next batch, which the merge hasn't consumed yet. If replicas have
+// conflicting batches at the same offsets, the merge picks one, and the others are overruled.
 
 // stream is one replica in a merge.
 type stream struct {
@@ -107,7 +111,8 @@ func (s *stream) overrule(e *intact.Entry, reason, message string) {
 	e.Leave(reason, message)
 }
 
-// without classifies how the replica lacks the merged batch e. Its head must come after e.
+// without classifies how the replica lacks the merged batch e: it has a gap there, or damage, or it says nothing
+// about these offsets (absent). Its head must come after e.
 func (s *stream) without(e *intact.Entry) presenceKind {
 	h := s.head
 	r := s.replica
@@ -119,7 +124,8 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 	case s.overruled:
 		return absent
 	case h == nil:
-		// The log has no more batches. That is only a gap if an empty segment follows e.
+		// The log has no more batches. That is only a gap if an empty segment follows e, and the log ends
+		// neither with damaged bytes nor with a batch whose base offset is wrong (EndsOutOfPlace).
 		if s.EndsDamaged() || s.EndsOutOfPlace() || e.Last >= r.newestBase() {
 			return absent
 		}
@@ -142,9 +148,10 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 	return damaged // the segment's .log is lost, and only its indexes remain
 }
 
-// twin returns the batch of this stream that has the content of e at another offset, or
-// nil. No checksum covers the offset, so one of the two is damaged. A producer may also send
-// the same bytes twice, but then both fit between their neighbors.
+// twin returns the batch of this stream that has the same content as e, another replica's batch, but at another
+// offset, or nil. No checksum covers the base offset, so it is damaged in one of the two. A producer may also
+// send the same bytes twice, but then both fit between their neighbors. So twin only searches if e adjoins
+// neither of its neighbors (OffsetUnconfirmed).
 func (s *stream) twin(e *intact.Entry) *intact.Entry {
 	if !e.OffsetUnconfirmed() || e.Batch.IsLegacy() {
 		return nil
@@ -155,6 +162,8 @@ func (s *stream) twin(e *intact.Entry) *intact.Entry {
 		if o == nil || o.Batch.CRC != e.Batch.CRC || o.Batch.Size != e.Batch.Size {
 			return false
 		}
+		// Believe o's offset if a neighbor confirms it and no damage precedes e, or if a single flipped bit
+		// would turn it into e's offset.
 		confirmed := !e.AfterLoss && !o.OffsetUnconfirmed()
 		explained := confirmed || intact.OneBitApart(o.First, e.First)
 		if explained && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
@@ -162,6 +171,8 @@ func (s *stream) twin(e *intact.Entry) *intact.Entry {
 		}
 		return o.First == e.First
 	}
+	// Search the head and the batches that the reader has read ahead. One that agrees with e confirms e's
+	// offset.
 	if look(s.head) || slices.ContainsFunc(s.Ahead(), look) {
 		return nil
 	}

@@ -4,9 +4,12 @@ import (
 	"github.com/kafsck/kafsck/internal/kafkaversion"
 )
 
-// settings returns the configs of a topic whose original configs are lost. Nothing in it expires.
-// Kafka's internal topics get the configs with which Kafka creates them; without compaction they
-// would grow forever.
+// If a KRaft cluster has lost its metadata, kafsck builds a new metadata log from the partition directories.
+// This file chooses the values that those directories don't show: the topics' configs and the metadata.version.
+
+// settings returns the configs for a topic whose original configs are lost. An ordinary topic gets unlimited
+// retention, so that the broker deletes nothing. Kafka's internal topics get the configs with which Kafka
+// creates them; without compaction they would grow forever.
 func settings(topic string, replicas int) map[string]string {
 	switch topic {
 	case "__consumer_offsets":
@@ -34,11 +37,12 @@ func minInSync(replicas int) string {
 	return "2"
 }
 
-// withDirectories is the first metadata.version in which replicas have a log dir.
+// withDirectories is the first level of metadata.version at which a partition's record names the log dir of each
+// replica.
 const withDirectories = 17
 
-// levelOf returns the metadata.version for a release, 0 if it can't run without ZooKeeper. Later
-// releases get the level of 3.9, although they support higher ones.
+// levelOf returns the level of metadata.version to write for a release, or 0 if that release needs ZooKeeper.
+// Releases after 3.9 get the level of 3.9, although they support higher ones.
 func levelOf(v kafkaversion.Version) int16 {
 	return min(v.MetadataLevel(), kafkaversion.Version{3, 9}.MetadataLevel())
 }

@@ -13,11 +13,12 @@ import (
 
 const tarBlock = 512
 
-// isTar reports whether head is the header of a member. The oldest format, and GNU's
-// label of a volume, have only a checksum to show it.
+// isTar reports whether head, the first bytes of a file, is a tar header. Most headers have the magic "ustar".
+// Those of the oldest format, and GNU's volume labels, can only be recognized by their checksum, which is the
+// sum of the header's bytes with the checksum field read as spaces.
 func isTar(head []byte) bool {
 	const sumFrom, sumTo, magicAt = 148, 156, 257
-	if len(head) < magicAt || head[0] == 0 { // a log begins with an offset, a member with a name
+	if len(head) < magicAt || head[0] == 0 { // a Kafka .log begins with a zero byte, a tar header with a name
 		return false
 	}
 	sum := int64(0)
@@ -33,11 +34,12 @@ func isTar(head []byte) bool {
 
 // tarInput counts what archive/tar reads between the contents of members, so that headers and padding count
 // towards the limit on the unpacked size, which the meter enforces.
+// A member is one file or directory in the archive.
 type tarInput struct {
 	r              io.Reader
 	meter          *meter
 	betweenMembers bool
-	zeros          int // at the end of what was read since the last member
+	zeros          int // how many zero bytes end what was read since the last member
 }
 
 func (t *tarInput) Read(p []byte) (int, error) {
@@ -45,6 +47,7 @@ func (t *tarInput) Read(p []byte) (int, error) {
 	if !t.betweenMembers {
 		return n, err
 	}
+	// Nonzero bytes restart the count: after n is added below, only the zeros that follow them remain.
 	if data := len(bytes.TrimRight(p[:n], "\x00")); data > 0 {
 		t.zeros = -data
 	}
@@ -55,8 +58,8 @@ func (t *tarInput) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// tar reads to the very end of the input: a compressor's checksum comes last, and cat
-// may have put another archive after this one.
+// tar unpacks all members of an archive. It reads to the very end of the input, because a compressor's checksum
+// comes last, and because cat may have appended another archive.
 func (u *unpacker) tar(content io.Reader) error {
 	in := &tarInput{r: content, meter: &u.meter}
 	from := tar.NewReader(in)
@@ -67,7 +70,7 @@ func (u *unpacker) tar(content io.Reader) error {
 		case err == nil:
 			in.betweenMembers = false
 			err = u.tarMember(h, from)
-		case !errors.Is(err, io.EOF):
+		case !errors.Is(err, io.EOF): // a real error, which is returned below
 		case in.zeros < tarBlock: // a complete archive ends with blocks of zeros
 			return fmt.Errorf("%w after %d members", io.ErrUnexpectedEOF, u.members)
 		default:
@@ -81,7 +84,8 @@ func (u *unpacker) tar(content io.Reader) error {
 	}
 }
 
-// nextArchive skips blocks of zeros, and returns nil at the end of the input.
+// nextArchive skips the blocks of zeros after an archive, and returns a reader for the archive that follows. It
+// returns nil at the end of the input.
 func (t *tarInput) nextArchive() (*tar.Reader, error) {
 	var block bytes.Buffer
 	for {
@@ -90,7 +94,7 @@ func (t *tarInput) nextArchive() (*tar.Reader, error) {
 		if err != nil || n == 0 {
 			return nil, err
 		}
-		if t.zeros < int(n) {
+		if t.zeros < int(n) { // the block isn't all zeros, so it is a header
 			return tar.NewReader(io.MultiReader(&block, t)), nil
 		}
 	}
@@ -106,7 +110,7 @@ func (u *unpacker) tarMember(h *tar.Header, content io.Reader) error {
 	case tar.TypeDir, gnuDumpDir:
 		m.kind = fs.ModeDir
 	case tar.TypeLink:
-		m.link = cmp.Or(h.Linkname, ".")
+		m.link = cmp.Or(h.Linkname, ".") // never empty, so that the member still counts as a link
 	case tar.TypeSymlink:
 		m.kind, m.link = fs.ModeSymlink, h.Linkname
 	default:
