@@ -11,12 +11,13 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
-// source is a .log that is being read, with its state when it was opened.
+// source is a .log from which indexes are being rebuilt, with its state when it was opened. New indexes would be
+// wrong if the log changed meanwhile, which the method unchanged detects.
 type source struct {
 	ctx  context.Context
 	log  *logdir.Entry
 	file *logdir.File
-	r    io.ReaderAt // file, wrapped by Options.Reading
+	r    io.ReaderAt // file, wrapped by Options.Reading to count or slow down the reads
 	size int64
 	info os.FileInfo
 	tail *[sha256.Size]byte // the hash of the last tailBytes; nil in a dry run
@@ -60,7 +61,8 @@ func (s *source) ReadAt(p []byte, position int64) (int, error) {
 	return s.r.ReadAt(p, position)
 }
 
-// NextData skips holes, like readonly.File.
+// NextData returns the first position at or after position that isn't in a hole of a sparse file, so that readers
+// can skip preallocated space.
 func (s *source) NextData(position int64) (int64, error) {
 	if err := s.ctx.Err(); err != nil {
 		return position, err

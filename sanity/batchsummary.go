@@ -10,6 +10,8 @@ import (
 // The checks of offsets, epochs, producers and indexes work on a summary of each batch. This file
 // builds it from the header and from a probe, which is the result of decoding the records. A wrapper
 // is a compressed message of format v0 or v1.
+// A marker is the control batch that commits or aborts a transaction. set leaves aborted, begins and
+// suspectOffsets empty: the later checks fill them in, because they depend on other batches.
 
 // batchSummary is what the checks across batches keep of an intact batch: its header without its data.
 type batchSummary struct {
@@ -31,11 +33,11 @@ type batchSummary struct {
 	magic          int8
 	transactional  bool
 	control        bool
-	hasMarker      bool
+	hasMarker      bool // the batch holds a marker, so marker and coordinator are valid
 	begins         bool // it is the first batch of a transaction
-	placeholder    bool // a repair wrote it at the last offset of a loss, so that no offset is reused
+	placeholder    bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
 	compacted      bool // fewer records than offsets: the batch was compacted
-	lastDisproved  bool // the header's last offset can't be trusted
+	lastDisproved  bool // a record has a higher offset than the header's last offset
 	unopened       bool // a wrapper that was not decoded: its first offset is unknown
 	unreliable     bool // its content is wrong, and its header may be too
 	suspectOffsets bool // the offsets contradict the surrounding batches
@@ -53,6 +55,7 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 	f.transactional, f.control = b.IsTransactional(), b.IsControl()
 	f.lastDisproved, f.unreliable = p.lastDisproved, p.unreliable()
 	if b.IsLegacy() {
+		// The header of a wrapper only has its last offset. p.first is −1 unless the records were decoded.
 		if p.first >= 0 {
 			f.base = p.first
 		} else {
@@ -62,13 +65,14 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 	}
 	f.placeholder = evidence.IsPlaceholder(b)
 	f.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) && !f.placeholder
+	// This happens if the header's lastOffsetDelta is negative.
 	if f.last < f.base {
 		f.last = f.base
 	}
 }
 
-// unreliable reports whether the batch's content is so wrong that its header may
-// be wrong too.
+// unreliable reports whether decoding the records has found an error (faults are its findings). The batch's header
+// may then be wrong too.
 func (o *probe) unreliable() bool {
 	for i := range o.faults {
 		if o.faults[i].Severity == finding.Error {

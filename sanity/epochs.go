@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A segmentCheck (s) is the check of one .log file. s.aboutBatch makes a finding at a batch's position, and
+// s.fault reports it. A finding's field Broker tells the operator what a broker does about the fault.
+
 // epochCheck checks the leader epochs of the batches, which no checksum covers.
 type epochCheck struct {
 	last int32 // epoch so far, −1 if unknown
@@ -17,6 +20,8 @@ type epochCheck struct {
 // nil if the following batch is unknown. Epochs never decrease, so without a checkpoint the
 // sequence 3, 9, 3 is reported at the 9 (a spike), and not at the batches after it.
 func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
+	// Formats v0 and v1 have no leader epoch, and −1 means none. suspectOffsets means that the batch's offsets
+	// contradict its neighbours, so they can't be looked up in the checkpoint.
 	if cur.magic < 2 || cur.suspectOffsets || cur.epoch == -1 {
 		return
 	}
@@ -29,6 +34,7 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 		s.fault(f)
 		return
 	}
+	// Covering returns the checkpoint's entry for the epoch that contains the offset.
 	if entry, known := e.checkpoint.Covering(cur.base); known && entry.Epoch != cur.epoch {
 		e.unknown(s, cur, entry)
 		return
@@ -50,8 +56,10 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 // unknown reports a batch whose epoch differs from the checkpoint's entry for its offset.
 func (e *epochCheck) unknown(s *segmentCheck, cur *batchSummary, entry statefile.EpochEntry) {
 	f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
+	// A running broker (live) writes the checkpoint in the background (LeaderEpochFileCache), so a batch may have
+	// a newer epoch than the file.
 	if newest := e.checkpoint[len(e.checkpoint)-1]; s.partition.env.live && entry == newest && cur.epoch > newest.Epoch {
-		f.Severity = finding.Info // LeaderEpochFileCache writes it in the background
+		f.Severity = finding.Info
 	}
 	f.Broker = "after an unclean shutdown, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"
 	s.fault(f)

@@ -8,11 +8,13 @@ import (
 
 var errNewerFormat = errors.New("a file may have the format of a newer Kafka")
 
-// markNewerFormats changes the findings that may be a format of a newer Kafka to "unsupported". It also
-// drops the findings that may only follow from them, because a batch that kafsck can't read looks like
-// lost records, a wrong index and a log that startup truncates.
+// markNewerFormats handles the files of a cluster that runs a newer Kafka than kafsck knows. There, what looks
+// like damage may be a new format, so such findings are changed to "unsupported". It also drops the findings that
+// may only follow from them, because a batch that kafsck can't read looks like lost records, a wrong index and a
+// log that startup truncates. u has the findings of one unit of work: a file, a partition, or a log dir's own
+// files.
 func (c *checker) markNewerFormats(u *unitResult) {
-	excused := make(map[string]bool) // by file; one finding says all about each
+	excused := make(map[string]bool) // the files with such a finding; only the first of each is kept
 	u.report.drop(func(f *finding.Finding) bool {
 		if !c.store.MarkUnsupported(f) { // if it returns true, it has also changed the finding's code
 			return false
@@ -21,11 +23,12 @@ func (c *checker) markNewerFormats(u *unitResult) {
 		excused[f.File] = true
 		return again
 	})
-	if len(excused) == 0 || u.dir != nil { // the files of a log dir are checked one by one
+	if len(excused) == 0 || u.dir != nil { // a log dir's own files are checked independently of each other
 		return
 	}
 	u.report.drop(func(f *finding.Finding) bool { return !isSelfContained(f) })
 	if p := u.partition; p != nil {
+		// Discard the simulation of the broker's startup too.
 		p.plan, p.planErr = nil, errNewerFormat
 	}
 }
@@ -37,5 +40,6 @@ func isSelfContained(f *finding.Finding) bool {
 		finding.PartitionMetadataMalformed, finding.QuorumStateMalformed, finding.OwnerMismatch, finding.FileLeftover:
 		return true
 	}
+	// Unchecked codes only say that something could not be checked, as "unsupported" does.
 	return f.Code.Unchecked()
 }

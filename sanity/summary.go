@@ -9,8 +9,8 @@ import (
 
 // Summary counts what was checked and what was found.
 type Summary struct {
-	Paths int64 `json:"paths"` // arguments
-	Files int64 `json:"files"` // of which the content was looked at
+	Paths int64 `json:"paths"` // the paths that the caller gave
+	Files int64 `json:"files"` // the files whose content was read
 	Bytes int64 `json:"bytes"` // of these files
 	// Batches and Records count only intact ones, whose checksum is right,
 	// including those after damage.
@@ -61,7 +61,8 @@ func (s Summary) Healthy() bool {
 // be read is a finding instead, which Unchecked counts.
 func (s Summary) LeftOut() []LeftOut { return s.Coverage.LeftOut() }
 
-// FormatVersion is the version of a check's JSON, which people store as a baseline.
+// FormatVersion is the version of the JSON output of a check. Users store that output as a baseline, with which
+// later checks are compared.
 const FormatVersion = 1
 
 // AppendJSON appends the last object of a check's JSON, with the exit code of the run.

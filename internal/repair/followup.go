@@ -12,14 +12,20 @@ import (
 // Damage can hide other damage, and a repaired replica can prove what another one has lost. For
 // example, a gap in a compacted log may count as a loss only beside an intact copy. So a repair
 // reads what it has changed, and takes the steps that a second run would take.
+//
+// A Plan lists steps, which are changes to files. Applied is the result of carrying out a plan, and has the steps
+// that were taken. The journal applies changes so that they can be undone.
 
 // mostFollowUps limits those further rounds. A round shows something new only if it changed a
 // file, so more than one is rare.
 const mostFollowUps = 3
 
-// followUp takes further steps until a new plan has none, and then sets aside the steps that were in vain.
+// followUp takes further steps until a new plan has none. If that last plan still contains a step that was already
+// taken, the step hasn't helped, and setAsideInVain moves it from a.Steps to a.InVain.
 func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journal) error {
 	for round := 0; ; round++ {
+		// planAgain reads the changed partitions and plans their repair. It returns nil if there is nothing to
+		// read.
 		after, err := a.planAgain(ctx, s)
 		if err != nil {
 			a.Unread = append(a.Unread, fmt.Errorf("the steps were taken, but their result wasn't checked: %w", err))
@@ -31,6 +37,7 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 		var changes []journal.Change
 		if round < mostFollowUps {
 			after.keepFollowUps(a.Steps)
+			// prepare builds and checks the new files. It drops the steps of a partition that fails the check.
 			if changes, err = after.prepare(ctx, j); err != nil {
 				return err
 			}
@@ -46,8 +53,9 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 	}
 }
 
-// keepFollowUps withdraws all steps but those that may follow the ones that are done. That excludes the steps for a
-// whole log dir, such as the one that makes a broker leave the eligible leader replicas (ELR).
+// keepFollowUps removes the steps that a further round must not take, given the steps that are done. It also
+// removes all steps for a whole log dir, which have no partition, such as the one that makes a broker leave the
+// eligible leader replicas (ELR).
 func (plan *Plan) keepFollowUps(done []*Step) {
 	for _, p := range plan.partitions {
 		if !p.mayFollowUp(done) {
@@ -72,7 +80,8 @@ func (p *partition) mayFollowUp(done []*Step) bool {
 	return slices.ContainsFunc(p.plan.Steps, isNew)
 }
 
-// repeats reports whether a step does the same as an earlier one.
+// repeats reports whether a step does the same as an earlier one: it is of the same kind, is about the same files,
+// and restores as many offsets.
 func (s *Step) repeats(earlier *Step) bool {
 	return slices.Equal(s.keys(), earlier.keys()) && s.Restored == earlier.Restored
 }
@@ -81,7 +90,9 @@ func (s *Step) repeats(earlier *Step) bool {
 func (a *Applied) add(after *Plan) {
 	a.Steps = append(a.Steps, after.Steps...)
 	a.Losses = withLosses(a.Losses, after.Losses)
-	// A replica whose log this round has rewritten no longer needs startup to truncate it and fetch the rest.
+	// leftToStart means that the plan relied on the next startup to truncate a replica's damage, and refetched
+	// that the broker then fetches the rest. Neither applies once this round has rewritten the log, so the amount
+	// that the brokers must fetch is measured again.
 	anyRewritten := false
 	for _, p := range a.partitions {
 		for _, r := range p.local() {

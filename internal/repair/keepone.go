@@ -9,13 +9,17 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file has the last resort for a partition whose repaired log fails the check. The check
-// refuses a log that another copy contradicts, so the operator keeps one replica, moves the others
-// out of the log dirs, and repairs the partition from that replica alone. The check still runs, and
-// no file is deleted. A replica's Held offsets are those of its intact batches. Its Known offsets also include what
-// compaction has removed, and end where it diverges.
+// Before kafsck installs a repaired log, it checks it against all other copies of the partition, and refuses it if
+// one of them contradicts it. This file has the last resort for that case: the operator keeps one replica, moves
+// the others out of the log dirs, and repairs the partition from that replica alone. The check still runs, and no
+// file is deleted.
+//
+// A Decision is a question for the operator, and each of its Choices is an instruction with commands. A replica's
+// Held offsets are those of its intact batches. Its Known offsets also include what compaction has removed, and
+// end where it diverges from the partition's leader epoch history. Its Dir is nil unless it is in a given log dir.
 
-// offerToKeepOne adds that choice to a decision, if there is another copy to leave out.
+// offerToKeepOne adds that choice to a decision, if there is another copy to leave out and the log dirs are
+// writable.
 func (p *partition) offerToKeepOne(d *Decision) {
 	// A running leader or the quorum decides which copy counts.
 	decidedByCluster := p.RunningLeader >= 0 || p.Name.IsMetadata()
@@ -63,7 +67,8 @@ func (p *partition) replicaToKeep() *replica {
 	return slices.MaxFunc(candidates, func(a, b *replica) int { return cmp.Compare(covered(a), covered(b)) })
 }
 
-// moveApart returns the commands that move directories of the same name into SAVED.
+// moveApart returns the commands that move directories into SAVED, a placeholder for a directory of the operator's
+// choice. They may have the same name, so each gets a subdirectory of its own.
 func moveApart(dirs []string) []advice.Command {
 	if len(dirs) == 0 {
 		return nil
@@ -78,8 +83,9 @@ func moveApart(dirs []string) []advice.Command {
 	return slices.Insert(moves, 0, mkdir)
 }
 
-// repairFromOnly returns the repair that sees no backup and no digest. It is limited to this
-// partition, because the other partitions may need them.
+// repairFromOnly returns the repair command that prefers the kept replica and accepts the loss. It repeats the
+// user's other flags, but omits the backups and the digests (summaries of brokers on other machines), so that they
+// can't contradict the result. It is limited to this partition, because the other partitions may need them.
 func (p *partition) repairFromOnly(kept *replica) advice.Step {
 	plan := p.plan
 	only := advice.Run().Flag("--partition", p.Name.String())

@@ -6,15 +6,17 @@ import (
 	"strings"
 )
 
-// This file decides whether a broker really uses the dynamic settings in the metadata log. A layer
-// is one source of settings, such as the topic's config or server.properties.
+// This file decides whether a broker really uses the dynamic settings in the metadata log. A layer is one source
+// of settings, such as the topic's config or server.properties, and layers lists them in Kafka's order of
+// precedence. The dynamic layers are the config of this broker (FromBroker) and the default for all brokers
+// (FromCluster).
 
 // dynamic reports whether a layer holds settings of brokers from the metadata log.
 func (l layer) dynamic() bool { return l.source == FromBroker || l.source == FromCluster }
 
-// keys returns the keys under which a layer can have a topic's setting. In a dynamic layer,
-// brokers ignore all but the first synonym: log.retention.ms counts, log.retention.hours
-// doesn't (DynamicLogConfig.ReconfigurableConfigs).
+// keys returns the keys under which a layer can have a topic's setting. topics is the setting's name in a topic's
+// config, and synonyms are its names in a broker's config. In a dynamic layer, brokers ignore all but the first
+// synonym: log.retention.ms counts, log.retention.hours doesn't (DynamicLogConfig.ReconfigurableConfigs).
 func (l layer) keys(topics string, synonyms []string) []string {
 	switch {
 	case l.dynamic():
@@ -65,7 +67,9 @@ func (l layers) mayRefuse(key, value string) bool {
 	case "log.retention.bytes":
 		return !isNumber || l.keepsMoreLocally("log.local.retention.bytes", n)
 	case "log.local.retention.ms", "log.local.retention.bytes":
-		// It is compared with a retention that may be in any layer, under any synonym.
+		// The broker refuses a local retention above the total one. If the total is a dynamic setting too, the
+		// cases above compare the two. Otherwise it may be in any layer under any synonym, so any local retention
+		// but the default counts as a possible refusal.
 		total := strings.Replace(key, ".local", "", 1)
 		hasTotal := func(o layer) bool { return o.dynamic() && o.values[total] != "" }
 		return n != asTotal && !slices.ContainsFunc(l, hasTotal)

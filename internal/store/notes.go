@@ -10,9 +10,16 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// A Store has resolved the paths on the command line into targets, each a single file, a partition or a log dir,
+// and has unpacked any archives among them. Its Filter has the flags that select partitions and segments, such as
+// --topic. A stray is a segment file or an archive that was found below a path, outside the regular files of any
+// partition; this is unrelated to Kafka's -stray directories.
+
 // Notes returns notes about inputs and flags that had no effect, so that the user doesn't mistake a
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
+	// These name the clusters that run a newer Kafka than kafsck knows, and the log dirs that are Graylog
+	// journals.
 	notes = slices.Concat(s.newerNotes(), s.journalNotes())
 	for _, a := range s.archives {
 		if n := a.Unpacked.AppleFiles; n > 0 {
@@ -28,6 +35,7 @@ func (s *Store) Notes() (notes []string) {
 		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.foreign))
 	}
 	notes = append(notes, s.fileNotes()...)
+	// properties is the server.properties that was given with --config.
 	if s.properties != nil {
 		for _, p := range s.Unparsed() {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
@@ -39,6 +47,7 @@ func (s *Store) Notes() (notes []string) {
 			}
 		}
 	}
+	// These values of --topic, such as orders-0, name a partition instead of a topic.
 	for _, name := range s.notTopics {
 		notes = append(notes, fmt.Sprintf("--topic %s: no topic here has that name, so it chooses the partition", name))
 	}
@@ -58,6 +67,8 @@ func (s *Store) Notes() (notes []string) {
 // strayNotes names the loose segments and archives below the user's paths that aren't read, because
 // the command doesn't look for such files, or because they are in no partition that the user chose.
 func (s *Store) strayNotes() (notes []string) {
+	// A command that reads segments has already searched for strays. For the others, search now, by file name
+	// alone.
 	left := s.inventory.strays
 	if !s.options.Scope.readsSegments() {
 		left = s.straysByName()
@@ -134,13 +145,14 @@ func (s *Store) targetNote(t *logdir.Target) string {
 			return nothingNew
 		}
 	case p == nil, p.Unread() != nil: // reported when it is read
+	// Issues are the problems that the listing has met with the directory's entries.
 	case len(p.Files()) == 0 && len(p.Issues) > 0:
 		return "the directory has no regular files, so there is nothing to read"
 	case len(p.Files()) == 0:
 		return "the directory is empty, so there is nothing to read"
 	case len(p.Segments) > 0 && len(f.Segments(p.Segments)) == 0:
 		return nothingNew
-	case p.HasName && !f.Match(p.Dir):
+	case p.HasName && !f.Match(p.Dir): // HasName: the directory is named like topic-0
 		return "this partition is read because you named it; --topic and --partition choose only within a log dir"
 	}
 	return ""

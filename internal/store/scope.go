@@ -9,6 +9,16 @@ import (
 // example, a log that was never opened is NotRead, which fails the run, if the command reads all
 // logs. It is NotNeeded if the command only selects some segments. "The answer" is the command's
 // result, and a stray file is a segment file or archive that isn't a regular file of a partition.
+//
+// The readings that aren't obvious from their names:
+//
+//   - Whole: the file was read completely.
+//   - IndexAbsent: a command that only reads indexes found a log with a missing index.
+//   - LogAbsent and IndexAlone: an index has no log. LogAbsent fails the run, whereas IndexAlone is only
+//     mentioned.
+//   - LogUnreadable and LogDamaged: an index couldn't be compared with all of its log.
+//   - EndsOnly: only the beginning and the end of an index were checked.
+//   - BaseInferred: the index was renamed, so its base offset was inferred from its own entries.
 
 // Scope says which files a command is going to read. The store compares it with the files that are
 // actually opened, and gives each file a Reading, which says whether it was read and why not. With
@@ -19,8 +29,8 @@ type Scope struct {
 	LogDepth Reading // Whole, ChecksumsOnly or HeadersOnly
 	Indexes  IndexUse
 
-	// Selects means that the command skips the segments that can't contain its result. Segments
-	// that it couldn't have read still count as left out.
+	// Selects means that the command skips the segments that can't contain its result, so an unopened log is no
+	// fault. A log that is unreadable or absent still counts as left out.
 	Selects bool
 	// Offsets, if not nil, are the only ones on which the answer depends.
 	Offsets *offsets.Span
@@ -99,7 +109,7 @@ type indexFacts struct {
 	expendable bool // as in logFacts
 	// besideNamedLog means that the user named only the log of the segment.
 	besideNamedLog bool
-	baseInferred   bool
+	baseInferred   bool // the file was renamed, and its base offset is inferred
 	noOffsetIndex  bool // the segment has no .index
 }
 
@@ -115,7 +125,7 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 			return LogUnreadable
 		}
 		return NotRead
-	case use == IndexesOptional: // only a wrong base offset could make the answer wrong
+	case use == IndexesOptional: // the other cases don't affect the answer; only baseInferred, below, does
 	case index.state == unreadable:
 		return Unreadable
 	case likeKafka && index.noOffsetIndex:
@@ -137,7 +147,7 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 type orphanFacts struct {
 	kind    logdir.Kind
 	offsets offsets.Span // that the log may have had
-	named   bool
+	named   bool         // the user gave the path of this index
 	// beingDeleted means that a broker has begun to delete or replace the segment.
 	beingDeleted bool
 	// mayBeLeftOver means that a broker may have deleted the log on purpose. It deletes the
@@ -160,6 +170,7 @@ func (sc *Scope) orphanReading(orphan orphanFacts) Reading {
 	return LogAbsent
 }
 
+// useOf returns what the command does with an index of this kind.
 func (sc *Scope) useOf(kind logdir.Kind) IndexUse {
 	likeKafka := sc.Indexes == IndexesVerified || sc.Indexes == IndexEndsVerified
 	if likeKafka && kind == logdir.KindTxnIndex {

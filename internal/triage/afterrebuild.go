@@ -8,8 +8,9 @@ type RebuildRun struct {
 	Needed, Written, Refused bool
 	// Failed means that the exit code isn't 0.
 	Failed     bool
-	LogDamaged bool
-	// Sparse means that some index is intact, but has too few entries.
+	LogDamaged bool // some .log is damaged
+	// Sparse means that some index is intact, but has so few entries that lookups are slow. ReadOnly means that
+	// the files are on a read-only file system.
 	Sparse   bool
 	ReadOnly bool
 	// Archived means that the files to rebuild are in an archive.
@@ -36,6 +37,7 @@ func (r RebuildRun) FollowUp() FollowUp {
 	switch {
 	case r.LogDamaged:
 		return ExamineLog
+	// The files couldn't be replaced in place, but another run can write them to an output directory.
 	case r.ReadOnly && r.InPlace && r.Refused:
 		return WriteFiles
 	case r.Failed:

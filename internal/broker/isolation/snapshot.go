@@ -15,8 +15,8 @@ import (
 // value means that there is no snapshot.
 type Snapshot struct {
 	offset   int64
-	earliest int64           // of the open transactions
-	open     map[int64]int64 // the first offsets, by producer
+	earliest int64           // the lowest first offset of the open transactions
+	open     map[int64]int64 // each open transaction's first offset, by producer id; nil without a snapshot
 }
 
 // NewSnapshot returns the snapshot at an offset with the entries of its producers.

@@ -6,12 +6,16 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
+// A State has a table with one entry for each producer. There may be millions, so the table and the Saved values
+// share entries, and the table copies an entry before it changes it. The table's field changed lists the entries
+// that were set since the last Save.
+
 // Saved is the producer state at one moment, as in a producer snapshot. It stores
 // only the changes since the state was last saved: a broker that recovers many
 // segments writes as many snapshots, each with all producers.
 type Saved struct {
-	before  *Saved
-	changed []*statefile.ProducerEntry
+	before  *Saved                     // the previous save, or nil
+	changed []*statefile.ProducerEntry // the entries that were set since then; all entries if before is nil
 	len     int
 }
 
@@ -20,6 +24,7 @@ func (v *Saved) Len() int { return v.len }
 
 // Save returns the content of a snapshot of the state.
 func (s *State) Save() *Saved {
+	// loadedTable first fills the table from s.loaded, the entries of a snapshot file that weren't needed so far.
 	producers := s.loadedTable()
 	if s.saved != nil && len(producers.changed) == 0 {
 		return s.saved
@@ -38,7 +43,8 @@ func (s *State) Save() *Saved {
 // needn't rebuild their table.
 func (s *State) Holds(v *Saved) bool { return s.saved == v && len(s.producers.changed) == 0 }
 
-// Restore replaces the state with a saved one, which belongs to an offset.
+// Restore replaces the state with a saved one. offset is that of the snapshot: v is the state after all batches
+// below it. The list of open transactions isn't saved, so it is rebuilt from the entries.
 func (s *State) Restore(v *Saved, offset int64) {
 	if !s.Holds(v) {
 		s.producers = newTable(v.len)

@@ -9,6 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// This package simulates how a broker loads a partition at startup. A load is one such simulation, and works on
+// l.dir, an in-memory model of the partition directory. Its result is a Prediction. This file describes why a load
+// fails, in terms of the files as they are on disk now and of findings, the faults that kafsck's checks report.
+
 // Failure is an exception that a broker does not catch, and its cause.
 type Failure struct {
 	*indexfile.KafkaError
@@ -40,9 +44,9 @@ func (p *Prediction) FailsAt(f *finding.Finding) bool {
 	return f.File == p.Failure.File || misleads && inItsIndex
 }
 
-// at adds the file and position to an exception. The file may have been renamed earlier in the
-// simulated startup. If the exception already has a file, or is nil or another error, it is
-// returned unchanged.
+// at turns a Kafka exception into a Failure with a file and position. name and position refer to the model, in
+// which startup may already have renamed the file or split the segment, so at translates them back to the file on
+// disk. If err is already a Failure, is nil or is no Kafka exception, it is returned unchanged.
 func (l *load) at(err error, name string, position int64) error {
 	thrown, isThrown := errors.AsType[*indexfile.KafkaError](err)
 	if _, hasFile := errors.AsType[*Failure](err); hasFile || !isThrown {
@@ -53,7 +57,7 @@ func (l *load) at(err error, name string, position int64) error {
 		failure.File = l.dir.abs(f.origin)
 		failure.origin = f.origin
 		if position >= 0 {
-			failure.Position += f.from // after a split, f is only a part of the original file
+			failure.Position += f.from // after a split, f begins at position f.from of the original file
 		}
 	}
 	failure.Reason = reasonOf(thrown, failure.origin)
@@ -63,7 +67,8 @@ func (l *load) at(err error, name string, position int64) error {
 // reasonOf returns the code of the finding that matches an exception about a
 // file.
 func reasonOf(thrown *indexfile.KafkaError, name string) string {
-	// In the two text files, a NumberFormatException is about the content instead of the name.
+	// A NumberFormatException is about the file's name, except for leader-epoch-checkpoint (epochsName) and
+	// partition.metadata (metadataName), where it is about the content.
 	badNumberInName := thrown.Class == classNumberFormat && name != epochsName && name != metadataName
 	switch {
 	case thrown.Class == classOffsetOverflow:

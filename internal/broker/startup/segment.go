@@ -13,7 +13,7 @@ import (
 // them in the same way. They read the real files, but change only the in-memory model of the
 // directory.
 type segment struct {
-	l      *load
+	l      *load // the simulated loading of the partition; l.dir is the model of its directory
 	base   int64
 	suffix string // suffix of all its files, such as ".swap"
 	log    *file
@@ -35,16 +35,17 @@ func (l *load) openSegment(base int64, suffix string) (*segment, error) {
 	return s, nil
 }
 
-// walk passes the batches of a part of the .log to visit, until visit returns
-// false.
+// walk passes the batches from position from up to position to to visit, until visit returns false. It reads only
+// their headers, and verifies no checksums.
 func (s *segment) walk(from, to int64, visit visitor) error {
 	return s.walkOrSearch(false, from, to, visit)
 }
 
 type visitor = func(h *logsegment.Headers, b *recordbatch.Batch) (more bool, err error)
 
-// walkOrSearch is walk. With search, it imitates a broker that looks for an offset, which in old releases throws at a
-// length that is too small. load.at adds the file and position to such an exception.
+// walkOrSearch implements walk. With search, it imitates a broker that looks for an offset. In Kafka 0.8.1 to
+// 0.10.1, such a search throws at a batch length that is too small, whereas other walks just end there. Kafka's
+// exceptions are returned with the file and position, which load.at adds.
 func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error {
 	r, closeFile, err := s.l.open(s.log)
 	if err != nil {
@@ -78,6 +79,7 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 // it (LogSegment.translateOffset). Since 4.1 the search trusts base offsets and
 // reads a last offset only if necessary, which matters if offsets don't rise.
 func (s *segment) translate(target int64) (position int64, found bool, err error) {
+	// The offset index gives the position at which the search begins.
 	from, err := s.lookup(target)
 	if err != nil {
 		return 0, false, err
@@ -128,6 +130,7 @@ func (s *segment) baseOffset(h *logsegment.Headers, b *recordbatch.Batch) (int64
 // nextOffset returns the offset after the last batch, as a broker finds it with
 // the help of the index (LogSegment.readNextOffset).
 func (s *segment) nextOffset() (int64, error) {
+	// last is the offset of the last index entry, or the base offset if there is none.
 	last, err := s.lastIndexed()
 	if err != nil {
 		return 0, err
@@ -165,6 +168,7 @@ func (s *segment) truncateTo(offset int64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	// f.index is only set for an offset index that the simulated broker has written itself.
 	if f := s.l.dir.files[s.name(extIndex)]; f != nil && f.index != nil {
 		f.index = f.index.truncateTo(offset, s.base)
 	}

@@ -14,6 +14,10 @@ import (
 // A gap between two segments can come from compaction or from a lost file. This file decides which,
 // for one replica. Its weigh functions return no evidence if the gap is normal, evidence with a caveat
 // if a loss is possible, and evidence alone if a loss is proved.
+//
+// A stateBuilder collects what the files of the partition a.p show, and a.dir is its log dir. A piece of evidence
+// is a finding.Claim: a file, what it says, and the highest offset that existed according to it. a.dir.Live means
+// that a broker is running, and a.swaps are the .swap files with which the cleaner replaces segments.
 
 // gap is a range of offsets between the last batch of a segment and the next segment.
 type gap struct {
@@ -25,7 +29,7 @@ func (g gap) last() int64 { return g.after.BaseOffset - 1 }
 
 func (g gap) has(offset int64) bool { return g.first <= offset && offset <= g.last() }
 
-// evidence returns what the name of the next segment shows about the gap.
+// evidence returns what the name of the next segment shows about the gap. because is appended to the text.
 func (g gap) evidence(because string) finding.Claim {
 	return finding.Claim{File: g.after.Log.Path, Says: fmt.Sprintf("it begins at offset %d%s", g.after.BaseOffset, because), LastOffset: g.last()}
 }
@@ -36,9 +40,11 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 	if unended, ok := a.endsTransaction(g); ok {
 		return g.first, []finding.Claim{unended}, ""
 	}
+	// Ignore the offsets that this replica's own cleaner may have reached, and those below the log start offset.
+	// Reach is the offset in cleaner-offset-checkpoint, or the active segment's base if that file can't be read.
 	cleanedTo := int64(0)
 	if c.Policy != PolicyDelete {
-		cleanedTo = c.Reach() // how far this replica's own cleaner may have got
+		cleanedTo = c.Reach()
 	}
 	g.first = max(g.first, cleanedTo, a.logStart())
 	if g.first > g.last() {
@@ -55,8 +61,9 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 // endsTransaction returns the proof that a gap had the marker of a transaction whose records are
 // still there. Compaction removes a marker only after the records.
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
-	// Each of Unended is a producer snapshot after a gap that shows the end of a transaction without a marker. It
-	// proves nothing while a broker is running (Live), or while .swap files are waiting to replace segments.
+	// The caller has collected Unended while it read the log. Each is a producer snapshot after a gap, according
+	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
+	// is running, or while .swap files are waiting to replace segments.
 	for _, claim := range a.known.Unended {
 		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
 			return claim, true
@@ -86,6 +93,8 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 
 // weighCompacted is weigh for a gap above the replica's offset in cleaner-offset-checkpoint.
 func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []finding.Claim, caveat string) {
+	// The cleaner writes its checkpoint only after it has replaced the segments. So the gap counts as normal if
+	// the cleaner may be at work, was interrupted, or has visibly got further than the checkpoint says.
 	if a.dir.Live || a.passUnfinished(cleanedTo) || a.cleanersTraces(g, cleanedTo).any() {
 		return nil, ""
 	}
@@ -94,6 +103,7 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 	switch {
 	case wasHeld: // this replica once had a batch in the gap
 		return []finding.Claim{unreached, held}, ""
+	// A follower copies the gaps of its leader, so the remaining cases ask whether another replica made this one.
 	case a.cleanedElsewhere(g):
 		return nil, ""
 	case a.allCleanersSeen(): // no replica has compacted these offsets
@@ -108,6 +118,9 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 // recorded in its checkpoint.
 func (a *stateBuilder) passUnfinished(cleanedTo int64) bool {
 	return len(a.swaps) > 0 || slices.ContainsFunc(a.p.Leftovers, func(e logdir.Entry) bool {
+		// Leftovers are files with a suffix such as .deleted. A .cleaned log is the cleaner's output. A .deleted
+		// log that is neither below the checkpoint nor below the first segment (a.Start) is one that it has
+		// replaced.
 		replaced := e.File.Suffix == logdir.Deleted && e.File.BaseOffset >= max(cleanedTo, a.Start)
 		ofThePass := replaced || e.File.Suffix == logdir.Cleaned
 		return e.File.Kind == logdir.KindLog && ofThePass
@@ -124,8 +137,10 @@ func (t traces) any() bool { return t.compacted || t.gapped }
 
 // cleanersTraces looks for signs of compaction in the segments on both sides of a gap, from an offset on.
 func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
+	// An empty segment before the gap counts as whole batches that are gone.
 	t.gapped = g.before.Log.Size == 0 && g.before.BaseOffset >= from
 	for _, s := range []*logdir.Segment{g.before, g.after} {
+		// Next is the offset after the segment's last batch.
 		if a.Ends[s.BaseOffset].Next > from && !t.compacted {
 			a.withFile(s.Log, func(log io.ReaderAt, size int64) { t.read(log, size, s.BaseOffset, from) })
 		}
@@ -133,6 +148,7 @@ func (a *stateBuilder) cleanersTraces(g gap, from int64) (t traces) {
 	return t
 }
 
+// read scans the batch headers of one log, whose base offset is base, for signs of compaction from offset from on.
 func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 	expected := base
 	for b, err := range recordbatch.NewScanner(log, size, recordbatch.Options{Base: max(base, 0)}).Headers() {
@@ -169,8 +185,10 @@ func (a *stateBuilder) producerEvidence(g gap) (held finding.Claim, ok bool) {
 	return held, ok
 }
 
-// sequenceJumps replaces producerEvidence if there is no snapshot, as before Kafka 2.8.
-// A check reports gaps in sequences only if the whole log has no sign of compaction.
+// sequenceJumps reports whether the check of the log has found that a producer's sequence numbers jump in the
+// segment after the gap. It replaces producerEvidence if that segment has no snapshot, as before Kafka 2.8.
+// Compaction doesn't explain such a finding, because the check only reports it if the whole log has no sign of
+// compaction.
 func (a *stateBuilder) sequenceJumps(g gap) bool {
 	return g.after.Snapshot == nil && slices.ContainsFunc(a.known.Damage, func(f *finding.Finding) bool {
 		return f.Code == finding.SequenceGap && f.File == g.after.Log.Path
@@ -188,6 +206,8 @@ func (a *stateBuilder) cleanedElsewhere(g gap) bool {
 // allCleanersSeen reports whether the cleaner's checkpoint of every replica is available.
 func (a *stateBuilder) allCleanersSeen() bool {
 	copies := a.dir.Copies(a.p.Dir.Topic, a.ID, a.p.Dir.Partition)
+	// Known means that the KRaft metadata lists the partition's replicas, and Others are the brokers with the
+	// other ones. A Marker is the directory suffix -delete, -future or -stray.
 	if !copies.Known || a.p.Dir.Marker != logdir.NoMarker {
 		return false
 	}

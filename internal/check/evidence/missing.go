@@ -17,6 +17,11 @@ import (
 // range (Missing) stays "open" while evidence for it is collected, such as an index entry or a
 // checkpoint that names an offset in it. The range is closed and reported at the next segment with a
 // .log, or at the end of the partition.
+//
+// A stateBuilder collects what the files of the partition a.p show, and a.dir is its log dir. a.Start and a.End
+// are the first offset in the logs and the one after the last. a.Ends has the end of each log, by base offset:
+// Next is the offset after its last complete batch, and Position the byte after it. A proved loss is added to
+// a.Missing, and a merely possible one to a.Uncertain.
 
 // missing finds the offsets that existed and are gone.
 func (a *stateBuilder) missing() {
@@ -24,7 +29,8 @@ func (a *stateBuilder) missing() {
 		return
 	}
 	if a.p.Dir.IsMetadata() {
-		// The metadata snapshots contain all records before them.
+		// In the KRaft metadata log, only look for a lost end. Its snapshots (Checkpoints) contain all records
+		// before their offset, so nothing below the newest one counts as lost.
 		next := a.End
 		if n := len(a.p.Checkpoints); n > 0 {
 			next = max(next, a.p.Checkpoints[n-1].File.BaseOffset)
@@ -43,6 +49,7 @@ func (a *stateBuilder) missing() {
 			continue
 		}
 		if before == nil {
+			// The leader epochs may show that offsets before the first log are gone.
 			open = a.beginning(s, open)
 		}
 		if before != nil && next < s.BaseOffset {
@@ -55,6 +62,7 @@ func (a *stateBuilder) missing() {
 		before = s
 		next = max(next, end.Next)
 		open = nil
+		// Index entries past the end of this log open a new range.
 		if evidence := a.indexEvidence(s, end); len(evidence) > 0 {
 			open = a.gapAt(end.Next)
 			open.Evidence = evidence
@@ -73,6 +81,7 @@ func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, 
 	}
 	if open == nil {
 		open = &Missing{First: s.BaseOffset, File: a.logAt(s.BaseOffset), Position: -1}
+		// Without compaction, offsets are consecutive, so the loss begins right after the previous log.
 		if next >= 0 && c.Policy == PolicyDelete {
 			open.First = min(open.First, next)
 		}
@@ -136,8 +145,9 @@ func (a *stateBuilder) logAt(base int64) string {
 	return filepath.Join(a.p.Path, logdir.FileName(base, logdir.KindLog))
 }
 
-// tail finishes the gap at the end of the log, for which only other files are
-// evidence.
+// tail looks for lost offsets at the end of the partition, and reports them. No later segment can show such a
+// loss, so the evidence is in indexes, producer snapshots, leader epochs and the log dir's checkpoints. m is the
+// range that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
 func (a *stateBuilder) tail(m *Missing, next int64) {
 	if next < 0 {
 		next = a.firstOffset()
@@ -151,6 +161,7 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 			m.File, m.Position = newest.Log.Path, a.Ends[newest.BaseOffset].Position
 		}
 	}
+	// later adds a file to the evidence if the log end offset that it implies is past the actual end.
 	later := func(file, says string, offset int64) {
 		if offset > max(next, m.First) {
 			m.Evidence = append(m.Evidence, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
@@ -164,6 +175,8 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 	for _, e := range a.Epochs {
 		later(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
 	}
+	// checkpointed returns the checkpoint entries, such as the high watermark, that are past the end. caveat says
+	// why they don't prove a loss, for example because a follower may have truncated its log since.
 	evidence, caveat := a.checkpointed(max(next, m.First))
 	onlyEpochs := m.Evidence != nil && !provedWithoutEpochs && evidence == nil
 	switch {
@@ -183,6 +196,8 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 // ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	watermark := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
+	// This needs a crash (no clean-shutdown marker), a log whose end is undamaged, an entry for the partition in
+	// the checkpoint of the high watermarks, and a topic that may be compacted.
 	crashed := !a.dir.Clean && !a.endsInDamage() && watermark.listed
 	return crashed && a.newest() != nil && a.dir.setup.Compaction(a.p).Policy != PolicyDelete
 }
@@ -230,6 +245,7 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 		return
 	}
 	a.Missing = append(a.Missing, *m)
+	// Proofs maps each file with evidence to the first offset that it proves missing.
 	if a.Proofs == nil {
 		a.Proofs = make(map[string]int64)
 	}
@@ -239,6 +255,7 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 		}
 	}
 	f := m.finding(finding.RecordsMissing)
+	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
 	ignored := a.p.IgnoredLogs(m.First, m.Last)
 	state := "lost"
 	if len(ignored) > 0 {
@@ -248,6 +265,7 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	if n := f.Records(); n > 1 {
 		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
 	}
+	// Only the recovery point of a clean shutdown shows exactly where the log ended.
 	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}

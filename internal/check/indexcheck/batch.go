@@ -2,18 +2,24 @@ package indexcheck
 
 import "math"
 
+// The caller reads a segment's log and describes each batch as a Batch, and finally the whole log as an End. This
+// package compares the entries of the .index, .timeindex and .txnindex with those descriptions. Many fields say
+// how far the log itself can be trusted, so that damage or compaction isn't blamed on an index. A wrapper is a
+// compressed message of format v0 or v1, whose header only has its last offset. A marker is the control batch that
+// ends a transaction.
+
 // Batch is what the checks need to know about a batch of the log.
 type Batch struct {
 	Position, End   int64 // bytes
 	First, Last     int64 // offsets
 	MaxTimestamp    int64
 	Magic           int8
-	AllowsAnyOffset bool   // the cleaner may have indexed any of its offsets, or it is a wrapper that wasn't decoded
+	AllowsAnyOffset bool   // an index entry may have any of its offsets: it is compacted, or an undecoded wrapper
 	Suspect         bool   // its offsets contradict the surrounding batches
 	Unreliable      bool   // its content is wrong, and its header may be wrong too
 	AfterGap        bool   // bytes directly before it could not be read or trusted
 	Incomplete      bool   // records or markers may be missing in the log up to here
-	Abort           *Abort // of an abort marker
+	Abort           *Abort // nil unless the batch is an abort marker
 	Begins          bool   // it is the first batch of a transaction
 	ProducerID      int64
 }
@@ -23,11 +29,15 @@ type Abort struct {
 	ProducerID  int64
 	FirstOffset int64 // of the transaction; −1 if consumers can get no record of it
 	Stable      int64 // last stable offset after the marker; −1 if a recovery may find another
-	Since       int64 // offset from which on the log was read, and isn't deleted
+	Since       int64 // the first offset that was read and isn't below the log start offset
 	After       int64 // offset of the producer's previous marker, −1 if there is none
 	Emptied     bool  // the cleaner has removed all of its records
-	OfLater     bool  // the marker ends a later transaction, and the first one's own marker was in a gap
-	Known       bool  // FirstOffset and Stable are certain: the log was read from its first record on
+	// OfLater means that this marker doesn't belong to the transaction that began at FirstOffset, because its
+	// producer epoch is too high. That transaction's own marker was lost to compaction or damage.
+	OfLater bool
+	// Known means that FirstOffset and Stable are certain: the log is neither damaged nor compacted, and was read
+	// from its first record or from a producer snapshot on.
+	Known bool
 	// LookBack is set if the transaction began in a segment that wasn't read, and that a cleaner
 	// may have compacted. It returns the first offset if that record is still there, or else −1.
 	LookBack func() int64

@@ -24,7 +24,9 @@ type Probe struct {
 	Visit func(*recordbatch.Batch)
 }
 
-// OffsetFits reports whether an entry of an .index fits the log.
+// OffsetFits reports whether an entry of an .index fits the log. The entry may have the first or last offset of
+// the batch at its position (mayBeIndexedAs). It may also have the last offset of a later batch (endsAppend),
+// because Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its last offset.
 func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
 	position := int64(e.Position)
 	return position > 0 && p.batchFits(position, e.Offset, func(header *recordbatch.Batch, _ int64) bool {
@@ -38,6 +40,8 @@ func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
 
 // TimeFits reports whether an entry of a .timeindex fits the batches from a position on. The
 // position must not be after the batch with the entry's offset.
+// The entry must have that batch's largest timestamp, and the batches before it must not have reached that
+// timestamp already (confirmsTime).
 func (p *Probe) TimeFits(e indexfile.TimeEntry, from int64) bool {
 	return p.batchFits(from, e.Offset, func(header *recordbatch.Batch, largestBefore int64) bool {
 		b := Batch{First: header.Offset, MaxTimestamp: header.MaxTimestamp, Magic: header.Magic}

@@ -11,6 +11,9 @@ import (
 // A log that was cut between two batches looks intact, but its indexes may still have entries for
 // the lost batches. This file decides whether such entries prove a loss. A step is the difference
 // between two consecutive entries, in bytes, offsets or time.
+//
+// A slot is the space for one entry in an index file, and a reader's Remainder is the number of bytes after the
+// last whole slot. Kafka preallocates an index with zeros, and trims it to its entries when it closes the segment.
 
 // An entry past the end of a log proves that the log was longer, but garbage
 // points there too. So such an entry counts only if a broker could have written
@@ -20,8 +23,8 @@ const (
 	usualStepOffsets = 1 << 20
 	// latestTimestamp allows for producers that send microseconds.
 	latestTimestamp = 1 << 52
-	// habitSteps is how many wide steps are too many to be chance. The last step
-	// may then be wide, if it is like them.
+	// A step is wide if it is above the usual size. An index with more than habitSteps wide steps evidently has
+	// them by habit, so its last step may be wide too, up to four times the widest earlier one.
 	habitSteps = 8
 )
 
@@ -71,14 +74,19 @@ func (s *offsetSeries) credible() bool {
 // follower truncated (AbstractIndex.truncateToEntries).
 func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (offset int64, ok bool) {
 	last, err := r.Entry(r.Slots() - 1)
+	// The file must be trimmed (its last slot isn't zero), and its last entry must be past the end of the log in
+	// both position and offset.
 	if err != nil || r.Remainder() != 0 || last.Position == 0 || int64(last.Position) < end || last.Offset < next {
 		return 0, false
 	}
 	var all offsetSeries
+	// The Screen compares single entries with the batch headers of the log.
 	screen := Screen{Log: log, LogSize: end, Next: -1}
-	// inLog means that some entry points into the remaining log, and matches that such an entry fits its batch.
+	// inLog means that some entry points into the remaining log, and matches means that such an entry fits its
+	// batch. The index is accepted if no entry points into the log, or if one of them fits.
 	inLog, matches := false, false
 	for e, err := range r.Entries() {
+		// An entry contradicts itself if its position is past the end, but its offset is in the log.
 		if err != nil || int64(e.Position) >= end && e.Offset < next {
 			return 0, false
 		}
@@ -90,7 +98,9 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 		if !matches && e.Offset < next {
 			inLog, matches = true, screen.offsetFits(e)
 		} else if !matches && int64(e.Position) < end {
-			// The end of an append of several batches is lost.
+			// The position is in the log, but the offset isn't. Kafka 2.0 to 4.0.0 index an append of several
+			// batches with its first position and its last offset, so the end of such an append may be lost. The
+			// entry then fits if batches lead from its position to the end of the log.
 			inLog, matches = true, screen.batchFits(int64(e.Position), next-1, func(*recordbatch.Batch) bool { return true })
 		}
 	}
@@ -131,12 +141,15 @@ func TimedOffsetPast(r *indexfile.TimeReader, log io.ReaderAt, end, next, nextBa
 	if _, credible := LastTimedOffset(r); !credible {
 		return 0, false
 	}
+	// Walk the batches and the entries side by side. entry is the next one that has to match its batch.
 	matched := 0
 	entry, _ := r.Entry(matched) // LastTimedOffset has read all entries
 	for b, err := range recordbatch.Headers(log, end, 0) {
 		if err != nil || b.MaxTimestamp > entry.Timestamp {
 			return 0, false
 		}
+		// b comes before the entry's batch. If b already has the last entry's timestamp, that entry belongs to b
+		// and merely has a damaged offset.
 		if entry.Offset > b.LastOffset() {
 			if b.MaxTimestamp == last.Timestamp {
 				return 0, false
@@ -162,8 +175,9 @@ func (x *Offsets) Outlives() bool {
 	valid := x.Layout.Remainder == 0
 	for i, s := range x.states {
 		all.add(x.entries[i].offset, x.entries[i].position)
-		// The entry of an append of several batches may begin in the log.
-		// Its offset is then outside of the segment (offsetRange).
+		// The entry of an append of several batches may have its position in the log and its offset past the end.
+		// Its state is then offsetRange (no offset of the segment). That is accepted if the next entry is pastLog,
+		// which means that both its position and its offset are past the end.
 		straddles := s == offsetRange && i+1 < len(x.states) && x.states[i+1] == pastLog
 		valid = valid && (!s.wrong() || s == pastLog || straddles)
 	}

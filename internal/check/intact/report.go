@@ -2,6 +2,11 @@ package intact
 
 import "github.com/kafsck/kafsck/internal/text/jsonvalue"
 
+// This package reads the usable batches of a log that may be damaged. This file has the types with which it
+// reports the rest: the byte ranges that it left out, and the damaged batches that it healed. To heal a batch is
+// to reconstruct it in memory: by correcting flipped bits ("bit"), by building a new batch from its intact records
+// ("records"), or by undoing a conversion of line endings ("text").
+
 // Reasons for leaving out bytes. For damage, the reason is the code of its finding.
 const (
 	// Duplicate: the same batch was kept from another place.
@@ -50,6 +55,7 @@ type Healable struct {
 	Records int64 `json:"records"`
 }
 
+// add counts a batch that could be healed.
 func (h *Healable) add(e *Entry) {
 	h.Batches++
 	h.Records += e.Records

@@ -5,7 +5,7 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Segment is the place of a log in its partition.
+// Segment is the place of a .log file in its partition: the range of offsets that its batches should have.
 type Segment struct {
 	File string
 	Base int64 // base offset
@@ -15,7 +15,7 @@ type Segment struct {
 	Partition *logdir.Partition
 }
 
-// SegmentOf returns the place of a file with batches, as the names beside it show it.
+// SegmentOf derives the Segment of a file with batches from its name and the names of the other segments in p.
 func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	s := Segment{File: log.Path, Next: -1}
 	name := log.File
@@ -23,12 +23,15 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 		return s
 	}
 	s.Base = name.BaseOffset
-	// A short number as in 2.log was probably chosen by a person, and is not an offset.
+	// Canonical means that the name has 20 digits, as Kafka writes it. Renamed means that kafsck has already
+	// inferred the base offset of a renamed file. Any other number, as in 2.log, was probably chosen by a person
+	// and is not an offset, so the first batch gives the base offset.
 	if !name.Canonical && !name.Renamed {
 		if first, ok := log.FirstOffset(); ok {
 			s.Base = first
 		}
 	}
+	// A file with a suffix such as .deleted or .swap isn't in use as a segment.
 	if name.Suffix != logdir.NoSuffix {
 		return s
 	}
@@ -39,7 +42,8 @@ func SegmentOf(log *logdir.Entry, p *logdir.Partition) Segment {
 	return s
 }
 
-// Batch is what the rules need to know about a batch whose checksum is right.
+// Batch is what this package's checks of offsets and producer sequences need to know about a batch whose checksum
+// is right.
 type Batch struct {
 	Position, End int64 // bytes
 	First, Last   int64 // offsets

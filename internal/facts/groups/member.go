@@ -10,6 +10,10 @@ import (
 // These functions replay the records of consumer, share and streams groups. An apply function stores a
 // record's value in the group or its member, and a drop function handles a tombstone. "Target" and
 // "current" are Kafka's target assignment and current assignment.
+//
+// The records are those of __consumer_offsets. All apply functions have the same parameters, so that the replay
+// can choose one by the record's type: the image (all groups so far), the state of the record's group, the member
+// that its key names, and its decoded value.
 
 const stable = "STABLE"
 
@@ -30,6 +34,7 @@ func applyEpoch(_ *image, s *state, _ *Member, v *message.Message) {
 	s.Epoch = int32(v.Get("epoch").Int)
 }
 
+// dropGroup clears the group's type, members and epochs. Its committed offsets are kept.
 func dropGroup(s *state, _ string) { s.reset("") }
 
 func applyTarget(_ *image, s *state, _ *Member, v *message.Message) {
@@ -109,6 +114,7 @@ func applyStreamsCurrent(_ *image, _ *state, m *Member, v *message.Message) {
 	m.Assigned, m.Revoking = tasksOf(v.Get("activeTasks")), tasksOf(v.Get("activeTasksPendingRevocation"))
 }
 
+// tasksOf converts the tasks of a streams group. A task has no topic, so Topic gets the id of its subtopology.
 func tasksOf(v *message.Value) []TopicPartitions {
 	list := make([]TopicPartitions, len(v.Items))
 	for i := range v.Items {

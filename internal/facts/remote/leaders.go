@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
+// The files of a stopped broker can't show the current state of its cluster. So the operator saves the output of
+// Kafka's tools, and gives it to kafsck with --leaders or --quorum. This file loads that output, and package
+// described parses it.
+
 // LoadLeaders reads the saved output of kafka-topics.sh --describe. It describes the
 // brokers that are running. The path may be a pipe, or "-" for stdin; for "" it returns nil.
 func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
@@ -18,6 +22,7 @@ func LoadLeaders(path string, stdin io.Reader) (*described.Cluster, error) {
 	if leaders == nil {
 		return nil, err
 	}
+	// Saved lets callers recognize output that is older than a broker's last write. It stays zero for a pipe.
 	if info, err := os.Stat(path); err == nil && IsFile(path) {
 		leaders.Saved = info.ModTime()
 	}
@@ -33,6 +38,8 @@ func LoadQuorum(path string, stdin io.Reader) (*described.Quorum, error) {
 // loadAnswer reads the saved output of a Kafka tool from a file, a pipe or stdin, and parses it with read.
 // flag names the option for error messages.
 func loadAnswer[T any](flag, path string, stdin io.Reader, sizeLimit limit.Limit, read func(io.Reader) (*T, error)) (*T, error) {
+	// sizeLimit refuses input that is too large. Open checks the size of a regular file beforehand. The size of a
+	// pipe is unknown, so Drain reads it up to the limit.
 	input := stdin
 	switch {
 	case path == "":
@@ -47,7 +54,7 @@ func loadAnswer[T any](flag, path string, stdin io.Reader, sizeLimit limit.Limit
 	case stdin == nil:
 		return nil, errors.New(flag + ": there is no standard input")
 	}
-	if !IsFile(path) { // only the size of a file is known beforehand
+	if !IsFile(path) {
 		drained, err := sizeLimit.Drain(input)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", flag, path, err)
@@ -67,7 +74,8 @@ func IsFile(path string) bool {
 	return path != packed.Stdin && err == nil && info.Mode().IsRegular()
 }
 
-// IsLeaders reports whether a path is a file for LoadLeaders. It doesn't touch a pipe.
+// IsLeaders reports whether a file begins like the output that LoadLeaders reads. It returns false for a pipe,
+// because looking at it would consume its data.
 func IsLeaders(path string) bool {
 	if !IsFile(path) {
 		return false

@@ -15,11 +15,17 @@ import (
 // kafka-topics.sh --describe). It then gives each copy one of three roles. A Follower can't be elected
 // before it has caught up. A Candidate can, but may lag. An InSync replica can, and must have every
 // committed record.
+//
+// A copy (Replica) is a replica in one of the given log dirs (Local; it has a Dir), a Backup that only supplies
+// batches, or a replica on another machine. The last kind is known from its broker's digest, a file that
+// summarises the segments. Future means a -future directory, the unfinished target of a move between log dirs.
+// Dir.Evidence is what the files of a log dir show, and Live means that its broker is running. p.unclean combines
+// what all sources say about unclean.leader.election.enable.
 
 // Leadership is what is known about who has a partition, and who may lead it.
 type Leadership struct {
-	// Assigned are the brokers with a replica, and Eligible those that are in sync or were
-	// last. Both are nil if unknown, as with ZooKeeper.
+	// Assigned are the brokers with a replica. Eligible are those in the ISR, among the eligible leader replicas
+	// (ELR) or in the last known ELR. Both are nil if unknown, as with ZooKeeper.
 	Assigned, Eligible []int32
 	// RunningLeader is a broker that is running and leads, or is in sync; −1 if none is known.
 	RunningLeader int32
@@ -27,7 +33,8 @@ type Leadership struct {
 	// Outdated means that it was saved before. Omitted means that it lacks the partition, although it has other
 	// partitions of these brokers.
 	Described, Outdated, Omitted bool
-	// StillInSync means that it is outdated because the cluster hasn't noticed the shutdown yet.
+	// StillInSync means that the --leaders file is outdated because it still has a stopped broker in the ISR: the
+	// cluster hadn't noticed the shutdown yet.
 	StillInSync bool
 	// Superseded means that the --leaders file has a later topic of this name.
 	Superseded bool
@@ -80,6 +87,8 @@ func (p *Partition) ledLast(r *Replica) bool {
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
 		p.unclean.add(r.Config.UncleanElection)
+		// A running broker that is in sync counts as the leader, unless the check of its own files (Seen) has
+		// found a problem with this replica.
 		if r.Dir.Evidence.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
@@ -107,7 +116,10 @@ func (p *Partition) assignRoles() {
 	current := p.Described || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
-		// If all brokers died at once, the controller hasn't fenced them; see election.State.MayLead.
+		// knowsEpoch means that the broker's clean-shutdown marker may have its last broker epoch. Without that,
+		// the controller removes the broker from the ELR when it registers again. If all brokers died at once,
+		// however, the controller hasn't fenced them and may elect one regardless, so an offline partition assumes
+		// true.
 		knowsEpoch := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),
@@ -117,6 +129,8 @@ func (p *Partition) assignRoles() {
 			current:        current,
 			uncleanElected: p.unclean.isOn() && p.endOf(r).mayBeUncleanLeader(),
 		}.role()
+		// LastInSync means that the partition is offline until this replica returns, and that its broker has
+		// crashed (isUnprovenLeader), so its log may have lost its end.
 		r.LastInSync = r.Role == verdict.InSync && len(p.Eligible) == 1 && p.isUnprovenLeader(r)
 	}
 }
@@ -125,7 +139,8 @@ func (p *Partition) assignRoles() {
 type candidacy struct {
 	// neverElected means that it is a backup or the target of a move, which Kafka never elects.
 	neverElected bool
-	mayLead      bool
+	// mayLead means that the replica can be elected before it has caught up. It is true if the state is unknown.
+	mayLead bool
 	// offline means that no running leader is known. eligible means that the replica is in the ISR or among
 	// the eligible leader replicas. current means that no replica has made progress since that state.
 	offline, eligible, current bool
@@ -148,11 +163,11 @@ func (c candidacy) role() verdict.Role {
 // logEnd is the end of one replica, beside the state of its partition.
 type logEnd struct {
 	end, highWatermark int64
-	endLost            bool
+	endLost            bool // the log may have gone on past its last intact batch
 	// latestEpoch is the newest one in the replica, and leaderEpoch that of the controller's state.
 	latestEpoch, leaderEpoch int32
 	eligibleReplicas         int
-	// furthest is the highest offset that any replica has reached.
+	// furthest is the highest log end that any replica is known to have had, including records that it has lost.
 	furthest int64
 }
 
@@ -208,15 +223,17 @@ type metadataSources struct {
 func (m metadataSources) coverShutdownOf(stopped int32) bool {
 	missing := func(node int32) bool { return !m.available(node) }
 	otherMissing := func(node int32) bool { return node != stopped && missing(node) }
+	// It is enough to have the copy of the running leader, or those of all other replicas' brokers.
 	if m.available(m.runningLeader) || !slices.ContainsFunc(m.replicas, otherMissing) {
 		return true
 	}
 	return isMajority(len(slices.DeleteFunc(slices.Clone(m.voters), missing)), len(m.voters))
 }
 
-// metadataIsCurrent reports whether the available metadata is as new as the highest high watermark. A crashed
-// broker is still in sync in its own copy of the metadata. If another broker continued without it, its shorter
-// log must not be mistaken for a loss.
+// metadataIsCurrent reports whether the metadata log is available from the only controller, or from the broker
+// whose replica has the highest high watermark. Other copies may be stale: a crashed broker is still in sync in
+// its own copy of the metadata. If another broker continued without it, its shorter log must not be mistaken for a
+// loss.
 func (p *Partition) metadataIsCurrent() bool {
 	furthest := p.Local()[0]
 	for _, r := range p.Replicas {
@@ -246,6 +263,8 @@ func (p *Partition) assignVoterRoles() {
 		votes := mayBeController || slices.Contains(voters, r.Node)
 		r.Role = verdict.Follower
 		r.WatermarkLost = true // no file has the high watermark of the metadata log
+		// SpoilsMetadata matches errors in the log itself, as opposed to its indexes. In both cases Raft may elect
+		// this voter with whatever it has left, so it is treated like an in-sync replica.
 		unprotected := len(voters) == 1 || r.Found(SpoilsMetadata)
 		if votes && unprotected {
 			r.Role = verdict.InSync

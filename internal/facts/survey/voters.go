@@ -24,7 +24,8 @@ type controllerDisk struct {
 	voters map[int32]statefile.UUID
 }
 
-// listing says how the quorum lists the node.
+// listing says how the quorum lists the node. ListedAsIs means that there is nothing to report: the node is a
+// voter with this disk, isn't a new controller, or belongs to a static quorum.
 func (d controllerDisk) listing() facts.VoterListing {
 	listed, isVoter := d.voters[d.node]
 	switch {
@@ -40,6 +41,7 @@ func (d controllerDisk) listing() facts.VoterListing {
 	return facts.ListedAsIs
 }
 
+// isDynamic reports whether any voter has a directory id, which only a dynamic quorum records.
 func isDynamic(voters map[int32]statefile.UUID) bool {
 	for _, id := range voters {
 		if id != statefile.ZeroUUID {
@@ -52,11 +54,15 @@ func isDynamic(voters map[int32]statefile.UUID) bool {
 // reportNonVoters adds the controllers to the report that the quorum doesn't list with their current disk.
 func (c *Cluster) reportNonVoters() {
 	for _, d := range c.Report.Dirs {
+		// d.Evidence is what the log dir's files show. Meta is its meta.properties, and broker.Configured means
+		// that a server.properties was given that names this log dir.
 		meta := d.Evidence.Meta
 		broker := &d.Evidence.Broker
 		if meta == nil || meta.DirectoryID == nil || !holdsMetadataLog(d) {
 			continue
 		}
+		// d.New means that no file shows that a node has run on this log dir. BootstrapsTopics means that kafsck
+		// rebuild-metadata has prepared it to begin a new metadata log, so it doesn't count as a replaced disk.
 		disk := controllerDisk{
 			node:          d.Evidence.Node(),
 			directoryID:   *meta.DirectoryID,

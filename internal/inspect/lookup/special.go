@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
+// A lookup (l) finds the record for an offset or a timestamp in a partition's files, as a broker would. Its result
+// has the Target that was asked for, the segments that were searched (Walks), and the record (Found).
+// Partition.LogStart is the first offset on this disk that a consumer can read.
+
 // Special is a timestamp with a meaning of its own in a ListOffsets request. The values are
 // Kafka's (ListOffsetsRequest), and the names are those of kafka-get-offsets.sh.
 type Special int8
@@ -55,6 +59,8 @@ func (l *lookup) resolve() (err error) {
 
 // earliest returns the log start offset, which may be in remote storage.
 func (p *Partition) earliest() int64 {
+	// p.Segments may be a single .log that the user named, whereas p.listing is the whole directory. The start in
+	// remote storage (Tiered) only applies if the lookup begins with the directory's first segment.
 	isFirstSegment := p.Segments[0].BaseOffset == p.listing.FirstBase()
 	if bounds := p.store.Bounds(p.listing); bounds.Tiered() && isFirstSegment {
 		return bounds.LogStart
@@ -66,6 +72,8 @@ func (p *Partition) earliest() int64 {
 // last batch begins a new segment there.
 func (l *lookup) logEnd() (int64, error) {
 	p := l.partition
+	// Search the newest segment for an offset that can't exist, which returns its last offset. That search isn't
+	// part of the answer, so it is removed from the result.
 	last, err := l.walkOffset(&p.Segments[len(p.Segments)-1], math.MaxInt64)
 	l.result.Walks, l.result.Found = nil, nil
 	return max(last+1, p.LogStart), err
@@ -78,6 +86,7 @@ func (l *lookup) maxTimestamp() (largest int64, err error) {
 		if err != nil {
 			return 0, err
 		}
+		// For a segment without timestamps, largestTimestamp falls back on the file's modification time.
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)
 		}

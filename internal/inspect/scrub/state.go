@@ -36,13 +36,14 @@ type record struct {
 	// Size and Modified describe the file when it was read.
 	Size     int64 `json:"Size"`
 	Modified int64 `json:"Modified"`
-	// Verified is when its last full verification began, 0 if it could not be read;
-	// Read is when its newest part was read.
+	// Verified is when the last verification from the start of the file began, 0 if the file could not be read.
+	// Read is when the file was last read. That may be later, because a run can read just what was appended since.
 	Verified int64 `json:"Verified"`
 	Read     int64 `json:"Read"`
 	// Active means that the broker was writing to it.
 	Active bool `json:"Active"`
-	// Errors and Warnings are the numbers of open findings.
+	// Errors and Warnings count the findings of the last read. Segment has the checksums of the batches read so
+	// far, by which replicas are compared, and the position at which the next read continues.
 	Errors   int64           `json:"Errors"`
 	Warnings int64           `json:"Warnings"`
 	Segment  *digest.Segment `json:"Segment"`
@@ -68,8 +69,8 @@ type state struct {
 	runs    *runs
 }
 
-// openState opens the state directory. damaged is the number of records that were
-// lost, because their lines have changed.
+// openState opens the state directory, and fails if another run has it open. sources are the paths to be verified.
+// damaged is the number of records that were dropped because their lines are corrupt.
 func openState(path string, sources []string) (_ *state, damaged int, err error) {
 	dir, err := place.OpenState(path, sources...)
 	if err != nil {

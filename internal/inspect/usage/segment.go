@@ -13,8 +13,8 @@ import (
 // segment is one segment, with the values that determine when it is deleted.
 type segment struct {
 	*logdir.Segment
-	bytes int64 // allocated, of all its files
-	size  int64 // of its batches
+	bytes int64 // disk space allocated to all its files
+	size  int64 // bytes of the batches in its .log
 	// end is the offset after its last one: the base offset of the next segment, or
 	// endOfLog for the active segment.
 	end     int64
@@ -24,7 +24,8 @@ type segment struct {
 	codecs []string
 	// codecsSampled means that more batches follow, which may have other codecs.
 	codecsSampled bool
-	// inherited means that the segment has expired by the broker's retention settings, but not by the topic's own.
+	// inherited means that the segment has only expired by retention settings that the topic inherits from the
+	// broker. By the settings in the topic's own config, it would still be kept.
 	inherited bool
 }
 
@@ -44,6 +45,8 @@ func newSegment(s *logdir.Segment) (segment, error) {
 	})
 	g.codecsSampled = read < g.size
 	if err == nil {
+		// Retention goes by the last entry of the time index, or else the largest timestamp of the batches, or
+		// else the file's modification time.
 		g.largest, err = retention.Largest(s)
 	}
 	return g, err

@@ -13,6 +13,10 @@ import (
 // To verify the repair of a compacted log, the check of the keys compares each key's latest value
 // in the repaired log and in the copies that it was made from (together k.all). This file supplies
 // the records for that check, with keys and values reduced to hashes.
+//
+// walk reads the logs side by side, and passes one row at a time. A row has each log's version of the same batch,
+// or nil; the versions can differ because compaction has removed different records. A set is a bit set of logs. A
+// log's ledger has the outcomes of its transactions according to its own markers.
 
 // records reads all copies side by side, and yields each record that has a key and is committed in
 // any copy, in offset order. Each record is yielded once, with the set of copies that have it.

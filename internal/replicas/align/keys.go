@@ -6,6 +6,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// To compare compacted replicas, kafsck must tell a record that compaction removed from one that was lost.
+// Compaction only removes a value after a later record of the same key. This file follows chosen records through a
+// log, to find out whether such a later record exists.
+
 // key is the hash of a record's key, as in the log cleaner's offset map. A collision can hide a
 // loss, but can't cause a false report of one.
 type key uint64
@@ -80,6 +84,7 @@ func (f *keyTracker[Note]) apply(k key, w write[Note]) {
 	// A write is overtaken if one with a higher offset was committed first. Its transaction may
 	// have more writes of this key, so the winner must be remembered.
 	overtaken := false
+	// From here on, old is the write with the lower offset, and w the winner.
 	if old, known := f.latest[k]; known {
 		overtaken = old.offset > w.offset
 		if overtaken {

@@ -25,8 +25,9 @@ import (
 // id can't be read.
 var Unreadable = statefile.UUID{0xff}
 
-// NameOf returns the name of a partition in use, with its topic id if
-// partition.metadata has one. A crash can leave an empty file.
+// NameOf returns the name of a partition in use, with its topic id if partition.metadata has one. An empty
+// partition.metadata, which a crash can leave, counts as having no id instead of as damaged. The error is set if
+// the file exists but can't be read.
 func NameOf(p *logdir.Partition) (Name, error) {
 	id := p.TopicID()
 	if id.Damaged() && id.Size > 0 {
@@ -65,12 +66,15 @@ func (h *Header) SameBroker(o *Header) error {
 	if h.BrokerID != o.BrokerID && h.BrokerID >= 0 && o.BrokerID >= 0 {
 		return fmt.Errorf("%s belongs to broker %d, but %s to broker %d", h.Dirs[0], h.BrokerID, o.Dirs[0], o.BrokerID)
 	}
+	// An unknown id is "" or −1, so max picks the known one.
 	h.ClusterID, h.BrokerID = max(h.ClusterID, o.ClusterID), max(h.BrokerID, o.BrokerID)
 	return nil
 }
 
 // Of makes the digest of a partition by reading all of it, as it was at one moment.
 func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition, err error) {
+	// A view keeps the partition's files open, so that a running broker's renames and deletions don't affect it.
+	// Its Unread method returns the errors of files that couldn't be read.
 	err = p.View(ctx, func(v *logdir.View) error {
 		if err := v.Unread(); err != nil {
 			return err
@@ -88,6 +92,7 @@ func Of(ctx context.Context, s *store.Store, p *logdir.Partition) (d *Partition,
 				return fmt.Errorf("%s: %w", logs[i].Path, err)
 			}
 		}
+		// Join combines the digests of the segments with the partition's leader epochs and checkpointed offsets.
 		if d, err = Join(s, v.Partition, logs, segments); err == nil {
 			d.ReadAt = time.Now().UnixMilli()
 		}
@@ -106,9 +111,11 @@ func Absent(ctx context.Context, s *store.Store, d *logdir.Dir, found map[Name]b
 	if len(list) == 0 {
 		return nil
 	}
+	// d.Absent returns an empty listing, with the path that the directory would have.
 	partition := func(n Name) *logdir.Partition {
 		return d.Absent(logdir.PartitionDir{Topic: n.Topic, Partition: n.Number})
 	}
+	// Await polls the condition for about a second, and only while a broker is running.
 	allAppeared := partition(list[0]).Await(ctx, func() bool {
 		list = slices.DeleteFunc(list, func(n Name) bool {
 			_, err := os.Lstat(s.FS().Actual(partition(n).Path))

@@ -14,6 +14,12 @@ import (
 // groups the runs that belong to one partition, by checksums, offsets and producer sequences. A run is
 // torn if an incomplete batch follows it. Its from and to are byte positions, first and last are offsets, and
 // head and tail are the sequences of its producers at its beginning and its end.
+//
+// A source is one of the scanned images or files, and a sector has 512 bytes. A group is a set of runs that are
+// known to belong together; its beginning and ending are the runs with its lowest and highest offsets. expected
+// returns the offset after the last one of a run or group. compareProducers returns producerContinues if a
+// producer's sequence continues from one run into the other, unknown if they share no producer, and otherwise a
+// contradiction.
 
 // link finds out which runs belong to one partition.
 func (f *finder) link(ctx context.Context) error {
@@ -27,6 +33,8 @@ func (f *finder) link(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		// The file system may have stored the batch after r in two pieces. joinCutBatch looks for the second piece
+		// just before another run, next.
 		joined, next, err := f.joinCutBatch(r)
 		if err != nil {
 			return err
@@ -60,7 +68,8 @@ func (f *finder) link(ctx context.Context) error {
 // header after which a producer continues its sequence.
 func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	size := b.from - a.to
-	// At a sector boundary, another file may follow a. maxCut is the size of the largest batch to consider.
+	// If a ends at a sector boundary, the bytes after it may just be another file. maxCut is the size of the
+	// largest batch to consider.
 	if a.source != b.source || a.to%sector == 0 || size > maxCut || b.first <= a.last {
 		return false, nil
 	}
@@ -83,6 +92,8 @@ func (f *finder) damagedBetween(a, b *run) (bool, error) {
 		return false, err
 	}
 	// If the checksum fits all bytes up to b, they are one batch with a wrong length.
+	// sumOf returns the CRC table for the batch's format, and the position in the batch at which the checksum
+	// starts.
 	s := sumOf(&between)
 	return crc32.Checksum(data[s.start:], s.table) == between.CRC, nil
 }
@@ -115,7 +126,10 @@ func (f *finder) joinConsecutive(by evidence) {
 	all := f.groups.all()
 	begin, end := make(map[int64][]*group), make(map[int64][]*group)
 	for _, g := range all {
-		// A file begins at a sector boundary, but its first batch may seem to begin a few bytes away from it.
+		// A file begins at a sector boundary, but its first batch may seem to begin a few bytes away from it. Up
+		// to zerosAtEnds (7) bytes after the boundary are accepted. So are up to 16 bytes before it, because the
+		// checksum doesn't cover the start of a batch, so bytes of another file can pass for it
+		// (mayHaveForeignOffset).
 		if from := g.beginning.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
 			begin[g.first] = append(begin[g.first], g)
 		}

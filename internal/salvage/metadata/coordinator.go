@@ -12,8 +12,8 @@ import (
 // When the cluster's metadata is rebuilt, the records of __consumer_offsets and __transaction_state
 // give two clues: how many partitions these topics had, and which producer ids were allocated.
 
-// Key is a group or a transactional id, and the partition in which its coordinator
-// stores it: hash modulo the number of partitions.
+// Key is the hash of a group id or a transactional id, and the partition in which its records were found. Kafka
+// chooses that partition as the hash modulo the number of partitions.
 type Key struct {
 	hash      int32
 	partition int32
@@ -24,6 +24,7 @@ type Key struct {
 // haven't written a record yet.
 func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error {
 	seen := map[string]bool{}
+	// The reader decodes all records of the topic, and calls reader.Record for each.
 	reader := topiclog.Reader{Topic: topics.ConsumerOffsets, Last: topiclog.All}
 	if p.Dir.Topic == topics.TransactionState.String() {
 		reader.Topic = topics.TransactionState
@@ -49,6 +50,7 @@ func (d *LogDir) readCoordinator(ctx context.Context, p *logdir.Partition) error
 			}
 		}
 	}
+	// A view keeps the partition's files open while they are read.
 	return p.View(ctx, func(v *logdir.View) error { return reader.Read(ctx, v, v.Logs()) })
 }
 
@@ -67,6 +69,8 @@ func hashOf(s string) int32 {
 // partitionsOf returns how many partitions one of Kafka's internal topics has. The
 // log dirs may lack the highest partitions, so the number must be one with which
 // each key is in the partition where its coordinator looks for it.
+// For example, a key with hash 123 in partition 23 fits 25, 50 or 100 partitions. Kafka's default of 50 wins if it
+// fits, and otherwise the smallest number that does. atLeast is the lower limit, and the result if nothing fits.
 func partitionsOf(keys []Key, atLeast int32) int32 {
 	const usual, most = 50, 10_000 // offsets.topic.num.partitions
 	fits := func(n int32) bool {

@@ -6,11 +6,15 @@ import (
 	"slices"
 )
 
+// When a cluster's KRaft metadata is lost, this package rebuilds it from the brokers' log dirs. This file finds
+// the topics by grouping the partition directories (each a Replica) by their topic id. A stray directory is one
+// that its broker has renamed with the suffix -stray, because the metadata didn't assign it to that broker.
+
 // found is a topic whose partition directories were found in the brokers' log dirs.
 type found struct {
 	name       string
 	id         UUID
-	partitions map[int32][]*Replica // replicas by node
+	partitions map[int32][]*Replica // by partition number; the replicas are sorted by node id
 }
 
 // directories counts the topic's directories: those without the suffix -stray, and all of them.
@@ -60,7 +64,8 @@ func gather(dirs []*LogDir) []*found {
 	topics := slices.Collect(maps.Values(byID))
 	for _, f := range topics {
 		for number, replicas := range f.partitions {
-			// Keep one directory per node: the most usable one (rank), and among those the longest.
+			// Keep one directory per node. rank prefers one in use to a stray one, and that to one that the broker
+			// can't load. Among equals, the longest log wins.
 			slices.SortStableFunc(replicas, func(a, b *Replica) int {
 				return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(b.rank(), a.rank()), cmp.Compare(b.LogEnd, a.LogEnd))
 			})
@@ -76,6 +81,7 @@ func gather(dirs []*LogDir) []*found {
 // preferred orders topics with the same name. There are several if a topic was
 // deleted and created again while a broker was down, or if its directories became
 // stray. The one that the brokers used last comes first.
+// It is taken to be the one with the most directories in use, then the most directories, then the most records.
 func (f *found) preferred(o *found) int {
 	inUse, all := f.directories()
 	otherInUse, otherAll := o.directories()

@@ -14,6 +14,10 @@ import (
 	"time"
 )
 
+// This file unpacks a zip archive into a scratch directory, so that kafsck can read the Kafka files in it. An
+// unpacker handles one input: u.file is nil if that is a pipe, u.write stores a scratch file, and u.add unpacks
+// one member. A refusal is an error about an archive that may be intact, but that kafsck doesn't unpack.
+
 func isZip(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("PK\x03\x04")) || bytes.HasPrefix(head, []byte("PK\x05\x06"))
 }
@@ -40,7 +44,8 @@ func (u *unpacker) zip(content io.Reader) error {
 	return u.zipMembers(f, size)
 }
 
-// zipInput bounds the list of members, which archive/zip reads whole.
+// zipInput fails once more than left bytes were read. archive/zip reads the whole list of members into memory when
+// it opens an archive, so this limits the memory that a huge list can take.
 type zipInput struct {
 	r    io.ReaderAt
 	left int64
@@ -59,7 +64,7 @@ func (u *unpacker) zipMembers(r io.ReaderAt, size int64) error {
 	if err != nil {
 		return err
 	}
-	in.left = math.MaxInt64
+	in.left = math.MaxInt64 // the list is read, and the limit doesn't apply to the members' content
 	const methodBzip2 = 12
 	archive.RegisterDecompressor(methodBzip2, func(r io.Reader) io.ReadCloser { return io.NopCloser(bzip2.NewReader(r)) })
 	for _, f := range archive.File {
