@@ -15,8 +15,12 @@ import (
 
 // An old index can differ from the rebuilt one and still be valid, for example because the broker used
 // another index.interval.bytes. This file decides which old indexes are really damaged, since
-// Options.OnlyDamaged replaces only those. In an Index, Before describes the old file, or is nil if there
-// is none.
+// Options.OnlyDamaged replaces only those.
+//
+// A partitionRun rebuilds the indexes of one partition. A Plan is its result for one segment, and has an Index in
+// Files for each rebuilt index. In an Index, Entries and Bytes describe the rebuilt file, and Before describes the old
+// file, or is nil if there is none. plan.Findings are the faults of the old indexes. plan.Damage is the place in the
+// log at which a broker's recovery would stop, or nil.
 
 // checkOld checks the existing indexes of a segment as sanity-check does, and marks the damaged
 // ones in the plan. It skips an index that is identical to the rebuilt one.
@@ -38,6 +42,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 			return err
 		}
 		plan.Findings = checked.Faults()
+		// Unsupported means that the file may be in the format of a newer Kafka.
 		if i := slices.IndexFunc(plan.Findings, func(f finding.Finding) bool { return f.Code == finding.Unsupported }); i >= 0 {
 			return fmt.Errorf("%s: %s", plan.Findings[i].File, plan.Findings[i].Message)
 		}
@@ -53,6 +58,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 	}
 	for i := range plan.Files {
 		x := &plan.Files[i]
+		// Sparse means that the old .index is intact, but has no entry for long parts of the log.
 		x.Sparse = sparse && x.Kind == indexfile.Offset && x.Before != nil && x.Entries > x.Before.Entries
 		if err := run.markIfDamaged(plan, x); err != nil {
 			return err
@@ -76,7 +82,7 @@ func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 	case missing:
 		// An index without entries isn't needed, except for the .index of a log that has data.
 		x.Damaged = x.Bytes > 0 || x.Kind == indexfile.Offset && plan.LogBytes > 0
-	case plan.Fault(x) != nil:
+	case plan.Fault(x) != nil: // one of plan.Findings is about this file
 		x.Damaged = true
 	case x.Kind == indexfile.Txn:
 		return run.checkInPartition(plan, x)
@@ -101,11 +107,14 @@ func (run *partitionRun) stillOpen(plan *Plan) bool {
 }
 
 // checkInPartition marks a file as damaged if a check of the whole partition finds a fault in it.
-// Some faults, such as a missing aborted transaction, can't be seen in one segment alone.
+// Some faults, such as a missing aborted transaction, can't be seen in one segment alone. The check reads only the
+// batch headers, and runs once: run.faults keeps its findings by file name.
 func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 	if run.faults == nil {
 		faults := map[string][]finding.Finding{}
 		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
+			// A missing .txnindex entry counts even if it is only a note. A finding that says "could not check"
+			// (Unchecked) doesn't count.
 			fault := f.Severity > finding.Info || f.Code == finding.TxnIndexEntryMissing
 			if name := filepath.Base(f.File); fault && !f.Code.Unchecked() {
 				faults[name] = append(faults[name], *f)
@@ -124,7 +133,8 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 }
 
 // withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged
-// would not have replaced any of its indexes anyway.
+// would not have replaced any of its indexes anyway. A segment is refused if its log is damaged, if the entries don't
+// fit into the index, or if the transactions before it are unknown. s is the result of reading its log.
 func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
 	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
@@ -133,7 +143,7 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 		return
 	}
 	if plan.Damage != nil {
-		plan.Spared = true
+		plan.Spared = true // the indexes were left alone, although they could not be checked completely
 		plan.Notes = append(plan.Notes, fmt.Sprintf("the log is damaged or preallocated at position %d, so not all index entries could be checked. To check the log, run kafsck status", plan.Damage.Position))
 	}
 	plan.Err = nil

@@ -9,6 +9,7 @@ import (
 // orderCheck finds the first batch of a log whose offsets are out of place. No checksum covers
 // the base offset of a batch, so a broker's recovery usually accepts it, and indexes it.
 type orderCheck struct {
+	// walk judges the offsets of each batch by those of its neighbours.
 	walk *logcheck.Walk
 	// pending is the header of the latest batch, which is checked once the next header is known. At a
 	// gap in the offsets, the walk needs both, and would otherwise read the next one from the file.
@@ -17,6 +18,8 @@ type orderCheck struct {
 	fault   *finding.Finding
 }
 
+// newOrderCheck returns the check for the log that s reads, from position 0 on. The walk asks mayBeCompacted whether
+// the partition's settings or files allow gaps in the offsets.
 func (run *partitionRun) newOrderCheck(s *scan) *orderCheck {
 	mayBeCompacted := func() bool { return run.store.Compaction(run.partition).Possible() }
 	segment := logcheck.SegmentOf(s.segment.Log, run.partition)
@@ -44,6 +47,8 @@ func (c *orderCheck) end() *finding.Finding {
 	return c.fault
 }
 
+// checkPending checks the pending batch, given the one after it, which is nil at the end of the log. Before the first
+// batch, pending is empty.
 func (c *orderCheck) checkPending(next *recordbatch.Item) {
 	if c.fault == nil && c.pending.IsBatch() {
 		c.fault = c.walk.Batch(&c.pending.Batch, next)

@@ -19,9 +19,9 @@ type probe struct {
 	first          int64 // offset of the first record, −1 unknown
 	last           int64 // offset of the last record, −1 unknown
 	marker         recordbatch.ControlType
-	hasMarker      bool // the batch holds an end-of-transaction marker
-	hasKRaftRecord bool // the batch has a KRAFT_VERSION or KRAFT_VOTERS control record
-	coordinator    int32
+	hasMarker      bool              // the batch holds an end-of-transaction marker
+	hasKRaftRecord bool              // the batch has a KRAFT_VERSION or KRAFT_VOTERS control record
+	coordinator    int32             // the coordinator epoch in that marker
 	faults         []finding.Finding // nil for a healthy batch
 	lastDisproved  bool              // the header's last offset is smaller than a record's
 }
@@ -29,14 +29,14 @@ type probe struct {
 // prober decodes batches. Each worker has one.
 type prober struct {
 	file    string
-	depth   Depth // below the depth Records, only control batches are decoded
+	depth   Depth // Records decodes every batch; the other depths decode only control batches
 	decoder recordbatch.Decoder
 }
 
 // check checks a batch by itself: its attributes, counts and records.
 func (p *prober) check(b *recordbatch.Batch, out *probe) {
 	*out = probe{first: -1, last: -1, records: 1}
-	// This is a fast path for the common batch with one valid record.
+	// This is a fast path for the common batch with one valid record, which Single returns.
 	if p.depth == Records && b.LastOffsetDelta == 0 && b.Attributes.Unknown() == 0 && !b.IsControl() {
 		if r := p.decoder.Single(b); r != nil && r.Offset == b.Offset && r.Offset >= 0 && r.Timestamp == b.MaxTimestamp {
 			out.first, out.last = r.Offset, r.Offset
@@ -64,6 +64,7 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 		out.fault(p, b, finding.BatchUnknownAttributes, "the attributes are %#04x, but no version of Kafka uses the bits %#04x", uint16(b.Attributes), uint16(unknown))
 	}
 	if b.LastOffsetDelta < 0 {
+		// The batch ends before it begins. NoRecord says that no record was decoded.
 		out.add(*logcheck.HeaderEndsEarly(p.file, b, logcheck.NoRecord))
 		out.lastDisproved = true
 	} else if p.depth != Records && int64(b.Count) > int64(b.LastOffsetDelta)+1 {
@@ -75,8 +76,9 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	d := &p.decoder
 	d.Reset(b)
+	// before is the offset of the previous record, and newest the largest timestamp so far.
 	before, newest := int64(logcheck.NoRecord), int64(math.MinInt64)
-	checkTime := b.Magic >= 1
+	checkTime := b.Magic >= 1 // format v0 has no timestamps
 	out.records = 0
 	for d.Next() {
 		r := d.Record()
@@ -89,6 +91,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		before = r.Offset
 		newest = max(newest, r.Timestamp)
 		out.records++
+		// In the formats v0 and v1, each message within a compressed one (the wrapper) has its own magic and checksum.
 		if r.Legacy {
 			checkTime = checkTime && r.Magic == 1
 			if !r.Valid() && b.Codec() != recordbatch.CodecNone {
@@ -113,6 +116,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	if p.reportDecodeError(b, d.Err(), out) {
 		return
 	}
+	// The header's last offset must not be below that of the last record.
 	if f := logcheck.HeaderEndsEarly(p.file, b, before); f != nil && !out.lastDisproved {
 		out.add(*f)
 		out.lastDisproved = true
@@ -146,6 +150,7 @@ func (p *prober) reportDecodeError(b *recordbatch.Batch, err error, out *probe) 
 // control checks one control record.
 func (p *prober) control(b *recordbatch.Batch, r *recordbatch.Record, out *probe) {
 	c, err := recordbatch.ParseControl(r)
+	// The types in this range are KRaft's control records, whose values are Kafka protocol messages.
 	if err == nil && c.Type >= recordbatch.ControlLeaderChange && c.Type <= recordbatch.ControlKRaftVoters {
 		_, err = message.ReadControl(int16(c.Type), r.Value)
 		// An unknown version may be valid.
@@ -174,7 +179,8 @@ func (o *probe) fault(p *prober, b *recordbatch.Batch, code finding.Code, format
 	return o.add(f)
 }
 
-// add adds a fault, or counts it in an earlier one with the same code.
+// add adds a fault, or counts it in an earlier one with the same code. It sets f.Broker, the text that says what a
+// broker does about such a fault.
 func (o *probe) add(f finding.Finding) *finding.Finding {
 	f.Broker = batchConsequence[f.Code]
 	for i := range o.faults {

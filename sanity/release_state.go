@@ -12,7 +12,8 @@ import (
 
 // This file reports the directory names and the small files, such as meta.properties, that the Kafka
 // release named by the user would refuse. A nil *release means that none was named. A marker is the
-// ending -delete, -future or -stray of a partition directory.
+// ending -delete, -future or -stray of a partition directory. A finding's field Broker says what the broker does
+// about the fault.
 
 // markerReleases are the releases that know a marker of a partition directory.
 // To others the name is invalid (Log.parseTopicPartitionName).
@@ -36,7 +37,7 @@ func (r *release) refusesMarker(m logdir.Marker) bool {
 }
 
 // refusedName returns the finding for a directory whose name the release
-// refuses.
+// refuses. what describes the unknown part of the name, and known are the releases that accept it.
 func (r *release) refusedName(path, what string, known kafkaversion.Range) finding.Finding {
 	f := finding.At(finding.FileName, path)
 	f.Severity = finding.Error
@@ -47,10 +48,10 @@ func (r *release) refusedName(path, what string, known kafkaversion.Range) findi
 
 // metaRules are what releases require of a well-formed meta.properties.
 var metaRules = []struct {
-	releases kafkaversion.Range
-	misses   func(*statefile.MetaProperties) bool
-	what     string
-	source   string
+	releases kafkaversion.Range                   // those that have the rule
+	misses   func(*statefile.MetaProperties) bool // reports whether the file breaks it
+	what     string                               // the message; %s is the name of the release
+	source   string                               // where Kafka's code has the rule
 }{
 	{
 		kafkaversion.Range{From: kafkaversion.Version{0, 9}, Until: kafkaversion.Version{2, 8}},
@@ -106,11 +107,12 @@ func (r *release) quorumState(report *report, path string, q *statefile.QuorumSt
 	report.add(f)
 }
 
-// metadataVersions accept a partition.metadata with another version than 0, as
-// later releases may write it (PartitionMetadataReadBuffer).
+// metadataVersions are the releases that accept a partition.metadata with another version than 0, as
+// later releases may write it (PartitionMetadataReadBuffer). This is unrelated to the feature metadata.version.
 var metadataVersions = kafkaversion.Since(3, 7)
 
-// partitionMetadata reports a version that the release does not accept.
+// partitionMetadata reports a version that the release does not accept. A release that is too old to read
+// partition.metadata at all ignores the file.
 func (r *release) partitionMetadata(report *report, path string, m *statefile.PartitionMetadata) {
 	if r == nil || m.Version == 0 || metadataVersions.Has(r.version) || !releaseReads(logdir.KindPartitionMetadata, r.version) {
 		return

@@ -11,7 +11,7 @@ import (
 )
 
 // wantedReplicas has, for each broker, the partitions whose directories the operator should copy
-// to this machine.
+// to this machine, so that a repair can compare the replicas or restore records from them.
 //
 // An offline partition needs all of its other replicas. They may have left the ISR at different
 // times, and the output of kafka-topics.sh doesn't show which one has the most records.
@@ -25,8 +25,10 @@ func (w wantedReplicas) add(partition string, nodes ...int32) {
 
 func (w wantedReplicas) nodes() []int32 { return slices.Sorted(maps.Keys(w)) }
 
-// copyStep returns the step that copies the directories into FETCHED. purpose continues its first
-// sentence. The brokers needn't stop, because a repair only takes complete batches.
+// copyStep returns advice for the operator: an instruction, with the mkdir and scp commands that copy the
+// directories. FETCHED (a new local directory), LOGDIR and BROKERn are placeholders that the operator replaces.
+// purpose continues the instruction's first sentence, as in "restore the records". The brokers needn't stop, because
+// a repair only takes complete batches.
 func (w wantedReplicas) copyStep(purpose string) advice.Step {
 	nodes := w.nodes()
 	mkdir := advice.Run("mkdir", "-p")

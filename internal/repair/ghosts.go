@@ -12,6 +12,9 @@ import (
 
 // A "ghost" is a transaction that has ended, but that a producer snapshot still lists as open. A broker
 // that loads the snapshot blocks read_committed consumers at that transaction.
+//
+// The receiver p holds the repair plan for one partition, and r is one of its replicas. r.Findings are the faults that
+// the check has found in it, and r.Listing has its files.
 
 // planGhosts plans to mark the ghosts as closed in the snapshot. Unlike rebuilding the snapshot from the
 // log, this works if the last batch is incomplete, and keeps the producers whose batches were compacted
@@ -19,9 +22,9 @@ import (
 func (p *partition) planGhosts(r *replica) {
 	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
 	first := slices.IndexFunc(r.Findings, isGhost)
-	// In two cases the snapshot is rebuilt from the log instead. If the log is rewritten or has lost offsets, the
-	// batches that it gets back may belong to these transactions. And a snapshot that never matched the log
-	// (WrongSnapshot) has more faults than these.
+	// In two cases the snapshot is rebuilt from the log instead. If the repair rewrites the log (r.rewrites), or the
+	// log has lost offsets (Holes), the batches that it gets back may belong to these transactions. And a snapshot
+	// that never matched the log (WrongSnapshot) has more faults than these.
 	isWrong := func(f *finding.Finding) bool { return f.Detail.WrongSnapshot }
 	if first < 0 || r.rewrites || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
 		return
@@ -39,7 +42,7 @@ func (p *partition) planGhosts(r *replica) {
 	for _, f := range r.Findings {
 		if isGhost(f) {
 			ended[*f.Detail.ProducerID] = true
-			r.markHandled(f)
+			r.markHandled(f) // so that the plan doesn't deal with this finding again
 		}
 	}
 	entries := snapshot.Value.Entries
@@ -49,5 +52,6 @@ func (p *partition) planGhosts(r *replica) {
 		}
 	}
 	what := "close " + text.Count(len(ended), "finished transaction") + " in " + name
+	// This only adds a step to the plan, with the file's new content and with what as its description.
 	p.setFile(r, name, statefile.AppendProducerSnapshot(nil, entries), Rebuild, what)
 }

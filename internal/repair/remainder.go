@@ -12,19 +12,22 @@ import (
 // If a repair moves a replica away, or lets startup truncate it, the broker fetches the records from the
 // leader again. This file estimates how many bytes that is, and whether the disk has room for them.
 // Such a replica is marked as refetched, and also as replaced if its whole directory goes. Reached is the log end
-// that it is known to have had.
+// that it is known to have had, and endAfterStart the one that it has after startup. "The steps" are the changes that
+// the repair makes. They move the old files to the directory that the operator gives with --keep-in.
 
 // Refetch is what a broker fetches into one log dir after startup. Until it is done, each of the
 // partitions has one copy less.
 type Refetch struct {
-	// LogDir is a partition if that is on a disk of its own.
+	// LogDir is the path of the log dir, or of a partition directory in it that is on a disk of its own.
 	LogDir     string
 	Partitions []string
-	// Bytes is about what the replicas had, and lack at startup, including deleted segments. What was
-	// written since the shutdown comes on top. Unsized counts the replicas that have left no sign of their size.
+	// Bytes estimates the data that the replicas once had, but lack at startup, including deleted segments. It
+	// doesn't include what the leaders have written since the shutdown. Unsized counts the replicas whose size can't
+	// be estimated, because they have no intact batch.
 	Bytes   int64
 	Unsized int
-	// Free is the room on the disk now, −1 if unknown. Moved is what the steps still take away.
+	// Free is the number of free bytes on the disk now, −1 if unknown. Moved is the size of the replicas that the
+	// steps have yet to move away.
 	Free, Moved int64
 }
 
@@ -54,7 +57,7 @@ func (f *Refetch) Fit() Fit {
 	return Fits
 }
 
-// measureRefetches finds what is left to the brokers after the steps.
+// measureRefetches sets plan.Refetches, with one entry for each disk of a log dir to which a broker must fetch.
 func (plan *Plan) measureRefetches() {
 	for _, d := range plan.report.Dirs {
 		disks := &place.Meter{Space: plan.store.FS().Space}
@@ -75,6 +78,7 @@ func (plan *Plan) measureRefetches() {
 	}
 }
 
+// addRefetched adds to f the refetched replicas of the log dir d that are on f's disk.
 func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) {
 	for p, r := range plan.replicasIn(d) {
 		if !r.refetched || !disks.SameDisk(f.LogDir, r.Path) {
@@ -102,7 +106,7 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 }
 
 // firstOffsetHad returns where the log began before any of its segments were deleted by hand. A loss
-// that isn't proved counts too, because the leader probably still has those records.
+// that isn't proved (State.Uncertain) counts too, because the leader probably still has those records.
 func (r *replica) firstOffsetHad() int64 {
 	first := min(r.Start(), r.Reached())
 	if r.State != nil {
@@ -141,7 +145,7 @@ func (plan *Plan) freeIn(logDir string) int64 {
 	return space.Free
 }
 
-// measureRefetchesAgain renews the room after the steps were taken.
+// measureRefetchesAgain measures the free space again after the steps were taken.
 func (plan *Plan) measureRefetchesAgain() {
 	for _, f := range plan.Refetches {
 		f.Free = plan.freeIn(f.LogDir)

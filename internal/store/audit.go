@@ -11,7 +11,18 @@ import (
 // A run must not look successful if it skipped files that it should have checked. This file
 // collects the facts about each log and index, and counts the files that were left out. A target is
 // a file, partition or log dir that the run reads. An orphan is an index without its log, and a
-// stray is a segment file or archive that belongs to no target.
+// stray is a segment file or archive that belongs to no target. A file is "named" if the user gave it as a target by
+// itself, and "chosen" if it matches the user's filter, such as --topic.
+//
+// A Reading says how far a file was read, and why not further. Its Weight says how much that limits the result, from
+// Harmless to Unproven. These readings occur here:
+//
+//   - NotRead: the command should have read the file, but didn't.
+//   - LogAbsent, NoLog: an index has no log, or a whole partition has none.
+//   - OnlyIfNamed: kafsck skips the file unless it is named.
+//   - NotNamed: a named log was checked without its indexes.
+//   - HeadersOnly: the checksums of a log weren't verified.
+//   - NotChosen, PartitionNotChosen: the filter leaves it out.
 
 // audit works out which files a run should have read but didn't (its Coverage). It compares the
 // inventory of all files below the PATHs with the command's Scope, which says what the command
@@ -37,7 +48,7 @@ func (s *Store) audited(list func(*audit)) Coverage {
 func (a *audit) add(path string, r Reading) { a.addWithCause(path, r, "") }
 
 func (a *audit) addWithCause(path string, r Reading, cause string) {
-	interrupted := r == NotRead && a.store.ctx.Err() != nil // the exit code says that
+	interrupted := r == NotRead && a.store.ctx.Err() != nil // the exit code already reports the interruption
 	if r.Weight() == Harmless || interrupted {
 		return
 	}
@@ -89,20 +100,20 @@ func (a *audit) partition(listed *logdir.Partition) {
 		for _, e := range append(segment.Indexes(), segment.Log) {
 			switch {
 			case e == nil:
-			case !chosen[segment.BaseOffset], !chosenBeforeSwaps(*e):
+			case !chosen[segment.BaseOffset], !chosenBeforeSwaps(*e): // a file must pass the filter in both listings
 				a.add(e.Path, NotChosen)
 			case e == segment.Log:
 				a.log(p, segment)
 			case segment.Log == nil:
-				a.orphan(p, e, false)
+				a.orphan(p, e, false) // false: it isn't named
 			default:
-				a.index(p, segment, e, false)
+				a.index(p, segment, e, false) // false: its log isn't named
 			}
 		}
 	}
 	for i := range p.Other {
-		// The search for stray files skips these, such as a 450.log next to the log with the full
-		// name.
+		// p.Other are the files that are no part of any segment. A log among them, such as a 450.log next to the
+		// log with the full name, must be counted here, because the search for stray files skips it.
 		e := &p.Other[i]
 		isSecondLog := e.File.Kind == logdir.KindLog && e.File.HasOffset
 		if isSecondLog && !a.scope.Selects && a.inventory.state(e) == unopened {
@@ -127,7 +138,7 @@ func (a *audit) file(t *logdir.Target) {
 		a.log(p, &segment)
 		a.indexesOfNamedLog(p, &segment)
 	case segment.Log == nil:
-		a.orphan(p, e, !t.Stray)
+		a.orphan(p, e, !t.Stray) // a Stray target was found by a search, so it isn't named
 	default:
 		a.index(p, &segment, e, false)
 		if a.scope.LogDepth == HeadersOnly && !a.store.IsNamed(segment.Log) {
@@ -148,6 +159,7 @@ func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) 
 	}
 }
 
+// log audits a .log. The inventory's state says whether the run has opened it.
 func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	state := a.inventory.state(segment.Log)
 	a.add(segment.Log.Path, a.scope.logReading(logFacts{
@@ -157,6 +169,7 @@ func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	}))
 }
 
+// index audits an index that has a log. besideNamedLog means that the log is named, but the index isn't.
 func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.Entry, besideNamedLog bool) {
 	state := a.inventory.state(e)
 	a.add(e.Path, a.scope.indexReading(indexFacts{
@@ -165,11 +178,13 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 		log:            a.inventory.state(segment.Log),
 		expendable:     a.isExpendable(p, state),
 		besideNamedLog: besideNamedLog,
-		baseInferred:   e.File.Inferred,
+		baseInferred:   e.File.Inferred, // the file was renamed, and only the indexes show its base offset
 		noOffsetIndex:  segment.Index == nil,
 	}))
 }
 
+// orphan audits an index without a log. That can be normal, because a broker renames and deletes the files of a
+// segment one by one (MayOutliveLog). Interrupted means that a .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
 	olderThanAllLogs := !named && base < p.Next(-1) // Next(-1) is the base offset of the first log
@@ -188,6 +203,7 @@ func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
 	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
 }
 
+// stray audits a stray file, unless none of the offsets that it may have matter to the command's answer.
 func (a *audit) stray(file *stray) {
 	if file.reading == NotChosen || a.scope.dependsOn(file.offsets) {
 		a.addWithCause(file.path, file.reading, file.cause)
@@ -214,6 +230,8 @@ func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 	if segment.Index == nil {
 		return true
 	}
+	// A leader-epoch-checkpoint or any other .timeindex shows that the broker is new enough to write time indexes.
+	// LeftOpen means that this is the newest segment, and that there was no clean shutdown.
 	hasTimes := p.LeaderEpochs != nil || slices.ContainsFunc(p.Segments, func(s logdir.Segment) bool { return s.TimeIndex != nil })
 	return hasTimes && !p.LeftOpen(segment.BaseOffset)
 }

@@ -11,26 +11,30 @@ import (
 )
 
 // form classifies a file outside the regular files of a partition, to decide whether kafsck should
-// read it.
+// read it. People rename, copy and compress segment files, and other programs write files named *.log too, so
+// the name alone is often not enough.
 type form uint8
 
 const (
-	notKafkas    form = iota
-	plainSegment      // a log or an index with the name that a broker gives it
-	otherLog          // a renamed or compressed log, or an archive
-	otherIndex        // a renamed or compressed index
+	notKafkas    form = iota // not a segment's file that kafsck should read
+	plainSegment             // a log or an index with the name that a broker gives it
+	otherLog                 // a renamed or compressed log, or an archive
+	otherIndex               // a renamed or compressed index
 )
 
 // clues are the facts that decide the form of a file.
 type clues struct {
-	// name is parsed without the extensions of compressors: "7.log.gz" is a log with an offset.
+	// name is parsed without the extensions of compressors: "7.log.gz" is a log with an offset. It is
+	// Canonical if it is written exactly as Kafka does, with 20 digits. Its Suffix is an ending such as .deleted or
+	// .swap, and only the files of tiered storage have a RemoteID.
 	name       logdir.Name
 	compressed bool
 	archive    bool // by its extension
 	// numbered is the kind of a name that has 20 digits and, anywhere after them, the extension
 	// of a segment's file, as in "00000000000000000450 (1).log" or "00000000000000000450.index.old".
 	numbered logdir.Kind
-	// content returns what the first bytes show. It reads the file.
+	// content returns what the first bytes show: Segments for batches or an archive, Text, or something else. It
+	// reads the file.
 	content func() packed.Content
 	// besideLog reports whether a renamed log has the same name, apart from the extension.
 	besideLog func() bool
@@ -46,10 +50,11 @@ func (c clues) form() form {
 	case c.name.Canonical && !c.compressed && c.name.RemoteID == "":
 		return plainSegment
 	case c.numbered != logdir.KindUnknown && kind == c.numbered:
-		return formOfKind(kind) // text under such a name is damage
+		return formOfKind(kind) // the name is enough: if such a file holds text, it is a damaged segment
 	}
 	content := c.content()
-	// Databases have binary files such as 000003.log too.
+	// Unrecognised binary content counts under a name without a number, such as broken.log. It doesn't under a short
+	// number, because databases have binary files such as 000003.log too.
 	namedByPerson := kind.IsSegment() && !c.name.HasOffset
 	switch {
 	case content == packed.Segments:
@@ -73,9 +78,10 @@ func formOfKind(kind logdir.Kind) form {
 	return otherIndex
 }
 
+// numberedName matches the names that clues.numbered describes. Its group is the segment file's extension.
 var numberedName = regexp.MustCompile(`(?i)(?:^|\D)\d{20}(?:\D.*?)??(\.(?:log|index|timeindex|txnindex))(?:[^a-z]|$)`)
 
-// cluesOf returns the clues of one of the files of a directory.
+// cluesOf returns the clues of the file name in dir. names are all files of that directory.
 func (s *Store) cluesOf(dir, name string, names []string) clues {
 	stem := packed.Stem(name)
 	c := clues{name: logdir.ParseName(stem), compressed: stem != name, archive: packed.NamedArchive(name)}

@@ -16,12 +16,14 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
-// Baseline holds the findings of an earlier run, from its NDJSON.
+// Baseline holds the findings of an earlier run, from its NDJSON output, so that a later run can tell known faults
+// from new ones. A finding has a code, a file, and where they apply a byte position, a Kafka offset and a slot (the
+// number of an index entry). Each of these three is −1 otherwise.
 //
 // A finding is known if the earlier run had one with the same code in the same file
 // (by its path as printed), at the same position, slot and offset, and it is no
 // worse now: neither its severity, nor the range and number of what it covers have
-// grown. Findings about unchecked data are never known.
+// grown. Findings which say that something could not be checked (Code.Unchecked) are never known.
 //
 // The offsets of a wrong index entry don't count. They are those of the lookups that
 // it leads astray, and releases differ in how they work these out.
@@ -56,6 +58,8 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if !ok && f.Code == finding.RecordsUncertain { // earlier releases took some of these for proved
 		was, ok = b.known[keyOf(string(finding.RecordsMissing), f.File, f.Position, f.Slot, f.Offset)]
 	}
+	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has
+	// changed since, and hadEntries finds the same wrong index entries, however they were divided among codes.
 	if !ok {
 		return b.hadUnderAnotherCode(f) || b.hadEntries(f)
 	}
@@ -111,6 +115,8 @@ type line struct {
 	Detail      finding.Detail `json:"detail"`
 }
 
+// add adds one line of the output, and returns its type. The summary is the last line of a run, and has the format
+// version. endOutput then decides whether the findings that noteFormer has kept in b.pending are an old release's.
 func (b *Baseline) add(text []byte) (kind string, err error) {
 	var l line
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -143,6 +149,7 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	if l.Slot != nil {
 		e.lastOffset = math.MaxInt64 // the offsets of a wrong index entry don't count
 	}
+	// If the baseline has a finding several times, keep the worst value of each field.
 	if was, ok := b.known[k]; ok {
 		e = extent{
 			severity: max(e.severity, was.severity), end: max(e.end, was.end), lastOffset: max(e.lastOffset, was.lastOffset),
@@ -166,7 +173,8 @@ func worse(is, was extent) bool {
 }
 
 // keyOf returns a digest of the parts. Each string ends with a zero byte, so that
-// adjacent parts can't be confused. A baseline from Windows fits other systems too.
+// adjacent parts can't be confused. Backslashes in the path count as slashes, so that a baseline from Windows fits
+// other systems too. The offset is ignored for an index entry, which has a slot.
 func keyOf(code, file string, position, slot, offset int64) key {
 	if slot >= 0 {
 		offset = -1

@@ -2,11 +2,15 @@ package logsegment
 
 import "github.com/kafsck/kafsck/recordbatch"
 
-// largest returns the largest timestamp of a batch, with the offset for the
-// time index. A recovery uses the last offset of the batch. Up to 3.6, a leader
-// that appended the batch used the first record with that timestamp, if the
-// batch is uncompressed and has CreateTime. For an uncompressed v1 message both
-// are the offset of the message.
+// A Recovery reads the batches of a segment and works out the index entries that a broker would write. Its option
+// Rule says which broker to imitate: one that recovers the segment, or (Append) the leader that appended the batches.
+
+// largest returns the largest timestamp of a batch, and the offset that the .timeindex has for it.
+//
+// That is normally the last offset of the batch. But up to Kafka 3.6, a leader that appended an uncompressed batch
+// with CreateTime used the offset of the first record with that timestamp. For example, if the offsets 10, 11 and 12
+// have the timestamps 5, 9 and 7, such a leader indexes timestamp 9 with offset 11, and a recovery with offset 12.
+// An uncompressed v1 message has only one offset, so both rules give the same result.
 func (s *Recovery) largest(b *recordbatch.Batch) (Timestamp, error) {
 	whole := Timestamp{b.MaxTimestamp, b.LastOffset()}
 	appendedByOldLeader := s.options.Rule == Append && s.options.Version.Before(3, 7)
@@ -15,6 +19,7 @@ func (s *Recovery) largest(b *recordbatch.Batch) (Timestamp, error) {
 	if !appendedByOldLeader || !isDataBatch || !uncompressedCreateTime {
 		return whole, nil
 	}
+	// The records must be decoded. needData fails if the batch was too large to be read into memory.
 	if err := needData(b, s.options.File); err != nil {
 		return whole, err
 	}

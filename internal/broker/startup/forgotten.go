@@ -13,7 +13,8 @@ import (
 // doesn't replay the log.
 type Forgotten struct {
 	// NotReplayed reports that this happened. The other fields are empty if the log has no
-	// producers, or if Options.OnlyOutcome has limited the prediction to what a broker reads.
+	// producers. They are also empty with Options.OnlyOutcome, under which kafsck reads no more of the
+	// log than the broker does, and so doesn't see these producers either.
 	NotReplayed bool
 	// Producers is how many are forgotten. If they send records again, these
 	// are appended twice.
@@ -26,7 +27,10 @@ type Forgotten struct {
 // Any reports whether any producer is forgotten.
 func (f *Forgotten) Any() bool { return f.Producers > 0 }
 
-// findForgotten replays the log, as the broker would have after an unclean shutdown.
+// findForgotten fills in the forgotten producers. It runs after l, the simulation of a broker that loads one
+// partition, has put its outcome into l.prediction. If the partition loads without a replay, findForgotten replays
+// the log from its start, as the broker would have after an unclean shutdown. Every producer that it finds is one
+// that the broker doesn't know.
 func (l *load) findForgotten() error {
 	f := &l.prediction.Forgotten
 	if !f.NotReplayed || !l.prediction.Loads {
@@ -35,6 +39,8 @@ func (l *load) findForgotten() error {
 	p := &producers{l: l, state: producerstate.New(l.options.Version, l.prediction.LogStart)}
 	for _, s := range l.segments {
 		err := p.replay(s, max(s.base, l.prediction.LogStart), s.log.size, l.prediction.LogEnd)
+		// A KafkaError is an exception that a broker would throw during this replay. The broker doesn't make
+		// the replay, so such an error only ends the reading of this segment.
 		if err != nil && !errors.As(err, new(*indexfile.KafkaError)) {
 			return err
 		}

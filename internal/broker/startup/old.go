@@ -9,8 +9,13 @@ import (
 )
 
 // This file models the steps of loading a partition that are different in releases before Kafka
-// 3.0. They change only l.dir, an in-memory model of the partition directory. A .swap file is a compacted
-// segment that was about to replace the old segments when the broker stopped.
+// 3.0. The receiver l is the simulated load. It changes nothing on disk, but only l.dir, an in-memory model of
+// the partition directory, and l.segments, the segments that the broker has opened. In the model, a file's source is
+// its path on disk, or "" if the simulated broker has created it. The field index then has what the broker wrote.
+//
+// A .swap file is a compacted segment that was about to replace the old segments when the broker stopped. An error
+// from throw, or in a variable named thrown, is the Java exception with which the broker fails. A reason is a short
+// code that tells the user why the broker changes a file or recovers a segment.
 
 // beginOld handles leftover files and opens the segments, in releases before
 // 3.0 (Log.loadSegments).
@@ -26,6 +31,7 @@ func (l *load) beginOld() error {
 	if err != nil {
 		return err
 	}
+	// If the broker has to split a segment, it opens all segments again.
 	if err := l.retryAfterSplits(l.loadSegments); err != nil {
 		return err
 	}
@@ -38,9 +44,9 @@ func (l *load) beginOld() error {
 }
 
 // takeSwapsOld deletes the indexes that .swap files are going to replace; they
-// are rebuilt. It returns the .log.swap files to complete. Releases up to 0.8.2
-// rename these at once. Releases up to 1.0 delete indexes with the suffix
-// .swap.
+// are rebuilt. It returns the .log.swap files for completeSwapOld. Releases up to 0.8.2
+// rename these to .log at once instead. For an index with the suffix .swap, releases
+// up to 1.0 delete that file itself.
 func (l *load) takeSwapsOld(swaps []string) (logs []string, err error) {
 	v := l.options.Version
 	replaced := l.indexExts()
@@ -99,13 +105,15 @@ func (l *load) completeSwapOld(name string) error {
 	if err != nil {
 		return err
 	}
-	// Before 2.0, the search for the segments to replace throws if its range ends before it begins.
+	// The broker looks for the segments to replace from the last one that begins at or before base (floor) up to
+	// next, the offset after the .swap file's last batch. Before 2.0, it throws if that range ends before it begins.
 	if s := floor(l.segments, base); s != nil && s.base > next && l.options.Version.Before(2) {
 		return throw(classIllegalArg, "inconsistent range")
 	}
 	var old []*segment                              // the segments that the .swap file replaces
 	if next > base || l.options.Version.Before(2) { // otherwise the range is empty
 		for _, o := range between(l.segments, base, next) {
+			// Since 2.0, a segment stays if it ends before the .swap file begins.
 			if !l.options.Version.Before(2) {
 				if end, err := o.nextOffset(); err != nil {
 					return err
@@ -117,6 +125,7 @@ func (l *load) completeSwapOld(name string) error {
 		}
 	}
 	for _, o := range slices.Clone(old) {
+		// drop removes a segment from l.segments. The one at base is overwritten by l.add below.
 		if o.base != base {
 			l.drop(o.base)
 		}
@@ -157,6 +166,7 @@ func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason stri
 	if err != nil || reason != "" || v.Before(0, 10, 1) {
 		return reason, err
 	}
+	// A missing .timeindex is no reason to recover: s.index creates it, and it stays empty.
 	if !hadTimes {
 		f, err := s.index(indexfile.Time)
 		if err != nil {
@@ -173,7 +183,8 @@ func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason stri
 }
 
 // checkIndexes08 makes the check of all indexes at the end of a load in
-// releases before 0.9. The index of the active segment was resized before.
+// releases before 0.9, where a corrupt index makes the load fail. From 0.8.1 on, the broker has
+// resized the index of the active segment by then, so that file has no partial entry at its end.
 func (l *load) checkIndexes08() error {
 	for _, s := range l.segments {
 		f := l.dir.files[s.name(extIndex)]
@@ -232,7 +243,8 @@ func (l *load) checkTimesOld(s *segment) (reason string, err error) {
 	return corruptIndex(reader.KafkaSanity(l.dir.abs(f.name)), "", "timeindex-not-increasing")
 }
 
-// corruptIndex converts a CorruptIndexException into a reason to recover.
+// corruptIndex converts a CorruptIndexException into a reason to recover: it returns corrupt if err
+// is that exception, and otherwise reason and err unchanged.
 func corruptIndex(err error, reason, corrupt string) (string, error) {
 	var thrown *indexfile.KafkaError
 	if errors.As(err, &thrown) && thrown.Class == classCorruptIndex {

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// This file keeps track of a partition's producer snapshots (.snapshot files) while kafsck simulates a broker's
+// startup. The type load is that simulation, and directory is its in-memory model of the partition directory.
+
 // snapshots is a sorted list of producer snapshots. A partition may have as
 // many snapshots as segments, and each recovery of a segment searches them, so
 // no step may read the whole list.
@@ -103,11 +106,13 @@ func present(files []snapshot) (there []snapshot) {
 }
 
 // trackSnapshot updates the directory's list of snapshots when the simulated broker adds or removes a file.
-// A snapshot with a nonstandard name sets a flag, so that listSnapshots parses all names again.
+// there is true if the file was added. A snapshot with a nonstandard name, such as 7.snapshot without the
+// leading zeros, sets a flag, so that listSnapshots parses all names again.
 func (d *directory) trackSnapshot(name string, there bool) {
 	if !strings.HasSuffix(name, extSnapshot) {
 		return
 	}
+	// thrown is the exception that Kafka throws for a name that doesn't begin with a number.
 	offset, thrown := offsetOf(name)
 	switch {
 	case thrown != nil || fileName(offset, extSnapshot) != name:

@@ -8,6 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// A Dir is one log dir together with what is known about it: Listing has its files, Meta is its parsed
+// meta.properties, Cluster is the replayed KRaft metadata log, and Broker describes the process that uses it. Meta
+// and Cluster are nil if they aren't available.
+
 // Copies are the other replicas of a partition, according to the cluster's
 // metadata.
 type Copies struct {
@@ -16,7 +20,7 @@ type Copies struct {
 	// Leader is −1 if there is none, as after a clean shutdown of all brokers.
 	Leader int32
 	// InSync are the last in-sync replicas, including the one in this log dir
-	// if it was in sync.
+	// if it was in sync. If the ISR is empty, they are the eligible leader replicas (KIP-966).
 	InSync []int32
 	// Others are all other replicas.
 	Others []int32
@@ -26,7 +30,8 @@ type Copies struct {
 // dir.
 func (d *Dir) Copies(topic string, id statefile.UUID, partition int32) Copies {
 	none := Copies{Leader: -1}
-	if d.Cluster == nil || d.Node() < 0 { // this may be the only replica in sync
+	// Without this broker's id, it can't be told from the others, and its own replica would be taken for another copy.
+	if d.Cluster == nil || d.Node() < 0 {
 		return none
 	}
 	t := d.Cluster.Topic(topic, id)
@@ -51,6 +56,7 @@ func (d *Dir) Node() int32 {
 	case d.Meta != nil:
 		return d.Meta.ID()
 	case d.Broker.Mode == ZooKeeper && d.Broker.Configured && d.Listing.Meta().Absent():
+		// There is no meta.properties, but the broker's server.properties names this log dir (Configured).
 		return d.Broker.configuredID()
 	}
 	return -1

@@ -8,12 +8,14 @@ import (
 )
 
 // Graylog buffers its messages in a journal that has the format of a Kafka log. This file has the
-// checks that replace a broker's startup checks (Dir.Fit) for such a directory.
+// checks that replace a broker's startup checks for such a directory. The receiver f collects their findings.
+// f.Listing has the directory's files, and f.Live means that a process is using it.
 
 // GraylogRelease is the Kafka whose classes write Graylog's journal.
 var GraylogRelease = kafkaversion.Version{0, 9, 0, 1}
 
-// journal is the Fit of Graylog's journal, which has no ids and no cluster.
+// journal checks a stopped Graylog's journal: the permissions of its files (access), and the read offset. Unlike a
+// broker's log dir, it has no ids and no cluster to check.
 func (f *fit) journal() {
 	if !f.Live {
 		f.access()
@@ -21,8 +23,9 @@ func (f *fit) journal() {
 	}
 }
 
-// readOffset compares the offset that Graylog has processed with the end of its log. Each
-// finding is certain (the first argument of report), and has its effect on Graylog before its message.
+// readOffset compares the offset that Graylog has processed, which it keeps in a small file, with the end of its
+// log. The arguments of report are: true for an error rather than an unverified warning, the code, the file, the
+// effect on Graylog, and the message.
 func (f *fit) readOffset() {
 	file := f.Listing.ReadOffset()
 	switch {
@@ -39,8 +42,8 @@ func (f *fit) readOffset() {
 	}
 }
 
-// journalEnd returns the offset of the next message. If the log can't be read, its own
-// check says so.
+// journalEnd returns the offset of the next message, which is 0 if the journal has no log yet. known is false if
+// the log can't be read; the check of the log reports that.
 func (f *fit) journalEnd() (end int64, known bool) {
 	ref, ok := f.Listing.Ref(logdir.GraylogTopic, 0)
 	if !ok {
@@ -50,6 +53,7 @@ func (f *fit) journalEnd() (end int64, known bool) {
 	if err != nil {
 		return 0, false
 	}
+	// Partition works out the log end offset. The empty Known gives it no results of earlier checks.
 	state, err := f.Partition(p, Known{})
 	return max(0, state.End), err == nil
 }

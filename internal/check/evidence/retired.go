@@ -11,6 +11,11 @@ import (
 // A broker that was down while a topic was deleted or a partition was reassigned still has the
 // directory. So does a broker whose cluster has lost its metadata, or has gone back to an old copy
 // of it. Startup sets the directory aside in both cases, but only the second is a loss.
+//
+// This file tells the two apart with the help of two replayed copies of the KRaft metadata log (type Cluster): the
+// newest one available, Dir.Cluster, and the broker's own, which shows what it knew when it stopped. Their method
+// Retired reports whether a replayed record has deleted or reassigned a replica. In a stateBuilder, p is the partition
+// directory, dir its log dir, ID its topic id, and Topic the topic in the metadata, or nil.
 
 // retirement returns the severity for a directory that the metadata doesn't assign to its broker.
 // It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
@@ -23,14 +28,17 @@ func (a *stateBuilder) retirement() finding.Severity {
 	if newest.Retired(replica) || seenBeforeStop {
 		return finding.Info
 	}
-	// A snapshot keeps no trace of the record that retired the replica.
+	// No record shows a retirement. But there may have been one before a metadata snapshot, which has only the
+	// resulting state. So the other evidence decides.
 	switch {
 	case !newest.hidesChangesSince(own), !d.knowsOtherPartitions():
 		return finding.Error // no snapshot can hide a retirement, or the broker never ran with this metadata
 	case own != nil && own.assigns(replica):
 		return finding.Info // the broker had the replica when it stopped, so it was retired since
-	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed: // no entry in the high watermark checkpoint
-		return finding.Error // the broker has never served it
+	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed:
+		// The broker's own metadata doesn't assign the replica to it either, or its high watermark checkpoint has
+		// no entry for it. So the broker has never served it.
+		return finding.Error
 	case a.Topic != nil:
 		return finding.Info // the topic still exists, so other brokers have the partition
 	}
@@ -50,7 +58,8 @@ func (d *Dir) brokersCopy() *Cluster {
 }
 
 // hidesChangesSince reports whether c knows some changes since an older copy only from a snapshot
-// or a summary, without their records. older may be nil.
+// (c.Checkpoint), without their records. The same holds if c is summarised: it then comes from a file in which
+// another machine has written only the resulting state. older may be nil.
 func (c *Cluster) hidesChangesSince(older *Cluster) bool {
 	seen := int64(-1)
 	if older != nil {

@@ -11,6 +11,10 @@ import (
 // of the records as a second clue: it flips each bit near the first unreadable record, and tests
 // whether consecutive records can then be parsed (b.recordsParse). delta is the offset delta that the
 // unreadable record should have.
+//
+// The receiver b is a damaged, uncompressed v2 batch, and b.data has its bytes. *b.credit limits the work: it is how
+// many bytes may still be read, b.spend lowers it, and it is negative once it is used up. The result is a Batch, whose
+// Data is the repaired batch. Its To is normally the end of the damaged bytes, but −1 marks an ambiguous result here.
 
 const (
 	// maxTried is how many bytes of a record are searched for a flipped bit.
@@ -26,12 +30,12 @@ const (
 // read; it is in that record or in the one at position before. With that bit flipped back, the
 // checksum identifies the other one. By itself, the checksum would identify a wrong pair too often.
 //
-// scattered reports whether a single bit explains why the record can't be read, so that other
-// flipped bits may be anywhere, or whether the work limit (credit) was reached before that was
-// known. Data is nil if the other bits can't be identified.
+// corrected.Data is nil unless exactly one repair fits the checksum. scattered is true if a single bit explains why
+// the record can't be read. The damage then consists of flipped bits, and more of them may be anywhere in the batch,
+// even in records that parse. scattered is also true if the credit ran out before all bits were tried.
 func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, scattered bool) {
-	// The lengths of headers are after the value, so the whole record is
-	// searched, if its own length is plausible.
+	// The flipped bit may be in the length of a record header, and those come after the value. So the whole
+	// record is searched, according to the varint length with which it begins, but at most maxTried bytes.
 	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
 	// The search also covers the end of the previous record, and a margin in case the length is too small.
 	from := max(before, recordbatch.HeaderSize, at-64)
@@ -63,7 +67,8 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 }
 
 // findSecondBit uses the checksum to find the second flipped bit, while the first (bit n of byte i) is
-// flipped back. It stores the result in corrected, or sets corrected.To to −1 if that has another solution.
+// flipped back. It stores the result in corrected. If corrected already holds a different repair, it sets
+// corrected.To to −1 instead.
 func (b *batch) findSecondBit(i, n int, corrected *Batch) {
 	at, bit, ok := findFlippedBit(b.data, 2) // for magic 2
 	if isAmbiguous := corrected.To < 0; !ok || isAmbiguous {

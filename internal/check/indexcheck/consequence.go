@@ -14,13 +14,21 @@ import (
 // that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
 // batch begins, but is only slower if it leads to an earlier batch.
 //
-// A slot is the number of an entry in the file. The field logEnd has the facts about the segment's
-// log, and logEnd.Size is negative if there is no log. An entry's field before is the last offset, or in a .timeindex
-// the largest timestamp, before the batch that the entry points at.
+// Offsets is the check of an .index, and Times that of a .timeindex. Both embed slots, whose field states has the
+// verdict on each entry that was checked. A slot is the number of an entry in the file. Layout.Slots counts all slots,
+// and Layout.Entries those before the zeros at the end of a preallocated file.
+//
+// The field logEnd has the facts about the segment's log: Size is negative if there is no log, Newest means that it
+// is the active segment, and Damaged that its end is unknown. The offsets in entries are relative to x.base. An
+// entry's field before is the last offset, or in a .timeindex the largest timestamp, before the batch that the entry
+// points at. atBatch reports whether a batch begins at the entry's position.
+//
+// Ranges of keys include both ends, and 0, -1 is the empty range.
 
 // keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
 // high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
-// index first, and stops at an equal key.
+// index first, and stops at an equal key. Each entry that the search compares on its way to the slot narrows the
+// range. For example, with the keys 10, 20 and 30, the lookups of 20 to 29 end at slot 1.
 func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int64) {
 	high = math.MaxInt64
 	lo, hi := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
@@ -32,7 +40,7 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 		high = key(lo)
 		lo, hi = 0, lo
 		low = key(0)
-	default: // from the warm section, or as its first entry
+	default: // the first warm slot: both the search of the warm entries and that of the others can end there
 		low, hit = key(lo), true
 	}
 	for lo < hi {
@@ -47,6 +55,7 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 			low, lo = max(low, k), middle
 		}
 	}
+	// Keys that are out of order can leave no range. The search for the slot's own key still stops there.
 	if hit && low > high {
 		return key(slot), key(slot)
 	}
@@ -56,7 +65,8 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
-	// Growing means that a broker is writing the index, or that a recovery will trim it.
+	// Growing means that a broker is writing the index, or that a recovery will trim it. The zeros aren't
+	// searched then. If not all entries have a state, only those that have one are considered.
 	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
 	}
@@ -85,7 +95,8 @@ func (s *slots) worstHarm(first, last int, misdirected func(slot int) (low, high
 
 // consequences says for each finding about wrong entries how they affect consumers.
 // Entries at which no lookup goes wrong are called harmless only if that holds
-// for the whole file.
+// for the whole file. Otherwise their finding describes the worst harm in the file.
+// misdirected returns the keys whose lookups a slot breaks, and explain writes the text.
 func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (low, high int64), explain func(f *finding.Finding, h harm, harmful bool)) {
 	ofFile, harmful := s.worstHarm(0, len(s.states)-1, misdirected)
 	for i := range all {
@@ -103,6 +114,7 @@ func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (
 	}
 }
 
+// key returns the offset that a broker reads at a slot. The zeros after the last entry read as the base offset.
 func (x *Offsets) key(slot int) int64 {
 	if slot >= len(x.entries) {
 		return x.base
@@ -139,6 +151,8 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
 	if harmful {
 		f.Broker = fmt.Sprintf("lookups of offsets %d to %d %s", h.low, h.high, x.failure(&x.entries[h.slot]))
+		// If the harmful entry is one of this finding's own, the finding gets the offsets of the failing lookups.
+		// Detail keeps the offset that its first entry alone would have given it.
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
 			first := f.Offset
 			if low, high := x.misdirected(int(f.Slot)); low <= high {
@@ -182,6 +196,7 @@ func (x *Offsets) losesLogEnd() bool {
 	if !end.Newest || x.Batches == 0 || end.Damaged {
 		return false
 	}
+	// past means that the lookup of target ends at a wrong entry that points at or past the end of the log.
 	_, past := x.worstHarm(0, len(x.states)-1, func(slot int) (low, high int64) {
 		if int64(x.entries[slot].position) < end.Size {
 			return 0, -1
@@ -212,7 +227,8 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	if harmful {
 		parts = append(parts, fmt.Sprintf("lookups of times up to %d start at offset %d, and may miss records", h.high, x.base+int64(x.entries[h.slot].offset)))
 	}
-	// LogSegment.largestTimestamp chooses the segment for a lookup, too.
+	// A broker takes the last entry for the segment's largest timestamp (LogSegment.largestTimestamp), and uses that
+	// for retention and to choose the segment for a lookup. x.largest is the true value, from the log.
 	switch last := len(x.states) - 1; {
 	case !x.states[last].wrong() || x.searched() > len(x.states) || x.key(last) == x.largest:
 		// The broker gets the right largest timestamp, or reads the zeros that zeroTail reports.
@@ -228,7 +244,8 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 
 // zeroTail raises the severity of zeros at the end of a .timeindex that nobody
 // trims: retention deletes the segment because of them (KAFKA-10207). Kafka
-// 0.10.1 left files of only zeros beside the older segments that it found.
+// 0.10.1 left files of only zeros beside the older segments that it found. So the severity stays as it is if the
+// file has no entry and the segment's last batch is older than format v2.
 func (x *Times) zeroTail(all []finding.Finding) {
 	leftByUpgrade := !x.v2 && len(x.states) == 0
 	for i := range all {

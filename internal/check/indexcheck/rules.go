@@ -1,7 +1,11 @@
 package indexcheck
 
 // This file decides whether a single index entry fits a batch of the log. Both the check of a whole index and the
-// Probe, which tests only a few entries, use these rules. A batch's First and Last are its offsets.
+// Probe, which tests only a few entries, use these rules.
+//
+// A batch's First and Last are its first and last offset. AllowsAnyOffset means that an entry may have any offset in
+// between too. It is set if the log cleaner has removed records from the batch, because the cleaner indexes the last
+// record that it kept. It is also set for a compressed v0 or v1 message (a wrapper) that wasn't decoded.
 
 // mayBeIndexedAs reports whether an .index of any Kafka release may have offset in an entry that points
 // at this batch.
@@ -9,20 +13,21 @@ func (b *Batch) mayBeIndexedAs(offset int64) bool {
 	return offset == b.First || b.endsAppend(offset)
 }
 
-// endsAppend reports whether an .index may have offset in an entry that points at an earlier
-// batch. Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its
-// last offset. The cleaner takes the offset of the last record that it kept. AllowsAnyOffset means
-// that this may be any offset of the batch, or that it is a v0 or v1 wrapper that wasn't decoded.
+// endsAppend reports whether offset can be the last offset of an append that ends with this batch. An entry with
+// such an offset may point at this batch or at an earlier one, because Kafka 2.0 to 4.0.0 index an append of several
+// batches with its first position and its last offset. For example, if the batches 10-14 and 15-19 are appended
+// together, the entry has offset 19 and the position of the batch 10-14.
 func (b *Batch) endsAppend(offset int64) bool {
 	return offset == b.Last || b.AllowsAnyOffset && b.First <= offset && offset < b.Last
 }
 
 // confirmsTime reports whether an entry of a .timeindex is right, given that this is the first
 // batch that doesn't end before its offset. largestBefore is the largest timestamp of the
-// earlier batches.
+// earlier batches. The entry must have this batch's largest timestamp, and no earlier batch may reach that.
 func (b *Batch) confirmsTime(offset, timestamp, largestBefore int64) bool {
 	if b.Magic < 2 {
-		// A leader may index a later message of an append with the same timestamp.
+		// In the formats v0 and v1, an earlier message may have the same timestamp, because a leader may index a
+		// later message of an append.
 		return timestamp == b.MaxTimestamp && timestamp >= largestBefore
 	}
 	return offset >= b.First && timestamp == b.MaxTimestamp && timestamp > largestBefore

@@ -11,14 +11,15 @@ import (
 type Broker struct {
 	Running       bool
 	CleanShutdown bool // it has closed the files, so the next startup doesn't recover them
-	Deletes       bool // the directory of the partition waits for its deletion
+	Deletes       bool // the partition directory has the suffix -delete, so the broker will remove it
 }
 
 // offsetFieldSize is the size of the base offset, with which a batch begins.
 const offsetFieldSize = 8
 
 // RateTail sets the severity of a finding about a torn batch or zeros at the end of the log. It
-// leaves other findings as they are.
+// leaves other findings as they are. A torn batch is one that the file has only the beginning of. s is the
+// segment of the finding, and f.Broker is the text that tells the operator what the broker does about it.
 //
 // Such an end is expected in the newest segment while a broker writes to it, and after a crash,
 // where recovery removes it. Anywhere else it is an error: a broker fails at it, or appends

@@ -12,6 +12,9 @@ import (
 
 // A digest is a file from "kafsck scrub --digest" that describes the log dirs of one broker. This file
 // loads digests, so that a repair can take brokers on other machines into account.
+//
+// The header of a full digest has an Inventory, which lists the broker's replicas and their segments, and may have a
+// summary of its cluster metadata. The store holds the inputs of this run, and s.Dirs() are the local log dirs.
 
 // Split separates the digests from the other paths of a command line.
 func Split(paths []string) (others, digests []string) {
@@ -32,7 +35,7 @@ const howToWriteDigest = `stop that broker, and run "kafsck scrub --digest FILE 
 // skips the digests of brokers whose log dirs are in the store, so that the operator can give the same files
 // on every machine. If a digest is unusable or may be out of date, Load explains that through note.
 func Load(s *store.Store, paths []string, note func(format string, args ...any)) (brokers []*inventory.Broker, err error) {
-	from := make(map[int32]string)
+	from := make(map[int32]string) // the path of each broker's digest
 	for _, path := range paths {
 		h, err := readHeader(s, path)
 		switch {
@@ -84,6 +87,8 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 // ranSince reports whether the available metadata shows that the broker has run since its digest was written.
 // A broker's epoch is the offset of its registration in the metadata log, and the broker is only unfenced
 // once it has read that far. So its own metadata log can't end before the epoch of a run that was unfenced.
+// b.MetadataOffset is where that log ended when the digest was written. For example, if that is 500, and the
+// broker is registered with epoch 700 and unfenced, then the digest is from before that run.
 func ranSince(s *store.Store, b *inventory.Broker) bool {
 	return b.MetadataOffset >= 0 && slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool {
 		metadata := s.Cluster(d)

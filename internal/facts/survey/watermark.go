@@ -2,7 +2,8 @@ package survey
 
 import "github.com/kafsck/kafsck/internal/logdir"
 
-// watermarkFile describes the replication-offset-checkpoint beside a replica.
+// watermarkFile describes the replication-offset-checkpoint in a replica's log dir, which has the high watermarks.
+// It serves to decide whether it is suspicious that this file has no entry for the replica.
 type watermarkFile struct {
 	// intact means that the file exists and can be parsed, and written that it isn't empty. A
 	// broker creates it empty, and rewrites it every five seconds.
@@ -12,7 +13,8 @@ type watermarkFile struct {
 	// loaded means that recovery-point-offset-checkpoint lists the replica. That file has every
 	// log that the broker has loaded, whether it hosts the partition or not.
 	loaded bool
-	// justArrived means that the broker crashed while the replica's recovery point was still 0.
+	// justArrived means that the broker crashed while the replica's recovery point was still 0, so the
+	// replica may be newer than the last rewrite of the file.
 	justArrived bool
 }
 
@@ -27,6 +29,8 @@ func (f watermarkFile) mayOmit() bool {
 	return f.intact && (mayBeUnhosted || f.justArrived)
 }
 
+// watermarkFile collects these facts for a replica in a local log dir. r.Assigned are the partition's brokers in the
+// KRaft metadata, or nil, and dir.Clean reports whether there is a clean-shutdown marker.
 func (r *Replica) watermarkFile() watermarkFile {
 	dir := r.Listing.LogDir()
 	checkpoint := dir.Checkpoint(logdir.KindHighWatermarks)

@@ -10,11 +10,13 @@ import (
 
 // This file finds the copies of each partition among the paths given to kafsck compare. A set is the
 // partitions at one path: a log dir, a partition directory, or a digest file that summarises a broker.
+// Its Refs are the partitions that it has. Absent are those that the cluster's metadata assigns to it, but that have
+// no directory. A digest.Name consists of a topic's name, its id (all zeros if unknown) and a partition number.
 
 // replica is a copy of a partition in a set.
 type replica struct {
 	set *set
-	at  int // index in the set, or the constant absent
+	at  int // index in set.Refs, or the constant absent
 }
 
 // absent means that the partition is assigned to the set's broker, but the set has no copy of it.

@@ -16,6 +16,11 @@ import (
 // begins. Unlike a broker, it checks the entry against the log, and scans from position 0 if the entry is
 // wrong. A slot is the space for one entry. In a preallocated file, the last slots may hold zeros, or
 // stale entries from before a truncation.
+//
+// The type lookup is one search for an offset or a time. l.open is the segment that it is searching, and caches that
+// segment's opened indexes. An IndexState says whether an index can be used (IndexUsed, the zero value) or why not.
+// IndexLies means that the entry found contradicts the log. l.reportIndexFaults then runs the full check of the
+// segment's indexes (l.checkedIndexes), and reports its findings.
 
 // index is an open index, with the number of slots that are entries.
 type index[E any] struct {
@@ -192,7 +197,8 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 }
 
 // search runs find, which is a binary search from package indexfile, and records the entries that it
-// compared. fallback is what a broker uses if no entry is at or before the target.
+// compared. fallback is what a broker uses if no entry is at or before the target. The result describes the search
+// for the user, including whether it was in the "warm" entries at the end of the index, which Kafka tries first.
 func (x *index[E]) search(l *lookup, target int64, fallback E, find func(target int64, entries int, compared []int32) (indexfile.Search[E], error)) Search[E] {
 	t := Search[E]{State: x.state, Zeros: x.zeros, Stale: x.stale, Slot: -1, Entry: fallback}
 	if x.file != nil {
@@ -273,6 +279,8 @@ func (l *lookup) timeFits(e indexfile.TimeEntry) bool {
 	return l.probe().TimeFits(e, from)
 }
 
+// probe returns a Probe, which tests single index entries against the open log. WrapperFirst gives it the first
+// offset of a compressed v0 or v1 message, whose header has only the last one.
 func (l *lookup) probe() *indexcheck.Probe {
 	return &indexcheck.Probe{Log: l.open.log, Size: l.open.size, WrapperFirst: l.firstOffset}
 }

@@ -6,6 +6,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// The type lookup is one search in a partition, and l.result records its steps for the user: the segments whose
+// largest timestamps were Considered, a Walk for each segment that was searched, and then the record that was Found,
+// or else Why there is none. Target.Special is MaxTimestamp if the user asks for the record with the largest
+// timestamp (−3 in ListOffsets).
+//
+// Unlike a broker, the lookup tests each index entry that it relies on against the log (timeFits, TimeFits). If one
+// is wrong, it scans the log instead, and reportIndexFaults reports what is wrong with the segment's indexes.
+
 // byTime finds the first record at or after the target time, as a broker does for a ListOffsets request.
 // It searches only the first segment whose largest timestamp reaches the target.
 func (l *lookup) byTime() error {
@@ -31,7 +39,7 @@ func (l *lookup) byTime() error {
 			return err
 		}
 		if l.result.Found == nil {
-			l.result.Why = NoTimeInside
+			l.result.Why = NoTimeInside // the chosen segment has no such record, and a broker tries no other
 			return l.findMissed(p.Segments[i+1:])
 		}
 		return nil
@@ -42,7 +50,7 @@ func (l *lookup) byTime() error {
 
 // findMissed searches the segments after the one in which a broker gives up. That happens
 // if the only records that are late enough in it are below the log start offset, or if it
-// was chosen by its modification time.
+// was chosen by its modification time. It sets l.result.Missed to the record that the broker misses, if any.
 func (l *lookup) findMissed(later []logdir.Segment) error {
 	target, walks := l.result.Target.Timestamp, l.result.Walks
 	defer func() { l.result.Walks, l.result.Found = walks, nil }() // the result shows what a broker does
@@ -74,7 +82,8 @@ func (l *lookup) lowestOffset() int64 {
 
 // largestTimestamp returns the largest timestamp of a segment, but stops early at one that reaches the
 // target. It uses the last entry of the .timeindex, if that matches the log, and scans the log after that
-// entry (Kafka's LogSegment.largestTimestamp and loadLargestTimestamp).
+// entry (Kafka's LogSegment.largestTimestamp and loadLargestTimestamp). For a log without timestamps, it returns
+// the file's modification time. The result's Source says which of the three it was.
 func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, error) {
 	c := Considered{Segment: s, Timestamp: -1, Source: FromLog}
 	if _, err := l.openSegment(s); err != nil {
@@ -104,6 +113,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 		return c.Timestamp < target, nil
 	})
 	listing := l.partition.listing
+	// The segment is closed if another one follows it, or if the broker was shut down cleanly.
 	closed := listing.Next(s.BaseOffset) >= 0 || listing.Closed()
 	if indexed && closed && c.Timestamp >= target {
 		// The log has a later timestamp than its .timeindex. For a closed segment, a broker trusts the
@@ -134,7 +144,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()
 	if startsAtEntry && !l.probe().TimeFits(search.Entry, w.StartPosition) {
 		l.reportIndexFaults()
-		search.State = IndexLies
+		search.State = IndexLies // the entry contradicts the log
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
 	}
 	if err := l.scanTime(&w, target); err != nil {
@@ -144,7 +154,8 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	return nil
 }
 
-// scanTime scans from w.StartPosition until it finds the record.
+// scanTime scans from w.StartPosition until it finds the record. It counts the batches and records that it passes in
+// w, and sets w.FetchPosition to the first batch whose largest timestamp reaches the target.
 func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
 	err := l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {

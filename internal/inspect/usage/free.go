@@ -15,6 +15,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file answers "kafsck usage --free": it proposes files to delete from a full disk, and the commands for that.
+// It deletes nothing itself.
+//
+// A Reason says why data is still on the disk. Due means that retention is going to delete it, and Deleting that it is
+// in a -delete directory or in leftover files. A directory's Marker is its suffix, such as -delete or -stray. The type
+// log has a partition's segments and its cleanup policy: l.unknown means that the policy is unknown, and l.assumed
+// that the topic's settings weren't seen, so that the broker's stand in for them.
+
 // Proposal is a group of files of a partition that could be deleted.
 type Proposal struct {
 	Type      string           `json:"type"` // usage-free
@@ -31,6 +39,7 @@ type Proposal struct {
 	Command string `json:"command"`
 	// Assumed means that the records have only expired under an assumption: that the topic has no
 	// settings of its own or, if Disproved is set too, that the broker's retention was just lowered.
+	// Disproved means that the broker has kept a segment for longer than the settings that kafsck sees allow.
 	Assumed   bool `json:"assumed"`
 	Disproved bool `json:"disproved"`
 	Settings
@@ -153,7 +162,7 @@ func freedBy(files []string) (bytes int64, err error) {
 }
 
 // propose collects the files of a partition that could be deleted. reasons says why each segment of l is
-// still on the disk.
+// still on the disk. u is the partition's entry in the report, and gets the proposals in u.free; p lists its files.
 func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reason) {
 	running := p.Running()
 	u.mayHaveOtherLeader = !running && p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata() && mayHaveCopy(p, l.config.Topic)
@@ -184,6 +193,7 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 		u.free[0].wholeDir = true
 		return
 	}
+	// Nothing is proposed for any other directory with a suffix, or for the metadata log of a running node.
 	if p.Dir.Marker != logdir.NoMarker || running && p.Dir.Topic == logdir.MetadataTopic {
 		return // a stray directory may be the last copy of a topic
 	}
@@ -193,6 +203,8 @@ func (s *scan) propose(u *Partition, p *logdir.Partition, l *log, reasons []Reas
 	if len(p.Swapped()) > 0 {
 		return // a .swap file is named after one segment, but may hold the records of several
 	}
+	// Unexpired segments are only proposed for a user's topic that is known to be neither compacted nor tiered
+	// (Remote), and only if another broker is in sync.
 	onlyDeletes := !l.compact && !l.unknown && !l.config.Remote.Value
 	internal := strings.HasPrefix(u.name.Topic, "__")
 	mayProposeLoss := onlyDeletes && !internal && hasCopy(p, l.config.Topic)
@@ -260,7 +272,8 @@ func paths(entries []logdir.Entry) []string {
 	return list
 }
 
-// offsets returns how many offsets a segment holds.
+// offsets returns how many offsets a segment holds. g.end is the next segment's base offset. The active segment has
+// the placeholder endOfLog instead, so its batch headers are read.
 func (g *segment) offsets() int64 {
 	if g.end != endOfLog {
 		return g.end - g.BaseOffset

@@ -22,6 +22,9 @@ type Options struct {
 	Propose bool
 }
 
+// scan is the state of one run of "kafsck usage", which shows what takes the space in log dirs and why it is still
+// there. Its store holds the inputs: the targets (the files, partitions and log dirs that the user gave), and the
+// settings and metadata that belong to them.
 type scan struct {
 	options Options
 	store   *store.Store
@@ -29,7 +32,7 @@ type scan struct {
 	seen    map[any]bool // files with several hard links that have already been counted
 	errs    []error
 	// disproved has the first log dir of each broker that evidently runs with other settings than
-	// kafsck has seen.
+	// kafsck has seen, because it has kept a segment that retention would have deleted by those.
 	disproved map[*logdir.Dir]bool
 }
 
@@ -37,6 +40,7 @@ type scan struct {
 // be read, and the report has the rest.
 func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	s := &scan{store: from, options: o, seen: map[any]bool{}, disproved: map[*logdir.Dir]bool{}}
+	// Report the metadata logs, and the log dirs' own small files, that can't be read.
 	_, err := from.Clusters()
 	s.fail(err)
 	for _, d := range from.Dirs() {
@@ -57,11 +61,14 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			s.measureOtherFiles(t.Dir)
 		}
 	}
+	// On a disproved broker, the data that has only expired by the broker's settings no longer counts as safe to
+	// delete. This waits until all partitions are measured, because any one of them may supply the disproof.
 	for _, u := range s.report.Partitions {
 		if s.disproved[u.broker] {
 			u.distrustBrokerRetention()
 		}
 	}
+	// tools builds the command lines for Kafka's own tools. Local says that they run on the broker's machine.
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
 	// These commands list the replicas that can be moved off the disk, because other brokers lead them.
@@ -73,6 +80,7 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)
 }
 
+// fail records an error, if there is one. The scan goes on.
 func (s *scan) fail(err error) {
 	if err != nil {
 		s.errs = append(s.errs, err)
@@ -92,6 +100,7 @@ func (s *scan) measureOtherFiles(d *logdir.Dir) {
 
 // sizes measures the entries of a directory by name, also those that aren't Kafka's.
 func (s *scan) sizes(dir string, except map[string]bool) map[string]int64 {
+	// Actual differs from dir if the directory was unpacked from an archive.
 	entries, err := os.ReadDir(s.store.FS().Actual(dir))
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.fail(err)
@@ -118,7 +127,7 @@ func (s *scan) measure(path string, e fs.DirEntry) (bytes int64) {
 	}
 	if !info.IsDir() {
 		d := logdir.StatOnDisk(info)
-		if d.Shared != nil {
+		if d.Shared != nil { // it identifies a file with several hard links
 			if s.seen[d.Shared] {
 				return 0
 			}

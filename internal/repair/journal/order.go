@@ -16,15 +16,16 @@ import (
 // A repair may be killed after any step (the change of one file or directory), and a broker may then
 // start on the half-repaired files. This file orders the steps with that in mind: by phase, then by
 // directory, and within a partition by turn, segment and kind of file. A step's Before and After are the
-// old and the new file. Before is empty if the step creates the file, and After if it removes the file.
+// old and the new file, each as a list that has one node, or a directory's nodes. Before is empty if the step creates
+// the file, and After if it removes the file. A step's location is the number of a log dir and a path within it.
 
 // phase orders the steps of all log directories. A fault that keeps a broker from starting also keeps
 // it from truncating a damaged log, so such faults are repaired last.
 type phase int
 
 const (
-	// phaseEpoch changes the broker epoch in the clean-shutdown marker, because the old epoch would let
-	// an emptied replica be elected.
+	// phaseEpoch changes the broker epoch in the clean-shutdown marker. With the old epoch, the broker would stay
+	// among the eligible leader replicas, and a replica that the repair has emptied could be elected.
 	phaseEpoch phase = iota
 	// phaseLogs changes the logs, and the files that are derived from them.
 	phaseLogs
@@ -51,7 +52,8 @@ const (
 )
 
 // The order of the files of a segment. A broker rebuilds all indexes if the .index is
-// missing, so a new one comes last.
+// missing, so a new one comes last. fileBlankIndex is an extra step that empties the old .index before its
+// log gets shorter.
 const (
 	fileBlankIndex = iota
 	fileLog
@@ -93,6 +95,7 @@ func (j *Journal) ordered(steps []step) []step {
 	for _, s := range steps {
 		log := logs[s.log()]
 		r := j.rankOf(s, log, cut[s.top()])
+		// A log that passes records on to a new segment must wait for that segment, as a shrinking one does.
 		if r.turn == turnGrowing && split[s.log()] {
 			r.turn = turnShrinking
 		}
@@ -183,6 +186,8 @@ func (j *Journal) rankOf(s, log step, cut bool) rank {
 	isEpochs := kind == logdir.KindLeaderEpochCheckpoint
 	replacesUnreadableEpochs := isEpochs && existsBefore && !parses(j.path(s.location), s, statefile.ReadLeaderEpochs)
 	writesMetadataSnapshot := kind == logdir.KindKRaftCheckpoint && existsAfter
+	// New leader epochs are written before the segments that get their records. But if a log is cut, they are left in
+	// turnDerived, and follow the segments.
 	switch {
 	case isTopicID && existsBefore, replacesUnreadableEpochs:
 		r.phase = phaseUnreadable

@@ -2,7 +2,9 @@ package replay
 
 import "fmt"
 
-// Refusal is the reason why a repaired log (the result) must not replace the replica.
+// Refusal is the reason why a repaired log (the result) must not replace the replica. This package finds such
+// reasons by comparing the result with each input of the repair: the replica as it was, the other replicas, and
+// backups. The input that proves the result wrong is called the witness.
 type Refusal struct {
 	Kind   Kind
 	Offset int64
@@ -29,14 +31,14 @@ const (
 	Superseded
 	// Unproven: the result gains records that only replicas out of sync have.
 	Unproven
-	// KeyLost: a key lacks its latest value.
+	// KeyLost: in a compacted log, a key lacks its latest value.
 	KeyLost
-	// KeyBack: a deleted key has a value.
+	// KeyBack: a key that a tombstone had deleted has a value again.
 	KeyBack
 	// TombstoneSkipped: the checkpointed cleaner offset is above a tombstone that the cleaner
-	// hasn't applied.
+	// hasn't applied. The cleaner would remove the tombstone, and keep the value that it deletes.
 	TombstoneSkipped
-	// Ending: the transaction that begins at the offset has another outcome.
+	// Ending: the transaction that begins at the offset has another outcome than in the witness.
 	Ending
 	// Hanging: the transaction that begins at the offset stays open, but has or may have ended.
 	Hanging

@@ -3,7 +3,11 @@ package digest
 import "github.com/kafsck/kafsck/recordbatch"
 
 // Cells are checksums of a log by which replicas are compared, one for each range of 2^Shift
-// offsets. Sums[i] is the sum for the offsets from (First+i)·2^Shift on.
+// offsets (a cell). Sums[i] is the sum for the offsets from (First+i)·2^Shift on. For example, with Shift 10 and
+// First 3, Sums[0] covers the batches whose headers have the offsets 3072 to 4095.
+//
+// A Sum has a number of batches, N, and sums of their hashes. Sums can be added in any order, so two
+// neighbouring cells can be merged into a wider one without reading the log again.
 type Cells struct {
 	Shift uint8
 	First int64

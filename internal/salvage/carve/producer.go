@@ -4,6 +4,9 @@ import "github.com/kafsck/kafsck/recordbatch"
 
 // A batch doesn't name its partition. Producer sequences are counted per partition, so they help to
 // decide whether two runs (series of consecutive batches) on a disk image belong together.
+//
+// A run's head has the producers among its first batches, and its tail those among its last ones. Its field first is
+// its first offset, and expected() is the offset after its last one.
 
 // producerBatches is how many batches at each end of a run are used to find its
 // producers.
@@ -13,7 +16,7 @@ const producerBatches = 64
 type producer struct {
 	id          int64
 	epoch       int16
-	first, last int32 // sequences
+	first, last int32 // the first and the last sequence number of the batch
 	batch       int64 // the number of its batch within the run
 }
 
@@ -55,7 +58,8 @@ func compareProducers(a, b *run) evidence {
 
 // compareProducer checks whether the producer next continues its sequence from tail, the producers at the
 // end of the earlier run. missing is the number of offsets between the two runs, and the sequence can't
-// have skipped more numbers than that.
+// have skipped more numbers than that. For example, if the earlier run ends with sequence 9 and 5 offsets are
+// missing, the producer can continue with 10 to 15.
 func compareProducer(tail []producer, next *producer, missing int64) evidence {
 	for i := range tail {
 		last := &tail[i]

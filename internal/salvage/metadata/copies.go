@@ -6,16 +6,22 @@ import (
 	"slices"
 )
 
+// To rebuild a KRaft cluster's metadata, kafsck continues the best surviving copy of the metadata log, called the
+// base. A Copy is one node's __cluster_metadata-0, replayed up to its first damage. Topics, LastEpoch and LastOffset
+// are the state at that point, while LastReadable is the offset of the last readable record, even after the damage.
+// NewMetadata is the plan for the rebuilt log, with all Copies and the chosen Base.
+
 // chooseBase returns the copy of the metadata log to build on, or nil if none is
 // usable. dirsByTopic counts the directories of each topic id in the log dirs.
 //
-// Within one history, the copy with the highest epoch and offset is the newest, and
+// Among copies of the same log, the one with the highest epoch and offset is the newest, and
 // intact copies are preferred to damaged ones. If the log was lost and started
 // again, its offsets say nothing about its age. Such a log is recognised by the
 // topics that it lacks.
 func chooseBase(copies []*Copy, dirsByTopic map[UUID]int) *Copy {
 	var best *Copy
 	for _, c := range copies {
+		// A copy that knows none of the topics on disk is of no use.
 		if len(dirsByTopic) > 0 && c.knownDirs(dirsByTopic) == 0 {
 			continue
 		}

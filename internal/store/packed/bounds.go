@@ -23,7 +23,7 @@ var limits = struct {
 	// preallocated is for the zeros in logs and indexes, which compress far better than
 	// data. A broker keeps 20 MiB of them for each partition.
 	preallocated int64
-	members      int
+	members      int   // entries in the archive
 	depth        int   // of directories
 	zipDirectory int64 // bytes of the list of members, which is kept in memory
 }{
@@ -31,8 +31,8 @@ var limits = struct {
 	preallocated: 256 << 30, members: 1_000_000, depth: 64, zipDirectory: 32 << 20,
 }
 
-// zerosPerByte is for zeros that can't be a broker's preallocation: so many of them count as one byte of
-// data. They cost no space, only the time to decompress them.
+// zerosPerByte is how many zeros count as one byte of data, if they can't be a broker's preallocation. They
+// are cheaper than data, because they cost no space, only the time to decompress them.
 const zerosPerByte = 4
 
 func beyondLimit(format string, args ...any) error {
@@ -44,12 +44,12 @@ type meter struct {
 	ctx          context.Context
 	input        int64 // the size of a file, or what came from a pipe so far
 	quota        int64 // the caller's limit for data
-	data         int64
-	preallocated int64
+	data         int64 // bytes unpacked so far, without the preallocated zeros
+	preallocated int64 // bytes of such zeros so far
 	members      int
 }
 
-// pipe returns a reader that counts an input of unknown size.
+// pipe wraps an input of unknown size. What is read from it is added to m.input, so the limit grows with it.
 func (m *meter) pipe(r io.Reader) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		if r == nil {
