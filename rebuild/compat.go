@@ -7,10 +7,12 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file keeps the names that the first release exported.
+// This file keeps the names that kafsck's first release exported, so that programs which import this package
+// still compile. They are aliases for the internal package place, which writes files safely.
 
 type (
-	// FS has the operations with which indexes are published.
+	// FS has the file system operations with which new indexes are written and renamed into place. A program can
+	// set Options.FS to observe them, or to make them fail.
 	FS = place.PathFS
 	// File is a file that is open for reading.
 	File = place.PathFile
@@ -31,7 +33,9 @@ var (
 	ErrLink = place.ErrLink
 )
 
-// system returns System together with FS.
+// system combines the two hooks for file operations, o.FS and o.System, into one. A place.System has the
+// operations on one open directory, and the result wraps it: first so that they go through o.FS, and then with
+// o.System. Either hook may be nil.
 func (o *Options) system() func(place.System) place.System {
 	if o.FS == nil {
 		return o.System

@@ -12,7 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// report collects the findings of one unit of work.
+// report collects the findings of one unit of work: a file, a partition, or a log dir's own files. A finding
+// describes a fault. Its Code is the kind of fault, its Slot the number of the index entry if it is about one,
+// and its Broker field says what a broker does about it.
 type report struct {
 	findings []*finding.Finding
 	summary  Summary
@@ -67,6 +69,8 @@ func (r *report) unreadable(file string, position int64, err error) {
 	}
 	f.Message = err.Error()
 	f.Broker = "not checked; if the broker can't read this file either, the log dir goes offline"
+	// This is no I/O error: the file isn't in Kafka's format for a known reason, such as encryption by a tiered
+	// storage plugin.
 	if why, ok := errors.AsType[logdir.TransformedError](err); ok {
 		f = finding.At(finding.Unsupported, file)
 		f.Message, f.Broker = why.Error(), "not checked"
@@ -86,19 +90,21 @@ func (r *report) finish() []*finding.Finding {
 			cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.Code, b.Code))
 	})
 	for _, f := range r.findings {
+		// For a finding that stands for several faults, this adds how many others there are.
 		f.Message += finding.Others(f)
 		r.summary.Count(f)
 	}
 	return r.findings
 }
 
-// combiner combines consecutive faults with the same code in one file into one
-// finding.
+// combiner combines consecutive faults with the same code in one file into one finding, so that a thousand wrong
+// index entries in a row are reported once. A file gets at most finding.MostOfCode findings of each code. Any
+// further faults are added to the last of them.
 type combiner struct {
 	report *report
 	open   map[finding.Code]*finding.Finding // findings that the next fault with this code extends
-	counts map[finding.Code]int
-	last   map[finding.Code]*finding.Finding
+	counts map[finding.Code]int              // how many findings each code has
+	last   map[finding.Code]*finding.Finding // the latest finding of each code, even if its series has ended
 }
 
 func newCombiner(r *report) *combiner {

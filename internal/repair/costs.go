@@ -7,7 +7,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file says what a problem and its repair cost, before anybody applies the plan.
+// This file says what a problem and its repair cost, before anybody applies the plan. plan.Losses are the ranges
+// of offsets that the repair gives up. A "copy" of a partition is a replica or a backup, and p.Verdict is the
+// result of comparing all available copies. A Remedy is a problem of one replica, together with the advice for
+// it.
 
 // Costs returns what the steps give up or bring back, each as the rest of "The repair …".
 func (plan *Plan) Costs() (costs []string) {
@@ -41,10 +44,10 @@ func (plan *Plan) lossText() string {
 	return line
 }
 
-// atStake returns how many offsets of a damaged log no available copy has intact. The problem's
-// Records is often far higher, because startup truncates everything after the damage, whereas the
-// repair keeps those records or the leader has them. It returns nil if startup itself would lose
-// more, or if the number is unknown.
+// atStake returns how many offsets of a damaged log no available copy has intact. problem.Records is often far
+// higher, because startup truncates everything after the damage, whereas the repair keeps those records or the
+// leader has them. For example, one damaged batch of 10 records that is followed by 5000 intact ones gives a
+// Records of 5010, but only 10 are at stake. It returns nil if problem.Records should be shown instead.
 func (p *partition) atStake(problem *Remedy) *int64 {
 	if p.Verdict == nil || !problem.Code.Class().HarmsLog() {
 		return nil
@@ -66,19 +69,26 @@ func (p *partition) atStake(problem *Remedy) *int64 {
 type damagedRecords struct {
 	// reported is the replica's own count. lostEverywhere counts the offsets that no copy has.
 	reported, lostEverywhere int64
-	// hasHolder means that the advice takes the records from another broker.
+	// hasHolder means that the advice takes the records from another broker, and leaderRuns that a running
+	// broker leads the partition or is in sync.
 	hasHolder, leaderRuns bool
-	startupLoses          bool
+	// startupLoses means that the next startup removes intact records, or reuses the offsets of missing ones.
+	startupLoses bool
 	// assigned counts the partition's brokers, 0 if unknown. copies counts the compared copies.
-	assigned, copies       int
+	assigned, copies int
+	// endUnknown means that an unknown number of records may be lost at the end of the log. partlyRead means
+	// that the check skipped some logs.
 	endUnknown, partlyRead bool
 }
 
 func (d damagedRecords) atStake() *int64 {
 	onlyReplica := d.assigned <= 1 && d.copies == 1
 	switch lost := d.lostEverywhere; {
+	// The other broker has all records, so nothing is at stake.
 	case d.hasHolder && (lost == 0 || d.leaderRuns):
 		return new(int64(0))
+	// Keep the replica's own count if startup really loses that much and no other replica has it, or if the
+	// comparison gives no smaller number that can be trusted.
 	case d.startupLoses && onlyReplica, lost == 0, lost >= d.reported, d.endUnknown, d.partlyRead:
 		return nil
 	default:

@@ -8,13 +8,18 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file has the rules that choose the remedy for a damaged log. They read no file.
+// This file has the rules that choose the remedy for a damaged log. They read no file. There are three remedies:
+// leave the log to broker startup (logForecast), fill it with batches from the other copies of the partition
+// (fill), or move it away so that the broker fetches it again (fetchSource). A copy is a replica or a backup,
+// and a decision is a question that the operator must answer.
 
 // logForecast is what broker startup would do with a log if the repair left it alone.
 type logForecast struct {
-	// fails means that the log doesn't load. keepsZeros means that zeros stay at its end.
+	// fails means that the log doesn't load. keepsZeros means that zeros stay at its end, so that consumers
+	// can't reach the records that the broker appends after them.
 	fails, keepsZeros bool
-	// wrongRecords means that it has intact records that are disputed, or that the operator rejects.
+	// wrongRecords means that it has intact records that the operator rejects, or committed records that startup
+	// would truncate because the last leader lacks them.
 	wrongRecords bool
 	// harmful means that startup doesn't remove all damage without a loss. damageStays means that
 	// some damage isn't even removed by truncation.
@@ -24,8 +29,10 @@ type logForecast struct {
 	// end is the log end offset after startup. reached is the end that the replica's own files
 	// show, and requiredEnd the end that it needs to have every acknowledged record.
 	end, reached, requiredEnd int64
-	// mustCatchUp means that it needs the records past its end before startup, because it may be elected.
-	inSync, mustCatchUp   bool
+	// inSync means that the replica may be elected after startup. mustCatchUp means that it therefore needs the
+	// records past its end before startup.
+	inSync, mustCatchUp bool
+	// compacted means that the topic is compacted, and hasRecords that the replica has any intact batch.
 	compacted, hasRecords bool
 }
 
@@ -48,8 +55,10 @@ func (f logForecast) keepsAll() bool {
 // truncatesDamage reports whether startup cuts off all damage, so that the replica is correct once
 // it has fetched the rest from a leader.
 func (f logForecast) truncatesDamage() bool {
+	// A hole below the new log end stays, because a follower only fetches from its log end on.
 	holeStays := f.holes.Intersect(offsets.Between(0, f.end)) != nil
-	// The leader may have removed tombstones from the lost range, whose values this replica keeps.
+	// The lost range may have had tombstones that the leader has since compacted away. This replica would never
+	// get them, and would keep the values that they deleted.
 	mayMissTombstones := f.compacted && f.holes != nil && f.hasRecords
 	return f.usable() && !f.damageStays && !holeStays && !mayMissTombstones
 }
@@ -58,7 +67,9 @@ func (f logForecast) truncatesDamage() bool {
 type fill struct {
 	// needsFetch means that some batches are on another machine.
 	needsFetch bool
-	// Some offsets are in no copy, only in a compacted part, or only in a former leader's log.
+	// leavesHoles means that some offsets are in no copy. mixesCompacted means that other copies have some only
+	// in their compacted parts. takesUnconfirmed means that some come from a copy whose records a later leader
+	// may have replaced.
 	leavesHoles, mixesCompacted, takesUnconfirmed bool
 	// The last records are lost in this replica, and in every copy that had them.
 	ownEndLost, allEndsLost bool
@@ -67,6 +78,9 @@ type fill struct {
 	// Malformed records with a valid checksum are only replaced if the operator prefers a copy.
 	malformed, copyPreferred bool
 
+	// These keep the repair from writing. pendingSwap means that the directory has .swap files that startup will
+	// put in place. mayBeUnmounted means that the log dir is empty, and the operator hasn't confirmed that it is
+	// a new disk.
 	pendingSwap, mayBeUnmounted, diskFull bool
 }
 
@@ -82,6 +96,7 @@ func (f fill) isEnough() bool {
 
 // fetchSource is a stopped replica from which another one would fetch after it was moved away.
 type fetchSource struct {
+	// complete means that it is intact, and has all committed records.
 	inSync, complete bool
 	// leftToStartup means that startup removes its damage, and refetched that this costs records.
 	leftToStartup, refetched bool
@@ -93,6 +108,8 @@ type fetchSource struct {
 // servesAll reports whether the replica can lead after startup, and has every committed record.
 func (s fetchSource) servesAll() bool {
 	spoiled := slices.ContainsFunc(s.findings, func(f *finding.Finding) bool {
+		// ByHand findings have no automatic repair. SpoilsRecords matches malformed records under a valid
+		// checksum.
 		needsOperator := f.Code.Class() == finding.ByHand && survey.NeedsAction(f)
 		return needsOperator || survey.SpoilsRecords(f)
 	})

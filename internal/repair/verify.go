@@ -12,10 +12,15 @@ import (
 
 // This file verifies a repair after it was applied, by planning again from the changed files. If the new
 // plan has one of the same steps, that step didn't work, and it is reported as taken in vain.
+//
+// Applied embeds the plan that was applied, so a.Steps are the steps that were taken, and a.Unread the errors
+// for what couldn't be read. The store gives access to the paths that the user named, its Targets.
 
 // planAgain reads the partitions that the steps have changed, and plans their repair. It returns
 // nil if there is nothing to read.
 func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) {
+	// If the user named a partition directory rather than a log dir (Dir is nil), and the repair has moved it
+	// away, the paths can't be opened again.
 	movedAway := func(t *logdir.Target) bool { return isGone(s, t.Path) && t.Dir == nil }
 	if len(a.Steps) == 0 || slices.ContainsFunc(s.Targets(), movedAway) {
 		return nil, nil
@@ -29,7 +34,8 @@ func (a *Applied) planAgain(ctx context.Context, s *store.Store) (*Plan, error) 
 	if err := s.Reopen(); err != nil {
 		return nil, err
 	}
-	// The operator's decisions were about the old files.
+	// Keep what is known about other machines and the running cluster. Drop the operator's decisions, such as
+	// --accept-loss, because they were about the old files.
 	sources := survey.Sources{Remote: a.options.Remote, Leaders: a.options.Leaders, Quorum: a.options.Quorum}
 	after := &Plan{store: s, options: Options{Sources: sources, scratch: a.options.scratch}}
 	wasChanged := func(name logdir.PartitionDir) bool { return changed[name.String()] }

@@ -12,6 +12,8 @@ func checkpointFor(sources, batches leaderepoch.History, start, end int64) []sta
 	if !batchesAgree(sources, batches) {
 		sources = batches
 	}
+	// A Cache behaves like Kafka's LeaderEpochFileCache. Add the epochs that are newer than the sources'
+	// history, and then cut it to the offsets of the salvaged log.
 	epochs := leaderepoch.NewCache(sources)
 	for _, e := range batches {
 		if latest, known := epochs.Latest(); !known || e.Epoch > latest.Epoch {

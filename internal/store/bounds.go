@@ -27,24 +27,27 @@ func (b Bounds) RemoteNote() string {
 	return fmt.Sprintf("offsets %d to %d are in remote storage if they were uploaded (tiered topic), not on this disk", b.LogStart, b.LocalStart-1)
 }
 
-// Bounds returns where a partition begins. A broker raises the checkpointed log start
-// to its first segment, unless the topic is tiered (LogLoader.load).
+// Bounds returns where a partition begins. A broker takes the log start offset from log-start-offset-checkpoint,
+// and raises it to the base offset of its first segment, unless the topic is tiered (LogLoader.load).
 func (s *Store) Bounds(p *logdir.Partition) Bounds {
 	start, listed := p.Checkpointed(logdir.KindLogStarts)
+	// SetAside means that this is a -delete or -stray directory.
 	if p.Dir.Marker.SetAside() {
 		start, listed = 0, false // the entry belongs to another directory of that name
 	}
 	start = max(start, 0)
 	b := Bounds{start, max(start, p.FirstBase())}
+	// The checkpointed start is below the first segment. Without tiered storage, the offsets between them are
+	// gone.
 	if b.Tiered() && !s.tiered(p, listed) {
 		b.LogStart = b.LocalStart
 	}
 	return b
 }
 
-// tiered reports whether the metadata enables tiered storage for a partition. Without metadata, as
-// with ZooKeeper, two signs must agree: the broker has tiered storage, and its checkpoint lists a
-// log start offset before the first segment.
+// tiered reports whether the KRaft metadata enables tiered storage for a partition. Without metadata for the
+// topic, as with ZooKeeper, two signs must agree: the log dir has a cache of remote indexes, and its checkpoint
+// has an entry for the partition (listed). The caller has checked that this entry is below the first segment.
 func (s *Store) tiered(p *logdir.Partition, listed bool) bool {
 	if c := s.Config(p); c.Topic != nil {
 		return c.Remote.Value

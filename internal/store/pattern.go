@@ -18,7 +18,7 @@ import (
 type siblings struct {
 	names                           map[string]bool
 	hasPartition, hasLog            bool
-	hasLogDirFile, hasPartitionFile bool // such as meta.properties, or partition.metadata
+	hasLogDirFile, hasPartitionFile bool // such as meta.properties (log dir) and partition.metadata (partition)
 }
 
 func (g *siblings) add(name string) {
@@ -31,9 +31,9 @@ func (g *siblings) add(name string) {
 	g.hasPartitionFile = g.hasPartitionFile || kind == logdir.KindLeaderEpochCheckpoint || kind == logdir.KindPartitionMetadata
 }
 
-// isWholeDir reports whether the names are exactly what a shell expands DIR/* to, in a partition or a log
-// dir. Segment files alone don't count, because they may be a capture that never had the other
-// files.
+// isWholeDir reports whether the names are exactly what a shell expands DIR/* to, in a partition or a log dir.
+// Segment files alone don't count, because somebody may have collected only those, so that the directory never
+// had a partition's other files.
 func (g *siblings) isWholeDir(dir string) bool {
 	_, named := logdir.ParsePartitionDir(filepath.Base(dir))
 	isLogDir := g.hasPartition && g.hasLogDirFile
@@ -42,6 +42,7 @@ func (g *siblings) isWholeDir(dir string) bool {
 		return false
 	}
 	entries, err := os.ReadDir(dir)
+	// A shell's * skips hidden files, so they only count if they were named.
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), ".") && !g.names[e.Name()] })
 	return err == nil && len(entries) == len(g.names) && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !g.names[e.Name()] })
 }
@@ -64,13 +65,16 @@ func (s *Store) foldPatterns(paths []string) (folded []string) {
 	}
 	for _, path := range paths {
 		// Archives stay separate paths, and so do directories that have Kafka's files but no partition's name
-		// (Foreign), because reading their parent would skip them.
+		// (Foreign), because reading their parent would skip them. With the option ConfigDirs, which commands
+		// such as status and repair set to work on whole brokers, foreign directories are folded too.
 		switch dir, name := logdir.Parent(path), filepath.Base(path); {
 		case whole[dir] && !packed.NamedArchive(name) && (s.options.ConfigDirs || !s.fs.Foreign(path)):
 			if !added[dir] {
 				added[dir] = true
 				folded = append(folded, dir)
 			}
+		// Keep every other path, except for a log dir's own file that is named next to partitions. The option
+		// SmallFiles keeps those too.
 		case s.options.SmallFiles || !byDir[dir].hasPartition || !logdir.ParseName(name).Kind.About().InLogDir:
 			folded = append(folded, path)
 		}

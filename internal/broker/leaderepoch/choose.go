@@ -74,7 +74,8 @@ func Choose(logs []Log) Lineage {
 func Follow(logs []Log, authority int) Lineage {
 	leader := logs[authority].normalized()
 	for _, l := range logs {
-		// No checksum covers the epoch of a batch, so batches never correct a checkpoint.
+		// Fill in the epochs that the leader's history lacks. No checksum covers the epoch of a batch, so a
+		// history that was inferred from batches is never used to correct one from a checkpoint.
 		l = l.normalized()
 		if leader.Inferred || !l.Inferred {
 			leader.Epochs = leader.Epochs.completedBy(l.Epochs)
@@ -132,7 +133,9 @@ func (l Log) withoutEmptyEpochs() Log {
 	return l
 }
 
-// compareAuthority is positive if a is more authoritative than b.
+// compareAuthority is positive if a is more authoritative than b. It prefers the later last epoch, then a
+// checkpoint over inferred epochs, and then the longer log. The last comparison only breaks ties, so that the
+// order of the logs doesn't matter.
 func compareAuthority(a, b Log) int {
 	return cmp.Or(
 		cmp.Compare(a.Epochs.Latest(), b.Epochs.Latest()),
@@ -162,6 +165,7 @@ func (h History) has(epoch int32) bool {
 // disagree about where an epoch starts, the earlier offset wins, because a follower only notes an epoch
 // at the first batch that it fetches.
 func (h History) completedBy(other History) History {
+	// other[:shared] ends with the latest epoch that both histories have. Later epochs may have diverged.
 	shared := len(other)
 	for shared > 0 && !h.has(other[shared-1].Epoch) {
 		shared--
@@ -180,6 +184,7 @@ func (h History) completedBy(other History) History {
 func (l Log) limit(leader Log) int64 {
 	limit := int64(NoLimit)
 	for _, run := range slices.Backward(l.Runs) {
+		// At returns the epoch in which an offset was written. A run that can't be compared counts as agreeing.
 		leaderEpoch, known := leader.Epochs.At(run.Last)
 		comparable := known && run.Epoch >= 0
 		if !comparable || run.Epoch == leaderEpoch {
@@ -195,6 +200,7 @@ func (l Log) limit(leader Log) int64 {
 		case end > run.First: // only the beginning of the run does
 			return end
 		}
+		// None of the run does, so l diverges at its start or earlier.
 		limit = run.First
 	}
 	return limit
@@ -203,6 +209,8 @@ func (l Log) limit(leader Log) int64 {
 // endOf returns the offset below which the epoch of another log's run belongs to the history
 // of l; 0 if it doesn't at all.
 func (l Log) endOf(run Run) int64 {
+	// EndOffset is a leader's reply to a follower: the latest epoch up to the given one, and where it ends. For
+	// an epoch below all known ones it returns the given epoch, so has must confirm it.
 	if found, end, _ := l.Epochs.EndOffset(run.Epoch, NoLimit); found == run.Epoch && l.Epochs.has(found) {
 		return end
 	}
@@ -212,8 +220,9 @@ func (l Log) endOf(run Run) int64 {
 	return 0
 }
 
-// mayHaveLost reports whether l may lack the epoch of a run only because it has lost the
-// batches that would show it.
+// mayHaveLost reports whether l may lack the epoch of a run only because it has lost the batches that would show
+// it. That is possible if l has no checkpoint, has no intact batch at the offsets of the run, and was in an
+// older epoch before them.
 func (l Log) mayHaveLost(run Run) bool {
 	before, _ := l.Epochs.At(run.Last)
 	overlaps := func(own Run) bool { return own.First <= run.Last && run.First <= own.Last }

@@ -2,8 +2,9 @@ package producerstate
 
 import "github.com/kafsck/kafsck/internal/statefile"
 
-// table holds one entry for each producer. There may be millions, so it shares
-// entries with the snapshots that were loaded and saved, until they change.
+// table holds the state of each producer of a partition. There may be millions, so it is copy-on-write: an entry
+// is shared with the producer snapshots that were loaded or saved, and set replaces it with a private one before
+// the first change. A slot is an index in entries and own.
 type table struct {
 	slots   map[int64]int32 // each producer id's index in entries
 	entries []*statefile.ProducerEntry
@@ -21,8 +22,9 @@ func newTable(producers int) table {
 	}
 }
 
-// tableOf returns the producers of a snapshot as a broker has them after loadProducerEntry. If an id
-// is there twice, the later entry counts.
+// tableOf returns the producers of a snapshot as a broker has them after Kafka's loadProducerEntry: the fields
+// for the last batch and the open transaction are reset if the producer has none. If an id is there twice, the
+// later entry counts.
 func tableOf(entries []statefile.ProducerEntry) table {
 	t := newTable(len(entries))
 	for i := range entries {
@@ -36,6 +38,7 @@ func tableOf(entries []statefile.ProducerEntry) table {
 		if !e.InTransaction() {
 			e.CurrentTxnFirstOffset = -1
 		}
+		// Only an entry that was changed above needs a copy.
 		if e == entries[i] {
 			t.share(&entries[i])
 		} else {
@@ -62,6 +65,7 @@ func (t *table) find(id int64) (slot int32, ok bool) {
 	return *recent, ok
 }
 
+// slot returns the slot of a producer. For a new one it adds a slot, which the caller must fill.
 func (t *table) slot(id int64) int32 {
 	slot, ok := t.find(id)
 	if !ok {
@@ -89,8 +93,8 @@ func (t *table) set(e statefile.ProducerEntry) {
 	*t.entries[slot] = e
 }
 
-// release returns the entries that were set since the last call, and shares
-// them from now on.
+// release returns the entries that were set since the last call, for a snapshot that is being saved. They are
+// shared with that snapshot from now on, so the next set allocates a new entry.
 func (t *table) release() []*statefile.ProducerEntry {
 	entries := make([]*statefile.ProducerEntry, len(t.changed))
 	for i, slot := range t.changed {

@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A Prediction is the result of simulating how a broker loads one partition. Its Open field has the producers
+// that are in a transaction afterwards, and TrustedSnapshot is the producer snapshot from which the broker
+// starts to replay the log. A marker is the control batch that commits or aborts a transaction.
+
 // Ghost is a transaction that is open after startup although it has ended. The broker takes it
 // from a producer snapshot, and finds no marker in the part of the log that it replays.
 //
@@ -23,11 +27,11 @@ type Ghost struct {
 	WrongSnapshot bool
 }
 
-// Ghosts returns the transactions that the broker will treat as open although they have ended, the
-// oldest first. v is the view of the partition that the prediction was made from.
+// Ghosts returns the transactions that the broker will treat as open although they have ended, the oldest first.
+// v holds the partition's files open, and must be the one that the prediction was made from.
 //
-// It reads the batch headers from the oldest open transaction up to the snapshot that the broker
-// loads, which is far only if that transaction is old. It stops after maxBytes of the log.
+// It reads the batch headers from the oldest open transaction up to the snapshot that the broker loads, which is
+// a lot only if that transaction is old. It stops after maxBytes of the log.
 func (p *Prediction) Ghosts(v *logdir.View, maxBytes int64) ([]Ghost, error) {
 	if len(p.Open) == 0 || len(v.Logs()) == 0 {
 		return nil, nil
@@ -83,6 +87,7 @@ func (s ghostSearch) find(batchesFrom func(offset int64) iter.Seq2[*recordbatch.
 	}
 	for _, e := range suspects {
 		t := traces[e.ProducerID]
+		// Only a search that has reached the snapshot's offset proves that no batch is left.
 		compactedAway := complete && !t.hasBatch
 		if t.hasMarker || compactedAway {
 			ghosts = append(ghosts, Ghost{ProducerEntry: e, WrongSnapshot: t.hasMarker})
@@ -102,9 +107,11 @@ func (t *transactionTrace) see(b *recordbatch.Batch) {
 	switch {
 	case b.BaseOffset() < t.firstOffset, !b.IsTransactional():
 	case b.IsControl():
+		// A marker that the cleaner has emptied (Count is 0) ends no transaction in a replay.
 		t.hasMarker = t.hasMarker || b.Count > 0
 	case b.Count > 0, b.BaseOffset() == t.firstOffset:
-		// An empty first batch isn't the snapshot's fault: replaying it opens the transaction too.
+		// The first batch counts even if the cleaner has emptied it. Replaying it would open the transaction
+		// too, so the snapshot isn't the cause.
 		t.hasBatch = true
 	}
 }

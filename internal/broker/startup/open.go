@@ -11,6 +11,9 @@ import (
 // that fails the check is recovered immediately, even after a clean shutdown. Only l.dir, an
 // in-memory model of the directory, is changed. throw creates the exception that the broker would
 // throw, and l.at adds the file that causes it.
+//
+// l.options.Version is the simulated Kafka release, so Version.Before(2, 3) means "older than 2.3". The number
+// that l.at takes is the position in the file, or −1 for none.
 
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {
@@ -43,6 +46,7 @@ func (l *load) loadSegments() error {
 func (l *load) loadSegment(base int64) error {
 	hadIndex := l.dir.has(fileName(base, extIndex))
 	hadTimes := l.dir.has(fileName(base, extTime))
+	// The empty string means that the file names have no suffix such as .swap.
 	s, err := l.openSegment(base, "")
 	if err != nil {
 		return err
@@ -52,6 +56,7 @@ func (l *load) loadSegment(base int64) error {
 		return l.at(throw(classIllegalState, "Index file %s is corrupt, found %d bytes which is not positive or not a multiple of 8.", f.name, f.size), f.name, -1)
 	}
 	if l.options.Version.Before(2, 3) {
+		// These releases create missing index files as soon as they open a segment.
 		if err := s.makeIndexes(); err != nil {
 			return err
 		}
@@ -96,6 +101,7 @@ func (l *load) checkIndexes(s *segment, hadIndex, hadTimes bool) (reason string,
 // checkTxn returns why a segment's .txnindex forces a recovery, or "" if it doesn't.
 func (l *load) checkTxn(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extTxn)]
+	// A file without a source isn't on the disk: the simulated broker has just written it.
 	if f == nil || f.source == "" {
 		return "", nil
 	}
@@ -117,8 +123,8 @@ func (l *load) checkTxn(s *segment) (reason string, err error) {
 	return "", l.at(err, f.name, -1)
 }
 
-// txnVersionErrorBefore44 returns thrown, the exception for a wrong version in a .txnindex entry, if releases
-// up to 4.3 throw it too. They check only the first byte of the version.
+// txnVersionErrorBefore44 returns thrown, the exception for a wrong version in a .txnindex entry, if releases up
+// to 4.3 throw it too, and otherwise nil. They check only the high byte of the two-byte version.
 func (l *load) txnVersionErrorBefore44(reader *indexfile.TxnReader, thrown error) error {
 	for e, err := range reader.Entries() {
 		if err != nil {
@@ -131,8 +137,9 @@ func (l *load) txnVersionErrorBefore44(reader *indexfile.TxnReader, thrown error
 	return nil
 }
 
-// growIndexes extends the indexes of the active segment to their full size,
-// with room for more entries (LogSegment.resizeIndexes).
+// growIndexes simulates extending the .index and .timeindex of the active segment to segment.index.bytes
+// (LogSegment.resizeIndexes). It creates missing files, and returns the exception that Kafka throws if an index
+// already has more entries than fit into that size.
 func (l *load) growIndexes(s *segment) error {
 	for _, kind := range l.sizedIndexes() {
 		full, err := l.indexSize(kind)

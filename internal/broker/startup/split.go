@@ -12,9 +12,12 @@ import (
 // finds an offset that doesn't fit into that range, it tries to split the segment into several.
 // This file simulates the split on an in-memory model of the directory, including the exceptions
 // with which it fails.
+//
+// fits(base, offset) reports whether an offset is in that range. throw creates the exception that the broker
+// would throw, and Version.Before(4, 1) means that the simulated release is older than 4.1.
 
-// splitBuffer is how many bytes a split copies at once. Up to 4.0 index entries
-// have the last offset of each such piece.
+// splitBuffer is how many bytes of batches a split copies at once, up to Kafka 4.0. Each buffer gets at most one
+// index entry, which has its last offset and its first position.
 const splitBuffer = 1 << 20
 
 // piece is a segment that a split creates.
@@ -24,17 +27,16 @@ type piece struct {
 	index    *indexfile.OffsetBuilder
 }
 
-// split divides a segment whose offsets don't fit
-// (LocalLog.splitOverflowedSegment). If the last batch of the segment fits, the
-// split is refused: the offset that does not fit is then damage, and the load
-// fails.
+// split divides a segment whose offsets don't fit (LocalLog.splitOverflowedSegment). Kafka only looks at the
+// last batch to decide whether a segment overflows. If that batch fits, an earlier offset must be damaged: Kafka
+// then refuses the split, and fails to load the log.
 func (l *load) split(s *segment) error {
 	path := l.dir.abs(s.log.name)
 	required := "" // the prefix that Scala's require adds to a message
 	if l.options.Version.Before(4) {
 		required = "requirement failed: "
 	}
-	if s.suffix != "" {
+	if s.suffix != "" { // such as .swap
 		return throw(classIllegalArg, "%sCannot split file %s", required, path)
 	}
 	overflows, err := s.overflows()
@@ -62,6 +64,8 @@ func (l *load) pieces(s *segment) (all []piece, err error) {
 	p := pieceBuilder{options: &l.options}
 	end := int64(0)
 	err = s.walk(0, s.log.size, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
+		// p.index is nil until the piece has begun. A batch that doesn't fit ends the piece, and begins the
+		// next.
 		if p.index != nil && !fits(p.base, b.LastOffset()) {
 			if err := p.flush(); err != nil {
 				return false, err
@@ -88,7 +92,7 @@ func (l *load) pieces(s *segment) (all []piece, err error) {
 		err = p.flush()
 	}
 	if err == nil && end < s.log.size {
-		err = throw(classNoSuchElement, "") // the next piece has no batch
+		err = throw(classNoSuchElement, "") // Kafka begins a piece at the remaining bytes, but finds no batch
 	}
 	if err != nil {
 		return nil, l.refused(err, p.base)
@@ -142,7 +146,8 @@ func (p *pieceBuilder) flush() error {
 	return p.entry(p.bufferedLast, p.bufferedFrom, size)
 }
 
-// entry adds an index entry if one is due.
+// entry accounts for size appended bytes. It first adds an index entry for them, if more than
+// index.interval.bytes were appended since the last one.
 func (p *pieceBuilder) entry(offset, position, size int64) error {
 	if p.since > p.options.Interval {
 		if err := p.index.Append(offset, int32(position-p.from)); err != nil {
@@ -167,10 +172,12 @@ func (l *load) refused(err error, base int64) error {
 	return err
 }
 
-// replaceBySplit replaces the old segment with the new ones.
+// replaceBySplit replaces the old segment with the new ones in the model, and records that in the prediction.
 func (l *load) replaceBySplit(s *segment, pieces []piece) {
 	l.recordSplit(s, pieces)
 	old := *s.log
+	// Kafka only deletes the old segment if it is already among the loaded ones. floor returns the last of those
+	// that begins at or before an offset.
 	loaded := floor(l.segments, s.base)
 	inLog := loaded != nil && loaded.base == s.base
 	if inLog {
@@ -187,12 +194,14 @@ func (l *load) replaceBySplit(s *segment, pieces []piece) {
 			name: fileName(p.base, extLog), size: p.to - p.from, source: old.source, from: old.from + p.from, origin: old.origin,
 		})
 		size := int64(len(p.index.Bytes()))
+		// false means that the offsets aren't known to rise, so the model keeps all entries of the index.
 		l.dir.put(&file{name: fileName(p.base, extIndex), size: size, index: newBuiltIndex(p.index, p.base, false)})
 		l.dir.put(&file{name: fileName(p.base, extTime), size: indexfile.TimeEntrySize})
 		l.add(&segment{l: l, base: p.base, log: l.dir.files[fileName(p.base, extLog)]})
 	}
 }
 
+// drop removes a segment from the list of loaded segments.
 func (l *load) drop(base int64) {
 	if i, found := search(l.segments, base); found {
 		l.segments = append(l.segments[:i:i], l.segments[i+1:]...)

@@ -9,7 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// Dir is a log dir together with what its cluster knows.
+// Dir is a log dir (one entry of log.dirs), together with its broker and the KRaft metadata of its cluster. The
+// checks use these to decide what the log dir should contain.
 type Dir struct {
 	// Listing is the log dir. For a partition outside of a log dir, it has no files.
 	Listing *logdir.Dir
@@ -28,7 +29,8 @@ type Dir struct {
 	runner runner // the operating system user that the broker runs as
 }
 
-// NewDir joins a log dir with its broker and the newest metadata of its cluster.
+// NewDir joins a log dir with its broker and the newest metadata of its cluster. s has everything that the user
+// gave: all log dirs, the copies of the metadata log (s.Clusters), and the broker's configuration.
 func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if !slices.Contains(s.Dirs, listing) {
 		s.Dirs = append(slices.Clip(s.Dirs), listing)
@@ -37,18 +39,24 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 	if m := listing.Meta(); m.OK() {
 		d.Meta = &m.Value
 	}
-	// After a reverted migration the metadata log remains, and nothing reads it.
+	// Find the metadata, unless the broker doesn't use any. After a reverted migration to KRaft, the metadata
+	// log remains although the broker is back on ZooKeeper. Graylog writes a log dir without any cluster.
 	b := &d.Broker
 	configuredForZooKeeper := b.Config != nil && b.Config.UsesZooKeeper()
 	if b.Mode != Graylog && !configuredForZooKeeper {
 		d.Cluster = s.Clusters.Of(d.Path, d.Meta)
-		for _, o := range b.Dirs { // a new disk isn't registered yet
+		// The metadata doesn't know a new disk yet, so try the broker's other log dirs. Configured means that
+		// its server.properties names this log dir, so that b.Dirs is complete. ofOneBroker verifies that both
+		// log dirs have the same node id, and don't contradict each other.
+		for _, o := range b.Dirs {
 			anotherOfItsDirs := b.Configured && o != listing
 			if d.Cluster == nil && anotherOfItsDirs && ofOneBroker(listing, o) {
 				d.Cluster = s.Clusters.Of(o.Path, new(o.Meta().Value))
 			}
 		}
-		if b.Configured && d.newlyFormatted() { // it replaces the broker's only disk
+		// A freshly formatted disk may replace the broker's only one. Prefer metadata which shows that the
+		// cluster has run (PastMetadata), even if it comes from another node's log dir.
+		if b.Configured && d.newlyFormatted() {
 			d.Cluster = cmp.Or(d.PastMetadata(), d.Cluster)
 		}
 		// A metadata log suggests KRaft. That is only certain if the user named the log with --metadata.
@@ -56,12 +64,13 @@ func NewDir(listing *logdir.Dir, s Setup) *Dir {
 			b.Mode, b.ModeGuessed = KRaft, !d.Cluster.Named
 		}
 	}
+	// Find out whether the node is a broker, a controller or both, and who the voters are.
 	d.findRole()
 	return d
 }
 
-// Unread joins the errors of the small files whose content is unknown. Missing and
-// damaged ones don't count: a check of these files reports them.
+// Unread joins the errors of meta.properties and the checkpoint files that exist, but couldn't be read. Missing
+// and damaged ones don't count: a check of these files reports them.
 func (d *Dir) Unread() error {
 	errs := []error{d.Listing.Meta().Unread()}
 	for _, kind := range logdir.Checkpoints {
@@ -70,8 +79,8 @@ func (d *Dir) Unread() error {
 	return errors.Join(errs...)
 }
 
-// Offsets are a partition's entries in the checkpoints of a log dir. −1 means
-// no entry.
+// Offsets are a partition's entries in log-start-offset-checkpoint, replication-offset-checkpoint and
+// cleaner-offset-checkpoint. −1 means no entry.
 type Offsets struct{ LogStart, HighWatermark, CleanedTo int64 }
 
 // Offsets returns a partition's entries in the checkpoints.

@@ -9,6 +9,9 @@ import (
 // This file finds out whether a broker has ever run on a log dir. Some files don't prove that: the
 // output of kafka-storage.sh format, the empty checkpoints of a failed startup, and restored
 // partitions.
+//
+// A Cluster is the content of one copy of the KRaft metadata log. A log dir is Registered if that metadata has
+// its directory.id among the log dirs of a broker. "Given" log dirs are those that the user passed to kafsck.
 
 // HasRun reports whether this is the metadata of a cluster that has run. Since Kafka 3.9, a format
 // may write a checkpoint with nothing but features and voters. c may be nil.
@@ -16,12 +19,15 @@ func (c *Cluster) HasRun() bool {
 	return c != nil && (c.LastOffset >= 0 || len(c.Topics) > 0)
 }
 
-// HasHistory reports whether a broker has run on the log dir, and left a list of its partitions there.
+// HasHistory reports whether a broker has run on the log dir. The evidence is a clean-shutdown marker, or a
+// checkpoint of recovery points or high watermarks, which lists the broker's partitions.
 func (d *Dir) HasHistory() bool {
 	if d.Listing.Clean() {
 		return true
 	}
-	// A full disk can empty the checkpoints too, and with ZooKeeper there is no other evidence.
+	// Empty checkpoints normally prove nothing, because a failed startup leaves them. But a full disk can empty
+	// them too, and without KRaft metadata there is no other evidence. So there they count, if the log dir has
+	// topics.
 	emptyOnesCount := d.Broker.Mode != KRaft && hasTopics(d.Listing)
 	counts := func(checkpoint *logdir.Entry) bool {
 		return checkpoint != nil && (checkpoint.Size > 0 || emptyOnesCount)
@@ -29,8 +35,8 @@ func (d *Dir) HasHistory() bool {
 	return counts(d.Listing.RecoveryPoints) || counts(d.Listing.HighWatermarks)
 }
 
-// HasOwnPast reports whether anything shows that a node has run on the log dir: its checkpoints,
-// the registration of its id, or records in its metadata log.
+// HasOwnPast reports whether anything shows that a node has run on the log dir. It is wider than HasHistory: it
+// also accepts the registration of the directory id, and records in the log dir's own metadata log.
 func (d *Dir) HasOwnPast() bool {
 	return d.HasHistory() || d.Registered() || d.ownCopy().HasRun()
 }
@@ -55,7 +61,7 @@ func (d *Dir) PastMetadata() *Cluster {
 	if d.Cluster.HasRun() {
 		return d.Cluster
 	}
-	for _, o := range d.peers() {
+	for _, o := range d.peers() { // the given log dirs with the same cluster id
 		if c := d.setup.Clusters.Of(o.Path, new(o.Meta().Value)); c.HasRun() {
 			return c
 		}

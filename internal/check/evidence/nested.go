@@ -12,6 +12,9 @@ import (
 // This file examines unknown subdirectories of a log dir, which keep a broker from starting. If a
 // volume is mounted one level too high, such a subdirectory is the real log dir. Moving it away
 // would let the broker start, but without any topics.
+//
+// A fit checks whether a log dir matches its broker, and collects the findings. It embeds the Dir, so f.Live
+// means that the broker is running, and f.Meta is the log dir's meta.properties.
 
 // Inside is what a directory within a log dir holds, at any depth.
 type Inside struct {
@@ -34,15 +37,17 @@ func (i Inside) IsBackup() bool {
 	return i.LogDir != "" && i == Inside{LogDir: i.LogDir}
 }
 
-// LookInto lists a directory within the log dir.
+// LookInto searches a subdirectory of the log dir, at any depth, for log dirs and partitions.
 func (d *Dir) LookInto(path string) (inside Inside) {
 	fsys := d.Listing.FS()
+	// Find returns the log dirs below path, and the partition directories that are outside any log dir.
 	found, err := fsys.Find(path)
 	inside.Err = err
 	for _, at := range found {
 		inner := fsys.Dir(at)
 		inside.Err = cmp.Or(inside.Err, inner.Unread())
 		names := inner.Partitions
+		// If what was found is itself a partition directory, that is the partition to look at.
 		if name, ok := logdir.ParsePartitionDir(filepath.Base(at)); ok && at != path && len(names) == 0 {
 			names = []logdir.PartitionRef{{Dir: name}}
 		}
@@ -52,10 +57,13 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 				inside.OnlyHere = ref.Dir.String()
 			}
 		}
-		// Partitions alone are a log dir too, if the one around them has no topic.
+		// A directory with only partitions, and no meta.properties or checkpoints, counts as a log dir too if
+		// the outer log dir has no topics.
 		replacesOuter := hasTopics(inner) && !hasTopics(d.Listing)
 		if inner.MetaProperties != nil || wasUsedByBroker(inner) || replacesOuter {
 			inside.LogDir = cmp.Or(inside.LogDir, at)
+			// The inner log dir may be the newer one if no broker has run on the outer one (no history), or if
+			// it has a higher high watermark.
 			inside.MayBeNewer = inside.MayBeNewer || !d.HasHistory() || !d.Broker.reaches(inner)
 		}
 	}
@@ -64,6 +72,7 @@ func (d *Dir) LookInto(path string) (inside Inside) {
 
 // reaches reports whether the broker's high watermarks are at least as high as in another log dir.
 // A broker that has run on the wrong directory has all its partitions too, but they may be empty.
+// The result is false if the other log dir has no valid checkpoint of high watermarks.
 func (b *Broker) reaches(other *logdir.Dir) bool {
 	theirs := other.Checkpoint(logdir.KindHighWatermarks)
 	for _, entry := range theirs.Value.Sorted() {
@@ -78,18 +87,23 @@ func (b *Broker) reaches(other *logdir.Dir) bool {
 	return theirs.OK()
 }
 
-// nested reports the log dirs within the one that f checks against its broker. It returns false if one of them
-// is the real one.
+// nested adds a finding for each log dir inside f's log dir, and lists their subdirectories in f.Nested. It
+// returns false if there is one and the outer log dir has no topics, because the inner one is then the real log
+// dir.
 func (f *fit) nested() bool {
+	// Subdirectories do no harm if the broker is already running, or if this is only a metadata directory, from
+	// which no partitions are loaded. Without meta.properties, these are just files that somebody collected.
 	if f.Live || f.Meta == nil || f.OnlyMetadata() {
-		return true // nothing loads these directories, or they are files that somebody collected
+		return true
 	}
 	var paths []string
 	for _, e := range f.Listing.UnknownDirs {
 		paths = append(paths, e.Path)
 	}
 	nothingWasLoaded := len(f.Listing.Checkpoint(logdir.KindHighWatermarks).Value.Sorted()) == 0
-	if nothingWasLoaded { // a volume such as data-0 looks like a partition
+	// A volume with a name such as data-0 looks like a partition. So if the broker has never checkpointed a
+	// partition here, look into the partition directories too.
+	if nothingWasLoaded {
 		for _, ref := range f.Listing.Partitions {
 			paths = append(paths, ref.Path)
 		}
@@ -97,6 +111,7 @@ func (f *fit) nested() bool {
 	for _, path := range paths {
 		if inner := f.LookInto(path).LogDir; inner != "" {
 			f.Nested = append(f.Nested, path)
+			// true means that the fault is certain, so the finding is an error.
 			f.report(true, finding.LogDirsWrong, path, "the broker fails to start, or finds none of its partitions", "%s is a log dir within the log dir %s", inner, f.Path)
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file checks whether a log dir's disks have enough space and inodes for broker startup. A fit collects the
-// findings about a log dir: certain ones in Faults, and possible ones in Unverified.
+// This file checks whether a log dir's disks have enough space and inodes for broker startup. A log dir has
+// several disks (volumes) if some partitions are links or mount points. A fit collects the findings about a log
+// dir: certain ones in Faults, and possible ones in Unverified. f.runner is the user that the broker runs as.
 
 // demand is the disk space and the number of files that startup needs before retention can free anything.
 type demand struct{ bytes, files int64 }
@@ -22,14 +23,15 @@ const (
 	// partitionBlocks are for the first entries of two indexes, the leader epochs and a
 	// producer snapshot. The last two are new files.
 	partitionBlocks, partitionFiles = 4, 2
-	// logPerIndex is the bytes of a log for one byte of its indexes, at the default interval.
+	// logPerIndex is the bytes of a log for one byte of its indexes. By default, every 4096 bytes of a log get
+	// an .index entry of 8 bytes and a .timeindex entry of 12.
 	logPerIndex = 4096 / (8 + 12)
 	// segmentFiles are the indexes and the snapshot that the recovery of a segment writes.
 	segmentFiles = 3
 )
 
-// Room measures the disk of a path now, and returns the finding if it is too full for startup. The
-// path is the file of an earlier finding.
+// Room repeats the check for one disk. path is the File of an earlier disk-full finding. It returns the new
+// finding, or nil if the disk now has enough room for startup.
 func (d *Dir) Room(path string) *finding.Finding {
 	f := &fit{Dir: d}
 	f.room()
@@ -72,10 +74,12 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	}
 }
 
-// demand estimates what startup writes to a disk. To save time, it lists the partitions only if
-// the disk would be too full in the worst case, in which all its files are logs without indexes.
+// demand estimates what startup writes to a disk: a fixed amount for the node and for each partition, plus the
+// indexes of the segments that have none. Finding those segments takes time, so it is skipped if the disk has
+// enough room even in the worst case, in which all its files are logs without indexes.
 func (f *fit) demand(volume logdir.Volume, space logdir.Space) demand {
-	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions)) // larger blocks are shared
+	// Where a file system reports blocks above 4 KiB, small files are assumed to share them.
+	block, partitions := min(space.Block, 4096), int64(len(volume.Partitions))
 	need := demand{(nodeBlocks + partitions*partitionBlocks) * block, nodeFiles + partitions*partitionFiles}
 	for _, e := range f.Listing.Files() {
 		if e.File.Kind != logdir.KindUnknown && volume.Path == f.Listing.Path {
@@ -95,6 +99,7 @@ func (f *fit) demand(volume logdir.Volume, space logdir.Space) demand {
 		}
 		for _, s := range p.Segments {
 			if s.Log != nil && s.Index == nil { // people delete indexes to make room
+				// Stored is the size of the log without the holes of a sparse file.
 				need.bytes += s.Log.Stored/logPerIndex + segmentFiles*block
 				need.files += segmentFiles
 			}

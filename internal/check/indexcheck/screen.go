@@ -11,6 +11,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A slot is the number of an entry in its index file, counted from 0. An entry "fits" if the batch headers of
+// the log confirm it; a Probe does that comparison. A sampler is given all entries of one index. It counts them
+// (slots), remembers the last one (last), and chooses the slots to compare with the log (sample).
+
 // Screen is a quick check of the indexes of a segment. It reads all their entries, compares
 // them with each other, and compares a sample with the log. The sample has the first and the last entry,
 // and one from each 4 KiB page of the file that may have been overwritten. An index
@@ -21,8 +25,8 @@ type Screen struct {
 	LogSize int64
 	// Next is the base offset of the next segment, −1 if this is the newest.
 	Next int64
-	// Growing means that a broker is writing, or a recovery will rebuild the
-	// indexes of the newest segment.
+	// Growing means that the indexes of the newest segment aren't final: a broker is writing them, or the
+	// recovery after a crash will rebuild them.
 	Growing bool
 	// Compacted means that the log may have been compacted.
 	Compacted bool
@@ -49,7 +53,7 @@ type Screen struct {
 // indexed is an entry of an .index, as small as in the file.
 type indexed struct{ relativeOffset, position int32 }
 
-// indexBuffers keep the gigabytes of a broker's indexes from becoming garbage.
+// indexBuffers lets all screens reuse the memory for Screen.index, because a broker has gigabytes of indexes.
 var indexBuffers = sync.Pool{New: func() any { return new([]indexed) }}
 
 // screenReach is how many bytes of the log the screen walks to find the batch
@@ -78,9 +82,9 @@ func (s *Screen) Passes() bool {
 // active reports whether the indexes are in use, or will be rebuilt.
 func (s *Screen) active() bool { return s.Next < 0 && s.Growing }
 
-// readAll checks the size of an index, and passes all entries to accept until that
-// returns false. It skips an active index that is preallocated, which may have any entries
-// left over from a truncation.
+// readAll checks that an index has a whole number of entries, and passes them to accept. It returns false as
+// soon as accept does. An active index that ends in zeros is preallocated, and passes unread, because it may
+// have any entries left over from a truncation.
 func readAll[E any](s *Screen, r *indexfile.Reader[E], p *sampler, accept func(E) bool) bool {
 	p.width = r.Kind().EntrySize()
 	if r.Remainder() != 0 {
@@ -100,6 +104,8 @@ func readAll[E any](s *Screen, r *indexfile.Reader[E], p *sampler, accept func(E
 	return true
 }
 
+// readOffsets loads the .index into s.index. It reports whether its offsets and positions rise, and stay inside
+// the segment.
 func (s *Screen) readOffsets() bool {
 	p := &s.offsets
 	return s.Offsets == nil || readAll(s, &s.Offsets.Reader, p, func(e indexfile.OffsetEntry) bool {
@@ -115,6 +121,8 @@ func (s *Screen) readOffsets() bool {
 	})
 }
 
+// readTimes reports whether the timestamps of the .timeindex rise, and its offsets never fall. It also notes
+// which offsets the .index has too, so readOffsets must run first.
 func (s *Screen) readTimes() bool {
 	p, inIndex := &s.times, 0
 	return s.Times == nil || readAll(s, &s.Times.Reader, p, func(e indexfile.TimeEntry) bool {
@@ -133,9 +141,12 @@ func (s *Screen) readTimes() bool {
 	})
 }
 
+// readTxns reports whether the entries of the .txnindex are well-formed and in order.
 func (s *Screen) readTxns() bool {
 	p := &s.txns
 	return s.Txns == nil || readAll(s, &s.Txns.Reader, p, func(e indexfile.TxnEntry) bool {
+		// A follower can write a last stable offset past the marker. For the order, limit it to LastOffset+1, as
+		// on a leader.
 		stable := (&txnEntry{TxnEntry: e}).leaderStableOffset()
 		followsLast := e.LastOffset > p.last.offset && stable >= p.last.value
 		rises := p.slots == 0 || followsLast
@@ -163,6 +174,7 @@ func (s *Screen) offsetsFit() bool {
 }
 
 func (s *Screen) timesFit() bool {
+	// An empty .timeindex is only wrong if the segment was closed, and its batches have timestamps.
 	if s.times.slots == 0 {
 		return s.Times == nil || s.preallocated || !s.hasTimestamps()
 	}
@@ -186,8 +198,9 @@ func (s *Screen) txnsFit() bool {
 	return s.txns.slots == 0 || sampleFits(&s.Txns.Reader, s.searchable(&s.txns), s.txnFits)
 }
 
-// searchable returns the sample of an index whose batches are found through the .index.
-// Without that, each search begins at the start of the log, so only the ends are tried.
+// searchable returns the slots of a .timeindex or .txnindex to compare with the log. Their batches are found
+// through the .index. If that has no entries, each search begins at the start of the log, so only the first and
+// the last slot are returned.
 func (s *Screen) searchable(p *sampler) []int {
 	if len(s.index) == 0 {
 		return slices.Compact([]int{0, p.slots - 1})
@@ -204,8 +217,9 @@ func (s *Screen) offsetFits(e indexfile.OffsetEntry) bool {
 	return s.inSegment(e.Offset) && probe.OffsetFits(e)
 }
 
-// timesCut reports whether the .timeindex ends too early. A broker adds entries to it and
-// to the .index together, and a last one when it closes the segment.
+// timesCut reports whether the .timeindex ends too early, because a batch has a larger timestamp than its last
+// entry. A broker adds entries to it and to the .index together, and a last one when it closes the segment. So
+// the batches that the .index points at must always be covered, and in a closed segment all batches.
 func (s *Screen) timesCut() bool {
 	if !s.preallocated {
 		// Timestamps need not rise, so the largest may be anywhere after the last entry.
@@ -228,12 +242,15 @@ func (s *Screen) timeFits(e indexfile.TimeEntry) bool {
 }
 
 func (s *Screen) txnFits(e indexfile.TxnEntry) bool {
-	// A follower can write a last stable offset that is past the marker. A batch must then begin there.
+	// A follower can write a last stable offset that is above the offset after the marker (isAhead). A batch
+	// must then begin there.
 	begins := func(b *recordbatch.Batch) bool { return b.Offset >= e.LastStableOffset }
 	if isAhead(e) && !s.batchFits(s.positionBefore(e.LastStableOffset), e.LastStableOffset, begins) {
 		return false
 	}
 	return s.batchFits(s.positionBefore(e.LastOffset), e.LastOffset, func(b *recordbatch.Batch) bool {
+		// LastOffset must have a marker of this producer, unless compaction has removed the batch at that
+		// offset.
 		compacted := b.Offset > e.LastOffset
 		return compacted || b.IsControl() && b.ProducerID == e.ProducerID
 	})

@@ -9,11 +9,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A Reader goes through the possibly damaged .log files of a replica, and returns each usable batch as an Entry.
+// It may correct ("heal") a damaged batch. Bytes and batches that aren't kept are "left out", and each such
+// range is reported to the caller as a Left. No checksum covers the base offset of a batch, so only its
+// neighbours can confirm it.
+
 // Entry is a usable batch that a Reader has found, with its location and what surrounds it.
 type Entry struct {
-	offsets.Span
-	Batch   recordbatch.Batch
-	Records int64
+	offsets.Span // First and Last, the offsets of the batch
+	Batch        recordbatch.Batch
+	Records      int64
 
 	// From and To are the positions of its source bytes in Log. Rest has the bytes that
 	// follow, if the file system stored the batch in two pieces.
@@ -31,8 +36,8 @@ type Entry struct {
 	Healed *Healed // nil: unchanged
 	Island *Island // the series of intact batches to which it belongs
 
-	// framed is the range of the base offsets of the skipped batches before this one. It is nil
-	// unless all skipped bytes were complete batches.
+	// framed is the range of the base offsets of the damaged batches that were skipped just before this one. It
+	// is nil unless all skipped bytes could be divided into complete batches.
 	framed *offsets.Span
 	// afterZeros means that zeroed bytes reach up to the batch, and maybe into its base offset.
 	afterZeros bool
@@ -53,7 +58,8 @@ func Made(data []byte) *Entry {
 // Reader returns the reader from which the entry comes; nil for an entry from Made.
 func (e *Entry) Reader() *Reader { return e.reader }
 
-// OffsetUnconfirmed reports whether neither neighbor confirms the offset of the batch.
+// OffsetUnconfirmed reports whether there is a gap in the offsets on both sides of the batch, so that neither
+// neighbor confirms its base offset.
 func (e *Entry) OffsetUnconfirmed() bool { return e.First != e.Room.First && e.Last != e.Room.Last }
 
 // AfterGap reports whether the file skips offsets before the batch, without any damage. That is only
@@ -82,12 +88,12 @@ func Rewritten(b *recordbatch.Batch) bool {
 // MarkerSize is the size of a batch with a commit or abort marker.
 const MarkerSize = 78
 
-// StandsIn reports whether kafsck wrote the batch as a placeholder for lost data. That is either a
-// transaction marker, or a placeholder, which occupies the last offset of a lost range. Any real batch at these
-// offsets takes precedence.
+// StandsIn reports whether an earlier repair wrote the batch as a substitute for lost data. It is then either a
+// transaction marker that replaces a lost one, or a placeholder: a batch without data that occupies the last
+// offset of a lost range, so that no offset is used twice. Any real batch at these offsets takes precedence.
 //
-// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base
-// timestamp. In a broker's marker the two are equal, except with LogAppendTime.
+// kafsck's markers are recognised by a record timestamp one millisecond after the batch's base timestamp. In a
+// broker's marker the two are equal, except with LogAppendTime.
 func (e *Entry) StandsIn() bool { return StandsIn(&e.Batch) }
 
 // StandsIn is Entry.StandsIn for a batch.
@@ -123,7 +129,8 @@ func (e *Entry) Reliability() Reliability {
 	return Restored
 }
 
-// Proved reports whether the records match a checksum that a broker wrote.
+// Proved reports whether the records match a checksum that a broker wrote, and the batch can't be just the
+// payload of a damaged record (see Island.Alone).
 func (e *Entry) Proved() bool { return e.Reliability() < Rescued && !e.Island.Alone() }
 
 // Island is a series of intact batches between two unrecognisable ranges of a file.
@@ -157,9 +164,9 @@ func (e *Entry) Leave(reason, message string) {
 	e.Release()
 }
 
-// GiveWay drops a corrected or damaged batch in favour of the batch to, which may be nil, and
-// reports the original damage. It does nothing and returns false if e is undamaged, or if to isn't
-// more reliable.
+// GiveWay drops e if it was damaged, and the batch to is more reliable. to may be nil, to drop any damaged
+// batch. GiveWay then reports the damaged bytes as left out, releases e and returns true. Otherwise it does
+// nothing.
 func (e *Entry) GiveWay(to *Entry) bool {
 	if to != nil && e.Reliability() <= to.Reliability() {
 		return false
@@ -194,8 +201,9 @@ func (e *Entry) Rewrite(offset int64, epoch int32) error {
 	return nil
 }
 
-// ReplaceUnsafePlaceholder prepares the batch for writing into the partition directory with this name.
-// It only changes an empty placeholder batch, where that would hang the transaction coordinator.
+// ReplaceUnsafePlaceholder prepares the batch for writing into the partition directory with this name. It only
+// changes an empty placeholder in __transaction_state, which it replaces with one that has a record. Before
+// Kafka 4, the transaction coordinator hangs at an empty batch at the end of a segment.
 func (e *Entry) ReplaceUnsafePlaceholder(directory string) {
 	if evidence.IsUnsafePlaceholder(directory, &e.Batch) {
 		e.setData(evidence.Placeholder(directory, e.First, e.Batch.PartitionLeaderEpoch), e.Batch.Position)

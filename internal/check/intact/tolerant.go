@@ -25,7 +25,7 @@ func Tolerant(r io.ReaderAt) io.ReaderAt { return &tolerant{r: r} }
 
 type extent struct{ from, to int64 }
 
-// ReadAt fails only at the end of the file and when the run is interrupted.
+// ReadAt fails only at the end of the file, and when the context of the underlying reader is done.
 func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	n, err := t.r.ReadAt(p, position)
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -55,8 +55,8 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	return n, nil
 }
 
-// NextData skips the holes of a sparse file, like readonly.File. If the disk can't report them, the
-// data is read.
+// NextData returns the first position, from the given one on, that isn't in a hole of a sparse file. If the disk
+// fails to answer, it returns position, so that the caller reads the bytes.
 func (t *tolerant) NextData(position int64) (int64, error) {
 	next, err := readonly.NextData(t.r, position)
 	if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {

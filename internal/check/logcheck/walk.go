@@ -9,6 +9,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// No checksum covers the base offset of a batch, so damage to it only shows in a comparison with the
+// neighbouring batches. The rules for that are methods of Segment, which knows the base offsets of this segment
+// and the next. They take a Window, which is a batch with the batches before and after it. A Batch has the
+// header fields that the rules need; its End is the position after it.
+
 // Walk checks the offsets of the batches of one log, which the caller passes to it in order. It
 // decides about each batch at once. If it needs the following batch for that, and the caller doesn't
 // have it yet, it reads it from the file.
@@ -19,7 +24,7 @@ type Walk struct {
 	mayBeCompacted func() bool
 
 	previous    int64 // the last offset so far, −1 before the first batch
-	before      Batch // its End is 0 before the first batch
+	before      Batch // the previous batch; its End is 0 if there is none
 	afterDamage bool  // the offset at which the next batch should begin is unknown
 	skippedHead bool  // the walk begins inside the file, and has not seen a batch yet
 
@@ -33,14 +38,15 @@ func NewWalk(s Segment, log io.ReaderAt, size, from int64, mayBeCompacted func()
 	return &Walk{segment: s, log: log, size: size, mayBeCompacted: mayBeCompacted, previous: -1, skippedHead: from > 0, gap: -1}
 }
 
-// Damage returns the finding for bytes that are not an intact batch. The end that a crash has
-// left is an error here too: the broker recovers from it, but the caller wanted to read those
-// bytes and can't. A running broker may have rolled the segment since the walk began, so the
-// caller passes the finding to [logdir.Partition.Excuse], which looks at the directory again.
+// Damage returns the finding for bytes that are not an intact batch. An incomplete batch or zeros at the end of
+// the log, as a crash leaves them, are an error here too: the broker recovers from them, but the caller wanted
+// to read those bytes and can't. A running broker may have rolled the segment since the walk began, so the
+// caller passes the finding to [logdir.Partition.Excuse], which lowers it to an info if that broker explains it.
 func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
 	w.afterDamage = true
 	f := finding.FromCorrupt(e)
 	p := w.segment.Partition
+	// RateTail sets the severity of such an end. Zeros are harmless in a -delete directory.
 	w.segment.RateTail(&f, Broker{Deletes: p != nil && p.Dir.Marker == logdir.Delete})
 	if f.Severity == finding.Warning {
 		f.Severity = finding.Error
@@ -52,6 +58,7 @@ func (w *Walk) Damage(e *recordbatch.CorruptError) finding.Finding {
 // follows it in the scan, or nil if the caller doesn't have it.
 func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Finding {
 	if w.skippedHead {
+		// The earlier batches are unknown, so assume that this one continues them.
 		w.skippedHead, w.previous = false, b.Offset-1
 	}
 	first, last := w.offsetsOf(b, w.previous)
@@ -84,6 +91,8 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		following.set(successor, successor.Offset, successor.LastOffset())
 		window.Next = &following
 	}
+	// No later batch can confirm this offset. If this is the partition's last batch, MisplacedLast uses the
+	// other files to decide whether its base offset is too high. Damage or a placeholder would explain a gap.
 	if window.Next == nil && !w.afterDamage && !evidence.IsPlaceholder(b) {
 		allowsGaps := func() bool { return w.gapsLegal || w.gap >= 0 || w.mayBeCompacted() }
 		if f := w.segment.MisplacedLast(window, allowsGaps); f != nil {
@@ -96,6 +105,7 @@ func (w *Walk) check(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 	if fault != InOrder {
 		return new(w.segment.Describe(fault, window))
 	}
+	// The batch is in order but doesn't continue the previous one, so there is a gap before it.
 	if w.gap < 0 && !w.afterDamage {
 		w.gap = w.before.Position
 	}
@@ -113,6 +123,8 @@ func (w *Walk) EndOffset() (offset int64, ok bool) {
 	return w.previous + 1, w.before.End == w.size && !w.afterDamage
 }
 
+// offsetsOf returns the first and the last offset of a batch. The header of a compressed v0 or v1 message only
+// has the last one, so such a message is assumed to begin right after the offset previous.
 func (w *Walk) offsetsOf(b *recordbatch.Batch, previous int64) (first, last int64) {
 	last = max(b.Offset, b.LastOffset())
 	if b.IsLegacy() && b.Codec() != recordbatch.CodecNone {
@@ -130,7 +142,8 @@ func (w *Walk) successor(b *recordbatch.Batch, next *recordbatch.Item) *recordba
 		return &next.Batch
 	}
 	for header, err := range recordbatch.Headers(w.log, w.size, b.EndPosition()) {
-		// A header that overlaps b counts against b only if its batch is intact.
+		// Only the header was read. If its offset overlaps b, it makes b look wrong, so verify its checksum
+		// first.
 		if err != nil || header.Offset <= b.LastOffset() && !w.isIntact(header) {
 			return nil
 		}

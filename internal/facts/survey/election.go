@@ -13,15 +13,18 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
-// This file answers whether Kafka could elect a stopped broker before it has caught up. Package election
-// has the controller's rules. Their input comes from the broker's files and from the partition's line in
-// --leaders, the saved output of kafka-topics.sh --describe.
+// This file answers whether Kafka could elect a stopped broker before it has caught up. Package election has the
+// controller's rules. Their input comes from the broker's files and from the partition's line in --leaders, the
+// saved output of kafka-topics.sh --describe (c.Leaders).
 //
-// "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with
-// that epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash,
-// and removes the broker from the ELR.
+// "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with that
+// epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash, and removes
+// the broker from the ELR.
 //
-// A partition is Described if --leaders lists it, and was saved after the given brokers stopped.
+// A partition is Described if --leaders lists it, and was saved after the given brokers stopped. p.newest is the
+// controller's state of the partition according to the newest source, and p.sinceStopOf(r) is that state if it
+// is newer than the shutdown of r's broker. d.Evidence is what the files of a log dir show, and its Node is the
+// broker id.
 
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
@@ -32,14 +35,16 @@ func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
 // electionIn returns the controller's state of a partition, from its line in --leaders and the settings in
 // the files of a log dir.
 func (c *Cluster) electionIn(line *described.Partition, d *facts.LogDir) *election.State {
-	// Only KRaft has an ELR, so with ZooKeeper "Elr: N/A" means that there is none. A ZooKeeper controller
-	// never empties the ISR, so a line with an empty ISR isn't treated that way.
+	// ELRUnknown means that the line doesn't show the ELR. Only KRaft has one, so with ZooKeeper "Elr: N/A"
+	// means that there is none. But a ZooKeeper controller never empties the ISR, so a line with an empty ISR
+	// doesn't come from one, and its ELR stays unknown.
 	withZooKeeper := d.Evidence.Broker.Mode == evidence.ZooKeeper && !d.Evidence.Broker.ModeGuessed
 	hasNoELR := withZooKeeper && len(line.ISR) > 0
 	return &election.State{
 		Leader: line.Leader, Replicas: line.Replicas, ISR: line.ISR,
 		ELR: line.ELR, LastKnownELR: line.LastKnownELR, ELRUnknown: line.ELRUnknown && !hasNoELR,
-		MinISR:  c.Leaders.Topics[line.Topic].MinISR(),
+		MinISR: c.Leaders.Topics[line.Topic].MinISR(),
+		// Unclean is set if unclean.leader.election.enable may be on for the topic.
 		Unclean: c.uncleanSourcesOf(line, d).mayBeOn(),
 	}
 }
@@ -49,8 +54,8 @@ func nameOf(line *described.Partition) logdir.PartitionDir {
 	return logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 }
 
-// knowsMetadataOf reports whether the metadata of a partition's cluster includes all that a node
-// has fetched: its copy is available, and has lost nothing.
+// knowsMetadataOf reports whether kafsck has all the metadata that a node has fetched. It does if that node's
+// copy of the metadata log, for the cluster of p, was given and has lost nothing.
 func (c *Cluster) knowsMetadataOf(p *Partition, node int32) bool {
 	copies, _ := c.Store.Clusters() // the report names those that can't be read
 	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool { return isCurrentCopyOf(copied, p.ClusterID, node) })
@@ -69,9 +74,11 @@ func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.sinceStopOf(r), r.Node)
 }
 
-// leadsOnlyByEpoch reports whether a broker that may lead can't if it registers as after a crash.
-// That only helps while another broker leads: an offline partition may have to wait for this one.
+// leadsOnlyByEpoch reports whether making a broker register as after a crash is a safe way to keep it from being
+// elected. That requires another broker to be the leader, because an offline partition may have to wait for this
+// one.
 func leadsOnlyByEpoch(state *election.State, node int32) bool {
+	// false means that the broker registers without its epoch.
 	return !state.MayLead(node, false) && state.Leader != election.NoLeader
 }
 
@@ -87,6 +94,7 @@ func (c *Cluster) NeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	node := d.Evidence.Node()
 	for _, name := range c.partitionsOf(d) {
 		line := c.Leaders.Partition(name.Topic, name.Partition)
+		// A partition that --leaders doesn't list may need the broker too.
 		if line == nil || c.electionIn(line, d).Needs(node) {
 			return &name
 		}
@@ -108,6 +116,7 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 			}
 		}
 	}
+	// PastMetadata is the KRaft metadata of the log dir's cluster, if that cluster has ever run.
 	if metadata := d.Evidence.PastMetadata(); metadata != nil {
 		for _, topic := range metadata.Topics {
 			for number, state := range topic.Partitions {

@@ -6,7 +6,12 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// This file finds an order in which to start the brokers, so that no lagging replica is elected.
+// This file finds an order in which to start the stopped brokers, so that no lagging replica is elected. The
+// first broker to come up may become the leader of its partitions, so it must have all their committed records.
+// Once a partition has such a leader, its other replicas can start safely.
+//
+// p.On(node) is the partition's replica on a broker, or nil if kafsck wasn't given it. p.Assigned are all
+// brokers that should have one, and p.Verdict is the result of comparing the replicas.
 
 // startOrder returns the brokers to start first, so that each partition gets a leader with all
 // its records. The result together says how many of them must start at the same time; the rest follow one
@@ -22,6 +27,7 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 	}
 	together = max(1, len(order))
 	for {
+		// A partition stops waiting as soon as one of the started brokers has a replica of it.
 		waiting = slices.DeleteFunc(waiting, func(p *Partition) bool { return p.onAny(order) })
 		if len(waiting) == 0 {
 			return order, together
@@ -37,7 +43,9 @@ func (c *Cluster) startOrder(waiting []*Partition) (order []int32, together int)
 
 // majority returns the brokers that must run before any leader can be elected, because they are also
 // controllers and the quorum needs them.
+// ok is false if no safe set of them exists. If the voters or the metadata are unknown, none is required.
 func (c *Cluster) majority(waiting []*Partition) (brokers []int32, ok bool) {
+	// Take the voters and the metadata from the log dir of any local replica.
 	files := waiting[0].Local()[0].Dir.Evidence
 	if len(files.Broker.Voters) == 0 || files.Cluster == nil {
 		return nil, true
@@ -82,6 +90,7 @@ func (c *Cluster) mayStartFirst(node int32, waiting []*Partition) bool {
 func brokersOf(partitions []*Partition) (nodes []int32) {
 	for _, p := range partitions {
 		for _, r := range p.Replicas {
+			// On never returns a backup or a -future directory, so this skips them.
 			if r.Node >= 0 && p.On(r.Node) == r {
 				nodes = append(nodes, r.Node)
 			}

@@ -6,6 +6,10 @@ import "github.com/kafsck/kafsck/internal/replicas/digest"
 // This file compares the checksums of one range of offsets, and finds the "odd" copies that differ from
 // the majority. Checksums can be subtracted: if a copy lacks exactly one batch, the difference shows that
 // batch's offsets.
+//
+// The result is a difference. first and last are the offsets at which the copies differ, and exact means that
+// they are those of a single batch. lacks means that the odd copies have fewer batches than the others, and
+// provesLoss that only missing batches can explain the difference.
 
 // cell is a range of offsets for which a digest stores one checksum. Each copy of the partition
 // covers all or part of it.
@@ -14,7 +18,8 @@ type cell struct {
 	copies       []member
 }
 
-// member is the part of a cell that a copy has. sum.N is the number of its batches there.
+// member is the part of a cell that a copy covers: the offsets from begin up to, but not including, end. sum is
+// the checksum of its batches there, and sum.N their number.
 type member struct {
 	copy       int // index in the list of copies
 	begin, end int64

@@ -33,9 +33,10 @@ type SharedLog struct {
 	First     int64  `json:"firstOffset"` // of the oldest common batch
 }
 
-// Misplaced finds batches that are in two topics, by the headers of one copy of
-// each partition. Transaction markers are the same everywhere and don't count.
-// failed is called for each read error. If no path can be read at all, the result is nil.
+// Misplaced finds batches that are in two topics, by the headers of one copy of each partition. from has the
+// paths that the user gave. Transaction markers don't count, because the same marker is written to every
+// partition of a transaction. failed is called for each read error. If no path can be read at all, the result is
+// nil.
 func Misplaced(ctx context.Context, from *store.Store, failed func(error)) ([]*Shared, error) {
 	sets := openSets(ctx, from, failed)
 	defer closeSets(sets)
@@ -58,10 +59,12 @@ func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, err
 	}
 	s := &sweep{failed: failed, most: fingerprintsAtOnce}
 	for i := range groups {
+		// files returns the directory of each copy, or nil for a copy that is only known from a digest.
 		files := slices.DeleteFunc(groups[i].files(), func(p *logdir.Partition) bool { return p == nil })
 		if len(files) == 0 {
 			return nil, fmt.Errorf("%s: a digest doesn't list single batches: give the log dirs instead", groups[i].replicas[0].set.Path)
 		}
+		// Each .log of the first copy begins as one piece, whose range of times is still unknown.
 		err := files[0].View(ctx, func(v *logdir.View) error {
 			for _, log := range v.Logs() {
 				s.pieces = append(s.pieces, piece{partition: i, log: &log, oldest: math.MinInt64, newest: math.MaxInt64})
@@ -103,9 +106,10 @@ const (
 	batchesInAPiece    = 1 << 10
 )
 
-// sweep searches for common batches from the oldest to the newest, as many at a
-// time as fit in memory. It reads all headers once, and after that only the pieces
-// of logs with the next times.
+// sweep searches for common batches by sorting their fingerprints. These may not all fit in memory, so it works
+// in passes, each of which takes the oldest fingerprints that remain. The first pass reads all headers, and
+// divides the logs into pieces of batchesInAPiece batches. Later passes only read the pieces whose times are in
+// their range.
 type sweep struct {
 	failed     func(error)
 	partitions []SharedLog
@@ -163,7 +167,7 @@ func (s *sweep) next(ctx context.Context, after fingerprint) (fingerprints []fin
 	// last is the newest fingerprint that this call returns. It moves back whenever the buffer is full.
 	last := fingerprint{time: math.MaxInt64, sum: math.MaxUint64}
 	firstPass := after.time == math.MinInt64
-	var known []piece
+	var known []piece // the pieces into which the first pass divides the logs
 	for _, p := range s.pieces {
 		if p.newest < after.time || p.oldest > last.time {
 			continue
@@ -220,6 +224,8 @@ func sortUnique(fingerprints []fingerprint) []fingerprint {
 func (s *sweep) read(ctx context.Context, p *piece, visit func(*recordbatch.Batch)) error {
 	f, size, err := p.log.Open()
 	if err != nil {
+		// Listed returns a GoneError if a running broker has deleted the file since it was listed, which is no
+		// failure.
 		err = p.log.FS().Listed(p.log.Path, err)
 		if _, gone := errors.AsType[*logdir.GoneError](err); !gone {
 			s.failed(err)

@@ -8,6 +8,7 @@ import (
 
 // A lookup scans batch headers until it reaches the batch that should have the wanted offset or timestamp.
 // This file has the last step, which decodes that batch and finds the record in it.
+// l.open is the segment that is being searched. A "legacy" batch is a message of format v0 or v1.
 
 // withBatch reads the whole batch of a header, and passes it to the function use. Its bytes are only
 // valid during that call. Damage is reported, and if the content of the batch can't be read, the function
@@ -21,6 +22,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 		} else if err != nil {
 			return err
 		}
+		// The scanner can return a batch together with its damage. HasContent means that its bytes can be read.
 		if whole != nil && whole.Position == b.Position && whole.HasContent() {
 			use(whole)
 		}
@@ -34,7 +36,7 @@ func (l *lookup) withBatch(b *recordbatch.Batch, use func(whole *recordbatch.Bat
 // none matches. If the batch is damaged, found describes the batch, but no record.
 func (l *lookup) findRecord(b *recordbatch.Batch, match func(r *recordbatch.Record) bool) (found *Found, decoded int64, err error) {
 	result := &Found{BatchPosition: b.Position, BatchSize: b.Size, BatchBaseOffset: b.Offset, BatchLastOffset: b.LastOffset()}
-	readable := false
+	readable := false // a record matched, or all records were decoded without an error
 	err = l.withBatch(b, func(whole *recordbatch.Batch) {
 		d := &l.decoder
 		d.Reset(whole)

@@ -2,9 +2,17 @@ package lookup
 
 import "github.com/kafsck/kafsck/internal/offsets"
 
-// passedOver returns the offsets that the lookup has skipped without finding a batch. If a file that
-// wasn't read, such as a .log.gz, has any of them, the answer may be wrong. For a lookup by time, these
-// are all offsets before the answer.
+// passedOver returns the offsets at which a record would have changed the result of a lookup. The caller uses
+// them to warn about files that kafsck didn't read, such as a .log.gz: if one of them may have such an offset,
+// the answer may be wrong.
+//
+// For a lookup by offset, the range goes from that offset up to the batch that was found. For example, a lookup
+// of 100 that finds a batch at 250 gives 100 to 249. For a lookup by time, it has all offsets before that batch.
+// If nothing was found, it has no upper end, unless the target is below the log start offset (r.Why is
+// BeforeStart).
+//
+// Target.Special is one of the special queries of ListOffsets, such as the earliest offset. p.LogStartFile is
+// the checkpoint from which p.LogStart comes, or "" if it comes from none.
 func (p *Partition) passedOver(r *Result) offsets.Span {
 	span := offsets.All
 	if !r.Target.ByTime {

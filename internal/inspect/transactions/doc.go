@@ -1,13 +1,12 @@
-// Package transactions reports the transactions in a partition's log: which are
-// open, committed or aborted, and which one holds back the last stable offset.
+// Package transactions reports the transactions in a partition's log: which are open, committed or aborted, and
+// which one holds back the last stable offset.
 //
-// It replays the log as a broker does (package producerstate), but continues after damage, and
-// begins without a snapshot, so the result is what the log itself shows. Which transactions are open,
-// however, is taken from the broker's predicted state after startup (package startup), because that
-// state is what consumers get.
+// It has two sources. First it replays the log as a broker does (package producerstate), except that it
+// continues after damage and begins without a producer snapshot. That gives what the log itself shows. The list
+// of open transactions, however, comes from a simulation of the broker's next startup (package startup), which
+// does load a snapshot, because the broker's state decides what consumers get.
 //
-// A transaction that began before the
-// log's first record is only in a producer snapshot. A ghost is a transaction that the log
-// contradicts but the broker considers open, because it trusts a snapshot
-// (startup.Prediction.Ghosts).
+// The two can differ. A transaction that began before the log's first record is only known from the snapshot. A
+// "ghost" is a transaction that has ended according to the log, but that the broker considers open because it
+// trusts a snapshot (startup.Prediction.Ghosts).
 package transactions

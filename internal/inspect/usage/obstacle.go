@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// kafsck usage explains what fills a disk. It divides the bytes of each partition by the Reason why they are
+// still there: p.Why lists these shares, and p.why has the same sizes by reason. This file adds them up for each
+// topic, and says how to free them. An advice.Step is an instruction for the operator, often with a command.
+
 // Obstacle is data of a topic that can't be deleted without a loss, and what would free it.
 type Obstacle struct {
 	Topic      string
@@ -21,7 +25,7 @@ type Obstacle struct {
 	Why  string
 	Step advice.Step
 
-	largest *Partition
+	largest *Partition // the partition with the most bytes for this reason
 }
 
 // stuck reports whether the data stays although the topic's settings don't ask for that.
@@ -40,7 +44,8 @@ func (r *Report) Obstacles() []*Obstacle {
 	found := map[key]*Obstacle{}
 	for _, p := range r.Partitions {
 		for _, share := range p.Why {
-			// Expired (Due) and deleted data are no obstacle, because the broker removes them anyway.
+			// Expired (Due) and deleted data are no obstacle, because the broker removes them anyway. The KRaft
+			// metadata log is skipped too.
 			if share.Reason == Due || share.Reason == Deleting || p.name.IsMetadata() {
 				continue
 			}

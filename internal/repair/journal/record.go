@@ -14,8 +14,18 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/limit"
 )
 
-// This file defines the records of journal.jsonl, and replays them to find out which changes of a
-// repair are in effect.
+// kafsck repair records its changes to the log dirs in a journal, so that it can resume after a crash and undo
+// them later. This file defines the records of journal.jsonl, and replays them to find out which changes are in
+// effect.
+//
+// The changes are grouped into rounds. A round with two steps writes these records:
+//
+//	round           lists both steps, before their new files are prepared
+//	step, taken 0   the first step is about to begin
+//	step, taken 1   the first step is finished, and the second is about to begin
+//	end, taken 2    both are finished
+//
+// An undo is another round, whose steps revert those of the last round that is in effect.
 
 // Version is the version of the journal's format.
 const Version = 1
@@ -62,7 +72,8 @@ type round struct {
 	number   int  // counts from 1
 	prepared bool // the first step has been recorded, so all files that the round needs were ready
 	taken    int  // how many steps are finished and not undone
-	// yieldsLock means that the last new file needs the inode of the .lock that this run made.
+	// yieldsLock means that the disk has no inode left for the last file that an undo restores. The .lock that
+	// this run created is then removed first, to free one.
 	yieldsLock bool
 }
 
@@ -79,8 +90,9 @@ type location struct {
 	Name   string `json:"name"` // slash-separated
 }
 
-// step replaces a file or a directory (a tree) by a single rename. Before is empty if the step creates
-// the tree, and After is empty if it removes the tree.
+// step replaces a file or a directory by a single rename. A place.Tree describes that file, or that directory
+// with all nodes (files and directories) below it. Before is empty if the step creates the tree, and After is
+// empty if it removes the tree.
 type step struct {
 	location
 	Before place.Tree `json:"before,omitempty"`
@@ -90,7 +102,7 @@ type step struct {
 	// Access means that there is no rename: the nodes get other owners or modes.
 	Access bool `json:"access,omitempty"`
 
-	sources map[string]place.Source // of the files of After
+	sources map[string]place.Source // where the content of each file in After comes from
 }
 
 // history is the state that results from replaying the records of a journal.
@@ -113,6 +125,7 @@ func readHistory(dir string) (h history, err error) {
 	for line := range bytes.Lines(data[:bytes.LastIndexByte(data, '\n')+1]) {
 		var r record
 		err := json.Unmarshal(line, &r)
+		// File names are stored in an escaped form.
 		r = r.withNames(unescape)
 		if r.Version > Version {
 			return h, fmt.Errorf("%s: the journal has version %d, and this kafsck reads version %d; use the kafsck that wrote it", path, r.Version, Version)
@@ -133,9 +146,9 @@ func readHistory(dir string) (h history, err error) {
 	return h, nil
 }
 
-// relocate returns the log directories of a journal that was begun in one directory and
-// is now in another. If they were copied or moved with it, the user means these, and the
-// originals must stay as they are.
+// relocate returns the log directories of a journal that was created in the directory begun, and is now in
+// another. If they were copied or moved with it, the user means these, and the originals must stay as they are.
+// For example, if /a/journal for /a/logs is now /b/journal, and /b/logs exists, the result is /b/logs.
 func relocate(logDirs []string, begun, now string) (moved []string, err error) {
 	if now, err = realPath(now); err != nil {
 		return nil, err
@@ -160,6 +173,7 @@ func relocate(logDirs []string, begun, now string) (moved []string, err error) {
 
 // add takes a record into account.
 func (h *history) add(r record) error {
+	// The number of finished steps can't fall, or exceed the steps of the open round.
 	validCount := h.open != nil && r.Taken >= h.open.taken && r.Taken <= len(h.open.Steps)
 	switch {
 	case r.Type == typeHeader && h.size == 0:
@@ -173,6 +187,8 @@ func (h *history) add(r record) error {
 		h.open.taken = r.Taken
 	case r.Type == typeEnd && validCount:
 		h.open.taken = r.Taken
+		// The steps of an undo cancel as many steps of the last round. A round with none left is no longer in
+		// effect.
 		if h.open.Undo {
 			h.last().taken -= r.Taken
 		} else {
@@ -223,7 +239,8 @@ func (j *Journal) write(r record) error {
 		return err
 	}
 	line = append(line, '\n')
-	// Leave room for the records of the round's steps, and as much again for its undo.
+	// kafsck only reads a journal up to a size limit. So a round may only begin if three times the size fits,
+	// which leaves room for the records of its steps and for its undo.
 	beginsRepair := r.Round != nil && !r.Round.Undo
 	if err := limit.RepairJournal.Check(3 * (j.size + int64(len(line)))); err != nil && beginsRepair {
 		return fmt.Errorf("%w: this repair with its undo %w; repair fewer topics at a time, each with a new --keep-in", place.ErrRefused, err)

@@ -8,6 +8,10 @@ import (
 // This file checks that the repaired log (the result) has every batch of every input, unless
 // compaction has removed it. The inputs are the replica before the repair, the other replicas and
 // any backups. The logs are read side by side, and a row has each log's batch at one offset.
+//
+// s.heads has the next batch of each log, which may end after the row, whereas s.batch(l) only returns one that
+// ends with the row. A failed check returns a Refusal, whose Witness is the input that proves the result wrong.
+// t.givenUp reports whether the plan already names some offsets as lost.
 
 // checkBatches compares each batch of the inputs with the result, and follows the transactions of
 // all logs.
@@ -28,7 +32,9 @@ func (t *checker) checkBatches(ctx context.Context) error {
 			}
 		}
 		t.recordCount += mostRecords
-		// Note the last offset at which no log may have a record: inside this batch, or before it.
+		// Note the last offset at which possibly no log has a record: inside this batch, or before it. The later
+		// check of the keys needs it, because a tombstone that every cleaner has removed can't have had a higher
+		// offset.
 		fewerRecordsThanOffsets := mostRecords <= s.last-s.first
 		if fewerRecordsThanOffsets {
 			t.lastGap = s.last
@@ -59,13 +65,16 @@ func (t *checker) checkConflict(s *row, input *log) error {
 		return nil
 	}
 	overlap := mine.first <= theirs.last && theirs.first <= mine.last
-	isWitness := theirs.follows && t.isRequired(theirs) // only a batch with a confirmed offset proves a conflict
+	// No checksum covers a base offset, so a batch only proves a conflict if it directly follows the previous
+	// one.
+	isWitness := theirs.follows && t.isRequired(theirs)
 	if !overlap || !isWitness || t.agree(mine, theirs) {
 		return nil
 	}
 	old := s.heads[t.before.index]
 	hadBatchBefore := old != nil && old.first == mine.first && old.CRC == mine.CRC
 	if hadBatchBefore {
+		// limit is the offset from which the input counts as diverged.
 		input.limit = min(input.limit, theirs.first)
 		s.heads[input.index] = nil
 		return nil
@@ -77,8 +86,9 @@ func (t *checker) checkConflict(s *row, input *log) error {
 	return &Refusal{Kind: Conflict, Offset: max(mine.first, theirs.first), Witness: input.Path}
 }
 
-// isRequired reports whether the result must have a batch of an input. It must if a broker wrote the
-// batch, it isn't below the log start, and the operator hasn't preferred another copy there.
+// isRequired reports whether the result must have a batch of an input. It must if a broker wrote the batch (a
+// substitute marker comes from an earlier repair), it isn't below the log start, and the operator hasn't
+// preferred another copy there.
 func (t *checker) isRequired(b *batch) bool {
 	return !isSubstituteMarker(b) && !b.overruled && b.last >= t.LogStart
 }
@@ -115,7 +125,8 @@ func (t *checker) checkKept(s *row, input *log) error {
 		return nil
 	}
 	if theirs.first >= t.horizon {
-		// The batch is past the end of the result, which is fine if the broker can fetch it.
+		// The horizon is the offset from which the result may lack batches, because the broker will fetch them.
+		// Only the replica's own batches matter there: it may lose one only if it can get it back.
 		if input == t.before && !t.canFetch(theirs) {
 			return &Refusal{Kind: Dropped, Offset: theirs.first, Witness: input.Path}
 		}
@@ -128,14 +139,14 @@ func (t *checker) checkKept(s *row, input *log) error {
 	return &Refusal{Kind: Lost, Offset: theirs.first, Witness: input.Path}
 }
 
-// mayBeCleaned reports whether compaction can explain that the result has only resultRecords of
-// b's records.
+// mayBeCleaned reports whether compaction can explain that the result has only resultRecords of b's records. It
+// can if some input is undamaged there, and has no more records than the result.
 func (t *checker) mayBeCleaned(s *row, b *batch, resultRecords int64) bool {
 	if !t.Compacted {
 		return false
 	}
-	// The replica's damage may hide a gap from its own compaction. The check of the keys decides
-	// that case.
+	// It also can if the replica was compacted past b (CleanedTo is its cleaner offset), but is damaged there,
+	// so that it is unknown what its cleaner had left. The later check of the keys decides that case.
 	hiddenInBefore := b.last < t.before.CleanedTo && !t.before.isIntactAt(b.first, b.last)
 	isAsClean := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
 	return hiddenInBefore || slices.ContainsFunc(t.inputs, isAsClean)

@@ -10,6 +10,14 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// An intact.Entry is a usable batch that was read from a possibly damaged replica; First and Last are its
+// offsets. Every entry must be released. Leave and overrule do that for a batch that isn't kept, and report why.
+// GiveWay does it only if the batch was damaged, and reports that damage instead.
+//
+// The partition's Lineage has the authoritative history of leader epochs, and for each replica the offset at
+// which it diverges from that history. A replica that is marked Further isn't a replica of its own, but more
+// files of the one before it.
+
 // Reasons for leaving out a batch, besides the reasons in package intact.
 const (
 	// Diverged: written in a leader epoch that the partition's history doesn't
@@ -37,7 +45,7 @@ var overruledBy = map[string]string{
 	byOrder:    "another replica, named first, has other bytes at the same offsets",
 }
 
-// Decision describes how a difference between replicas was resolved.
+// Decision describes how a difference between replicas was resolved. Left is the file whose batch was left out.
 type Decision struct {
 	FirstOffset jsonvalue.Offset `json:"firstOffset"`
 	LastOffset  jsonvalue.Offset `json:"lastOffset"`
@@ -69,7 +77,7 @@ type Merger struct {
 	streams  []*stream
 	expected int64         // the offset after the last merged batch
 	kept     intact.Recent // the most recently merged batches
-	filling  filling       // the records that Compact has taken from other replicas where a compacted one is damaged
+	filling  filling       // the records that Compact took from other replicas to fill a compacted one's damage
 }
 
 // Merge starts to read the replicas. l may be nil. The caller closes the merger.
@@ -135,6 +143,7 @@ func (m *Merger) Next() (*intact.Entry, error) {
 			return nil, nil
 		}
 		e := best.head
+		// A twin is the same batch at another offset in another replica. If one was dropped, choose again.
 		if len(m.streams) > 1 {
 			if m.dropTwin(best) {
 				continue
@@ -236,7 +245,8 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	// Release the replica's own version of the last merged batch. GiveWay drops it if it is damaged.
+	// If compaction made the replica's version of the last merged batch differ, it was held until now. Release
+	// it.
 	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
@@ -305,6 +315,7 @@ func (m *Merger) dropTwin(best *stream) bool {
 		}
 		// Assume that the offset of e is wrong, unless best also has the head of s at another offset.
 		// Either offset could then be wrong, and the better batch stays.
+		// s.twin(e) is the batch of s that has the content of e at another offset, or nil.
 		wrong := best
 		right := s.twin(e)
 		if best.twin(h) == e {
@@ -330,11 +341,12 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 	for _, s := range m.streams { // before any head is dropped, so that all can vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
+			// The replica has no batch here. without classifies the reason.
 			s.atBatch = presence{kind: s.without(e)}
 		case h == e || equal(h, e):
-			s.hold(nil)
+			s.hold(nil) // it has the same bytes
 		case m.versions(h, e):
-			s.hold(h)
+			s.hold(h) // it has the batch, but compacted differently
 		default:
 			_, by := m.better(e, h)
 			s.atBatch = presence{kind: absent, overruledBy: by}
@@ -351,7 +363,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		case h.GiveWay(e): // h was damaged, and GiveWay has dropped it
 		case s.atBatch.kind == hasBatch:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
-		case h.StandsIn():
+		case h.StandsIn(): // an earlier repair wrote h
 			s.overrule(h, intact.Duplicate, "it is a placeholder for lost records, and another replica has the original batch")
 		default:
 			if m.onConflict != nil {

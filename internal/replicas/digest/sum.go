@@ -14,8 +14,8 @@ import (
 // prime is 2^61 − 1, the modulus of all sums.
 const prime = 1<<61 - 1
 
-// spanBits is how many bits of v hold the number of offsets after a batch's first
-// one.
+// spanBits is how many bits of v hold the span of a batch, which is its last offset minus its base offset: v =
+// base offset · 2^16 + span. A batch with the offsets 100 to 104 has v = 100 · 65536 + 4.
 const spanBits = 16
 
 // Sum identifies a set of batches.
@@ -52,15 +52,16 @@ func (s Sum) Minus(o Sum) Sum {
 	return Sum{s.N - o.N, add(s.S1, prime-o.S1), add(s.S2, prime-o.S2)}
 }
 
-// Locate returns the offsets of the batch by which two sums of a cell differ, given
-// their difference, and the first offset and width of the cell. ok is false if they
-// differ by more than one batch. A span of 65535 offsets may really be a larger
-// one.
+// Locate returns the offsets of the one batch by which two sums of a cell differ. s is their difference (see
+// Minus), from is the first offset of the cell, and width its number of offsets. ok is false if they don't
+// differ by exactly one batch. A span of 65535 may really be a larger one, because batchSum limits it.
 func (s Sum) Locate(from, width int64) (first, last int64, ok bool) {
 	if s.S1 == 0 {
 		return 0, 0, false
 	}
 	v := multiply(s.S2, inverse(s.S1))
+	// Make v relative to the cell. If several batches differ, v is as good as random, and almost certainly falls
+	// outside the cell.
 	v = add(v, prime-scaled(from))
 	if v>>spanBits >= uint64(width) {
 		return 0, 0, false
@@ -88,6 +89,7 @@ func add(a, b uint64) uint64 {
 
 func multiply(a, b uint64) uint64 {
 	high, low := bits.Mul64(a, b)
+	// 2^61 is 1 modulo prime, so the bits of the product from 61 up are simply added to the lower 61 bits.
 	return add(low&prime, (high<<3|low>>61)%prime)
 }
 

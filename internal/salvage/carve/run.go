@@ -7,6 +7,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// Carving searches a source, such as a disk image, for record batches. Batches that lie one after another form a
+// run. Later the runs are joined into logs, where their offsets and the sequence numbers of their producers
+// continue from one run to the next. This file has what the search remembers about each run.
+
 // sector is the smallest piece of a file, in bytes, that a file system stores
 // separately.
 const sector = 512
@@ -22,14 +26,14 @@ func (s span) expected() int64 { return s.last + 1 }
 type run struct {
 	span
 	number   int32 // among all runs
-	source   int
+	source   int   // the index of the file in which it was found
 	from, to int64 // positions
 	prior    int64 // position where the previous run in the source ends
 	batches  int64
 	records  int64
-	head     []producer // the first sequences of each producer
-	tail     []producer // the last sequences of each producer
-	// torn means that the file has the start of another batch after the run.
+	head     []producer // each producer's first batch among the run's first producerBatches batches
+	tail     []producer // each producer's last batch among the run's last producerBatches batches
+	// torn means that the run is followed by the beginning of a batch that isn't complete there.
 	torn bool
 }
 
@@ -63,13 +67,14 @@ func newBatch(d *recordbatch.Decoder, b *recordbatch.Batch) *batch {
 
 // mayHaveForeignOffset reports whether the base offset of a batch found at position may consist of bytes of
 // another file. The checksum doesn't cover the first 17 bytes of a batch. If a file is fragmented within those,
-// the second fragment still looks like a valid batch, together with whatever precedes it on the disk.
+// the second fragment still looks like a valid batch, together with whatever precedes it on the disk. Fragments
+// begin at sectors, so this tests whether a sector begins 1 to 16 bytes after position.
 func mayHaveForeignOffset(position int64) bool {
 	return (position+recordbatch.MagicPosition)%sector < recordbatch.MagicPosition
 }
 
-// add appends a batch. One that is out of place belongs to the file, but its offsets
-// are ignored.
+// add appends a batch. outOfPlace means that its base offset doesn't fit between its neighbours, and is probably
+// damaged. It then counts as part of the run, but its offsets and its producer are ignored.
 func (r *run) add(b *batch, outOfPlace bool) {
 	r.to = b.to
 	r.batches++

@@ -13,13 +13,17 @@ import (
 	"github.com/mikelolasagasti/xz"
 )
 
-// windowLog bounds the memory of a decompressor to 128 MiB: enough for xz -9 and for
-// zstd --long.
+// kafsck can read Kafka's files from compressed files and archives. This file recognises the compression by its
+// magic bytes, and decompresses the stream. A refusal is an error for input that may be intact, but that kafsck
+// doesn't unpack.
+
+// windowLog limits the window of a decompressor, which is the earlier output that it keeps in memory, to 2^27
+// bytes (128 MiB). That is enough for xz -9 and for zstd --long.
 const windowLog = 27
 
 var errWindow = refusal(fmt.Sprintf("needs a window of more than %d MiB: decompress it yourself", 1<<windowLog>>20))
 
-// codec is a kind of compression. open is nil for one that kafsck can only name.
+// codec is a kind of compression. open is nil for one that kafsck recognises, but can't read.
 type codec struct {
 	name, magic string
 	open        func(*bufio.Reader) (io.Reader, error)
@@ -38,6 +42,8 @@ var codecs = []codec{
 	{"lz4", "\x04\x22\x4d\x18", nil},
 }
 
+// codecOf returns the codec of a stream that begins with head, or nil if it isn't compressed. A plain tar
+// archive begins with a file name, which may look like a magic, so that is ruled out.
 func codecOf(head []byte) *codec {
 	for i := range codecs {
 		if bytes.HasPrefix(head, []byte(codecs[i].magic)) && !isTar(head) {
@@ -49,7 +55,7 @@ func codecOf(head []byte) *codec {
 
 // Decompressed returns the content of raw, which is raw itself if it isn't compressed.
 func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
-	head, _ := raw.Peek(tarBlock) // the next read meets the error again
+	head, _ := raw.Peek(tarBlock) // an error can be ignored here, because the next read gets it too
 	c := codecOf(head)
 	if c == nil {
 		return raw, nil
@@ -64,7 +70,7 @@ func Decompressed(raw *bufio.Reader) (*bufio.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	var end error
+	var end error // once set, every further read returns it
 	return bufio.NewReaderSize(readerFunc(func(p []byte) (n int, _ error) {
 		if end == nil {
 			if n, end = r.Read(p); end != nil {
@@ -81,6 +87,7 @@ func endOfStream(err error, raw *bufio.Reader) error {
 	switch {
 	case exceedsWindow(err):
 		return errWindow
+	// After one stream, these decompressors look for another, and fail with these errors at anything else.
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch), errors.Is(err, bzip2.StructuralError("bad magic value in continuation file")):
 		if rest, end := raw.Peek(raw.Size()); errors.Is(end, io.EOF) && len(bytes.Trim(rest, "\x00")) == 0 {
 			return io.EOF
@@ -93,10 +100,12 @@ func exceedsWindow(err error) bool {
 	return errors.Is(err, xz.ErrMemlimit) || errors.Is(err, zstd.ErrWindowSizeExceeded) || errors.Is(err, zstd.ErrDecoderSizeExceeded)
 }
 
-// openZstd lowers the window that the first frame asks for. In a pipe, zstd --long=31
-// asks for 2 GiB however little it compresses.
+// openZstd returns a zstd decompressor. If the first frame declares a window above the limit, it lowers that in
+// the header instead of failing, because in a pipe zstd --long=31 declares 2 GiB however little it compresses.
 func openZstd(r *bufio.Reader) (io.Reader, error) {
 	const singleSegment, largest = 0x20, (windowLog - 10) << 3 // RFC 8878, 3.1.1.1
+	// Byte 5 is the window descriptor, unless byte 4 has the flag singleSegment. Peek returns the reader's own
+	// buffer, so the decoder sees the change.
 	head, _ := r.Peek(6)
 	lowered := len(head) == 6 && string(head[:4]) == zstdMagic && head[4]&singleSegment == 0 && head[5] > largest
 	if lowered {
@@ -108,6 +117,8 @@ func openZstd(r *bufio.Reader) (io.Reader, error) {
 	return readerFunc(func(p []byte) (int, error) {
 		n, err := d.Read(p)
 		total += int64(n)
+		// Once the output exceeds the lowered window, an error probably means that the stream needs the larger
+		// one.
 		if lowered && total >= 1<<windowLog && err != nil && !errors.Is(err, io.EOF) {
 			err = errWindow
 		}

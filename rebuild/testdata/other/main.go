@@ -1,4 +1,6 @@
-// Command other checks and rebuilds a partition from outside the module.
+// Command other shows that the public packages sanity and rebuild can be used from another Go module. A test in
+// rebuild/module_test.go builds it. It checks the given paths, rebuilds their damaged indexes in place as a
+// broker's recovery would, and checks them again.
 package main
 
 import (

@@ -1,6 +1,6 @@
-// Package crcback computes checksums backwards: from the checksum at the end of a
-// range of bytes to the one before it. That shows in one pass whether two pieces
-// belong to one batch, or which bit of a batch is wrong.
+// Package crcback runs a CRC-32 backwards: from the checksum after some bytes, it computes the checksum before
+// them. A search can then work from both ends of a record batch, and needs only one pass to find out whether two
+// fragments belong to one batch, or which bit of a batch is wrong.
 package crcback
 
 import "hash/crc32"
@@ -8,8 +8,8 @@ import "hash/crc32"
 // Table reverses a CRC-32 of hash/crc32.
 type Table struct {
 	forward *crc32.Table
-	// entry has, for each highest byte, the index of the entry of forward that has
-	// it; no two entries share one.
+	// entry maps the highest byte of a value in forward to the index of that value. The 256 values all have
+	// different highest bytes.
 	entry [256]byte
 }
 
@@ -33,8 +33,11 @@ func (t *Table) Before(crc uint32, p []byte) uint32 {
 	return ^state
 }
 
-// Step removes one zero byte from a state, which is a checksum without its final
-// inversion, or the difference of two.
+// Step undoes the processing of one zero byte. A state is a checksum without its final inversion, or the XOR of
+// two checksums.
+//
+// A forward step for the byte b computes forward[i] ^ state>>8, where i is the lowest byte of state, XOR b. The
+// highest byte of the result comes from forward[i] alone, so it reveals i.
 func (t *Table) Step(state uint32) uint32 {
 	i := t.entry[state>>24]
 	return (state^t.forward[i])<<8 | uint32(i)
