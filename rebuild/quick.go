@@ -5,10 +5,16 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// A partitionRun rebuilds the indexes of one partition. It reports a Plan for each segment, which says what
+// happens to its indexes; run.group has the segments whose plans aren't reported yet. With Options.Quick, only the
+// logs of the "suspects" are read: the segments that lack an index, or whose indexes fail a quick comparison with
+// a sample of the log.
+
 // quickCheck is the first pass of Options.Quick. It returns the segments whose indexes look wrong, and
 // adds the others to run.unread, so that their logs are never read.
 func (run *partitionRun) quickCheck(segments []logdir.Segment) []logdir.Segment {
 	suspects := sanity.Suspects(run.ctx, run.store, run.partition, segments)
+	// The suspects are in the order of segments, so rest[0] is always the next one to be met.
 	rest := suspects
 	for _, s := range segments {
 		if len(rest) > 0 && rest[0].BaseOffset == s.BaseOffset {
@@ -22,8 +28,8 @@ func (run *partitionRun) quickCheck(segments []logdir.Segment) []logdir.Segment 
 	return suspects
 }
 
-// addUnreadPlans adds a plan for each segment below a base offset that passed the quick check. This
-// keeps the plans of a partition in the order of their segments.
+// addUnreadPlans adds a plan for each segment that passed the quick check and begins below the offset base. It is
+// called before the plan of the suspect at base is added, which keeps the plans in the order of their segments.
 func (run *partitionRun) addUnreadPlans(base int64) {
 	for ; len(run.unread) > 0 && run.unread[0].BaseOffset < base; run.unread = run.unread[1:] {
 		s := &run.unread[0]
@@ -32,11 +38,11 @@ func (run *partitionRun) addUnreadPlans(base int64) {
 	}
 }
 
-// check compares the indexes of a segment with its log. If they already look wrong, it uses
-// CheckSuspect, because CheckSegment would then read the log twice.
+// check compares the indexes of a segment with its log. If they already look wrong, it uses CheckSuspect, because
+// CheckSegment would then read the log twice. With Options.Quick, only suspects get here.
 func (run *partitionRun) check(segment *logdir.Segment) (*sanity.Indexes, error) {
 	if run.o.quick() || sanity.Suspects(run.ctx, run.store, run.partition, []logdir.Segment{*segment}) != nil {
 		return sanity.CheckSuspect(run.ctx, run.store, run.partition, segment)
 	}
-	return sanity.CheckSegment(run.ctx, run.store, run.partition, segment, 1)
+	return sanity.CheckSegment(run.ctx, run.store, run.partition, segment, 1) // with one worker
 }

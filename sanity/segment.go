@@ -18,9 +18,12 @@ import (
 // the checks of leader epochs, producers and indexes. They share only partition.trust, which records
 // damage and compaction.
 //
-// trust has three sets of reasons not to draw conclusions from the log: since the first segment (partition),
-// since this segment began (segment), and since the last intact batch (here). The combiner merges consecutive
-// faults with the same code into one finding.
+// trust has three sets of reasons not to draw conclusions from the log: since the first segment (partition), since
+// this segment began (segment), and since the last intact batch (here). The combiner merges consecutive faults
+// with the same code into one finding.
+//
+// In the methods, a partitionCheck p checks the partition directory p.p, and p.last is the last offset that it has
+// seen. c.release is the Kafka release that the user wants to check against, or nil.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
@@ -77,6 +80,7 @@ func (s *segmentCheck) aboutBatch(cur *batchSummary, code finding.Code, format s
 	return f
 }
 
+// fault reports a fault in a batch, and keeps the combiner's current series of faults open.
 func (s *segmentCheck) fault(f finding.Finding) *finding.Finding {
 	s.faulty = true
 	return s.combiner.add(f)
@@ -114,6 +118,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
 	s.partition.report.summary.Batches++
 	s.partition.report.summary.Records += p.records
+	// Hold the new batch back until its successor is known.
 	s.held, s.spare, s.isHolding = f, s.held, true
 }
 
@@ -129,6 +134,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 		cur.base = s.rules.WrapperFirst(p.last, cur.last)
 	}
 	if next == nil {
+		// No batch follows that could reveal a wrong base offset, so look for other evidence of one.
 		s.correctLast(cur)
 	}
 	p.sawLegacy = p.sawLegacy || cur.magic < 2
@@ -136,22 +142,24 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 		p.trust.partition |= compacted
 	}
 	s.log.v2 = s.log.v2 || cur.magic >= 2
+	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state.
 	if p.snapshotDue(cur.base) {
 		p.snapshots(cur.base)
 	}
-	s.order(cur, next)
+	s.order(cur, next) // compares the offsets with those of both neighbors
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
+	// An intact batch ends the effect of earlier damage on what follows, unless it is doubtful itself.
 	p.trust.here = 0
 	if cur.suspectOffsets || cur.unreliable {
 		p.trust.segment |= disordered
 		p.trust.here = disordered
 	}
 	if !s.faulty {
-		s.combiner.endAllSeries()
+		s.combiner.endAllSeries() // a faultless batch separates earlier faults from later ones
 	}
 	s.faulty = false
 }
@@ -165,8 +173,8 @@ func (s *segmentCheck) end() {
 	s.indexes.end(s)
 }
 
-// stop ends an interrupted pass. Faults that depend on the rest of the log are
-// not reported, and its bytes are not counted.
+// stop ends an interrupted pass. It marks the rest of the log as damaged, so that faults which depend on it are
+// not reported, and takes the unread bytes out of the total.
 func (s *segmentCheck) stop() {
 	s.partition.trust.lose(damaged)
 	reached := s.before.end

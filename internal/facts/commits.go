@@ -10,20 +10,23 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// CommitPastEnd is the highest offset that a group has committed in a partition, if no replica's
-// log reaches it. Its consumers then reset their position, or skip the next records. That doesn't
-// hold back the startup, because only a running broker can change a committed offset.
+// CommitPastEnd is the highest offset that a group has committed in a partition, if no replica's log reaches it.
+// The group's consumers then reset their position, or skip the next records. kafsck doesn't count that as a reason
+// not to start the broker, because only a running broker can change a committed offset.
 type CommitPastEnd struct {
 	Replica        *Replica // one of those that are furthest ahead
 	Offset, LogEnd int64
 }
 
-// findCommitsPastEnd compares the committed offsets with the partitions of which all replicas
-// were given. Any other replica may only be lagging.
+// findCommitsPastEnd reads the committed offsets from __consumer_offsets, and compares them with the log ends. It
+// only considers partitions whose replicas were all given to kafsck, because otherwise the given ones may only be
+// lagging.
 func (s *Report) findCommitsPastEnd(ctx context.Context) {
 	complete := make(map[topicPartition]*Replica)
 	var offsetsSize int64
 	for _, replicas := range s.Partitions() {
+		// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
+		// seenAll means that all replicas in the cluster's metadata were given.
 		ahead, seenAll := furthest(replicas)
 		if len(ahead) == 0 {
 			continue
@@ -35,6 +38,7 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 			complete[topicPartition{r.Name.Topic, r.Name.Partition}] = r
 		}
 	}
+	// Live means that a broker is running, so the logs may still grow.
 	if s.Live || len(complete) == 0 || offsetsSize == 0 || !s.mayReplay(offsetsSize) {
 		return
 	}
@@ -45,6 +49,7 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 	}
 	for _, group := range result.Groups {
 		for _, o := range group.Offsets {
+			// A Pending commit belongs to a transaction that is still open, and hasn't taken effect.
 			if r := complete[topicPartition{o.Topic, o.Partition}]; r != nil && o.PastEnd() && !o.Pending {
 				s.addCommitPastEnd(CommitPastEnd{Replica: r, Offset: int64(o.Offset), LogEnd: o.Log.End})
 			}
@@ -52,6 +57,7 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 	}
 }
 
+// addCommitPastEnd records c, and keeps only the highest commit for each replica.
 func (s *Report) addCommitPastEnd(c CommitPastEnd) {
 	i := slices.IndexFunc(s.CommitsPastEnd, func(o CommitPastEnd) bool { return o.Replica == c.Replica })
 	if i < 0 {
@@ -65,7 +71,8 @@ func (s *Report) addCommitPastEnd(c CommitPastEnd) {
 // replays them.
 const mostReplayed = 4 << 20
 
-// mayReplay reports whether the depth of the check allows replaying so many bytes of coordinators' logs.
+// mayReplay reports whether the check may read and replay so many bytes of coordinators' logs. A full check reads
+// everything anyway, so only a quick one has a limit.
 func (s *Report) mayReplay(size int64) bool { return s.options.Depth == Full || size <= mostReplayed }
 
 // storedSize returns the size of a partition's logs in bytes.

@@ -23,9 +23,9 @@ func periodicCheckpoints(d *logdir.Dir) (written []time.Time) {
 	return written
 }
 
-// writtenByBroker reports whether the broker may still have been running when a file was written.
-// A later file comes from a repair or a restore. A repair may write some of the checkpoints too,
-// so the oldest one counts.
+// writtenByBroker reports whether the broker may still have been running when a file was written, given the times
+// of its checkpoints. A file that is more than checkpointPeriod newer comes from a repair or a restore. A repair
+// may write some of the checkpoints too, so the oldest one counts.
 func writtenByBroker(file time.Time, checkpoints []time.Time) bool {
 	for _, checkpoint := range checkpoints {
 		if file.Sub(checkpoint) > checkpointPeriod {
@@ -41,6 +41,7 @@ func (s *Report) noteWrite(d *LogDir, segment *logdir.Segment) {
 	if !written.After(s.LastWrite) {
 		return
 	}
+	// Live means that a broker is running on the log dir now, and Listing has the log dir's files.
 	if d.Evidence.Live || writtenByBroker(written, periodicCheckpoints(d.Evidence.Listing)) {
 		s.LastWrite = written
 	}

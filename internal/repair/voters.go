@@ -8,8 +8,13 @@ import (
 	"github.com/kafsck/kafsck/internal/facts"
 )
 
-// This file has the advice for a controller on a new disk. It may start while a majority runs
-// without it. In a dynamic quorum it then has no vote until the operator adds it again.
+// This file has the advice for a controller on a new disk. It may start while a majority runs without it. In a
+// dynamic quorum it then has no vote until the operator adds it again.
+//
+// An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. A Decision is
+// a question for the operator: next is its recommended choice, and brief the short form that kafsck status prints.
+// plan.Status returns a kafsck status command. Its flag --quorum passes the saved output of
+// kafka-metadata-quorum.sh to kafsck.
 
 // askNewController adds the choices to the decision about the new disk of a controller.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
@@ -20,6 +25,8 @@ func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 	d.newDisk = dir
 }
 
+// newControllerQuestion returns the advice for a new disk: under the condition If, run Ask, and then run Then on
+// its output. Otherwise lists what to do in the other cases.
 func (plan *Plan) newControllerQuestion() *advice.Question {
 	return &advice.Question{
 		If:   "this disk replaces another one",
@@ -34,10 +41,11 @@ func (plan *Plan) newControllerQuestion() *advice.Question {
 
 // askBeforeRejoining recommends a choice for a controller whose directory id the quorum doesn't know.
 func (plan *Plan) askBeforeRejoining(d *Decision, dir *facts.LogDir) {
+	// why says how the --quorum file speaks against starting this node without its metadata log.
 	if why := plan.cluster.AgainstRefetch(dir); why != "" {
 		d.Situation += "; " + why
 	}
-	ask, flags := plan.quorumCommands(dir, false)
+	ask, flags := plan.quorumCommands(dir, false) // false: ask for the topics' leaders only if they are needed
 	const reason = "find out whether a majority of the controllers is running without this node; then see how it gets its vote back"
 	d.recommend(advice.Unclassified, ask.Then(plan.Status(flags...)).WithInstruction(reason))
 }
@@ -49,6 +57,7 @@ func (plan *Plan) Rejoin() advice.Step {
 		return advice.Step{}
 	}
 	// A quorum changes one voter at a time, so the others come in later runs.
+	// NonVoters are the controllers that the quorum doesn't count as voters, or may not.
 	controller := plan.report.NonVoters[0]
 	node, tools := controller.Dir.Evidence.Node(), plan.store.Tools()
 	config := advice.Literal("server.properties")
@@ -66,7 +75,7 @@ func (plan *Plan) Rejoin() advice.Step {
 	commands = append(commands, tools.AddController(config))
 
 	wait := fmt.Sprintf("start node %d, and wait until this shows it as an Observer with a Lag of 0", node)
-	if controller.Dir.Evidence.Live {
+	if controller.Dir.Evidence.Live { // the node is already running
 		wait = fmt.Sprintf("check that this shows node %d as an Observer with a Lag of 0", node)
 	}
 	step := advice.Do(wait, tools.DescribeQuorum())

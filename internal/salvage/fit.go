@@ -10,9 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// With --for LOGDIR, a salvaged partition is meant to replace a partition in that log dir. The broker only
-// accepts it with the right topic id and leader epochs, so this file reads them from the existing
-// partition. A Job is one partition to salvage.
+// With --for LOGDIR, a salvaged partition is meant to replace a partition in that log dir. The broker only accepts
+// it with the right topic id and leader epochs, so this file reads them from the existing partition. A Job is one
+// partition to salvage. Its Replicas are the source directories or files, and the result is the directory that it
+// writes. A session is one run of the command.
 
 // Fit makes the result match a partition of an existing log dir.
 type Fit struct {
@@ -26,10 +27,12 @@ type Fit struct {
 
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
 func (n *session) fit() error {
+	// Also opens the path of --for like an argument of the command.
 	targets, err := n.store.Also(n.For)
 	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
 		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))
 	}
+	// topics are those of which the log dir has at least one matching partition.
 	topics := map[string]bool{}
 	var absent []logdir.PartitionDir
 	for _, job := range n.jobs {
@@ -59,15 +62,17 @@ func (n *session) fit() error {
 	return nil
 }
 
+// fitTo sets j.Fit from the existing partition p.
 func (j *Job) fitTo(p *logdir.Partition) error {
 	config := j.store.Config(p)
 	id := p.TopicID().Value
-	if config.Topic != nil {
+	if config.Topic != nil { // the cluster's metadata log knows the topic
 		j.config.IndexInterval = config.IndexInterval
 		// A crash can leave partition.metadata empty, but the metadata log has the id too.
 		id = cmp.Or(id, config.Topic.ID)
 	}
-	// With ZooKeeper, the controller tells the broker the id, if the topic has one.
+	// The id may only stay unknown with ZooKeeper (meta.properties of version 0), because the controller then
+	// tells the broker the id, if the topic has one.
 	meta := p.LogDir().Meta()
 	if zooKeeper := meta.OK() && meta.Value.Version == 0; id == statefile.ZeroUUID && !zooKeeper {
 		return fmt.Errorf("%s: has no usable partition.metadata, and no metadata log knows the topic, so its id is unknown", p.Path)

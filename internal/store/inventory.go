@@ -12,9 +12,11 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file tracks which files a run opens, so that its result can say what wasn't checked (the
-// Coverage). The PATHs are the command's arguments, and the targets are the files, partitions and
-// log dirs that they lead to. The Scope says which kinds of file the command intends to read.
+// This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage). The
+// PATHs are the command's arguments, and the targets are the files, partitions and log dirs that they lead to. The
+// Scope says which kinds of file the command intends to read. The Coverage gives each file a Reading, which says
+// whether it was read or why not, such as NotRead, or LogAbsent for an index without its .log. A Reading's Weight
+// says how much it limits the result. An audit computes the Coverage.
 
 // inventory is the list of the files below the PATHs, and what the run has done with them. It is
 // made before the command begins. The FS reports each file that is opened, so a command can't skip
@@ -29,7 +31,8 @@ type inventory struct {
 	seed  maphash.Seed
 	// states is keyed by the hash of a path, because a broker may have a million files. It
 	// is nil if the run has no scope.
-	states   map[uint64]fileState
+	states map[uint64]fileState
+	// accepted has the paths that were passed to Accept, and their directories.
 	accepted map[string]bool
 }
 
@@ -41,10 +44,13 @@ func (s *Store) takeInventory() {
 	for _, root := range s.searched {
 		search.adoptBelow(root)
 	}
+	// SkipForeign leaves out the given paths that aren't Kafka's.
 	if s.options.SkipForeign {
 		s.skipForeignFolders()
 	}
 	for _, t := range s.targets {
+		// No broker loads a directory that has no partition name and is in no log dir. So files such as a
+		// server.log in it are no misnamed segments, and are dropped from the listing.
 		if p := t.Partition; p != nil && !p.HasName && p.LogDir() == nil {
 			p.DropMisnamed()
 		}
@@ -59,6 +65,7 @@ func (s *Store) Declare(scope Scope) {
 	s.watchOpens()
 }
 
+// watchOpens begins to record each file that is opened, if the command intends to read segments or indexes.
 func (s *Store) watchOpens() {
 	if !s.options.Scope.readsSegments() {
 		return
@@ -67,7 +74,8 @@ func (s *Store) watchOpens() {
 	v.seed = maphash.MakeSeed()
 	v.states = map[uint64]fileState{}
 	s.fs.OnOpen(func(path string, err error) {
-		// A file that has vanished is an error of its reader, unless a running broker deleted it.
+		// A file that has vanished doesn't count as unreadable here. The code that tried to read it reports the
+		// error, unless a running broker deleted the file.
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			v.record(path, unreadable)
 		} else {
@@ -105,8 +113,8 @@ func (s *Store) LogFault(f *finding.Finding) {
 	}
 }
 
-// Accept keeps a file and its directory from failing the run, because a baseline knows of
-// the file, or the user ignores its finding. They stay unchecked.
+// Accept keeps a file and its directory from failing the run for not having been checked. It is for a file that
+// the --baseline of an earlier run lists, or whose finding the user ignores. They still count as unchecked.
 func (s *Store) Accept(path string) {
 	v := &s.inventory
 	v.mutex.Lock()
@@ -131,7 +139,7 @@ func (s *Store) Narrow(span offsets.Span) (unread []string) {
 	s.options.Scope.Offsets = &span
 	for _, t := range s.Coverage().LeftOut() {
 		if t.Reading == NotRead || t.Reading == LogAbsent {
-			unread = append(unread, t.First)
+			unread = append(unread, t.First) // only the first file of each Reading is named
 		}
 	}
 	return unread
@@ -145,7 +153,8 @@ type Unread struct {
 	stray *stray
 }
 
-// Unread returns the stray files that should have been read, in the order in which they were found.
+// Unread returns the stray files that should have been read, in the order in which they were found. It lists only
+// those that the output must mention as unchecked.
 func (s *Store) Unread() (files []Unread) {
 	for i := range s.inventory.strays {
 		if file := &s.inventory.strays[i]; file.reading.Weight() >= Incomplete {

@@ -33,6 +33,7 @@ func (s *Store) Unparsed() []statefile.Property {
 	if s.properties == nil {
 		return nil
 	}
+	// Resolve a throwaway topic configuration from this file alone, just to collect the values that fail to parse.
 	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, brokerKeys: true}})
 }
 
@@ -61,6 +62,7 @@ func (s *Store) readProperties() error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
+	// Accept the file only if it has some setting that is typical of a broker.
 	for key := range properties.Settings {
 		if strings.HasPrefix(key, "log.") || key == "process.roles" || key == "zookeeper.connect" {
 			s.properties = &properties
@@ -73,7 +75,8 @@ func (s *Store) readProperties() error {
 // byteOrderMark begins some UTF-8 files. Kafka reads it as a part of the first key, and so ignores that setting.
 const byteOrderMark = "\ufeff"
 
-// firstLogSetting returns the key on the first line if topics inherit its value, or "".
+// firstLogSetting returns the key on the first line if topics inherit its value, or "". Those are the keys that
+// begin with "log.", except for log.dir and log.dirs.
 func firstLogSetting(data []byte) string {
 	properties, _ := statefile.ParseProperties(data) // ReadServerProperties reports the fault
 	if len(properties) == 0 {
@@ -141,12 +144,15 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		return fit{true, "its log.dirs depends on a variable or another file, so kafsck can't compare it with the given paths"}
 	}
 	sameNode := node >= 0 && node == p.NodeID
+	// The file names no log dir, so the node id is all that can be compared.
 	if p.Settings["log.dirs"] == "" && p.Settings["log.dir"] == "" {
 		if sameNode {
 			return fit{used: true}
 		}
 		return fit{true, "neither its node id nor its log.dirs show that it is for " + d.Path}
 	}
+	// The file names other paths than d. If they exist on this machine, compare their meta.properties with that of
+	// d.
 	own := d.Meta().Value
 	for _, path := range p.Dirs() {
 		other := s.fs.Dir(path).Meta().Value

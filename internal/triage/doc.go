@@ -3,5 +3,6 @@
 // because an earlier run had them (--baseline). It also chooses the next step after a check
 // or a rebuild of indexes.
 //
-// Data that could not be checked always counts: no choice and no baseline hides it.
+// A finding that says that some data could not be checked always counts: neither these flags nor a baseline can
+// hide it.
 package triage

@@ -15,7 +15,7 @@ import (
 // rising.
 type History []statefile.EpochEntry
 
-// Consistent reports whether the entries are a consistent history.
+// Consistent reports whether the entries can be used as a History: there is at least one, and they are in order.
 func Consistent(entries []statefile.EpochEntry) bool {
 	return len(entries) > 0 && statefile.LeaderEpochs{Entries: entries}.OutOfOrder() < 0
 }
@@ -68,6 +68,8 @@ func (h History) EndOffset(epoch int32, logEnd int64) (found int32, end int64, o
 // of them. ok is false if the histories have no epochs to compare.
 func Divergence(leader History, leaderEnd int64, follower History, followerEnd int64) (offset int64, ok bool) {
 	offset = followerEnd
+	// The follower asks the leader where the epoch ask ends. The leader may answer for an earlier epoch (found).
+	// If the follower doesn't have that one, it asks again for its own largest epoch below it (mine).
 	for ask := follower.Latest(); ask >= 0; {
 		found, end, known := leader.EndOffset(ask, leaderEnd)
 		if !known {
@@ -120,7 +122,8 @@ func (b *Builder) Add(batch *recordbatch.Batch) {
 		b.batches++
 		return
 	case n > 0 && epoch < b.entries[n-1].Epoch:
-		// The epoch has fallen, so either this batch or the previous one has a damaged epoch.
+		// The epoch has fallen, so either this batch or the previous one has a damaged epoch. In the sequence 3 3
+		// 7 3, the 7 is dropped. In 3 7 7 3, the last 3 is ignored.
 		previousIsStray := b.batches <= 1 && n > 1 && b.entries[n-2].Epoch <= epoch
 		if !previousIsStray {
 			return

@@ -40,6 +40,7 @@ func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error
 	var first, last int64 // the offsets that the inner messages declare
 	n := 0
 	for ; ; n++ {
+		// head has room for an inner message's offset and size (LogOverhead), checksum, magic and attributes.
 		var head [recordbatch.LogOverhead + attributesPosition + 1]byte
 		if _, err = io.ReadFull(r, head[:recordbatch.LogOverhead]); err != nil {
 			break
@@ -64,20 +65,25 @@ func BaseOffset(b *recordbatch.Batch, d *recordbatch.Decompressor) (int64, error
 		}
 		last = offset
 	}
+	// The loop only ends with a read error. The end of the data is normal, even in the middle of a message.
 	reachedEnd := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	switch {
+	// This limit is kafsck's own, so the error isn't one of the broker's exceptions.
 	case errors.Is(err, recordbatch.ErrDecompressLimit):
 		return 0, err
 	case !reachedEnd || errors.Is(err, recordbatch.ErrDecompress):
 		return 0, thrown(classKafka, "%v", err)
 	case n == 0:
 		return 0, thrown(classInvalidRecord, "Found invalid compressed record set with no inner records")
-	case b.Magic == 0, b.Offset == 0: // the second case comes from old versions of librdkafka
+	// In v0, the inner offsets are absolute. They are also taken as they are if a v1 wrapper has the offset 0, as
+	// old versions of librdkafka wrote it.
+	case b.Magic == 0, b.Offset == 0:
 		return first, nil
 	case b.Offset < last:
 		return 0, thrown(classInvalidRecord, "Found invalid wrapper offset in compressed v1 message set, wrapper offset '%d' is less than the last inner message offset '%d' and it is not zero.", b.Offset, last)
 	}
-	return b.Offset - last + first, nil // in v1, the inner offsets are relative
+	// In v1, the inner offsets are relative: a wrapper at offset 102 with the inner offsets 0 to 2 begins at 100.
+	return b.Offset - last + first, nil
 }
 
 // attributesPosition is the position of a message's attributes, after checksum
@@ -113,6 +119,7 @@ func wrapped(b *recordbatch.Batch) ([]byte, error) {
 	return rest, nil
 }
 
+// thrown returns the Java exception of this class that a broker would throw.
 func thrown(class, message string, args ...any) error {
 	return &indexfile.KafkaError{Class: class, Message: fmt.Sprintf(message, args...)}
 }

@@ -17,7 +17,7 @@ import (
 type Segment struct {
 	End     int64 // the base offset of the next segment; unused for the last one
 	Size    int64 // of its batches, without preallocated zeros
-	Largest int64 // see Largest
+	Largest int64 // the timestamp that gives its age; see the function Largest
 }
 
 // Limits are the log start offset, retention.ms and retention.bytes. A negative
@@ -83,8 +83,9 @@ func LastSlot(index *logdir.Entry) (int64, error) {
 	return entry.Timestamp, err
 }
 
-// Newest is Largest with a complete time index, as after a recovery. It also reads the batches from
-// the last entry on, which the index lacks after a crash or if it was truncated.
+// Newest returns what Largest would return if the time index were complete, as it is after a recovery. It also
+// reads the batches from the last index entry on, because after a crash or a truncation of the index, they may
+// have larger timestamps.
 func Newest(s *logdir.Segment) (int64, error) {
 	last, err := lastIndexed(s.TimeIndex)
 	if err != nil {
@@ -138,6 +139,7 @@ func lastIndexed(e *logdir.Entry) (indexfile.TimeEntry, error) {
 // Size returns where the batches of a segment end. With log.preallocate the newest file
 // has zeros after them, until the broker rolls it or stops cleanly.
 func Size(s *logdir.Segment) (int64, error) {
+	// The highest possible offset makes the walk begin at the last entry of the .index.
 	end, _, err := walk(s, math.MaxInt64)
 	return end, err
 }

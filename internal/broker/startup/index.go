@@ -7,9 +7,13 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
-// A starting broker looks up offsets in the indexes, for example to find the end of the log, so a
-// wrong entry can change the outcome. This file gives the simulated broker the same answers. They
-// come from the file on disk, or from memory (file.index) if the simulation has rebuilt that index.
+// A starting broker looks up offsets in the indexes, for example to find the end of the log, so a wrong entry can
+// change the outcome. This file gives the simulated broker the same answers. They come from the file on disk, or
+// from memory (file.index) if the simulation has rebuilt that index.
+//
+// A load (l, s.l) is the simulated startup of one partition, and l.dir its in-memory model of the directory. Files
+// are only created in that model, never on disk. throw returns the Java exception that the broker would throw, and
+// l.at adds a file name and a position to it.
 
 // builtIndex is an offset index that a recovery or a split wrote. If the index is
 // long and the offsets in the log rise from batch to batch, only the last entry
@@ -24,6 +28,8 @@ type builtIndex struct {
 // keepIndex is the size in bytes up to which a rebuilt index is kept whole.
 const keepIndex = 64 << 10
 
+// newBuiltIndex keeps the index that b has built for the segment with this base offset. rising means that the
+// offsets in the log are known to rise from batch to batch.
 func newBuiltIndex(b *indexfile.OffsetBuilder, base int64, rising bool) *builtIndex {
 	o := &builtIndex{entries: b.Entries(), last: indexfile.OffsetEntry{Offset: base}}
 	data := b.Bytes()
@@ -77,8 +83,8 @@ func (s *segment) makeIndexes() error {
 	return nil
 }
 
-// read calls use with a reader of an offset index on disk and its number of
-// slots, which a broker counts as entries.
+// read calls use with a reader of an offset index on disk, and the number of entries that fit into the file (its
+// slots). A broker counts all of them as entries, even those that are only preallocated zeros.
 func (s *segment) read(f *file, use func(r *indexfile.OffsetReader, entries int) error) error {
 	if f.size > math.MaxInt32 {
 		return s.l.at(throw(classIllegalArg, "Size exceeds Integer.MAX_VALUE"), f.name, -1)
@@ -132,6 +138,7 @@ func (s *segment) lookup(target int64) (position int64, err error) {
 	return position, err
 }
 
+// lookup returns the position of the last kept entry at or below the offset target, or 0 if there is none.
 func (o *builtIndex) lookup(target, base int64) (position int64, err error) {
 	if o.bytes == nil {
 		if o.entries > 0 && o.last.Offset <= target {

@@ -6,12 +6,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// A load (l) is the simulated startup of one partition, and l.prediction is its outcome. A segment's methods
+// search the log as the broker does, so a wrong index entry misleads them in the same way.
+
 // findPastEnd counts the records that the newest segment still has at or past the log
 // end offset after the simulated startup. A broker computes that end from the last
 // batch, which it finds with the last entry of the index (LogSegment.readNextOffset).
 // If the entry is wrong, or the offsets of the batches don't rise, records remain in the
 // file past that end: fetches from there fail, and new records get the same offsets.
 func (l *load) findPastEnd() error {
+	// The end doesn't matter if the log fails to load, or if its directory is marked for deletion.
 	if !l.prediction.Loads || l.deleting || len(l.segments) == 0 {
 		return nil
 	}
@@ -24,6 +28,7 @@ func (l *load) findPastEnd() error {
 		return err
 	}
 	defer closeFile()
+	// Scan the whole segment, and count the records whose offset is at least the log end offset.
 	c := lossCounter{lost: NoLoss(), above: l.prediction.LogEnd, next: s.base}
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
@@ -47,6 +52,7 @@ func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 		return true, err
 	}
 	from, err := s.lookup(last) // the position that the index gives for that offset
+	// From position 0, the broker walks the whole log, so the index can't mislead it.
 	if err != nil || from <= 0 {
 		return false, err
 	}
@@ -60,7 +66,9 @@ func (s *segment) mayHaveRecordsPastEnd() (bool, error) {
 		if _, damaged := errors.AsType[*recordbatch.CorruptError](err); err != nil && !damaged {
 			return false, err
 		}
-		return err != nil || b.Position != from, nil // only the batch that the entry points to matters
+		// Only the first result of the scan matters. The entry is wrong unless an intact batch begins at its
+		// position.
+		return err != nil || b.Position != from, nil
 	}
 	return true, nil
 }

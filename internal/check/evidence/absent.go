@@ -10,9 +10,13 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// A partition directory that was deleted or not restored leaves no file to check. This file finds such
-// partitions by comparing a log dir (Dir) with the cluster's metadata or, with ZooKeeper, with its
-// checkpoints.
+// A partition directory that was deleted or not restored leaves no file to check. This file finds such partitions
+// by comparing a log dir (Dir) with the cluster's metadata or, with ZooKeeper, with its checkpoints.
+//
+// The "given" log dirs are those that the user passed to kafsck, which may not be all that the broker has. For a
+// Dir d, d.Listing has its files, d.Node() is its broker's id, and d.Broker.Dirs are the given log dirs of that
+// broker. d.Cluster is the replayed KRaft metadata log, or nil. d.Offsets returns a partition's entries in the
+// checkpoints of d, with −1 for no entry.
 
 // Absent returns the state of each partition that belongs in this log dir, but that the broker
 // doesn't have. The broker will recreate these partitions empty. If a checkpoint proves that one
@@ -21,6 +25,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 	if d.Live { // a broker is running
 		return nil
 	}
+	// here has the partitions that the broker does have, in any of its log dirs.
 	here := make(map[string]bool)
 	for _, o := range d.Broker.Dirs {
 		for _, ref := range o.Partitions {
@@ -29,6 +34,7 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 			}
 		}
 	}
+	// add lists a partition as absent, unless the broker has it, the filter excludes it, or its name is invalid.
 	add := func(topic string, n int32, known PartitionState) {
 		name := logdir.PartitionDir{Topic: topic, Partition: n, Canonical: true}
 		if here[name.String()] || !filter.Match(name) || n < 0 || logdir.CheckTopic(topic) != nil {
@@ -40,7 +46,9 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		t := known.Topic
 		beingAdded := t != nil && slices.Contains(t.Partitions[n].Adding, d.Node()) && !slices.Contains(t.Partitions[n].ISR, d.Node())
 		if !beingAdded {
-			a.tail(nil, -1) // record the offsets that the checkpoints prove to be missing
+			// There is no log, so all offsets that the checkpoints prove to have existed are missing. tail records
+			// them in known. Its arguments mean that neither a gap (nil) nor the end of a log (−1) has been found.
+			a.tail(nil, -1)
 		}
 		absent = append(absent, &known)
 	}
@@ -51,7 +59,8 @@ func (d *Dir) Absent(filter logdir.Filter) (absent []*PartitionState) {
 		}
 	}
 	if d.Broker.Mode == ZooKeeper {
-		// One checkpoint alone may still name a partition that was deleted.
+		// One checkpoint alone may still name a partition that was deleted, so the partition must have both a
+		// recovery point and a high watermark.
 		for _, e := range d.Listing.Checkpoint(logdir.KindRecoveryPoints).Value.Sorted() {
 			if d.Offsets(e.Topic, e.Partition).HighWatermark >= 0 {
 				add(e.Topic, e.Partition, PartitionState{})
@@ -75,8 +84,9 @@ func (d *Dir) standsForPartition(ref logdir.PartitionRef, in *logdir.Dir) bool {
 	return true
 }
 
-// wasOnlyReplica reports whether a -stray directory is all that is left of a partition. The error
-// is then reported for that directory. Any other -stray directory may be months old.
+// wasOnlyReplica reports whether a -stray directory is all that is left of a partition, or may be because the
+// metadata or the directory can't be read. The error is then reported for that directory, and not for an absent
+// partition. Any other -stray directory may be months old, and doesn't explain why the partition is absent.
 func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 	p, err := stray.Open()
 	if err != nil || d.Cluster == nil {
@@ -89,9 +99,9 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 	return len(topic.Partitions[p.Dir.Partition].Replicas) == 1
 }
 
-// shouldHave reports whether a partition that the broker lacks belongs in this log dir. The
-// metadata may name the wrong disk, so unless all of the broker's disks were given, the decision
-// rests on this log dir's own checkpoint.
+// shouldHave reports whether a partition that the broker lacks belongs in this log dir. The metadata may name the
+// wrong disk, so unless all of the broker's disks were given, the decision rests on this log dir's own checkpoint.
+// allDisks is the result of seesAllDisks.
 func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 	switch assignedHere := d.hasAssignedDir(topic.Partitions[n]); {
 	case d.Offsets(topic.Name, n).HighWatermark >= 0:
@@ -108,6 +118,8 @@ func (d *Dir) seesAllDisks() bool {
 	if d.Broker.Configured { // the broker's configuration lists its log dirs
 		return true
 	}
+	// The only given directory holds just the metadata log, and no broker has registered it as a log dir. So the
+	// partitions are in log dirs that weren't given.
 	metadataAlone := len(d.Broker.Dirs) == 1 && d.OnlyMetadata() && !d.Registered()
 	registeredButNotGiven := d.Elsewhere()
 	return len(registeredButNotGiven) == 0 && !metadataAlone
@@ -151,7 +163,8 @@ func (d *Dir) belongsHere(p *cluster.Partition) bool {
 	return at >= 0 && (!d.hasAssignedDir(p) || p.Directories[at] == *d.Meta.DirectoryID)
 }
 
-// hasAssignedDir reports whether the metadata names the log dir of this broker's replica.
+// hasAssignedDir reports whether the metadata names the log dir of this broker's replica. A reserved directory id,
+// such as UNASSIGNED, names none.
 func (d *Dir) hasAssignedDir(p *cluster.Partition) bool {
 	at := slices.Index(p.Replicas, d.Node())
 	return at >= 0 && d.Meta.DirectoryID != nil && at < len(p.Directories) && !p.Directories[at].ReservedDirectory()

@@ -13,10 +13,18 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// This file checks that a log dir belongs to the broker that will use it, and that none of the
-// broker's disks is missing. It compares the ids in meta.properties with the configuration, the other
-// log dirs and the cluster's metadata. f.report adds an error if its first argument is true, and
-// otherwise an unverified warning.
+// This file checks that a log dir belongs to the broker that will use it, and that none of the broker's disks is
+// missing. It compares the ids in meta.properties with the configuration, the other log dirs and the cluster's
+// metadata.
+//
+// A fit (f) is this check of one log dir (Dir). f.Listing has its files, f.Meta is its meta.properties, and
+// f.Cluster the replayed KRaft metadata log; the last two may be nil. f.setup.Dirs are all log dirs that the user
+// passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
+// Broker.Config is the server.properties or nil, and Broker.Configured means that it names this log dir, so that
+// Broker.Dirs is complete. Broker.Mode is "" if it is unknown whether the broker uses KRaft or ZooKeeper.
+//
+// f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
+// Its other arguments are the code, the file, what the broker does as a result, and the message.
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
@@ -47,6 +55,8 @@ func (f *fit) formatted() {
 // with the registrations (ClusterControlManager.registerBroker).
 func (f *fit) nodeID() {
 	node := f.Node()
+	// This log dir has no node id. That is harmful if a broker with partitions is about to get a new id. Only its
+	// first log dir reports it, so that it is reported once.
 	if b := &f.Broker; f.Meta == nil || node < 0 {
 		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
 			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
@@ -87,6 +97,7 @@ func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 // otherDisks checks meta.properties for conflicts with the log dirs that were given before this one.
 func (f *fit) otherDisks() {
 	for _, o := range f.setup.Dirs[:slices.Index(f.setup.Dirs, f.Listing)] {
+		// conflict returns why no broker can use both meta.properties files, or "".
 		why := conflict(f.Listing, o)
 		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
 		// If the configuration has a node id, nodeID reports the log dir that differs from it.
@@ -133,7 +144,8 @@ func (s *Setup) hasNode(clusterID string, node int32) bool {
 	return slices.ContainsFunc(s.Dirs, func(d *logdir.Dir) bool { return ClusterID(d) == clusterID && d.Node() == node })
 }
 
-// expects reports whether the metadata of a cluster has a node whose log dirs weren't given.
+// expects reports whether the metadata of a cluster lists this node, although no given log dir has both that
+// cluster id and that node id.
 func (s *Setup) expects(clusterID string, node int32) bool {
 	return !s.hasNode(clusterID, node) && slices.ContainsFunc(s.Clusters, func(c *Cluster) bool {
 		if c.ClusterID == nil || *c.ClusterID != clusterID {
@@ -206,9 +218,11 @@ func (d *Dir) Unseen() int {
 // missingDisk reports partitions on a disk that isn't in log.dirs. The broker creates them again
 // in another log dir (Partition.createLogInAssignedDirectoryId).
 func (f *fit) missingDisk() {
+	// Only the configuration proves that a disk is missing. Report it once, for the log dir with the metadata log.
 	if !f.Broker.Configured || !isAt(f.Listing, f.Broker.Config.MetadataLogDir) {
 		return
 	}
+	// These are the partitions that the metadata assigns to the log dirs in Elsewhere.
 	if lost := f.OnUnseenDisks(); lost != nil {
 		var ids []string
 		for _, id := range f.Elsewhere() {
@@ -233,8 +247,9 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 	}
 }
 
-// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one,
-// and the controller treats the old one as a failed disk.
+// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the
+// controller treats the old one as a failed disk. The old id is recognised as a registered one that no given log
+// dir has, and to which the metadata assigns a partition that is in this log dir.
 func (f *fit) lostID() {
 	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return
@@ -259,6 +274,8 @@ func (f *fit) wiped() {
 	var lost []string
 	for topic, n := range f.Assigned() {
 		p, name := topic.Partitions[n], logdir.PartitionDir{Topic: topic.Name, Partition: n}.String()
+		// Assigned also yields the broker's partitions for which the metadata names no log dir. Those can't have
+		// been here if this directory is only meant for the metadata log.
 		if len(p.Replicas) == 1 && !here[name] && (f.hasAssignedDir(p) || !f.OnlyMetadata()) {
 			lost = append(lost, name)
 		}

@@ -13,6 +13,7 @@ import (
 // rather than by damage.
 func MayBeNewer(fsys *logdir.FS, f *finding.Finding) bool {
 	switch f.Code {
+	// These report a value, a size or a name that the known releases don't allow, but a newer one might.
 	case finding.BatchBadMagic, finding.BatchBadCodec, finding.ControlMalformed, finding.RecordUndecodable,
 		finding.SnapshotVersion, finding.LogTooLarge, finding.OffsetOverflow, finding.FileName:
 		return true
@@ -21,12 +22,15 @@ func MayBeNewer(fsys *logdir.FS, f *finding.Finding) bool {
 	case finding.IndexMissing, finding.TimeIndexMissing:
 		return false
 	}
-	// An index doesn't say which layout it has: wider entries look like garbage.
+	// Any other finding about an index counts. Index files have no version field, so a newer layout with wider
+	// entries would look like garbage.
 	return f.Code.Area() == finding.AreaIndex
 }
 
-// hasOtherVersion reports whether a small file is rejected for the version that it names.
+// hasOtherVersion reports whether a checkpoint, meta.properties or quorum-state file fails to parse because it
+// declares an unknown version.
 func hasOtherVersion(fsys *logdir.FS, path string) bool {
+	// content is the parser for files with this name, or nil.
 	content := logdir.ParseName(filepath.Base(path)).Kind.About().Content
 	f, size, err := fsys.OpenFile(path)
 	if err != nil {

@@ -6,7 +6,7 @@
 //	for each batch of the log: x.Batch(b), for each damaged range: x.Damage(from, to)
 //	findings := x.End(end)
 //
-// The rules hold for every Kafka release that wrote such files:
+// The rules hold for every Kafka release that wrote such files. The numbers in parentheses are Kafka versions:
 //
 //   - An entry of an .index is right if a batch begins at its position and its
 //     offset is the first (up to 1.1) or the last one (since 2.0) of that
@@ -20,7 +20,7 @@
 //     marker of its producer, and the rest is what the transaction shows.
 //     Compaction may have removed the marker.
 //
-// Each entry is first checked by itself. Only then are right ones compared with
-// each other, so that a wrong entry never makes its neighbours look wrong. A
-// consequence is reported only if a lookup really ends in the wrong place.
+// Each entry is first checked by itself, against the log. Only the right ones are then compared with each other,
+// so that a wrong entry never makes its neighbours look wrong. A finding only says that a wrong entry misleads the
+// broker if a lookup through that entry really ends in the wrong place.
 package indexcheck

@@ -6,10 +6,11 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed
-// consumers get aborted records. A Screen, the quick check of a segment's indexes, therefore
-// searches a limited part of the log for abort markers that the index lacks. s.markers has the
-// offsets of the markers that the index does list.
+// If a .txnindex is deleted or cut between entries, nothing in it looks wrong, but read_committed consumers get
+// aborted records. A Screen, the quick check of a segment's indexes, therefore searches a limited part of the log
+// for abort markers that the index lacks. s.markers has the offsets of the markers that the index does list.
+// s.txns.slots is the number of its entries, and s.txns.last the last one. A segment that fails the Screen gets
+// the full check, which reads its whole log.
 
 // Aborts is what the other segments of a partition show about aborted transactions.
 type Aborts uint8
@@ -41,7 +42,9 @@ func (s *Screen) lacksAbort() bool {
 		if !b.IsTransactional() {
 			continue
 		}
-		// A transaction without records needs no entry, and the cleaner leaves many.
+		// An abort marker needs no entry if its transaction has no records, and the cleaner leaves many such
+		// markers. If a producer's first batch here is a marker, its records are assumed to precede the part that
+		// is read, unless compaction may have removed them.
 		has, seen := hasRecords[b.ProducerID]
 		beganEarlier := !seen && !s.Compacted // its records precede the part that is read
 		needsEntry := has || beganEarlier
@@ -62,6 +65,8 @@ func (s *Screen) abortReach() int64 {
 	// A small log is read completely. Of a larger one, 1/share is read, but no fewer than least bytes.
 	const small, least, share = 256 << 10, 32 << 10, 256
 	switch hasEntries := s.txns.slots > 0; {
+	// Nothing is read if the indexes are still being written or will be rebuilt (active). The same goes if nothing
+	// suggests an abort: no entry, no transactional batch among those sampled, and no .txnindex in other segments.
 	case s.active(), !hasEntries && !s.transactional && s.Aborts == NoAborts:
 		return 0
 	case s.LogSize <= small, !hasEntries && s.Aborts == AbortsAround:
@@ -78,7 +83,7 @@ func (s *Screen) isAbort(b recordbatch.Batch, decoder *recordbatch.Decoder) bool
 	}
 	b.Data = make([]byte, b.Size)
 	if n, _ := s.Log.ReadAt(b.Data, b.Position); n < len(b.Data) {
-		return true // the whole check reports why
+		return true // fail the Screen, so that the full check reports the read error
 	}
 	decoder.Reset(&b)
 	if !decoder.Next() {

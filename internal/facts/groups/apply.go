@@ -7,9 +7,14 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// This file applies records of __consumer_offsets and __share_group_state to the image, which is the
-// state of all groups so far in the replay. im.group and im.drop take the type of group that a record is for, or ""
-// if it applies to any type.
+// This file applies records of __consumer_offsets and __share_group_state to the image, which is the state of all
+// groups so far in the replay. A state is one group in it. im.group returns a group, and creates it or changes its
+// type if necessary. im.drop applies a tombstone by calling a function, and deletes the group if nothing is left
+// of it. Both take the type of group that a record is for, or "" if it applies to any type. s.reset gives a group
+// a type, and clears its members and epochs, but not its committed offsets.
+//
+// im.set and im.unset store and delete a committed offset. im.addToHistory records a commit if the caller has
+// asked for the history of that group.
 
 // Kafka's numbers for the record types in __consumer_offsets that describe a group.
 const (
@@ -18,8 +23,10 @@ const (
 	groupMetadata      = 2
 )
 
-// kinds describes the records of consumer, share and streams groups, by Kafka's number for the record type.
-// apply stores a record's value, and drop handles a tombstone.
+// kinds describes the records of consumer, share and streams groups, by Kafka's number for the record type. apply
+// stores a record's value, and drop handles a tombstone. In the function names, Epoch is the group epoch, Target
+// the epoch of the target assignment, TargetMember one member's target assignment, and Current a member's current
+// assignment.
 var kinds = map[int16]struct {
 	kind  Type
 	apply func(im *image, s *state, m *Member, v *message.Message)
@@ -44,6 +51,7 @@ var kinds = map[int16]struct {
 	23: {Streams, applyTopology, func(s *state, _ string) { s.hasTopology = false }},
 }
 
+// applyOffsetsRecord applies any record of __consumer_offsets.
 func (im *image) applyOffsetsRecord(r *topiclog.Record) {
 	switch r.TypeID {
 	case legacyOffsetCommit, offsetCommit:

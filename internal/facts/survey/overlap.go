@@ -16,9 +16,11 @@ import (
 //	6.log          |0000
 func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool {
 	repeated, ok := firstBatch(&log.Entry, position, func(*recordbatch.Batch) bool { return true })
+	// Next is the base offset of the following segment, or −1. A repeated batch can't be below it.
 	if !ok || log.Next() < 0 || repeated.Offset < log.Next() {
 		return false
 	}
+	// holder is the segment to which that offset belongs once startup has completed the pending swaps.
 	var holder *logdir.Entry
 	for _, e := range s.Listing.AfterSwaps().Logs() {
 		if e.File.BaseOffset <= repeated.Offset {
@@ -27,6 +29,7 @@ func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool
 	}
 	original, ok := firstBatch(holder, 0, func(b *recordbatch.Batch) bool { return b.Offset >= repeated.Offset || ctx.Err() != nil })
 	sameOffsets := ok && original.Offset == repeated.Offset && original.LastOffsetDelta == repeated.LastOffsetDelta
+	// The cleaner keeps a batch's offset range, but may have removed some of its records.
 	compactedOrSame := original.CRC == repeated.CRC || original.Count > repeated.Count
 	return sameOffsets && compactedOrSame
 }

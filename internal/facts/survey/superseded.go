@@ -7,9 +7,12 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to
-// recognise replicas of deleted topics, which need no repair. A partition is Described if the file lists it and was
-// saved after its brokers stopped, and Outdated if the file was saved before.
+// The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to recognise
+// replicas of deleted topics, which need no repair. A partition is Described if the file lists it and was saved
+// after its brokers stopped, and Outdated if the file was saved before. c.Leaders is the parsed file, which has
+// one line for each partition. p.ID is the topic id that the copies on disk have. p.InDirs are the partition's
+// replicas in the log dirs given to kafsck; one is Absent if its directory is gone, and its Seen field is the
+// replica as c.Report knows it.
 
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
@@ -39,8 +42,8 @@ func (c *Cluster) markSuperseded() {
 	}
 }
 
-// hasSuccessor reports whether the --leaders file has the topic with another id, and none of the given brokers
-// can be elected for that new topic.
+// hasSuccessor reports whether the --leaders file has the topic with another id, and none of the given brokers can
+// be elected for that new topic. It is false if one of those brokers has run since a line of the topic was saved.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
 	// Whole means that the file has all lines of the topic.
@@ -48,6 +51,8 @@ func (p *Partition) hasSuccessor() bool {
 		return false
 	}
 	for _, line := range topic.Partitions {
+		// electionIn is the controller's state of the partition. The argument true assumes that the broker still
+		// knows its broker epoch, so that it keeps its place among the eligible leader replicas (ELR).
 		mayLead := func(r *Replica) bool {
 			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, true)
 		}

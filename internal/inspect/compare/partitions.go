@@ -12,10 +12,15 @@ import (
 	"github.com/kafsck/kafsck/internal/stream/ordered"
 )
 
-// This file compares all partitions of several brokers. It first compares their digests, which are
-// checksums over ranges of offsets, computed here or read from a file made on the broker. Where those
-// differ and the logs are available, it reads them to find the exact offsets. A set is the partitions at
-// one given path, and a group is all copies of one partition.
+// This file compares all partitions of several brokers. It first compares their digests, which are checksums over
+// ranges of offsets, computed here or read from a file made on the broker. Where those differ and the logs are
+// available, it reads them to find the exact offsets. A set is the partitions at one given path, and a group is
+// all copies of one partition. A replica r in a group is the partition with the index r.at in r.set. That index is
+// absent if the partition is assigned to the set's broker, but has no copy there.
+//
+// A verdict is an Alarm if it is Differs (other records under the same leader epochs), Lacks (a copy has a gap, or
+// doesn't exist) or Diverged (the leader epochs diverge). The harmless ones are Equal, Single (there is only one
+// copy) and Compacted (the copies were compacted at different times, but don't contradict each other).
 
 // Partition describes how the copies of one partition relate.
 type Partition struct {
@@ -61,7 +66,8 @@ type Copy struct {
 	Complete bool `json:"complete"`
 }
 
-// Totals is the last object of a comparison of several partitions.
+// Totals is the last object of a comparison of several partitions. The fields Equal to Diverged count the
+// partitions with each verdict; Missing counts Lacks.
 type Totals struct {
 	Type       string `json:"type"` // replicas-summary
 	Partitions int    `json:"partitions"`
@@ -138,6 +144,7 @@ func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 	}
 	totals := &Totals{Type: "replicas-summary"}
 	work := func(ctx context.Context, _ int, g *group) result {
+		// compareInUse is compare, but leaves out diverged copies that their brokers no longer host.
 		p, err := g.compareInUse(ctx, s)
 		return result{p, err}
 	}
@@ -179,7 +186,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		})
 	}
 	p.EndsApart = g.endsApart(copies)
-	result := compareDigests(copies, nil)
+	result := compareDigests(copies, nil) // nil: no comparison by keys has been made yet
 	files := g.files()
 	// Checksums are inconclusive for a compacted topic, so compare it key by key. byKeys then means that only this
 	// comparison has found a difference.
@@ -192,6 +199,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		p.KeepDeleted = g.paths(keys.keepDeleted())
 		p.Unproved = result.byKeys && keys.unproved()
 	}
+	// The checksums only show a range of offsets, so read the logs there to find the first different record.
 	if result.verdict.Alarm() && result.first >= 0 && !result.byKeys {
 		var err error
 		if p.FirstDifference, err = result.confirm(ctx, files); err != nil {
@@ -245,6 +253,7 @@ func (g *group) files() []*logdir.Partition {
 // returns the first one with a different record, or −1.
 func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
 	var pair [2]*logdir.Partition // a copy of the minority, and one of the majority
+	// result.odd has the indexes of the minority. It is empty if there is no majority.
 	for i, p := range files {
 		side := 0
 		if !slices.Contains(result.odd, i) {

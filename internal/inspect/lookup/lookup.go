@@ -15,6 +15,10 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// A lookup finds the record for an offset or a timestamp (the Target) in a partition's files, as a broker would.
+// The damage and the wrong index entries that it meets on the way are reported as findings. A finding has a
+// position in its file and, if it is about an index entry, the number of that entry (Slot).
+
 // Options configure a lookup.
 type Options struct {
 	// NoIndex scans every segment from position 0.
@@ -87,6 +91,7 @@ func (l *lookup) report(f finding.Finding) {
 	switch {
 	case len(known) == finding.MostOfCode:
 		if last := &all[known[len(known)-1]]; f.Position >= last.EndPosition {
+			// Only a finding after the last one is merged, so that damage that is seen again isn't counted twice.
 			last.Extend(&f)
 		}
 	case !slices.ContainsFunc(known, func(i int) bool { return all[i].Position == f.Position && all[i].Slot == f.Slot }):
@@ -109,6 +114,7 @@ func (l *lookup) reportCorruption(e *recordbatch.CorruptError) {
 	l.reportLogDamage(finding.FromCorrupt(e))
 }
 
+// reportLogDamage reports f. Unless f already says what a broker does at the damage, it adds the usual effect.
 func (l *lookup) reportLogDamage(f finding.Finding) {
 	f.Broker = cmp.Or(f.Broker, "a fetch that gets here fails, and so does a search by timestamp")
 	l.report(f)
@@ -164,6 +170,7 @@ func (l *lookup) scanHeaders(from int64, visit func(b *recordbatch.Batch) (bool,
 		File: f.segment.Log.Path, From: from, Base: f.segment.BaseOffset})
 	listing := l.partition.listing
 	mayBeCompacted := func() bool { return l.partition.store.Compaction(listing).Possible() }
+	// The walk turns damage into findings, and checks each batch's offsets against the batches before it.
 	walk := logcheck.NewWalk(logcheck.SegmentOf(f.segment.Log, listing), f.log, f.size, from, mayBeCompacted)
 	n := 0
 	for b, err := range scanner.Headers() {

@@ -7,8 +7,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// verify checks the indexes of the segments that were searched, and repeats the lookup without
-// indexes. If the two results differ, it keeps the second.
+// verify checks the indexes of the segments that were searched, and repeats the lookup without indexes. If the two
+// results differ, it keeps the second. In l.result, it sets Truthful to whether the indexes match the logs, unless
+// there was no index to check.
 func (l *lookup) verify() error {
 	indexesMatch := true
 	checked := false                // whether there was any index to check
@@ -16,6 +17,8 @@ func (l *lookup) verify() error {
 		if _, err := l.openSegment(l.result.Walks[i].Segment); err != nil {
 			return err
 		}
+		// Both calls use one check of the open segment's indexes. In its result x, Offsets is for the .index and
+		// Times for the .timeindex; each is nil if that file is missing or unreadable.
 		l.reportIndexFaults()
 		x := l.checkedIndexes()
 		checked = checked || x != nil && (x.Offsets != nil || x.Times != nil)
@@ -43,8 +46,10 @@ func (l *lookup) verify() error {
 			f.Code = finding.TimeIndexMismatch
 		}
 		f.Message = fmt.Sprintf("with the index the lookup lands %s, without it %s", with.where(), without.where())
+		// Broker is the effect on a broker.
 		f.Broker = "a broker uses the index, and so returns the wrong result"
 		l.report(f)
+		// Take over the answer, and the fields that explain why nothing was found.
 		l.result.Found, l.result.Why = without, unindexed.result.Why
 		l.result.Missed = unindexed.result.Missed
 		l.result.LogEnd, l.result.LargestTimestamp = unindexed.result.LogEnd, unindexed.result.LargestTimestamp
@@ -66,6 +71,7 @@ func (l *lookup) noteVerified(x *sanity.Indexes) {
 	if x.Times != nil {
 		l.result.Verified = append(l.result.Verified, l.open.segment.TimeIndex.Name)
 	}
+	// Not every index entry can be compared with a damaged log.
 	if l.logDamaged() {
 		l.result.Unverified = true
 	}

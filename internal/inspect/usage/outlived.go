@@ -8,10 +8,12 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's
-// real retention. This file looks for evidence that the broker uses another retention, and then
-// marks those suggestions (proposals) as losing data. "Due" segments are those that retention
-// would delete.
+// kafsck usage suggests deleting segments that have expired, which is only safe if it knows the broker's real
+// retention. This file looks for evidence that the broker uses another retention, and then marks those suggestions
+// (proposals) as losing data. "Due" segments are those that retention would delete. A log is a partition's
+// segments together with its policy, whose limits are retention.ms and retention.bytes; −1 means no limit.
+// l.countDue(n, limits, t) is how many segments retention deletes at the time t, if the log has only its first n
+// segments.
 
 // Disproof is a segment that a running broker kept long after its supposed retention had
 // ended. So the broker has other settings than those that kafsck sees: from --override,
@@ -53,6 +55,7 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	if l.assumed || l.countDue(closed, l.limits, deadline) <= dueByOwnLimits {
 		return nil
 	}
+	// The first dueByOwnLimits segments say nothing about the broker's settings, so name the one after them.
 	return &Disproof{Type: "usage-disproof", File: l.segments[dueByOwnLimits].Log.Path, RanUntil: ran.UnixMilli()}
 }
 
@@ -77,9 +80,13 @@ func (u *Partition) distrustBrokerRetention() {
 	}
 	u.why.add(RetentionUnknown, u.inheritedBytes)
 	for _, limit := range []*Limit{&u.RetentionMs, &u.RetentionBytes} {
+		// Only a limit that the topic sets itself is still known.
 		limit.Known = limit.Known && limit.Source == store.FromTopic
 	}
 	for i := range u.free {
+		// inherited means that the files have only expired by the broker's settings. The proposal now says that
+		// the broker may keep these records (Loses), and that their expiry rests on an assumption (Assumed) which
+		// a segment contradicts (Disproved). Its rank sorts it after the safe proposals.
 		if c := &u.free[i]; c.inherited {
 			c.Loses = true
 			c.Assumed = true

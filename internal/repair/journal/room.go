@@ -15,10 +15,12 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// This file handles a round (the changes of one Apply or Undo) on disks that don't have room for
-// all new files at once. The new files then wait in the journal's directory, and each is copied to a
-// temporary name in the log dir just before its step, which renames it into place.
-// A step replaces the files Before with the files After, and a place.Meter adds up the space on each disk.
+// This file handles a round (the changes of one Apply or Undo) on disks that don't have room for all new files at
+// once. The new files then wait in the journal's directory, and each is copied to a temporary name in the log dir
+// just before its step, which renames it into place. A step replaces the files Before with the files After, and a
+// place.Meter adds up the space on each disk. The replaced files are kept in the journal's directory (j.dir, from
+// --keep-in), so that the round can be undone. j.open is the round in progress. j.editor changes the log dirs, and
+// holds their .lock files to keep brokers from starting.
 
 // planSpace chooses the safest way to carry out r for which the disks have room: with all new files
 // prepared at once, one by one, or one by one after directories have been moved away.
@@ -31,6 +33,7 @@ func (j *Journal) planSpace(r *round) error {
 	}
 	r.OneByOne = true
 	err := m.Check(j.uses(m, r))
+	// The steps of an undo aren't reordered. All that is left to try is to give up the inode of a .lock file.
 	if r.Undo {
 		if last := r.Steps[len(r.Steps)-1]; err != nil && j.mayYieldLock(m, last) {
 			r.yieldsLock = true
@@ -38,8 +41,9 @@ func (j *Journal) planSpace(r *round) error {
 		}
 		return err
 	}
-	// Free space by moving replicas away first. Any other directory keeps a broker from starting on a
-	// half-repaired log dir, so it is only moved early if the replicas don't free enough.
+	// Free space by putting the steps first that move replicas away. Any other directory that a step removes keeps
+	// a broker from starting on a half-repaired log dir for as long as it is there, so it is only moved early if
+	// the replicas don't free enough.
 	for _, goesFirst := range []func(step) bool{step.removesReplica, step.removesDir} {
 		if err == nil {
 			break
@@ -63,9 +67,11 @@ func (j *Journal) mayYieldLock(m *place.Meter, last step) bool {
 
 // removesDir reports whether a step takes a whole directory out of a log directory.
 func (s step) removesDir() bool {
+	// top is the entry of the log dir that contains the step's path, so this holds for its direct children.
 	return s.location == s.top() && s.Before.IsDir() && len(s.After) == 0
 }
 
+// removesReplica reports whether a step removes the directory of a partition other than the metadata log.
 func (s step) removesReplica() bool {
 	partition, ok := logdir.ParsePartitionDir(s.Name)
 	return s.removesDir() && ok && !partition.IsMetadata()
@@ -77,8 +83,9 @@ func (j *Journal) keptOnSameDisk(m *place.Meter, s step) bool {
 	return m.SameDisk(j.dir, filepath.Dir(j.path(s.location)))
 }
 
-// uses returns the room that the next round takes and frees, in its order.
+// uses returns the space and inodes that the round r takes and frees, in the order in which that happens.
 func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
+	// These copies must exist before the first step.
 	for _, c := range j.copiesFor(r) {
 		uses = append(uses, m.Takes(c).WithMargin())
 	}
@@ -88,9 +95,12 @@ func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
 	freed := make(map[location]bool)
 	for i, s := range r.Steps {
 		if r.yieldsLock && i == len(r.Steps)-1 {
+			// A tree with the single node "." is just the .lock file itself.
 			uses = append(uses, m.Frees(j.path(location{s.LogDir, brokerlock.Name}), place.Tree{{Name: "."}}))
 		}
 		uses = append(uses, m.Takes(j.tempCopy(s)))
+		// Old files that are kept on the same disk free nothing. A path that several steps replace counts only
+		// once.
 		staysLinked := !r.Undo && j.keptOnSameDisk(m, s)
 		if !staysLinked && !freed[s.location] {
 			freed[s.location] = true
@@ -105,7 +115,7 @@ func (j *Journal) waitingPath(round, step int) string {
 	return filepath.Join(j.keptDir(round), newName, strconv.Itoa(step))
 }
 
-// waits reports whether the temporary files of a step are yet to be made.
+// waits reports whether the new files of a step are yet to be copied to their temporary name in the log dir.
 func (r *round) waits(step int) bool {
 	recorded := r.prepared && step <= r.taken // the journal shows that the step is finished or has begun
 	return r.OneByOne && !recorded
@@ -154,6 +164,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 		c.Sources = linksTo(j.waitingPath(r.number, i), c.Tree)
 	}
 	if r.yieldsLock && i == len(r.Steps)-1 {
+		// Remove the .lock just before the last new file is created, which needs its inode.
 		c.BeforeLast = func() error { return j.editor.Unlock(j.logDirs[r.Steps[i].LogDir]) }
 	}
 	err := j.editor.Make(ctx, c, progress)

@@ -3,9 +3,9 @@
 // the other replicas, and backups. It shares no logic with the planner, and is only told which
 // offsets the plan gives up.
 //
-// An input proves that the records in it existed. Where it has a gap without damage, it also shows
-// that compaction may have removed records. Here k=1 is a value, k=× a tombstone, and ? a damaged
-// batch:
+// An input proves that the records in it existed. Where it has a gap without damage, it also shows that compaction
+// may have removed records. Below, "before" is the replica before the repair, and "other" is another replica. k=1
+// is a value, k=× a tombstone, ? a damaged batch, and a dot an offset without a record:
 //
 //	offset    0    1    2    3
 //	before    a=1  ?    ?    c=1

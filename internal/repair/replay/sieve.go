@@ -23,6 +23,7 @@ func (s sieve) mayHave(hash uint64) bool {
 
 // locate takes the word from the upper half of a hash, and the bits from the lower one.
 func (s sieve) locate(hash uint64) (word, bits uint64) {
+	// Multiplying and shifting scales the 32 bits to the range of the words, without a division.
 	word = (hash >> 32) * uint64(len(s)) >> 32
 	for shift := 0; shift < 24; shift += 6 {
 		bits |= 1 << (hash >> shift & 63)
@@ -30,8 +31,9 @@ func (s sieve) locate(hash uint64) (word, bits uint64) {
 	return word, bits
 }
 
-// growingSieve begins with a sieve that fits the processor's cache, and makes the large one only
-// when that is full. A log of tombstones asks about millions of hashes, and adds few.
+// growingSieve begins with a sieve that fits the processor's cache, and makes the large one only when that is
+// full. This keeps lookups fast if few hashes are added but millions are looked up, as for a log that consists
+// mostly of tombstones.
 type growingSieve struct {
 	small, large sieve
 	added        int64 // how many hashes have been added

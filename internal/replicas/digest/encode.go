@@ -8,10 +8,14 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A digest file summarises a broker's partitions, so that replicas on different machines can be
-// compared. This file encodes and parses its entries. Cells are the checksums of a log, one for each
-// range of offsets. Cell i begins at the offset (First+i)<<Shift. Its Sum has the number of batches N, and two
-// checksums S1 and S2, which are computed modulo prime.
+// A digest file summarises a broker's partitions, so that replicas on different machines can be compared. This
+// file encodes and parses its entries. Cells are the checksums of a log, one for each range of offsets. Cell i
+// begins at the offset (First+i)<<Shift. Its Sum has the number of batches N, and two checksums S1 and S2, which
+// are computed modulo prime. With Shift = 10, for example, each cell covers 1024 offsets. A Header's Absent are
+// the partitions that are assigned to the broker but don't exist. A Partition's Unread are the offsets that
+// haven't been read yet.
+//
+// A string or a list is stored as its length, followed by its elements.
 
 func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
@@ -176,6 +180,7 @@ func (p *parser) cells() (c Cells) {
 	}
 	c.First = p.signed()
 	n := p.count(1)
+	// The first cell must not begin far above the offset 2^62, so that computing offsets from it can't overflow.
 	offsetOutOfRange := c.First < 0 || c.First > (1<<62)>>min(c.Shift, 62)+1
 	p.bad = p.bad || c.Shift > 63 || offsetOutOfRange
 	if p.bad {

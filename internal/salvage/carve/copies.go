@@ -5,8 +5,9 @@ import (
 	"encoding/binary"
 )
 
-// mostSeen is how many batches are remembered. If a disk has more, only every second one is remembered,
-// then every fourth, and so on. A sample is enough, because two copies of a file share many batches.
+// mostSeen is how many batches are remembered while a disk is searched. If it has more, only those whose hash ends
+// in a zero bit are remembered, then in two zero bits, and so on. Every copy of a batch has the same hash, so all
+// runs are sampled alike. A sample is enough, because two copies of a file share many batches.
 const mostSeen = 1 << 20
 
 // copies finds runs (series of consecutive batches) that have the same batches: older copies of a
@@ -72,6 +73,7 @@ func (c *copies) forget() {
 // a producer may write identical batches to several partitions.
 func (c *copies) end(same func(other int32)) {
 	for other, h := range c.hits {
+		// Two common batches are required, or one if the current run has only one remembered batch.
 		enough := h.count >= min(2, c.noted)
 		dense := 2*h.count > h.last-h.first // at least half of the batches between the first and the last hit
 		if enough && dense {

@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// Searching a large disk for batches takes hours. This file saves the runs (series of consecutive batches)
-// found so far, so that --resume can continue an interrupted search.
+// Searching a large disk for batches takes hours. This file saves the runs (series of consecutive batches) found
+// so far, so that --resume can continue an interrupted search. A finder is the state of a search, and its sources
+// are the disks or files that it searches. f.copied has the pairs of runs that were found to have the same
+// batches. Each method named code lists the fields of a value for a coder, which either writes or reads them.
 
 // saveEvery is how often a search saves its progress, and so how much work a
 // killed one can lose.
@@ -18,11 +20,11 @@ const saveEvery = 5 * time.Second
 
 // Memory stores the progress of a search, so that another one can continue it.
 type Memory struct {
-	// Saved is what a search in the same sources last passed to Save. Anything
-	// else is ignored.
+	// Saved is the data that an earlier search last passed to Save. It is ignored if it is damaged, or comes from
+	// a search in other sources.
 	Saved []byte
 	Save  func([]byte) error
-	every time.Duration // 0: saveEvery
+	every time.Duration // how often to save; 0 means saveEvery
 }
 
 // Saved progress is a line with its version, the numbers in the order of finder.code, and
@@ -101,7 +103,7 @@ func (r *run) code(c *coder) {
 // place is where a search continues, in one of the sources.
 type place struct {
 	source int
-	from   int64
+	from   int64 // position in that source
 	ended  int64 // position where the last run before it ends
 }
 
@@ -144,6 +146,7 @@ func (c *copies) code(to *coder) {
 		all = append(all, seen{int64(id), run})
 	}
 	list(to, &all, func(to *coder, s *seen) { number(to, &s.id); number(to, &s.run) })
+	// When reading, this fills the table. When writing, it changes nothing.
 	for _, s := range all {
 		c.seen[uint64(s.id)] = s.run
 	}
@@ -171,6 +174,7 @@ func (f *finder) restore() (at place) {
 	numbers := bytes.TrimPrefix(data, fmt.Appendf(nil, header, version))
 	before := *f
 	if crc32.ChecksumIEEE(data) != binary.BigEndian.Uint32(f.memory.Saved[end:]) || !f.code(&coder{data: numbers, reading: true}, &at) {
+		// Start from the beginning. The copy in before shares its maps with f, so they may hold half-read data.
 		*f, at = before, place{}
 		f.copies = newCopies()
 	}

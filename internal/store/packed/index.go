@@ -16,10 +16,12 @@ func isIndex(head []byte) bool {
 	return ascends(head, indexfile.OffsetEntrySize) || ascends(head, indexfile.TimeEntrySize)
 }
 
-// ascends reports whether head begins with at least two entries. Each must be above the one
-// before it in its key and in its last four bytes. Preallocated zeros may follow.
+// ascends reports whether head consists of at least two rising index entries of this size, which preallocated
+// zeros may follow. An entry is a key and a value of four bytes: an offset and a position in an .index, a
+// timestamp and an offset in a .timeindex. Both must be above those of the previous entry.
 func ascends(head []byte, entrySize int) bool {
 	const valueSize = 4
+	// HeadOfLog is the most that the caller reads, so a shorter head is the whole input.
 	wholeInput := len(head) < logdir.HeadOfLog
 	if wholeInput && len(head)%entrySize != 0 {
 		return false // an intact index ends with an entry; a torn log ends anywhere

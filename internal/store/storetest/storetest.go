@@ -1,4 +1,5 @@
-// Package storetest opens stores for tests.
+// Package storetest opens stores for tests. A store.Store holds the inputs of one run of kafsck: the files,
+// partitions and log dirs that the user named.
 package storetest
 
 import (
@@ -8,7 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Open opens paths until the end of the test, and fails unless all can be opened.
+// Open opens paths until the end of the test, and fails unless all can be opened. A path that is given twice, or
+// together with its directory, is kept (Options.Repeats).
 func Open(t testing.TB, paths ...string) *store.Store {
 	t.Helper()
 	return With(t, store.Options{Repeats: true}, paths...)
