@@ -31,8 +31,8 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return n, err
 	}
-	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
-		return n, err // not a disk error: the run was interrupted
+	if isInterruption(err) {
+		return n, err
 	}
 	if t.first == nil {
 		t.first = err
@@ -47,6 +47,9 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 			if errors.Is(err, io.EOF) {
 				return n + m, io.EOF
 			}
+			if isInterruption(err) {
+				return n + m, err
+			}
 			clear(part[m:])
 			t.note(extent{position + int64(n+m), position + int64(n+step)})
 		}
@@ -55,11 +58,16 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	return n, nil
 }
 
+// isInterruption reports whether a read failed because the run has ended, and not because of the disk.
+func isInterruption(err error) bool {
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+}
+
 // NextData returns the first position, from the given one on, that isn't in a hole of a sparse file. If the disk
 // fails to answer, it returns position, so that the caller reads the bytes.
 func (t *tolerant) NextData(position int64) (int64, error) {
 	next, err := readonly.NextData(t.r, position)
-	if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {
+	if err != nil && !isInterruption(err) {
 		return position, nil
 	}
 	return next, err

@@ -76,3 +76,27 @@ func TestTolerant(t *testing.T) {
 		t.Errorf("%d bytes in a part", n)
 	}
 }
+
+// failingReads fails each read with the next of its errors, and repeats the last one.
+type failingReads []error
+
+func (f *failingReads) ReadAt([]byte, int64) (int, error) {
+	err := (*f)[0]
+	if len(*f) > 1 {
+		*f = (*f)[1:]
+	}
+	return 0, err
+}
+
+// Sectors that weren't retried because of an interruption must not count as unreadable.
+func TestInterruptionDuringRetries(t *testing.T) {
+	diskError := errors.New("input/output error")
+	disk := &tolerant{r: &failingReads{diskError, diskError, context.Canceled}}
+	_, err := disk.ReadAt(make([]byte, 4*sector), 0)
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got the error %v, want the interruption", err)
+	}
+	if got := disk.unreadable(0, 4*sector); got != sector {
+		t.Errorf("%d bytes are unreadable, want only the first sector", got)
+	}
+}
