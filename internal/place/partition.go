@@ -82,8 +82,8 @@ func (d *Dir) lockOutBrokers() error {
 // Replace begins a file that replaces an existing one. The old file is kept as NAME.bak-TIME, and
 // the new one gets its owner and permissions. If there is no old file, these come from the files
 // that were passed to [Dir.Begin]. Replace refuses anything but a regular file whose name
-// Options.Own accepts. A symbolic link is followed to a file in the same directory, unless a broker
-// uses that too.
+// Options.Own accepts. A symbolic link is followed to a file in the same directory, unless the name of
+// that file has an offset, because then a broker uses it too.
 func (s *Set) Replace(name string) (*File, error) {
 	dirFS := s.dir.fs
 	if !s.dir.own(name) {

@@ -19,7 +19,7 @@ type FileOptions struct {
 }
 
 // ErrThere means that the file exists already.
-var ErrThere = fmt.Errorf("%w: it already exists", ErrRefused)
+var ErrThere = fmt.Errorf("%w: the output file already exists", ErrRefused)
 
 // NewFile begins a file in an existing directory, under a temporary name. Commit on the returned
 // Set gives the file its final name. The path is refused if it is in one of o.Sources, in a

@@ -267,7 +267,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 			v.Note("note: to index only the part before the damage, add --damaged prefix")
 		} else if errors.Is(plan.Err, rebuild.ErrFull) && !v.options.Fit {
-			v.Note("note: the new index would be larger than segment.index.bytes. If the old index is damaged, add --only-damaged to rebuild it despite that limit")
+			v.Note("note: the new index would be larger than segment.index.bytes. Raise that limit with --max-index-size or, if the old index is damaged, add --only-damaged to rebuild it anyway")
 		}
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
@@ -288,7 +288,7 @@ func (v *rebuildView) summary() {
 	if len(v.partitions) == 1 {
 		v.printSettings()
 	} else if len(v.partitions) > 1 {
-		v.Wrap("", "  ", "using index.interval.bytes "+text.List(sources, "and"))
+		v.Wrap("", "  ", "in total, using index.interval.bytes "+text.List(sources, "and"))
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
@@ -317,7 +317,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, countIs(v.identical, "correct"))
 	}
 	if v.valid > 0 {
-		states = append(states, countIs(v.valid, "intact (a rebuild chooses other entries, which is harmless)"))
+		states = append(states, countIs(v.valid, "usable (a rebuild chooses other entries, which is harmless)"))
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))

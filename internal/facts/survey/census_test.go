@@ -33,7 +33,7 @@ func TestCensusOfAnUnusedDisk(t *testing.T) {
 func TestOnlyACompleteAndCurrentOutputShowsThePartitionsOfABroker(t *testing.T) {
 	for _, c := range []row[leadersOutput, string]{
 		{"complete and current", nil, ""},
-		{"not given", func(o *leadersOutput) { o.given = false }, "nothing here"},
+		{"not given", func(o *leadersOutput) { o.given = false }, "the only in-sync replica"},
 		{"filtered", func(o *leadersOutput) { o.incomplete = []string{"orders"} }, "orders"},
 		{"cut within a line", func(o *leadersOutput) { o.cut = true }, "is cut short"},
 		{"saved too early", func(o *leadersOutput) { o.stillInSync = true }, "in sync"},

@@ -9,11 +9,13 @@ import (
 	"github.com/twmb/avro"
 )
 
-// logical is what the number or the bytes of an Avro type mean. A value that its
-// logical type can't express is written as that of the base type.
+// logical is what the number or the bytes of an Avro type mean. If a value is out of range for its
+// logical type, the plain number or bytes are written instead.
 type logical struct {
-	kind  logicalKind
-	scale int64 // digits after the point of a decimal; units in a second of a time
+	kind logicalKind
+	// For a decimal, scale is the number of digits after the point. For a time, it is the number of units in
+	// one second, such as 1,000 for milliseconds.
+	scale int64
 }
 
 type logicalKind uint8
