@@ -28,8 +28,8 @@ func (f *flagSet) retyped(names ...string) (words advice.Command) {
 	return words
 }
 
-// forPlan records the user's flags that the suggested commands of a repair plan must repeat. Choosing has those
-// that select partitions, Reading the others that status accepts too, and Deciding those of repair alone.
+// forPlan records the user's flags that the suggested commands of a repair plan must repeat. Choosing has the
+// flags that select partitions, Reading the others that status accepts too, and Deciding the flags only repair has.
 func (f *flagSet) forPlan(o *repair.Options) {
 	o.Choosing = f.retyped("topic", "partition")
 	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")

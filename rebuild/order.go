@@ -9,7 +9,7 @@ import (
 // orderCheck finds the first batch of a log whose offsets are out of place. No checksum covers
 // the base offset of a batch, so a broker's recovery usually accepts it, and indexes it.
 type orderCheck struct {
-	// walk judges the offsets of each batch by those of its neighbours.
+	// walk judges the offsets of each batch by comparing them with its neighbours.
 	walk *logcheck.Walk
 	// pending is the header of the latest batch, which is checked once the next header is known. At a
 	// gap in the offsets, the walk needs both, and would otherwise read the next one from the file.

@@ -83,7 +83,7 @@ func (insp *inspector) followHeader(position int64) (next int64, end bool, err e
 }
 
 // chainCacheEntry returns the entry of the hash table for position, or nil if the table doesn't exist yet. The entry
-// may be that of another position with the same hash.
+// may belong to another position with the same hash.
 func (insp *inspector) chainCacheEntry(position int64) *brokenChain {
 	if insp.chains == nil {
 		return nil

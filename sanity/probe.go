@@ -116,7 +116,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 	if p.reportDecodeError(b, d.Err(), out) {
 		return
 	}
-	// The header's last offset must not be below that of the last record.
+	// The header's last offset must not be below the last record's offset.
 	if f := logcheck.HeaderEndsEarly(p.file, b, before); f != nil && !out.lastDisproved {
 		out.add(*f)
 		out.lastDisproved = true

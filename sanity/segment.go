@@ -146,7 +146,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	if p.snapshotDue(cur.base) {
 		p.snapshots(cur.base)
 	}
-	s.order(cur, next) // compares the offsets with those of both neighbors
+	s.order(cur, next) // compares the offsets with both neighbors
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)

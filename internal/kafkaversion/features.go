@@ -73,7 +73,7 @@ func (f Feature) String() string { return fmt.Sprintf("%s %d", f.Name, f.Level) 
 func (f Feature) Readers() Range {
 	steps := featureSteps[f.Name]
 	if f.Name == MetadataVersion && f.Level < steps[0].level {
-		return Until(4) // Kafka 4.0 dropped support for the levels before that of 3.3
+		return Until(4) // Kafka 4.0 dropped support for the levels before 3.3
 	}
 	for _, s := range steps {
 		if f.Level <= s.level {

@@ -32,7 +32,7 @@ func (n *session) fit() error {
 	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
 		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))
 	}
-	// topics are those of which the log dir has at least one matching partition.
+	// topics lists each topic for which the log dir has at least one matching partition.
 	topics := map[string]bool{}
 	var absent []logdir.PartitionDir
 	for _, job := range n.jobs {

@@ -21,7 +21,7 @@ import (
 // that couldn't be opened.
 
 // logFor returns the path of the .log that belongs to an index, even if the index itself doesn't exist. It
-// returns any other path as it is, and also that of an index without a .log.
+// returns any other path as it is, and also the path of an index without a .log.
 func (s *Store) logFor(path string) string {
 	t, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) && logdir.ParseName(filepath.Base(path)).Kind.IsIndex() {

@@ -151,7 +151,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		}
 		return fit{true, "neither its node id nor its log.dirs show that it is for " + d.Path}
 	}
-	// The file names other paths than d. If they exist on this machine, compare their meta.properties with that of
+	// The file names other paths than d. If they exist on this machine, compare their meta.properties with the one in
 	// d.
 	own := d.Meta().Value
 	for _, path := range p.Dirs() {

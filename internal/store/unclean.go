@@ -11,7 +11,7 @@ import (
 // This file decides whether an out-of-sync replica may be elected leader. A layer is one source of settings,
 // such as the topic's or a node's, and layers are listed in Kafka's order of precedence. resolve returns the
 // first value that it finds in them, as a Setting with its Source. The source FromBroker is the dynamic config
-// of the broker's own node in the metadata log, and FromController that of a controller.
+// of the broker's own node in the metadata log, and FromController the dynamic config of a controller.
 
 // uncleanKey is the name of the setting for topics and for nodes.
 const uncleanKey = "unclean.leader.election.enable"

@@ -84,7 +84,7 @@ func (dec *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
 	return d
 }
 
-// fail records that a part of the record is damaged, both in kafsck's words (cause) and in those of Kafka's dump tool.
+// fail records that a part of the record is damaged, both in kafsck's words (cause) and in the words of Kafka's dump tool.
 func (d *Decoded) fail(part string, cause error, kafkaFormat string, args ...any) {
 	d.Err = &Error{part, cause}
 	d.kafkaError = fmt.Sprintf(kafkaFormat, args...)

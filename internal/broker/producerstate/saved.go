@@ -43,7 +43,7 @@ func (s *State) Save() *Saved {
 // needn't rebuild their table.
 func (s *State) Holds(v *Saved) bool { return s.saved == v && len(s.producers.changed) == 0 }
 
-// Restore replaces the state with a saved one. offset is that of the snapshot: v is the state after all batches
+// Restore replaces the state with a saved one. offset is the snapshot's offset: v is the state after all batches
 // below it. The list of open transactions isn't saved, so it is rebuilt from the entries.
 func (s *State) Restore(v *Saved, offset int64) {
 	if !s.Holds(v) {

@@ -15,7 +15,7 @@ import (
 // replays a copy, and chooses the copy against which a log dir is checked.
 
 // Cluster is the content of a copy of the metadata log. The embedded Result has the replayed brokers, topics and
-// configs. Its LastOffset and LastEpoch are those of the last record that was replayed. Its IntactOffset is the
+// configs. Its LastOffset and LastEpoch describe the last record that was replayed. Its IntactOffset is the
 // offset of the last record before the first gap, so it is lower if the log continues after damage.
 type Cluster struct {
 	*cluster.Result

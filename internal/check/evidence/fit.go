@@ -53,8 +53,8 @@ func (d *Dir) Fit() Fit {
 		f.room()           // a disk is too full for startup
 		f.formatted()      // meta.properties is missing
 		f.nodeID()         // the node id differs from the configuration or the registration
-		f.otherDisks()     // meta.properties conflicts with that of another log dir
-		f.clusterID()      // the cluster id differs from that of most nodes
+		f.otherDisks()     // meta.properties conflicts with the one in another log dir
+		f.clusterID()      // the cluster id differs from the one that most nodes have
 		f.voterID()        // the quorum knows this controller by another directory id
 		f.staticVoters()   // controller.quorum.voters has changed since the last run
 		f.quorumState()    // a controller has lost its quorum-state file

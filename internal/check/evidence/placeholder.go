@@ -50,7 +50,8 @@ func IsPlaceholder(b *recordbatch.Batch) bool {
 	if b.MaxTimestamp != -1 { // the empty batches of the cleaner keep their timestamp
 		return false
 	}
-	return isEmptyPlaceholder(b) || b.CRC == tombstonePlaceholder.CRC && b.Size == tombstonePlaceholder.Size
+	hasTombstone := b.CRC == tombstonePlaceholder.CRC && b.Size == tombstonePlaceholder.Size
+	return isEmptyPlaceholder(b) || hasTombstone
 }
 
 func isEmptyPlaceholder(b *recordbatch.Batch) bool {
@@ -69,7 +70,7 @@ func mayHangOnEmptyBatch(named kafkaversion.Version, metadataLevel int16) bool {
 	if named != (kafkaversion.Version{}) {
 		return named.Before(4)
 	}
-	// No broker can be older than the metadata.version, so only a level above that of 3.9 rules such releases
+	// No broker can be older than the metadata.version, so only a level newer than 3.9 rules such releases
 	// out.
 	return metadataLevel <= kafkaversion.Version{3, 9}.MetadataLevel()
 }

@@ -16,7 +16,7 @@ import (
 // the files that "kafsck digest" writes, which are copied to other machines, so it must contain no
 // secrets. Fields may be added, but not changed.
 type Summary struct {
-	Epoch     int32                  `json:"epoch"` // Epoch, Offset and Timestamp are those of the last record
+	Epoch     int32                  `json:"epoch"` // Epoch, Offset and Timestamp describe the last record
 	Offset    int64                  `json:"offset"`
 	Timestamp int64                  `json:"timestamp"`
 	Features  map[string]int16       `json:"features"`

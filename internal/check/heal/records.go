@@ -87,8 +87,12 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 		// parse, so no record can be trusted. A last record that ends in zeros is an exception: one bit in a
 		// length would explain those too, by making them part of a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
-		if corrected, scattered := b.repairTwoBits(before, at, delta); corrected.Data != nil || scattered && !zeroed {
-			return corrected, corrected.Data != nil
+		corrected, scattered := b.repairTwoBits(before, at, delta)
+		if corrected.Data != nil {
+			return corrected, true
+		}
+		if scattered && !zeroed {
+			return Batch{}, false
 		}
 		// Give up at a second damaged range, because the records between the two may come from another batch.
 		paid := b.spend(resumeCost * int64(size-at))
@@ -157,8 +161,9 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 		return true
 	}
 	time = b.BaseTimestamp + number()
+	tooLate := time > b.MaxTimestamp && !b.usesAppendTime()
 	// The timestamp is followed by the offset delta, the key and the value.
-	if number() != int64(delta) || time > b.MaxTimestamp && !b.usesAppendTime() || !skip(number()) || !skip(number()) {
+	if tooLate || number() != int64(delta) || !skip(number()) || !skip(number()) {
 		return 0, 0, false
 	}
 	headers := number()

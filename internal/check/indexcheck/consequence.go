@@ -14,7 +14,7 @@ import (
 // that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
 // batch begins, but is only slower if it leads to an earlier batch.
 //
-// Offsets is the check of an .index, and Times that of a .timeindex. Both embed slots, whose field states has the
+// Offsets is the check of an .index, and Times the check of a .timeindex. Both embed slots, whose field states has the
 // verdict on each entry that was checked. A slot is the number of an entry in the file. Layout.Slots counts all slots,
 // and Layout.Entries those before the zeros at the end of a preallocated file.
 //
@@ -40,7 +40,7 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 		high = key(lo)
 		lo, hi = 0, lo
 		low = key(0)
-	default: // the first warm slot: both the search of the warm entries and that of the others can end there
+	default: // the first warm slot: a search can end there whether or not it takes the warm entries
 		low, hit = key(lo), true
 	}
 	for lo < hi {

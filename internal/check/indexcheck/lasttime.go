@@ -13,7 +13,7 @@ import (
 //
 // Times compares a .timeindex with its log, and Offsets does the same for an .index. Both are given every
 // batch, and then their End method is called. An entry is "right" if it agrees with the log. x.largest is the
-// largest timestamp in the log, and x.Last() that of the last right entry, or −1. Layout describes the file
+// largest timestamp in the log, and x.Last() the timestamp of the last right entry, or −1. Layout describes the file
 // itself: it is Preallocated if it ends in zeros, and Remainder counts the bytes of an incomplete last entry.
 
 // Use is what a broker is going to do with the indexes of a segment.

@@ -103,11 +103,17 @@ func (x *Offsets) Batch(b *Batch) {
 	// at an entry whose offset is still to come, or is inside b without identifying it reliably.
 	for ; x.nextByOffset < len(x.states); x.nextByOffset++ {
 		e := &x.entries[x.nextByOffset]
-		if offset := x.base + int64(e.offset); offset > b.Last || offset >= b.First && (b.Suspect || !b.mayBeIndexedAs(offset)) {
+		offset := x.base + int64(e.offset)
+		if offset > b.Last {
 			break
-		} else if offset >= b.First {
-			e.truePosition = clamp(b.Position)
 		}
+		if offset < b.First {
+			continue
+		}
+		if b.Suspect || !b.mayBeIndexedAs(offset) {
+			break
+		}
+		e.truePosition = clamp(b.Position)
 	}
 	x.Batches++
 	x.LargestBatch = max(x.LargestBatch, b.End-b.Position)

@@ -174,7 +174,10 @@ func (s *slots) nextSlot() (int, bool) {
 // for only within 64 slots.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
 	counts := func(i int) bool {
-		return s.states[i] == right || s.states[i] == rightLater || withoutLog && s.states[i] == unchecked
+		if s.states[i] == unchecked {
+			return withoutLog
+		}
+		return s.states[i] == right || s.states[i] == rightLater
 	}
 	before := -1
 	for i := range s.states {

@@ -11,7 +11,7 @@ import (
 // record's value in the group or its member, and a drop function handles a tombstone. "Target" and
 // "current" are Kafka's target assignment and current assignment.
 //
-// The records are those of __consumer_offsets. All apply functions have the same parameters, so that the replay
+// The records come from __consumer_offsets. All apply functions have the same parameters, so that the replay
 // can choose one by the record's type: the image (all groups so far), the state of the record's group, the member
 // that its key names, and its decoded value.
 

@@ -223,7 +223,7 @@ type metadataSources struct {
 func (m metadataSources) coverShutdownOf(stopped int32) bool {
 	missing := func(node int32) bool { return !m.available(node) }
 	otherMissing := func(node int32) bool { return node != stopped && missing(node) }
-	// It is enough to have the copy of the running leader, or those of all other replicas' brokers.
+	// It is enough to have the copy of the running leader, or the copies of all other brokers with a replica.
 	if m.available(m.runningLeader) || !slices.ContainsFunc(m.replicas, otherMissing) {
 		return true
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// batchTap collects checksums of the batches while the first check, that of each directory by itself, reads
+// batchTap collects checksums of the batches while the first check, which takes each directory by itself, reads
 // them. Replicas with equal checksums then needn't be read again to compare them.
 //
 // Each checksum (a sum) covers a cell of 2^Shift offsets: with Shift 10, cell 3 has the offsets 3072 to 4095.
 // In a digest.Cells, First is the number of the first cell, At(i) is the sum of cell i, and the sum's N counts
-// its batches. A replica's Held offsets are those of its intact batches.
+// its batches. A replica's Held offsets are the ones in its intact batches.
 type batchTap struct {
 	sums  bool // whether to compute sums, which is only useful with several log dirs
 	mutex sync.Mutex

@@ -8,7 +8,7 @@ import "github.com/kafsck/kafsck/internal/replicas/digest"
 // batch's offsets.
 //
 // The result is a difference. first and last are the offsets at which the copies differ, and exact means that
-// they are those of a single batch. lacks means that the odd copies have fewer batches than the others, and
+// they belong to a single batch. lacks means that the odd copies have fewer batches than the others, and
 // provesLoss that only missing batches can explain the difference.
 
 // cell is a range of offsets for which a digest stores one checksum. Each copy of the partition
@@ -47,7 +47,7 @@ func (c *cell) compare() (d difference, differ bool) {
 	return d, false
 }
 
-// vote finds the copies whose checksum differs from that of the majority.
+// vote finds the copies whose checksum differs from the majority's checksum.
 func (c *cell) vote(members []member) (d difference, differ bool) {
 	votes := map[digest.Sum]int{}
 	for _, m := range members {

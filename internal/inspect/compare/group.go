@@ -97,8 +97,10 @@ func (c *comparison) compareRecords() error {
 			}
 			continue
 		}
+		bothHaveRecords := a.record != nil && b.record != nil
+		aComesFirst := bothHaveRecords && a.record.Offset < b.record.Offset
 		switch {
-		case b.record == nil || a.record != nil && a.record.Offset < b.record.Offset: // only a has this offset
+		case b.record == nil || aComesFirst: // only a has this offset
 			noteDifference(a.record.Offset)
 			r.AloneInA++
 			a.record = nil

@@ -211,7 +211,7 @@ func (s *sweep) next(ctx context.Context, after fingerprint) (fingerprints []fin
 	return sortUnique(fingerprints), more, nil
 }
 
-// sortUnique sorts fingerprints, and removes those of batches that a partition repeats.
+// sortUnique sorts fingerprints, and removes the duplicates that a partition's repeated batches leave.
 func sortUnique(fingerprints []fingerprint) []fingerprint {
 	slices.SortFunc(fingerprints, func(a, b fingerprint) int {
 		return cmp.Or(a.compare(b), cmp.Compare(a.partition, b.partition), cmp.Compare(a.offset, b.offset))

@@ -141,7 +141,8 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 	atStart := empty || r.Found != nil && r.Found.Offset <= p.LogStart
 	// A lookup by time may have an answer in remote storage if it ended at the first local record. That only
 	// matters if the search began at the partition's first local segment, and not at a later one that was named.
-	remoteMayMatch := r.Target.ByTime && (anywhere || atStart) && p.Segments[0].BaseOffset == p.listing.FirstBase()
+	mayBeEarlier := anywhere || atStart
+	remoteMayMatch := r.Target.ByTime && mayBeEarlier && p.Segments[0].BaseOffset == p.listing.FirstBase()
 	if r.Why != BeforeStart && !remoteMayMatch {
 		return
 	}

@@ -25,7 +25,7 @@ import (
 //	step, taken 1   the first step is finished, and the second is about to begin
 //	end, taken 2    both are finished
 //
-// An undo is another round, whose steps revert those of the last round that is in effect.
+// An undo is another round, whose steps revert the steps of the last round that is in effect.
 
 // Version is the version of the journal's format.
 const Version = 1

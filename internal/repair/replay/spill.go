@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// Before a repaired log of a compacted topic is accepted, its records are compared key by key with those of the
+// Before a repaired log of a compacted topic is accepted, its records are compared key by key with the records of the
 // other copies. This file stores the records in a temporary file if there are too many keys to do that in memory.
 
 // Scratch is an empty file that goes away when it is closed.

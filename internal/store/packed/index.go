@@ -18,7 +18,7 @@ func isIndex(head []byte) bool {
 
 // ascends reports whether head consists of at least two rising index entries of this size, which preallocated
 // zeros may follow. An entry is a key and a value of four bytes: an offset and a position in an .index, a
-// timestamp and an offset in a .timeindex. Both must be above those of the previous entry.
+// timestamp and an offset in a .timeindex. Both must be above the previous entry's values.
 func ascends(head []byte, entrySize int) bool {
 	const valueSize = 4
 	// HeadOfLog is the most that the caller reads, so a shorter head is the whole input.

@@ -75,7 +75,7 @@ func zipHasSegments(r io.ReaderAt, size int64) bool {
 }
 
 // beginsLikeBatch reports whether head begins with a plausible batch header. The batch may be damaged or cut.
-// The constants that end in At are the byte positions of header fields, and keyAtV0 and keyAtV1 those of the key
+// The constants that end in At are the byte positions of header fields, and keyAtV0 and keyAtV1 the positions of the key
 // length in the old message formats. A base offset from mostOffsets on is implausible.
 func beginsLikeBatch(head []byte) bool {
 	const (

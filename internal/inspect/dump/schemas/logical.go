@@ -68,7 +68,10 @@ func (w *writer) logicalInteger(n int64, l logical) {
 		}
 	}
 	isDateOrTime := l.kind >= date
-	outOfRange := seconds < firstSecond || seconds > lastSecond || l.kind == timeOfDay && (n < 0 || seconds >= day)
+	outOfRange := seconds < firstSecond || seconds > lastSecond
+	if l.kind == timeOfDay {
+		outOfRange = n < 0 || seconds >= day
+	}
 	if !isDateOrTime || outOfRange {
 		w.out = strconv.AppendInt(w.out, n, 10)
 		return
