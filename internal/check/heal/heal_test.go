@@ -222,7 +222,7 @@ func TestZerosAtEveryPosition(t *testing.T) {
 	t.Logf("the worst position is %d of %d, with %d records", worst, len(original), fewest)
 }
 
-// Each tried bit reads the headers of its record again. That must end with the credit, and then
+// Each tried bit reads the headers of its record again. That must end with the budget, and then
 // nothing is guessed.
 func TestHeadersArePaidFor(t *testing.T) {
 	for _, c := range []struct {
@@ -233,10 +233,10 @@ func TestHeadersArePaidFor(t *testing.T) {
 		record.Headers = slices.Repeat([]batchtest.Header{{Key: "h", Value: []byte("v")}}, c.headers)
 		data := batchtest.NewBatch(1000, 1_700_000_000_000, record, record, record, record).Encode()
 		copy(data[len(data)-12:], "damaged!")
-		credit := int64(triedCredit)
-		_, rescued := rescueRecords(data, &credit)
-		if rescued != c.rescued || rescued != (credit >= 0) {
-			t.Errorf("%d headers: rescued %v, with a credit of %d left", c.headers, rescued, credit)
+		work := &budget{baseBudget}
+		_, rescued := rescueRecords(data, work)
+		if rescued != c.rescued || rescued == work.exceeded() {
+			t.Errorf("%d headers: rescued %v, with a budget of %d left", c.headers, rescued, work.bytesLeft)
 		}
 	}
 }

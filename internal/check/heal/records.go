@@ -9,7 +9,7 @@ import (
 )
 
 // This file rescues the undamaged records of a damaged batch. So that hostile input can't make the search slow,
-// each attempt is charged against a credit, which is measured in bytes read.
+// each attempt is charged against a budget, which is measured in bytes read.
 //
 // The result is a Batch, whose Data is a new batch with a valid checksum. It was made from the damaged bytes up
 // to position To, How names the method, and Lost counts the records that couldn't be kept. The lower-case batch
@@ -36,8 +36,8 @@ const (
 // batch is an uncompressed v2 batch whose records are checked one by one.
 type batch struct {
 	recordbatch.Batch
-	data   []byte
-	credit *int64 // how many bytes may still be read
+	data []byte
+	work *budget // how many bytes may still be read
 }
 
 // usesAppendTime reports whether the largest timestamp is the broker's, not a record's.
@@ -47,12 +47,12 @@ func (b *batch) usesAppendTime() bool { return b.TimestampType() == recordbatch.
 // damage. A record that can be read may still be damaged, so if all can be
 // read, none is kept. If one can't be read, the previous one isn't kept either,
 // because the damage may begin in its value.
-func rescueRecords(data []byte, credit *int64) (Batch, bool) {
+func rescueRecords(data []byte, work *budget) (Batch, bool) {
 	size, ok := declaredSize(data)
 	if !ok {
 		return Batch{}, false
 	}
-	b := batch{data: data[:size], credit: credit}
+	b := batch{data: data[:size], work: work}
 	if !recordbatch.LikelyHeader(&b.Batch, b.data, 0) || b.IsLegacy() || b.Codec() != recordbatch.CodecNone || b.IsControl() {
 		return Batch{}, false
 	}
@@ -83,7 +83,7 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 		}
 		// The record can't be read. repairTwoBits tries to correct the whole batch by flipping two bits, and
 		// sets corrected.Data if it succeeds. If it fails, scattered says that one flipped bit would explain
-		// this record (or that the credit ran out). The other flipped bits may then be in records that still
+		// this record (or that the budget ran out). The other flipped bits may then be in records that still
 		// parse, so no record can be trusted. A last record that ends in zeros is an exception: one bit in a
 		// length would explain those too, by making them part of a value.
 		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
@@ -95,7 +95,7 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 			return Batch{}, false
 		}
 		// Give up at a second damaged range, because the records between the two may come from another batch.
-		paid := b.spend(resumeCost * int64(size-at))
+		paid := b.work.spend(resumeCost * int64(size-at))
 		if passedDamage || !paid {
 			return Batch{}, false
 		}
@@ -108,7 +108,7 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 			largest = earlier
 		}
 		at, delta = b.resume(at+1, delta)
-		if *credit < 0 {
+		if work.exceeded() {
 			return Batch{}, false // the search was cut short
 		}
 		if at < 0 {
@@ -118,10 +118,10 @@ func rescueRecords(data []byte, credit *int64) (Batch, bool) {
 	}
 	// If bytes were added or removed, the last records may belong to another
 	// batch.
-	var next recordbatch.Batch
-	ends := size == len(data) || recordbatch.LikelyHeader(&next, data[size:], 0)
+	endsAsDeclared := delta == b.Count && mayEndAt(data, size)
 	resumed := at >= 0 // records were found after the damage
-	if !passedDamage || kept <= 0 || resumed && (delta != b.Count || !ends) {
+	mayBeMixed := resumed && !endsAsDeclared
+	if !passedDamage || kept <= 0 || mayBeMixed {
 		return Batch{}, false
 	}
 	rescued := Batch{To: size, How: Records, Detail: fmt.Sprintf("%d of %d records are outside the damage", kept, b.Count), Lost: int64(b.Count - kept)}
@@ -172,7 +172,7 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 	}
 	for i := range headers {
 		if i >= freeHeaders {
-			paid := b.spend(headerCost)
+			paid := b.work.spend(headerCost)
 			if !paid {
 				return 0, 0, false
 			}
@@ -182,12 +182,6 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 		}
 	}
 	return end, time, len(body) == 0
-}
-
-// spend takes a cost from the credit, and reports whether there was enough.
-func (b *batch) spend(cost int64) bool {
-	*b.credit -= cost
-	return *b.credit >= 0
 }
 
 // resume searches from position from on for the place where records follow one another again. It returns that

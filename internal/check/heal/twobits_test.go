@@ -15,20 +15,20 @@ func TestTwoSolutionsStayAmbiguous(t *testing.T) {
 	first := sample(rng, 3, 20, batchtest.None)
 	second := sample(rng, 3, 20, batchtest.None)
 
-	var corrected Batch
+	var found solutions
 	offer := func(solution []byte) {
 		b := batch{data: bytes.Clone(solution)}
 		b.data[len(b.data)-3] ^= 1
-		b.findSecondBit(0, 0, &corrected)
+		b.findSecondBit(0, 0, &found)
 	}
 	offer(first)
 	offer(first)
-	if corrected.To != len(first) || !bytes.Equal(corrected.Data, first) {
-		t.Fatalf("the same solution twice: got %+v", corrected)
+	if found.ambiguous || found.first.To != len(first) || !bytes.Equal(found.first.Data, first) {
+		t.Fatalf("the same solution twice: got %+v", found)
 	}
 	offer(second)
 	offer(first)
-	if corrected.To >= 0 {
-		t.Errorf("two solutions: the first was accepted: %s", corrected.Detail)
+	if !found.ambiguous {
+		t.Errorf("two solutions: the first was accepted: %s", found.first.Detail)
 	}
 }
