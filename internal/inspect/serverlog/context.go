@@ -20,11 +20,11 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &lastWords && exceptionName.Match(e.text): // lastWords is the general message of a broker that gives up
 		return nil // the text has the cause, and kafsck doesn't know it
-	case r.about == coordinatorFails && has(e.text, "DumpLogSegments"):
+	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // the tool uses the coordinator's decoder
-	case r.about == openOnWindows && hasAny(e.text, loadingLogs...):
+	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart
-	case r.Kind != OnDisk: // the cause isn't in the log dirs
+	case r.Kind != CauseInLogDirs: // the cause isn't in the log dirs
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
 		return &sentCorrupt
@@ -35,7 +35,7 @@ func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case owner == nil:
 		return cmp.Or(narrowFailure(r, e), r)
-	case r.about == diskFull:
+	case r.recheckInContext == diskFull:
 		return &otherDiskFull
 	}
 	return owner
@@ -88,7 +88,7 @@ var loadingLogs = []string{"deleting the clean shutdown file", "Error while load
 // The following reasons replace those that the context rules out.
 
 var sentCorrupt = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "a producer sent a corrupt batch",
 	Why:   "The broker refused the batch, so it isn't in the log.",
 	Possible: []Possibility{
@@ -96,7 +96,7 @@ var sentCorrupt = Reason{
 		{Text: "Before 2.4: the topic is compacted, and the record has no key."},
 		{Text: "All clients fail with this codec: the broker's compression library is faulty on this machine. Replace it."},
 	},
-	logged: texts(
+	recognisedBy: anyText(
 		"RecordException … "+appendFailed,
 		"KafkaException … "+appendFailed+" … ByteBufferMessageSet",
 		"KafkaException … "+appendFailed+" … LogValidator",
@@ -106,7 +106,7 @@ var sentCorrupt = Reason{
 }
 
 var fetchedCorrupt = Reason{
-	Kind:  OnDisk,
+	Kind:  CauseInLogDirs,
 	Code:  finding.BatchCRCMismatch,
 	Title: "a follower got a corrupt batch from its leader",
 	Why:   "This broker only fetches the batch, and stays out of sync. Check the broker that the log names as the leader.",
@@ -115,12 +115,12 @@ var fetchedCorrupt = Reason{
 		{Text: "The leader truncated or compacted the log during the fetch. The check finds nothing, and the follower continues."},
 		{Text: "It happens with several leaders, at changing offsets: this machine's memory or network changes the bytes. Replace the machine."},
 	},
-	next:   checkLeader,
-	logged: texts("Found invalid messages during fetch"),
+	nextCommand:  checkLeader,
+	recognisedBy: anyText("Found invalid messages during fetch"),
 }
 
 var openAtStart = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "Windows can't replace an open file during log recovery at startup",
 	Why: "After an unclean shutdown, Kafka deletes or renames files that it has mapped itself, so each startup fails again. " +
 		"The records are intact. If the file is an .index or a .timeindex, " +
@@ -129,26 +129,26 @@ var openAtStart = Reason{
 }
 
 var outside = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "the broker can't use a file outside of its log dirs",
 	Why:   "Check that the file or its directory exists, and that the broker's user may use it.",
 }
 
 var notKafka = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "a program other than Kafka can't use its files",
 	Why:   "Check the path that the message names, and its owner. kafsck reads only Kafka's log dirs.",
 }
 
 var otherDiskFull = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "a disk is full, and the file isn't in a log dir",
 	Why: "Run df -h and df -i on the file's directory, and free space there. If a broker shares that disk, " +
 		"kafsck usage LOGDIR shows how much of it the broker uses.",
 }
 
 var streamsState = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "Kafka Streams can't use its state directory",
 	Why:   "These are the application's files, and not a broker's. Streams restores them from the changelog topics if you move them away while it is stopped.",
 	Possible: []Possibility{
@@ -156,8 +156,8 @@ var streamsState = Reason{
 		{Text: "Two instances share state.dir, or a thread still holds its lock. Give each instance its own."},
 		{Text: "A store is damaged, or Windows can't delete an open file."},
 	},
-	general: true,
-	logged: texts(
+	causeIsInException: true,
+	recognisedBy: anyText(
 		"doesn't exist and couldn't be created",
 		"Failed to write offset checkpoint file to",
 		"Failed to lock the state directory",
@@ -171,7 +171,7 @@ var streamsState = Reason{
 }
 
 var zooKeeperFiles = Reason{
-	Kind:  Elsewhere,
+	Kind:  CauseOutsideLogDirs,
 	Title: "ZooKeeper can't load its own files",
 	Why:   "These are not Kafka's files, and kafsck doesn't read them. Copy dataDir before you change it: only ZooKeeper knows the topics. If a majority of the ensemble is running, this member can fetch their data again.",
 	Possible: []Possibility{
@@ -179,8 +179,8 @@ var zooKeeperFiles = Reason{
 		{Text: "ZooKeeper's user isn't allowed to write dataDir or dataLogDir."},
 		{Text: "There are logs and no snapshot: dataDir wasn't kept together with dataLogDir, or this is an upgrade from 3.4, which needs snapshot.trust.empty=true."},
 	},
-	general: true,
-	logged: texts(
+	causeIsInException: true,
+	recognisedBy: anyText(
 		"Unable to load database on disk",
 		"No snapshot found, but there are log entries",
 		"is older than the last zxid",

@@ -25,7 +25,7 @@ type pattern struct {
 // patterns returns the messages of all reasons, the more specific ones first.
 var patterns = sync.OnceValue(func() (all []pattern) {
 	for _, r := range allReasons() {
-		for _, m := range r.logged {
+		for _, m := range r.recognisedBy {
 			text, info := strings.CutPrefix(cmp.Or(m.Text, m.Exception), "INFO ")
 			all = append(all, pattern{reason: r, exception: m.Exception, parts: bytes.Split([]byte(text), []byte(" … ")), length: len(m.Text), info: info})
 		}
@@ -71,8 +71,8 @@ func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	if found == nil {
 		return nil, nil
 	}
-	// A fallback only names the part of Kafka that failed, which isn't worth reporting for a warning.
-	if mereWarning := e.level == levelWarning && !anyLevel; found.fallback && mereWarning {
+	// For a warning, it isn't worth reporting only which part of Kafka failed.
+	if mereWarning := e.level == levelWarning && !anyLevel; found.namesOnlyComponent && mereWarning {
 		return nil, nil
 	}
 	// The rest of the entry may show that the message means something else here.

@@ -76,7 +76,7 @@ func TestNoMoreReasonsOutsideOfTheDisk(t *testing.T) {
 	const most = 144
 	outside := 0
 	for _, r := range allReasons() {
-		if r.Kind == Elsewhere || r.Kind == Routine {
+		if r.Kind == CauseOutsideLogDirs || r.Kind == Routine {
 			outside++
 		}
 	}

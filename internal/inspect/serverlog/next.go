@@ -17,9 +17,9 @@ import (
 // Next returns what to run on the broker's machine; nothing if the files aren't the cause.
 func (c *Cause) Next() advice.Step {
 	switch status := advice.Kafsck("status"); {
-	case c.next != nil: // the reason has its own command
-		return c.next(&c.Place)
-	case c.Kind == Elsewhere, c.Kind == Routine: // the cause is in the configuration, the machine or the network
+	case c.nextCommand != nil:
+		return c.nextCommand(&c.Place)
+	case c.Kind == CauseOutsideLogDirs, c.Kind == Routine: // the cause is in the configuration, the machine or the network
 		return advice.Step{}
 	case c.Code == finding.ReleaseMismatch:
 		return advice.Do("check whether the files suit the broker's Kafka release", status.Args("--kafka-version").With(advice.Placeholder("VERSION")).With(c.logDirWords()...))

@@ -66,8 +66,8 @@ var (
 	recordAt = regexp.MustCompile(`(?:partition ([\w.-]+)-(\d+) at offset |topic[:=] ?([\w.-]+), partition[:=] ?(\d+), offset[:=] ?)(\d+)`)
 )
 
-// complete fills the unknown parts from a text.
-func (p *Place) complete(text []byte) {
+// fillPlaceFrom fills the unknown parts from a text.
+func (p *Place) fillPlaceFrom(text []byte) {
 	if m := listedLogDirs.FindSubmatch(text); m != nil && p.LogDir == "" {
 		dirs := strings.Split(string(m[1]), ",")
 		for i := range dirs {

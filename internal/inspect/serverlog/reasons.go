@@ -12,11 +12,11 @@ type Kind string
 
 // The kinds, as JSON has them.
 const (
-	OnDisk    Kind = "disk"      // in the log dirs
-	Elsewhere Kind = "elsewhere" // in the configuration, the machine or the network
-	Routine   Kind = "routine"   // also elsewhere, and common in a healthy cluster
-	Echo      Kind = "echo"      // the consequence of an earlier error
-	Unknown   Kind = "unknown"
+	CauseInLogDirs       Kind = "disk"      // in the log dirs
+	CauseOutsideLogDirs  Kind = "elsewhere" // in the configuration, the machine or the network
+	Routine              Kind = "routine"   // also elsewhere, and common in a healthy cluster
+	ResultOfEarlierError Kind = "echo"      // the consequence of an earlier error
+	Unknown              Kind = "unknown"
 )
 
 // Reason is what a message means.
@@ -29,21 +29,22 @@ type Reason struct {
 	// next step tells them apart.
 	Possible []Possibility
 
-	// needs is set if the message doesn't give the cause. It asks the user for the part of the log that does.
-	needs request
-	// about is set if the rest of an entry can change what the message means.
-	about subject
-	// general means that the message says what failed, and the exception below it says why.
-	general bool
-	// fallback means that the message only shows which part of Kafka failed. Every other reason says more.
-	fallback bool
-	// beforeStart means that a script logs the message, and may start the broker nevertheless.
-	beforeStart bool
-	next        func(*Place) advice.Step // the command to suggest; nil for the default of its Kind and Code
-	logged      []finding.Message        // the texts by which the message is recognised
+	// askUserFor is set if the message doesn't give the cause. It names the part of the log that does.
+	askUserFor request
+	// recheckInContext is set if the rest of an entry can change what the message means.
+	recheckInContext subject
+	// causeIsInException means that the message says what failed, and the exception below it says why.
+	causeIsInException bool
+	// namesOnlyComponent means that the message only shows which part of Kafka failed. Such a reason is a
+	// fallback, because every other reason says more.
+	namesOnlyComponent bool
+	// brokerMayStillStart means that a script logs the message, and may start the broker nevertheless.
+	brokerMayStillStart bool
+	nextCommand         func(*Place) advice.Step // the command to suggest; nil for the default of its Kind and Code
+	recognisedBy        []finding.Message        // the texts by which the message is recognised
 }
 
-// subject names a reason that inContext may correct.
+// subject says what a message is about, so that inContext can look for signs that it means something else.
 type subject uint8
 
 const (
@@ -64,7 +65,7 @@ type Possibility struct {
 const (
 	weightOfFallback = iota
 	weightOfRoutine
-	weightOfEcho
+	weightOfResult
 	weightOfGeneral
 	weightOfCause
 )
@@ -72,14 +73,14 @@ const (
 // weight decides between the reasons that match one entry. The more specific a reason is, the higher its weight.
 func (r *Reason) weight() int {
 	switch {
-	case r.fallback:
+	case r.namesOnlyComponent:
 		return weightOfFallback
-	case r.general:
+	case r.causeIsInException:
 		return weightOfGeneral
-	case r.Kind == OnDisk, r.Kind == Elsewhere:
+	case r.Kind == CauseInLogDirs, r.Kind == CauseOutsideLogDirs:
 		return weightOfCause
-	case r.Kind == Echo:
-		return weightOfEcho
+	case r.Kind == ResultOfEarlierError:
+		return weightOfResult
 	}
 	return weightOfRoutine
 }
@@ -93,21 +94,23 @@ func (r *Reason) outweighs(other *Reason) bool {
 }
 
 // saysWhy reports whether the message names a cause, and not only what failed or followed.
-func (r *Reason) saysWhy() bool { return !r.vague() && r.Kind != Echo }
+func (r *Reason) saysWhy() bool { return !r.vague() && r.Kind != ResultOfEarlierError }
 
 // RulesOutFiles reports whether the message proves a cause outside of the log dirs. A routine
 // message doesn't: the node that doesn't answer may have a full disk.
-func (r *Reason) RulesOutFiles() bool { return r.Kind == Elsewhere && !r.vague() }
+func (r *Reason) RulesOutFiles() bool { return r.Kind == CauseOutsideLogDirs && !r.vague() }
 
 // vague reports whether another message of the log may say more about the same failure.
-func (r *Reason) vague() bool { return r.general || r.fallback || r.Kind == Unknown }
+func (r *Reason) vague() bool {
+	return r.causeIsInException || r.namesOnlyComponent || r.Kind == Unknown
+}
 
 // allReasons returns the reasons for every message that kafsck knows. A message that proves one finding is
 // listed in the explanation of that finding. The others are in the files reasons_*.go.
 func allReasons() []*Reason {
 	var all []*Reason
 	for _, e := range finding.Explanations() {
-		all = append(all, &Reason{Kind: OnDisk, Code: e.Code, Title: e.Title, Why: e.Cause, logged: e.Logged})
+		all = append(all, &Reason{Kind: CauseInLogDirs, Code: e.Code, Title: e.Title, Why: e.Cause, recognisedBy: e.Logged})
 	}
 	others := slices.Concat(
 		fileReasons, offlineReasons, systemReasons, logReasons, indexReasons, stateReasons, cleanerReasons,
@@ -132,15 +135,15 @@ var recovering = Reason{
 	Title: "the broker is recovering its logs after an unclean shutdown",
 	Why: "The broker reads all unflushed segments, which can take hours. If a probe or a timeout kills the broker meanwhile, recovery begins again. " +
 		"Give the broker time to start and to stop, and raise num.recovery.threads.per.data.dir.",
-	next: onLogDirs("see how much data startup must read", "recovery"),
-	logged: texts(
+	nextCommand: onLogDirs("see how much data startup must read", "recovery"),
+	recognisedBy: anyText(
 		"INFO Recovering unflushed segment",
 		"INFO since no clean shutdown file was found",
 	),
 }
 
-// texts returns messages that are recognised only by their text, and not by the name of an exception.
-func texts(all ...string) []finding.Message {
+// anyText returns messages that are recognised only by their text, and not by the name of an exception.
+func anyText(all ...string) []finding.Message {
 	messages := make([]finding.Message, len(all))
 	for i, text := range all {
 		messages[i].Text = text

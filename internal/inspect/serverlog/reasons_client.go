@@ -3,12 +3,15 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // clientReasons are about requests of clients, as the client or the broker logs them.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var clientReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "a topic needs more brokers than are running",
 		Why:   "Start the other brokers. With fewer than three brokers, lower offsets.topic.replication.factor, transaction.state.log.replication.factor, or the factor of the topic.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "InvalidReplicationFactorException"},
 			{Text: "INVALID_REPLICATION_FACTOR"},
 			{Text: "does not meet the required replication factor"},
@@ -24,7 +27,7 @@ var clientReasons = []Reason{
 			{Text: "The leader of the group's partition is down, or its advertised address is wrong."},
 			{Text: "The leader is still loading a huge partition, because the cleaner has died. kafsck usage LOGDIR shows that."},
 		},
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "CoordinatorNotAvailableException"},
 			{Text: "COORDINATOR_NOT_AVAILABLE"},
 			{Text: "oordinator not available"},
@@ -41,7 +44,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a consumer was dropped from its group",
 		Why:   "The consumer didn't poll or send a heartbeat in time, or the group rebalanced. Raise max.poll.interval.ms, or lower max.poll.records.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "CommitFailedException"},
 			{Text: "Commit cannot be completed since the group"},
 			{Text: "consumer poll timeout has expired"},
@@ -55,7 +58,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a record or a request is larger than a limit",
 		Why:   "Raise max.message.bytes of the topic, and the client's max.request.size or fetch size, or send less at once.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "RecordTooLargeException"},
 			{Exception: "RecordBatchTooLargeException"},
 			{Text: "MessageSizeTooLargeException"},
@@ -70,7 +73,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a listener got bytes of another protocol",
 		Why:   "A size of about 369 million is TLS on a plain listener, and one above a billion is HTTP or other text. A request during the SASL handshake is from a client without SASL. Correct the client's port or security.protocol. Raise socket.request.max.bytes only for a real request.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "InvalidReceiveException"},
 			{Text: "Invalid receive (size"},
 			{Text: "during SASL handshake"},
@@ -81,7 +84,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a TLS handshake failed",
 		Why:   "Check that both sides speak TLS, trust each other's certificates, and that these have the host's name and haven't expired.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "SSLHandshakeException"},
 			{Exception: "SslAuthenticationException"},
 			{Text: "SSL handshake failed"},
@@ -93,7 +96,7 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "the broker lacks a producer's last sequence",
 		Why:   "Retention or producer.id.expiration.ms removed the state of an idle producer, or a new leader lacks its last batches. Current clients continue by themselves; restart an older one.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "OutOfOrderSequenceException"},
 			{Exception: "UnknownProducerIdException"},
 			{Text: "Out of order sequence number"},
@@ -110,7 +113,7 @@ var clientReasons = []Reason{
 		Title: "a producer's transaction was aborted, or the producer was fenced",
 		Why: "The transaction took longer than transaction.timeout.ms, another producer has the same transactional.id, " +
 			"or the id expired while the producer was idle. Create a new producer.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "ProducerFencedException"},
 			{Exception: "InvalidProducerEpochException"},
 			{Exception: "InvalidTxnStateException"},
@@ -126,16 +129,16 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "a fetch session has expired",
 		Why:   "The client opens a new one. If that is frequent, raise max.incremental.fetch.session.cache.slots.",
-		logged: texts(
+		recognisedBy: anyText(
 			"FETCH_SESSION_ID_NOT_FOUND",
 			"INVALID_FETCH_SESSION_EPOCH",
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a client lacks a compression codec",
 		Why:   "Install the codec's library, or a build of the client that has it.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Text: "Decompression (codec … Not implemented"},
 			{Text: "decompression unsupported"},
 			{Text: "compression not implemented"},
@@ -143,25 +146,25 @@ var clientReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "an application's own topic must be compacted",
 		Why:   "Set cleanup.policy=compact on the topic with kafka-configs.sh. Until then, retention deletes its schemas, configs or offsets.",
-		logged: texts(
+		recognisedBy: anyText(
 			"retention policy of the schema topic",
 			"is required to have 'cleanup.policy=compact'",
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "two threads use one consumer",
-		Why:    "Give each thread of the application its own consumer.",
-		logged: texts("ConcurrentModificationException … is not safe for multi-threaded access"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "two threads use one consumer",
+		Why:          "Give each thread of the application its own consumer.",
+		recognisedBy: anyText("ConcurrentModificationException … is not safe for multi-threaded access"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a client or a topic has an old message format",
 		Why:   "That format has no headers or transactions, and the broker converts batches for old consumers in its heap. Upgrade the client, set its protocol version, or raise message.format.version.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Text: "does not support record headers"},
 			{Text: "OutOfMemoryError … downConvert"},
 			{Text: "UNSUPPORTED_FOR_MESSAGE_FORMAT"},
@@ -169,11 +172,11 @@ var clientReasons = []Reason{
 		},
 	},
 	{
-		Kind:    Elsewhere,
-		Title:   "a peer speaks another version of the protocol",
-		Why:     "Upgrade the older side, or set the client's protocol version to the broker's. During an upgrade, keep inter.broker.protocol.version until all brokers are new.",
-		general: true,
-		logged: texts(
+		Kind:               CauseOutsideLogDirs,
+		Title:              "a peer speaks another version of the protocol",
+		Why:                "Upgrade the older side, or set the client's protocol version to the broker's. During an upgrade, keep inter.broker.protocol.version until all brokers are new.",
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error getting request for apiKey",
 			"Error reading field … NetworkClient",
 			"Invalid version for API key",
@@ -187,17 +190,17 @@ var clientReasons = []Reason{
 		Kind:  Routine,
 		Title: "the cluster refuses a topic's name",
 		Why:   "The name is illegal, or the topic exists or is still being deleted. A deletion waits for all brokers with a replica, and needs delete.topic.enable.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "TopicExistsException"},
 			{Exception: "InvalidTopicException"},
 			{Text: "marked for deletion"},
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "Debezium's schema history is gone",
 		Why:   "Its topic was deleted, or retention emptied it. Set retention.ms and retention.bytes of that topic to -1, and let the connector recover the schema.",
-		logged: texts(
+		recognisedBy: anyText(
 			"history topic or its content is fully or partially missing",
 			"history topic is missing",
 		),

@@ -3,17 +3,20 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // fallbackReasons are for unknown exceptions. The classes in the entry show which component failed.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var fallbackReasons = []Reason{
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "Kafka's log storage code threw an exception",
 		Why:   "kafsck doesn't know this exception.",
 		Possible: []Possibility{
 			{Text: "A segment, an index or a checkpoint is damaged. The check of the files names it."},
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker, and look for the message in Kafka's issues."},
 		},
-		fallback: true,
-		logged: texts(
+		namesOnlyComponent: true,
+		recognisedBy: anyText(
 			"Exception … kafka.log.",
 			"Exception … kafka.storage.internals.",
 			"Exception … kafka.common.record.",
@@ -25,16 +28,16 @@ var fallbackReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "Kafka's metadata code threw an exception",
 		Why:   "kafsck doesn't know the exception, or the text lacks it.",
 		Possible: []Possibility{
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the node, and upgrade if it fails again."},
 			{Text: "This node's metadata log is damaged, or differs from the controllers' log."},
 		},
-		fallback: true,
-		next:     checkAllNodes,
-		logged: texts(
+		namesOnlyComponent: true,
+		nextCommand:        checkAllNodes,
+		recognisedBy: anyText(
 			"Exception … org.apache.kafka.controller.",
 			"Exception … org.apache.kafka.image.",
 			"Exception … org.apache.kafka.timeline.",
@@ -47,23 +50,23 @@ var fallbackReasons = []Reason{
 		),
 	},
 	{
-		Kind:     OnDisk,
-		Title:    "a file is missing",
-		Why:      "kafsck can't tell from the text whether it belongs to a log dir. If it doesn't, correct the path or the mount.",
-		fallback: true,
-		logged: texts(
+		Kind:               CauseInLogDirs,
+		Title:              "a file is missing",
+		Why:                "kafsck can't tell from the text whether it belongs to a log dir. If it doesn't, correct the path or the mount.",
+		namesOnlyComponent: true,
+		recognisedBy: anyText(
 			"NoSuchFileException",
 			"FileNotFoundException",
 			"No such file or directory",
 		),
 	},
 	{
-		Kind:     OnDisk,
-		Title:    "access to a file was denied",
-		Why:      "kafsck can't tell from the text whether it belongs to a log dir. Check the owner and the mode of the path.",
-		fallback: true,
-		next:     checkOwners,
-		logged:   texts("Permission denied"),
+		Kind:               CauseInLogDirs,
+		Title:              "access to a file was denied",
+		Why:                "kafsck can't tell from the text whether it belongs to a log dir. Check the owner and the mode of the path.",
+		namesOnlyComponent: true,
+		nextCommand:        checkOwners,
+		recognisedBy:       anyText("Permission denied"),
 	},
 	failureOf("a Kafka Streams application", "org.apache.kafka.streams.", "io.confluent.ksql."),
 	failureOf("Kafka Connect", "org.apache.kafka.connect."),
@@ -72,40 +75,40 @@ var fallbackReasons = []Reason{
 	failureOf("Strimzi's operator", "io.strimzi.operator."),
 	failureOf("a client", "clients.consumer.", "clients.producer.", "clients.admin.", "springframework.kafka.", "org.apache.spark.", "org.apache.flink.", "io.debezium."),
 	{
-		Kind:     Elsewhere,
-		Title:    "the broker failed to handle a connection or a request",
-		Why:      "kafsck doesn't know this exception. Most often a client sent something that the broker can't parse: check its version, port and security.protocol.",
-		fallback: true,
-		logged:   texts("Exception … kafka.network.Processor"),
+		Kind:               CauseOutsideLogDirs,
+		Title:              "the broker failed to handle a connection or a request",
+		Why:                "kafsck doesn't know this exception. Most often a client sent something that the broker can't parse: check its version, port and security.protocol.",
+		namesOnlyComponent: true,
+		recognisedBy:       anyText("Exception … kafka.network.Processor"),
 	},
 	{
-		Kind:  OnDisk,
-		Title: "a leader didn't append a producer's batch",
-		needs: itsException,
+		Kind:       CauseInLogDirs,
+		Title:      "a leader didn't append a producer's batch",
+		askUserFor: theStackTrace,
 		Possible: []Possibility{
 			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid. The files are intact."},
 			{Text: "The disk is full, or the log dir is offline."},
 		},
-		fallback: true,
-		logged:   texts("Error processing append operation on"),
+		namesOnlyComponent: true,
+		recognisedBy:       anyText("Error processing append operation on"),
 	},
 	{
-		Kind:     OnDisk,
-		Title:    "a periodic task of the broker failed",
-		Why:      "Retention, flushes and checkpoints are such tasks, and run again later.",
-		needs:    itsException,
-		fallback: true,
-		logged:   texts("Uncaught exception in scheduled task"),
+		Kind:               CauseInLogDirs,
+		Title:              "a periodic task of the broker failed",
+		Why:                "Retention, flushes and checkpoints are such tasks, and run again later.",
+		askUserFor:         theStackTrace,
+		namesOnlyComponent: true,
+		recognisedBy:       anyText("Uncaught exception in scheduled task"),
 	},
 }
 
 // lastWords is what a broker logs when it gives up. It holds only if the entry has no exception.
 var lastWords = Reason{
-	Kind:     Echo,
-	Title:    "the broker exited, and the text doesn't say why",
-	Why:      "The cause is the exception below this line, or an earlier error. Give kafsck explain the whole log.",
-	fallback: true,
-	logged: texts(
+	Kind:               ResultOfEarlierError,
+	Title:              "the broker exited, and the text doesn't say why",
+	Why:                "The cause is the exception below this line, or an earlier error. Give kafsck explain the whole log.",
+	namesOnlyComponent: true,
+	recognisedBy: anyText(
 		"Fatal error during",
 		"Exiting Kafka",
 		"Halting Kafka",
@@ -116,14 +119,14 @@ var lastWords = Reason{
 // failureOf returns the reason for an unknown exception of a program, which has these Java packages.
 func failureOf(program string, packages ...string) Reason {
 	r := Reason{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: program + " failed, and not a broker",
 		Why: "kafsck doesn't know this message. Look at the last \"Caused by\" of the trace. " +
 			"If a broker logged an error at the same time, give that to kafsck explain.",
-		fallback: true,
+		namesOnlyComponent: true,
 	}
 	for _, name := range packages {
-		r.logged = append(r.logged, finding.Message{Text: "Exception … " + name})
+		r.recognisedBy = append(r.recognisedBy, finding.Message{Text: "Exception … " + name})
 	}
 	return r
 }

@@ -3,9 +3,12 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // logReasons are about the content of segments, where the message proves no single finding.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var logReasons = []Reason{
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.BatchCRCMismatch,
 		Title: "a batch is corrupt",
 		Why:   "The message doesn't say what is wrong with the batch.",
@@ -13,8 +16,8 @@ var logReasons = []Reason{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
 			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},
 		},
-		general: true,
-		logged: []finding.Message{
+		causeIsInException: true,
+		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException"},
 			{Exception: "CorruptRecordException", Text: "failed its CRC checksum"},
 			{Text: "Encountered corrupt message when fetching"},
@@ -28,14 +31,14 @@ var logReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a reader can't decode a batch",
 		Why:   "Read the partition with Kafka's console consumer too. If that works, the log is intact.",
 		Possible: []Possibility{
 			{Text: "The client is too old for the batch's format or codec, or is set to an old protocol version. If the check of the files finds nothing, upgrade the client."},
 			{finding.BatchCRCMismatch, "The batch is damaged on the leader."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"CRC didn't match",
 			"error decoding packet",
 			"is an unknown compression codec",
@@ -46,7 +49,7 @@ var logReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.BatchDecompressFailed,
 		Title: "a batch can't be decompressed",
 		Why:   "Read the partition with a current client too. If that works, the log is intact.",
@@ -54,7 +57,7 @@ var logReasons = []Reason{
 			{finding.BatchDecompressFailed, "A producer compressed it wrongly, or it is damaged on the leader."},
 			{Text: "The reader's compression library has a bug. If the check of the files finds nothing, upgrade the client or the broker."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Failed to decompress record stream",
 			"FAILED_TO_UNCOMPRESS",
 			"Stream frame descriptor corrupted",
@@ -70,7 +73,7 @@ var logReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.LogZeroTail,
 		Title: "a log has zeros where a batch should begin",
 		Why:   "A size of 0 means that nothing was written there, or that the file system lost it.",
@@ -78,7 +81,7 @@ var logReasons = []Reason{
 			{finding.LogZeroTail, "The zeros are at the end of the log. A power loss can leave them there. They are also normal in a preallocated log that is in use or whose broker was killed. Such a log isn't damaged, but run Kafka's tools on a copy of it."},
 			{finding.LogZeroHole, "The zeros are in the middle of the log. Log recovery would delete the intact records after them."},
 		},
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size 0 … smaller than minimum"},
 			{Exception: "CorruptRecordException", Text: "Record size 0 … than the minimum record overhead"},
 			{Text: "Invalid message size: 0"},
@@ -89,7 +92,7 @@ var logReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.LogZeroTail,
 		Title: "startup truncated a log at a batch without a valid size",
 		Why:   "The broker wasn't stopped cleanly, so it recovers its logs. Let it finish. It also rebuilds the indexes that it calls corrupt, which is harmless.",
@@ -97,13 +100,13 @@ var logReasons = []Reason{
 			{Text: "A kill, often for lack of memory, or a crash left zeros after the last batch. Cutting them off is harmless. Find out what killed the broker: dmesg, or kubectl describe pod."},
 			{finding.RecordsMissing, "The position is in the middle of the log, and the records after it are gone from this replica. A follower fetches them again."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Record size is smaller than minimum record overhead … Found invalid messages in log segment",
 			"Record size is less … than the minimum record overhead … Found invalid messages in log segment",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.LogTornTail,
 		Title: "startup truncated a log at an invalid batch",
 		Why:   "A recovery deletes everything from the first invalid batch on. A follower fetches the deleted records again.",
@@ -111,14 +114,14 @@ var logReasons = []Reason{
 			{Text: "A crash interrupted the last write. That is harmless."},
 			{finding.RecordsMissing, "The damage was in the middle of the log, and the records after it are gone from this replica."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Found invalid messages in log segment",
 			"Corruption found in segment",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.IndexPositionOutOfRange,
 		Title: "a read finds no batch where it expects one",
 		Why:   "The broker went to a position from the index, or followed the sizes of the batches, and found no valid batch there.",
@@ -127,8 +130,8 @@ var logReasons = []Reason{
 			{finding.BatchBadSize, "The size of a batch is damaged, or a full disk interrupted its write."},
 			{Text: "A follower truncated the log during the read, or a network file system such as GlusterFS showed an old size. In that case, the check of the files finds nothing."},
 		},
-		general: true,
-		logged: []finding.Message{
+		causeIsInException: true,
+		recognisedBy: []finding.Message{
 			{Exception: "EOFException", Text: "Failed to read … log header"},
 			{Text: "Failed to read … from file channel … Expected to read"},
 			{Text: "Invalid message size"},
@@ -144,13 +147,13 @@ var logReasons = []Reason{
 		},
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "Kafka can't read the end of a segment of 2 GiB",
-		Why:    "Old releases overflow an integer there. The segment is intact. Upgrade, and lower segment.bytes.",
-		logged: texts("log header … Started read from position 21474836"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "Kafka can't read the end of a segment of 2 GiB",
+		Why:          "Old releases overflow an integer there. The segment is intact. Upgrade, and lower segment.bytes.",
+		recognisedBy: anyText("log header … Started read from position 21474836"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "the JVM ran out of memory while it read a batch",
 		Why:   "Kafka trusts the sizes in a batch, and allocates that much memory.",
 		Possible: []Possibility{
@@ -158,7 +161,7 @@ var logReasons = []Reason{
 			{finding.RecordMalformed, "A record claims an absurd size."},
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"OutOfMemoryError: Java heap space … DefaultRecord.read",
 			"OutOfMemoryError: Java heap space … FileLogInputStream",
 			"OutOfMemoryError: Java heap space … FileMessageSet",
@@ -166,17 +169,17 @@ var logReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "Kafka asks for segments in a range that ends before it begins",
 		Why:   "That is a bug in old releases; upgrade.",
 		Possible: []Possibility{
 			{Text: "At startup: a kill interrupted a compaction, and left a .swap file below the start of the log (KAFKA-7401)."},
 			{Text: "While it runs: the log was truncated meanwhile. If the check of the files finds nothing, restart the broker."},
 		},
-		logged: texts("IllegalArgumentException: inconsistent range"),
+		recognisedBy: anyText("IllegalArgumentException: inconsistent range"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.OffsetNotIncreasing,
 		Title: "the broker refuses to append offsets that don't increase",
 		Why:   "A follower stays out of sync until that is fixed.",
@@ -184,12 +187,12 @@ var logReasons = []Reason{
 			{finding.OffsetNotIncreasing, "The leader's log repeats offsets, or one of them is damaged. Check the leader too."},
 			{finding.ReplicaDiverged, "This replica ends after the batch that the leader sent: the two differ since a crash or an unclean election."},
 		},
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "OffsetsOutOfOrderException", Text: "Out of order offsets found"},
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.BatchBadSize,
 		Title: "a batch has an impossible size",
 		Why:   "The message doesn't say which size.",
@@ -198,13 +201,13 @@ var logReasons = []Reason{
 			{finding.BatchBadSize, "The size of a batch is damaged."},
 			{finding.IndexPositionNotABatch, "An index points into a batch, or the log was truncated during the read."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Record size is smaller than minimum record overhead",
 			"Record size is less … than the minimum record overhead",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.BatchBadSize,
 		Title: "a read finds a batch with a wrong size",
 		Why:   "If a consumer or a follower got this, check the partition's leader. Don't delete the segment: intact records may follow.",
@@ -212,7 +215,7 @@ var logReasons = []Reason{
 			{finding.BatchBadSize, "A crash, a full disk or a failing disk damaged the segment."},
 			{finding.IndexPositionNotABatch, "An index points into a batch. The log is intact; rebuild the index."},
 		},
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "CorruptRecordException", Text: "Found record size … smaller than minimum"},
 			{Exception: "CorruptRecordException", Text: "Record size … than the minimum record overhead"},
 		},

@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
+// failuresOfLogDir are the usual reasons why a broker takes a log dir offline.
 var failuresOfLogDir = []Possibility{
 	{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 	{finding.OwnerMismatch, "The broker's user isn't allowed to write a file, or has reached its limit of open files or memory maps."},
@@ -13,15 +14,18 @@ var failuresOfLogDir = []Possibility{
 }
 
 // offlineReasons say that a log dir failed, and not why.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var offlineReasons = []Reason{
 	{
-		Kind:     OnDisk,
-		Title:    "an operation on a file of the log dir failed",
-		about:    operationFailed,
-		needs:    itsException,
-		Possible: failuresOfLogDir,
-		general:  true,
-		logged: texts(
+		Kind:               CauseInLogDirs,
+		Title:              "an operation on a file of the log dir failed",
+		recheckInContext:   operationFailed,
+		askUserFor:         theStackTrace,
+		Possible:           failuresOfLogDir,
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error while appending records to … in dir",
 			"Error while rolling log segment for … in dir",
 			"Error while flushing log for … in dir",
@@ -65,18 +69,18 @@ var offlineReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
-		Title: "the broker can't write a checkpoint",
-		about: writeFailed,
-		Why:   "The broker writes its checkpoints every few seconds, so they are often the first sign that a log dir fails.",
-		needs: firstException,
+		Kind:             CauseInLogDirs,
+		Title:            "the broker can't write a checkpoint",
+		recheckInContext: writeFailed,
+		Why:              "The broker writes its checkpoints every few seconds, so they are often the first sign that a log dir fails.",
+		askUserFor:       theWholeLog,
 		Possible: []Possibility{
 			{Text: "The disk is full. kafsck usage LOGDIR shows what you can delete."},
 			{Text: syncsDirectory},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the log dir or open more files, or the directory or its disk is gone."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error while writing to checkpoint file",
 			"Error while writing to highwatermark file",
 			"Error writing to highwatermark file",
@@ -86,24 +90,24 @@ var offlineReasons = []Reason{
 		),
 	},
 	{
-		Kind:    OnDisk,
-		Title:   "the broker can't load a log dir at startup",
-		Why:     "The check of the files names every file that makes startup fail.",
-		needs:   itsException,
-		general: true,
-		logged: texts(
+		Kind:               CauseInLogDirs,
+		Title:              "the broker can't load a log dir at startup",
+		Why:                "The check of the files names every file that makes startup fail.",
+		askUserFor:         theStackTrace,
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error while loading log dir",
 			"There was an error in one of the threads during logs loading",
 			"Error starting LogManager",
 		),
 	},
 	{
-		Kind:     Echo,
-		Title:    "a log dir went offline",
-		about:    operationFailed,
-		Why:      "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the beginning.",
-		Possible: failuresOfLogDir,
-		logged: []finding.Message{
+		Kind:             ResultOfEarlierError,
+		Title:            "a log dir went offline",
+		recheckInContext: operationFailed,
+		Why:              "This follows from an earlier error of that broker. Give kafsck explain its whole log, from the beginning.",
+		Possible:         failuresOfLogDir,
+		recognisedBy: []finding.Message{
 			{Exception: "KafkaStorageException"},
 			{Text: "all log dirs in … have failed"},
 			{Text: "none of the specified log dirs"},
@@ -140,15 +144,15 @@ var offlineReasons = []Reason{
 		},
 	},
 	{
-		Kind:     OnDisk,
-		Title:    "the broker couldn't close its logs during shutdown",
-		Why:      "The broker wrote no clean-shutdown marker, so the next startup recovers that log dir.",
-		needs:    itsException,
-		fallback: true,
-		logged:   texts("one of the threads during LogManager shutdown"),
+		Kind:               CauseInLogDirs,
+		Title:              "the broker couldn't close its logs during shutdown",
+		Why:                "The broker wrote no clean-shutdown marker, so the next startup recovers that log dir.",
+		askUserFor:         theStackTrace,
+		namesOnlyComponent: true,
+		recognisedBy:       anyText("one of the threads during LogManager shutdown"),
 	},
 	{
-		Kind:  Echo,
+		Kind:  ResultOfEarlierError,
 		Title: "the log dir of the partition's leader is offline",
 		Why:   "A client or a follower got this answer from the leader. The first exception in the leader's log says why.",
 		Possible: []Possibility{
@@ -156,8 +160,8 @@ var offlineReasons = []Reason{
 			{finding.IOError, "Its disk fails, or its user isn't allowed to write a file."},
 			{Text: "It runs on Windows or a Windows share, and renamed a file that was open."},
 		},
-		next: checkLeader,
-		logged: texts(
+		nextCommand: checkLeader,
+		recognisedBy: anyText(
 			"Disk error when trying to access log file",
 			"Unexpected error code 56 while fetching",
 			"KAFKA_STORAGE_ERROR",
@@ -165,17 +169,17 @@ var offlineReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
-		Title: "the broker can't rename or delete a file",
-		about: operationFailed,
-		needs: itsException,
+		Kind:             CauseInLogDirs,
+		Title:            "the broker can't rename or delete a file",
+		recheckInContext: operationFailed,
+		askUserFor:       theStackTrace,
 		Possible: []Possibility{
 			{Text: "On Windows or a Windows share: Kafka has the file open. The records are intact. Run the broker on Linux, with a block device."},
 			{Text: "Another program, such as a job that cleans /tmp, has deleted the file."},
 			{finding.OwnerMismatch, "The broker's user isn't allowed to write the directory, or the disk is full or read-only."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error while deleting … in dir",
 			"Error while deleting segments for",
 			"Error while renaming dir for … in dir",
@@ -209,9 +213,9 @@ var (
 // It returns nil if the entry doesn't narrow them down.
 func narrowFailure(r *Reason, e *entry) *Reason {
 	switch {
-	case r.about != operationFailed && r.about != writeFailed:
+	case r.recheckInContext != operationFailed && r.recheckInContext != writeFailed:
 		return nil
-	case windowsPath.Match(e.text) && r.about == writeFailed:
+	case windowsPath.Match(e.text) && r.recheckInContext == writeFailed:
 		return &checkpointOnWindows
 	case windowsPath.Match(e.text):
 		return onWindows.like(r)
@@ -227,21 +231,21 @@ type narrowed struct{ failure, echo Reason }
 
 func newNarrowed(r Reason) *narrowed {
 	n := &narrowed{failure: r, echo: r}
-	n.failure.Kind, n.failure.general = OnDisk, true
-	n.echo.Kind = Echo
+	n.failure.Kind, n.failure.causeIsInException = CauseInLogDirs, true
+	n.echo.Kind = ResultOfEarlierError
 	return n
 }
 
 func (n *narrowed) like(r *Reason) *Reason {
-	if r.Kind == Echo {
+	if r.Kind == ResultOfEarlierError {
 		return &n.echo
 	}
 	return &n.failure
 }
 
 var onWindows = newNarrowed(Reason{
-	Title: "a log dir on Windows went offline",
-	needs: firstException,
+	Title:      "a log dir on Windows went offline",
+	askUserFor: theWholeLog,
 	Possible: []Possibility{
 		{Text: "Retention, compaction or the deletion of a topic renamed a file that Kafka had open, which Windows refuses. The records are intact. Run the broker on Linux, in WSL or in a container."},
 		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
@@ -251,20 +255,20 @@ var onWindows = newNarrowed(Reason{
 const syncsDirectory = "It is Kafka 3.0.0 on Windows, and fails at every startup: that release syncs directories, which Windows refuses. Upgrade."
 
 var checkpointOnWindows = Reason{
-	Kind:  OnDisk,
-	Title: "the broker can't write a checkpoint on Windows",
-	needs: firstException,
+	Kind:       CauseInLogDirs,
+	Title:      "the broker can't write a checkpoint on Windows",
+	askUserFor: theWholeLog,
 	Possible: []Possibility{
 		{Text: syncsDirectory},
 		{Text: "A virus scanner or a second broker has the file open."},
 		{Text: "The disk is full, or the broker's user isn't allowed to write it."},
 	},
-	general: true,
+	causeIsInException: true,
 }
 
 var inTmp = newNarrowed(Reason{
-	Title: "a log dir in /tmp went offline",
-	needs: firstException,
+	Title:      "a log dir in /tmp went offline",
+	askUserFor: theWholeLog,
 	Possible: []Possibility{
 		{Text: "A job that cleans /tmp, or the end of a test, deleted files while the broker ran. Keep log.dirs out of /tmp."},
 		{Text: "The disk is full."},

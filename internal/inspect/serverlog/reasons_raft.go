@@ -3,26 +3,29 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // raftReasons are about the quorum of the controllers.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var raftReasons = []Reason{
 	{
-		Kind:   OnDisk,
-		Title:  "quorum-state is older than the metadata log",
-		Why:    "The file was lost or restored from a backup. The node takes the epoch from its log, and continues.",
-		logged: texts("which is smaller than last written epoch"),
+		Kind:         CauseInLogDirs,
+		Title:        "quorum-state is older than the metadata log",
+		Why:          "The file was lost or restored from a backup. The node takes the epoch from its log, and continues.",
+		recognisedBy: anyText("which is smaller than last written epoch"),
 	},
 	{
-		Kind:   OnDisk,
-		Code:   finding.QuorumStateMalformed,
-		Title:  "a controller has forgotten that it was the leader",
-		Why:    "This controller lost quorum-state or its whole metadata log, and the other voters still name it as their leader. Start it after they have elected another one. Or two nodes have the same node.id.",
-		next:   checkAllNodes,
-		logged: texts("Cannot transition to Follower with leader … since it matches the local"),
+		Kind:         CauseInLogDirs,
+		Code:         finding.QuorumStateMalformed,
+		Title:        "a controller has forgotten that it was the leader",
+		Why:          "This controller lost quorum-state or its whole metadata log, and the other voters still name it as their leader. Start it after they have elected another one. Or two nodes have the same node.id.",
+		nextCommand:  checkAllNodes,
+		recognisedBy: anyText("Cannot transition to Follower with leader … since it matches the local"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "two nodes have the same node.id",
 		Why:   "Each broker and each controller needs an id of its own.",
-		logged: texts(
+		recognisedBy: anyText(
 			"request from the leader itself",
 			"matches the local leader ID",
 			"didn't match the local key",
@@ -30,10 +33,10 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the quorum's addresses or listeners don't match",
 		Why:   "Check controller.quorum.voters, controller.quorum.bootstrap.servers and controller.listener.names on all nodes.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Unknown endpoint for",
 			"Unknown leader endpoints",
 			"Unable to find endpoint for voter",
@@ -54,21 +57,21 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the controllers refuse this node",
 		Why:   "Check the credentials of the controller listener, and that the node's principal is a super user.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Received cluster authorization error",
 			"failed due to authentication error",
 			"because of an authentication exception",
 		),
 	},
 	{
-		Kind:    Elsewhere,
-		Title:   "the two sides run releases that are too far apart",
-		Why:     "Upgrade the older side, client or broker. Run the same release on all controllers, and upgrade all nodes before you raise a feature or inter.broker.protocol.version.",
-		general: true,
-		logged: []finding.Message{
+		Kind:               CauseOutsideLogDirs,
+		Title:              "the two sides run releases that are too far apart",
+		Why:                "Upgrade the older side, client or broker. Run the same release on all controllers, and upgrade all nodes before you raise a feature or inter.broker.protocol.version.",
+		causeIsInException: true,
+		recognisedBy: []finding.Message{
 			{Text: "failed due to unsupported version error"},
 			{Text: "Received unexpected invalid request error"},
 			{Text: "because of an API version problem"},
@@ -79,16 +82,16 @@ var raftReasons = []Reason{
 		},
 	},
 	{
-		Kind:   Routine,
-		Title:  "a controller is slow",
-		Why:    "Kafka logs that as an error, and continues. If it persists, check the controller's processor, disk and garbage collection.",
-		logged: texts("Exceptionally slow controller event"),
+		Kind:         Routine,
+		Title:        "a controller is slow",
+		Why:          "Kafka logs that as an error, and continues. If it persists, check the controller's processor, disk and garbage collection.",
+		recognisedBy: anyText("Exceptionally slow controller event"),
 	},
 	{
 		Kind:  Routine,
 		Title: "the quorum is electing a new leader",
 		Why:   "That happens when a controller starts or stops. If it persists, no majority of the controllers is running.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Append failed because the … is not the current leader",
 			"Append failed because the given epoch",
 			"Flush failed because the replica is not the current leader",
@@ -101,11 +104,11 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:    Elsewhere,
-		Title:   "an internal consistency check of Kafka failed",
-		Why:     "That is most often a bug in Kafka, and not damage in its files. Restart the node, and look for the message in Kafka's issues.",
-		general: true,
-		logged: texts(
+		Kind:               CauseOutsideLogDirs,
+		Title:              "an internal consistency check of Kafka failed",
+		Why:                "That is most often a bug in Kafka, and not damage in its files. Restart the node, and look for the message in Kafka's issues.",
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Cannot transition to … state",
 			"Cannot transition to … since",
 			"Cannot add voted",
@@ -175,18 +178,18 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Echo,
+		Kind:  ResultOfEarlierError,
 		Title: "the broker was stopped during startup",
 		Why:   "Something sent the broker a signal before it had finished starting.",
 		Possible: []Possibility{
 			{Text: "A liveness probe or a timeout killed it while it recovered its logs. Give it more time, and raise num.recovery.threads.per.data.dir."},
 			{Text: "An earlier error ended it. Give kafsck explain the whole log."},
 		},
-		next:   onLogDirs("see how much data startup must read", "recovery"),
-		logged: texts("Kafka server is still starting up, cannot shut down"),
+		nextCommand:  onLogDirs("see how much data startup must read", "recovery"),
+		recognisedBy: anyText("Kafka server is still starting up, cannot shut down"),
 	},
 	{
-		Kind:  Echo,
+		Kind:  ResultOfEarlierError,
 		Title: "the broker didn't join the cluster",
 		Why:   "No controller accepted the broker in time. The lines before this one, or the controllers' logs, say why.",
 		Possible: []Possibility{
@@ -194,8 +197,8 @@ var raftReasons = []Reason{
 			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{finding.ClusterIDMismatch, "The nodes were formatted with different cluster ids."},
 		},
-		next: checkAllNodes,
-		logged: []finding.Message{
+		nextCommand: checkAllNodes,
+		recognisedBy: []finding.Message{
 			{Text: "unable to register with the controller quorum"},
 			{Exception: "CancellationException", Text: "CancellationException … BrokerLifecycleManager"},
 			{Text: "CancellationException … BrokerServer"},
@@ -217,7 +220,7 @@ var raftReasons = []Reason{
 			{Text: "A majority of the controllers is down. Run kafsck explain on their logs."},
 			{Text: "A controller was formatted again, and has another cluster.id or directory.id."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"the loader is still catching up",
 			"The loader is still catching up",
 			"the leader is (none)",
@@ -229,10 +232,10 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the controller has no current registration for this broker",
 		Why:   "The broker was unregistered, another process has its node.id, or the controllers lost their metadata, as when a migration changes a node's role. Check the ids and the controllers, and then restart the broker.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Text: "BROKER_ID_NOT_REGISTERED"},
 			{Text: "STALE_BROKER_EPOCH"},
 			{Exception: "BrokerIdNotRegisteredException"},
@@ -241,10 +244,10 @@ var raftReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a migration from ZooKeeper isn't set up on all nodes",
 		Why:   "Check zookeeper.metadata.migration.enable on the controllers and the brokers, and that inter.broker.protocol.version equals the controllers' metadata.version. Format the controllers with the cluster id from ZooKeeper.",
-		logged: texts(
+		recognisedBy: anyText(
 			"does not support registering ZK brokers",
 			"Should not have ZkMigrationState",
 			"Cannot load ZkMigrationState",
@@ -257,30 +260,30 @@ var raftReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "one operation has too many metadata records",
 		Why:   "The controller refuses it. Create, delete or change fewer partitions at once.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Attempted to atomically commit",
 			"Unable to perform excessively large batch operation",
 		),
 	},
 	{
-		Kind:  Echo,
-		Title: "the node stopped while it had no quorum",
-		Why:   "That is harmless if the other controllers were stopped too. If startup failed, an earlier line says why: often the controllers can't be reached, or have another cluster id.",
-		next:  checkAllNodes,
-		logged: texts(
+		Kind:        ResultOfEarlierError,
+		Title:       "the node stopped while it had no quorum",
+		Why:         "That is harmless if the other controllers were stopped too. If startup failed, an earlier line says why: often the controllers can't be reached, or have another cluster id.",
+		nextCommand: checkAllNodes,
+		recognisedBy: anyText(
 			"Graceful shutdown timed out",
 			"before graceful shutdown completed",
 			"Graceful shutdown of RaftClient failed",
 		),
 	},
 	{
-		Kind:     Elsewhere,
-		Title:    "another controller refused a request",
-		Why:      "The error's name in the line says why, and so does the log of the node that answered.",
-		fallback: true,
-		logged:   texts("Unexpected error … response: InboundResponse"),
+		Kind:               CauseOutsideLogDirs,
+		Title:              "another controller refused a request",
+		Why:                "The error's name in the line says why, and so does the log of the node that answered.",
+		namesOnlyComponent: true,
+		recognisedBy:       anyText("Unexpected error … response: InboundResponse"),
 	},
 }

@@ -3,15 +3,18 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // readerReasons are what consumers and Graylog report.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var readerReasons = []Reason{
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a consumer's offset is outside of the log",
 		Why: "Retention deleted records before the consumer group read them, or the topic was recreated or truncated. " +
 			"Reset the group with kafka-consumer-groups.sh --reset-offsets, or set auto.offset.reset. " +
 			"Raise the retention if consumers lag that far.",
-		next: onLogDirs("see which groups are out of range", "groups"),
-		logged: []finding.Message{
+		nextCommand: onLogDirs("see which groups are out of range", "groups"),
+		recognisedBy: []finding.Message{
 			{Exception: "OffsetOutOfRangeException"},
 			{Text: "INFO is out of range for partition"},
 			{Text: "OFFSET_OUT_OF_RANGE"},
@@ -26,10 +29,10 @@ var readerReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "Graylog processes its journal too slowly",
 		Why:   "Retention deletes messages that Graylog hasn't read. The journal is intact. Check the outputs, or raise message_journal_max_size and message_journal_max_age.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Read offset … before start of log at",
 			"Journal utilization … has gone over",
 			"messages deleted from journal",
@@ -37,29 +40,29 @@ var readerReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "Graylog skips offsets of its journal",
 		Why:   "Graylog finds no message at an offset before the journal's end, and tries the next one.",
 		Possible: []Possibility{
 			{Text: "A full disk or a power loss has damaged a segment, or one is missing."},
 			{Text: "The committed read offset is older than the journal's start. The segments are intact, and the warnings end when Graylog gets there."},
 		},
-		logged: texts("Couldn't read any messages from offset … but journal has more messages"),
+		recognisedBy: anyText("Couldn't read any messages from offset … but journal has more messages"),
 	},
 	{
-		Kind:  OnDisk,
-		Title: "a consumer can't read the next batch",
-		Why:   "Don't seek past the batch yet: another replica may have it intact.",
-		needs: itsException,
+		Kind:       CauseInLogDirs,
+		Title:      "a consumer can't read the next batch",
+		Why:        "Don't seek past the batch yet: another replica may have it intact.",
+		askUserFor: theStackTrace,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "The batch is corrupt on the leader."},
 			{Text: "The consumer lacks the library of the batch's codec, or got damaged bytes over the network. In that case, the check of the files finds nothing."},
 		},
-		general: true,
-		logged:  texts("Received exception when fetching the next record from"),
+		causeIsInException: true,
+		recognisedBy:       anyText("Received exception when fetching the next record from"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a consumer can't decode a record",
 		Why:   "The consumer stops at this record until it can decode it, or skips it.",
 		Possible: []Possibility{
@@ -67,8 +70,8 @@ var readerReasons = []Reason{
 			{Text: "The deserializer can't get the schema or the class. Check the schema registry, and its own settings."},
 			{finding.BatchCRCMismatch, "The record is damaged. Clients of 0.9 report that with this message."},
 		},
-		next: showRecord,
-		logged: []finding.Message{
+		nextCommand: showRecord,
+		recognisedBy: []finding.Message{
 			{Exception: "RecordDeserializationException", Text: "Error deserializing"},
 			{Exception: "SerializationException", Text: "Unknown magic byte"},
 			{Text: "Exception caught during Deserialization"},
@@ -76,39 +79,39 @@ var readerReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a transaction holds back consumers",
 		Why:   "An open transaction has an offset commit of the group, or records of the partition.",
 		Possible: []Possibility{
 			{Text: "Its producer is still running, or has just died. It ends within transaction.timeout.ms."},
 			{Text: "The transaction hangs: its marker was lost, or its coordinator has forgotten it. It stays open until you abort it."},
 		},
-		next: onLogDirs("see which transactions are open, and since when", "transactions"),
-		logged: []finding.Message{
+		nextCommand: onLogDirs("see which transactions are open, and since when", "transactions"),
+		recognisedBy: []finding.Message{
 			{Text: "INFO still have unstable offsets"},
 			{Exception: "UnstableOffsetCommitException"},
 			{Text: "UNSTABLE_OFFSET_COMMIT"},
 		},
 	},
 	{
-		Kind:  OnDisk,
-		Title: "a consumer has read records that the log no longer has",
-		Why:   "A replica that lacked them became the leader: after an unclean election, or a crash before a flush. Another replica may still have them, until it starts and truncates.",
-		next:  compareReplicas,
-		logged: []finding.Message{
+		Kind:        CauseInLogDirs,
+		Title:       "a consumer has read records that the log no longer has",
+		Why:         "A replica that lacked them became the leader: after an unclean election, or a crash before a flush. Another replica may still have them, until it starts and truncates.",
+		nextCommand: compareReplicas,
+		recognisedBy: []finding.Message{
 			{Exception: "LogTruncationException"},
 			{Text: "Truncation detected for partition"},
 			{Text: "Partition log truncation detected"},
 		},
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "Graylog's journal may outgrow its disk",
-		Why:    "Lower message_journal_max_size, or grow the volume. Don't delete the journal: it has messages that aren't processed yet.",
-		logged: texts("Journal directory … has not enough free space"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "Graylog's journal may outgrow its disk",
+		Why:          "Lower message_journal_max_size, or grow the volume. Don't delete the journal: it has messages that aren't processed yet.",
+		recognisedBy: anyText("Journal directory … has not enough free space"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.BatchCRCMismatch,
 		Title: "a consumer got a batch with a wrong checksum",
 		Why:   "Read that offset with Kafka's console consumer too. Don't seek past it yet: another replica may have it intact.",
@@ -116,24 +119,24 @@ var readerReasons = []Reason{
 			{finding.BatchCRCMismatch, "The consumer fails at the same offset every time: the batch is damaged in the log of the leader. Check that broker."},
 			{Text: "The read works at the next try: the network or the client's memory changed the bytes, or the log was truncated during the fetch. In that case, the check of the files finds nothing."},
 		},
-		logged: texts("is corrupt (stored crc … for partition … is invalid, cause"),
+		recognisedBy: anyText("is corrupt (stored crc … for partition … is invalid, cause"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "Graylog can't use the file with its read offset",
 		Why:   "Without graylog2-committed-read-offset, it processes messages again.",
 		Possible: []Possibility{
 			{Text: "The disk is full."},
 			{finding.OwnerMismatch, "Graylog's user isn't allowed to write the journal."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"graylog2-committed-read-offset to disk",
 			"Cannot access offset file",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.JournalReadOffset,
 		Title: "Graylog shows the offsets of its journal",
 		Why:   "The committed read offset must be between the log's start and its end.",
@@ -141,6 +144,6 @@ var readerReasons = []Reason{
 			{finding.JournalReadOffset, "The read offset is past the end: a crash or a deletion shortened the journal, and Graylog processes nothing until the log gets there."},
 			{Text: "The read offset is within the log. The journal is fine."},
 		},
-		logged: texts("Committed read offset:"),
+		recognisedBy: anyText("Committed read offset:"),
 	},
 }

@@ -3,13 +3,16 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // remoteReasons are about tiered storage.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var remoteReasons = []Reason{
 	{
-		Kind:    Elsewhere,
-		Title:   "the broker can't use its remote storage",
-		Why:     "Check the plugin, its credentials and the topic __remote_log_metadata. An interrupted read took longer than the fetch may wait. Local segments stay until they are copied, so the disk may fill.",
-		general: true,
-		logged: []finding.Message{
+		Kind:               CauseOutsideLogDirs,
+		Title:              "the broker can't use its remote storage",
+		Why:                "Check the plugin, its credentials and the topic __remote_log_metadata. An interrupted read took longer than the fetch may wait. Local segments stay until they are copied, so the disk may fill.",
+		causeIsInException: true,
+		recognisedBy: []finding.Message{
 			{Exception: "RemoteStorageException"},
 			{Exception: "RemoteResourceNotFoundException"},
 			{Text: "Error building remote log auxiliary state"},
@@ -45,18 +48,18 @@ var remoteReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "the broker can't read its local copy of a remote segment's index",
 		Why:   "An interrupted read has closed the file in remote-log-index-cache, and every later read of that segment fails. The records are intact. Restart the broker.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Failed read position from the transaction index … remote-log-index-cache",
 			"Failed to read from the transaction index … remote-log-index-cache",
 		),
 	},
 	{
-		Kind:   OnDisk,
-		Title:  "tiered storage needs a producer snapshot that a segment lacks",
-		Why:    "Kafka before 2.8 deleted these snapshots, so it can't copy such old segments. Upgrade to a release that makes them again, or wait until retention has deleted the segments.",
-		logged: texts("\"producerStateSnapshotFile\" is null"),
+		Kind:         CauseInLogDirs,
+		Title:        "tiered storage needs a producer snapshot that a segment lacks",
+		Why:          "Kafka before 2.8 deleted these snapshots, so it can't copy such old segments. Upgrade to a release that makes them again, or wait until retention has deleted the segments.",
+		recognisedBy: anyText("\"producerStateSnapshotFile\" is null"),
 	},
 }

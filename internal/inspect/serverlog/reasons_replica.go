@@ -3,15 +3,18 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // replicaReasons are about logs that are intact, and differ from those of other nodes.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var replicaReasons = []Reason{
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.ReplicaDiverged,
 		Title: "this replica has records that its leader lacks",
 		Why: "The leader lost records, or a replica that wasn't in sync was elected. This replica may be their last copy. " +
 			"Save it first: if unclean elections are enabled, the broker truncates it after startup.",
-		next: compareReplicas,
-		logged: texts(
+		nextCommand: compareReplicas,
+		recognisedBy: anyText(
 			"because log truncation is not allowed",
 			"to current leader's latest offset",
 			"reset its fetch offset from … 's latest offset",
@@ -20,7 +23,7 @@ var replicaReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.ReplicaDiverged,
 		Title: "this replica's log differs from the leader's",
 		Why:   "The leader sent a batch that begins before the end of this log. Each file may be intact.",
@@ -28,8 +31,8 @@ var replicaReasons = []Reason{
 			{finding.ReplicaDiverged, "The leader lost records, and wrote others at the same offsets."},
 			{Text: "A truncation or a move of the partition raced with the fetch. The replicas are equal; restart the broker."},
 		},
-		next: compareReplicas,
-		logged: []finding.Message{
+		nextCommand: compareReplicas,
+		recognisedBy: []finding.Message{
 			{Exception: "UnexpectedAppendOffsetException", Text: "Unexpected offset in append"},
 			{Text: "Offset mismatch … fetched offset ="},
 		},
@@ -38,7 +41,7 @@ var replicaReasons = []Reason{
 		Kind:  Routine,
 		Title: "a follower lags so far that its leader no longer has the records that it needs",
 		Why:   "Retention deleted those records on the leader. The follower deletes its own log, and fetches from the leader's log start offset.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Reset fetch offset for partition … leader's start offset",
 			"reset fetch offset for partition … leader's start offset",
 			"reset its fetch offset from … 's start offset",
@@ -46,10 +49,10 @@ var replicaReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a follower's offset is outside of its leader's log",
 		Why:   "Retention, kafka-delete-records.sh or an election moved the leader's log during the fetch. The files are intact. If the follower stays out of sync, restart its broker.",
-		logged: texts(
+		recognisedBy: anyText(
 			"OffsetOutOfRangeException … ReplicaFetcher",
 			"Current offset … out of range; reset offset to … ReplicaFetcher",
 			"but we only have log segments … from follower",
@@ -62,7 +65,7 @@ var replicaReasons = []Reason{
 		Kind:  Routine,
 		Title: "a follower aligns its log with a new leader",
 		Why:   "The follower truncates the records that the leader lacks. That happens at every change of the leader.",
-		logged: texts(
+		recognisedBy: anyText(
 			"leader replied with an unknown offset",
 			"below any replica's tracked epochs",
 			"leader epoch is not considered in the OffsetsForLeaderEpoch",
@@ -74,12 +77,12 @@ var replicaReasons = []Reason{
 		),
 	},
 	{
-		Kind:    OnDisk,
-		Title:   "a follower has stopped fetching a partition",
-		Why:     "The follower stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
-		needs:   itsException,
-		general: true,
-		logged: texts(
+		Kind:               CauseInLogDirs,
+		Title:              "a follower has stopped fetching a partition",
+		Why:                "The follower stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
+		askUserFor:         theStackTrace,
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Partition … marked as failed",
 			"Unexpected error occurred while processing data for partition",
 			"Error while processing data for partition",
@@ -89,11 +92,11 @@ var replicaReasons = []Reason{
 		),
 	},
 	{
-		Kind:     Echo,
-		Title:    "a broker answered with an error that it doesn't explain",
-		Why:      "The cause is in that broker's own log, at the same time. For a follower, that broker is the partition's leader.",
-		fallback: true,
-		logged: []finding.Message{
+		Kind:               ResultOfEarlierError,
+		Title:              "a broker answered with an error that it doesn't explain",
+		Why:                "The cause is in that broker's own log, at the same time. For a follower, that broker is the partition's leader.",
+		namesOnlyComponent: true,
+		recognisedBy: []finding.Message{
 			{Exception: "UnknownServerException"},
 			{Text: "UNKNOWN_SERVER_ERROR"},
 			{Text: "Error for partition … ReplicaFetcher"},
@@ -105,10 +108,10 @@ var replicaReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a partition has no replica that can become the leader",
 		Why:   "All in-sync replicas are down, or the broker came back with another id. Start the broker that was last in sync; if it fails, run kafsck explain on its log. An unclean election loses records, so try that last.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "NoReplicaOnlineException"},
 			{Text: "Failed to elect leader for partition"},
 			{Text: "No broker in ISR"},
@@ -116,7 +119,7 @@ var replicaReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.TopicIDMismatch,
 		Title: "a follower and its leader have different ids for a topic",
 		Why:   "That is harmless for a moment while the topic is created or deleted.",
@@ -124,34 +127,34 @@ var replicaReasons = []Reason{
 			{finding.TopicIDMismatch, "If it persists: the topic was recreated, or a tool from before 2.8 changed its id in ZooKeeper, and partition.metadata has the old id."},
 			{Text: "One broker has stale metadata. If the check of the files finds nothing, restart that broker."},
 		},
-		logged: texts("INCONSISTENT_TOPIC_ID … This error may be returned transiently"),
+		recognisedBy: anyText("INCONSISTENT_TOPIC_ID … This error may be returned transiently"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "the broker lacks a partition that is assigned to it",
 		Why:   "The broker creates the partition empty, and a follower then fetches the records.",
 		Possible: []Possibility{
 			{Text: "The partition was just added to the topic, or moved to this broker. That is harmless."},
 			{finding.LogDirMissing, "The disk is new, was emptied, or isn't mounted. If it had the only replica, stop the broker and restore it."},
 		},
-		logged: texts("Expected partition … to exist, but it was missing"),
+		recognisedBy: anyText("Expected partition … to exist, but it was missing"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a replica's high watermark went back",
 		Why:   "The broker only warns, and continues.",
 		Possible: []Possibility{
 			{Text: "The leader changed or restarted, and knows an older high watermark for a moment. That is harmless."},
 			{finding.ReplicaDiverged, "The replica also truncated its log: the leader lacks committed records, after an unclean election or a lost disk."},
 		},
-		next:   compareReplicas,
-		logged: texts("Non-monotonic update of high watermark from (offset="),
+		nextCommand:  compareReplicas,
+		recognisedBy: anyText("Non-monotonic update of high watermark from (offset="),
 	},
 	{
 		Kind:  Routine,
 		Title: "the broker ignores a request from the controller",
 		Why:   "The request is older than what the broker knows, or names a leader that is down. That is common after a restart. If partitions stay without a leader, restart the controller.",
-		logged: texts(
+		recognisedBy: anyText(
 			"gnoring LeaderAndIsr request from",
 			"Ignoring StopReplica request",
 			"eceived stop replica request from an old controller",
@@ -162,18 +165,18 @@ var replicaReasons = []Reason{
 		Kind:  Routine,
 		Title: "a leader doesn't know a follower that fetches from it",
 		Why:   "That is harmless during startup or a reassignment. If it persists, check that no broker has changed its id, and restart the leader.",
-		logged: texts(
+		recognisedBy: anyText(
 			"failed to record follower",
 			"While recording the replica LEO",
 			"doesn't exist in the leader node",
 		),
 	},
 	{
-		Kind:     Elsewhere,
-		Title:    "the broker can't tell the controller which log dir has a partition",
-		Why:      "The broker tries again. If that persists, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
-		fallback: true,
-		logged: texts(
+		Kind:               CauseOutsideLogDirs,
+		Title:              "the broker can't tell the controller which log dir has a partition",
+		Why:                "The broker tries again. If that persists, check the connection to the controllers, and that metadata.version is at least 3.7-IV2.",
+		namesOnlyComponent: true,
+		recognisedBy: anyText(
 			"handleResponse: … assign",
 			"Failed to propagate directory assignments",
 			"Controller returned error … for assignment of partition",

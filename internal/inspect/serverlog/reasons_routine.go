@@ -3,12 +3,15 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // routineReasons are common in a healthy cluster.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var routineReasons = []Reason{
 	{
 		Kind:  Routine,
 		Title: "another node doesn't answer",
 		Why:   "That node is down or overloaded, or its address is wrong: check advertised.listeners, DNS and security.protocol. If it is down, run kafsck explain on its log.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Text: "could not be established"},
 			{Exception: "ConnectException", Text: "Connection refused"},
 			{Exception: "UnknownHostException"},
@@ -59,13 +62,13 @@ var routineReasons = []Reason{
 			{Text: "The producer reaches no broker. Check bootstrap.servers, advertised.listeners and security.protocol."},
 			{Text: "The topic or the partition doesn't exist, and the cluster doesn't create it."},
 		},
-		logged: texts("not present in metadata after … Topic"),
+		recognisedBy: anyText("not present in metadata after … Topic"),
 	},
 	{
 		Kind:  Routine,
 		Title: "a request went to the wrong node",
 		Why:   "Leaders move when brokers start and stop, and clients try again. If it persists, a broker is down or the topic is gone.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "NotLeaderOrFollowerException"},
 			{Exception: "NotLeaderForPartitionException"},
 			{Exception: "NotControllerException"},
@@ -94,7 +97,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "too few replicas are in sync",
 		Why:   "Other brokers are down or lagging: run kafsck explain on their logs. Or min.insync.replicas is larger than the topic's replication factor.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "NotEnoughReplicasException"},
 			{Text: "NOT_ENOUGH_REPLICAS"},
 			{Text: "Shrinking ISR"},
@@ -107,7 +110,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "the broker refused a client's request",
 		Why:   "Check the client's settings, credentials and permissions.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "SaslAuthenticationException"},
 			{Text: "Authentication failed"},
 			{Exception: "TopicAuthorizationException", Text: "AuthorizationException"},
@@ -117,10 +120,10 @@ var routineReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a producer sent records that the topic refuses",
 		Why:   "The refused records aren't in the log. Check the client, and the topic's cleanup.policy and limits for timestamps.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "InvalidTimestampException"},
 			{Exception: "RecordValidationException"},
 			{Text: "One or more records have been rejected"},
@@ -146,7 +149,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "a log was truncated or deleted while the broker used it",
 		Why:   "That happens when the leader changes, or a topic is deleted. The client asks again.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Text: "has been truncated during write"},
 			{Text: "Attempt to read with a maximum offset"},
 			{Text: "This is ok if the topic/partition is being deleted"},
@@ -157,7 +160,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "the broker replaces an empty segment",
 		Why:   "The segment's index had no room for an entry. No record is affected.",
-		logged: texts(
+		recognisedBy: anyText(
 			"while it already exists and is active with size 0",
 			"Empty active segment at … was deleted and recreated",
 		),
@@ -166,7 +169,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "the topic has an older message format than before",
 		Why:   "The broker drops the leader epochs, which that format doesn't have. Check message.format.version.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Record format version has been downgraded",
 			"Clearing leader epoch cache after unexpected append",
 			"Deleting non-empty leader epoch cache",
@@ -176,7 +179,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "a partition or a log dir is new",
 		Why:   "The broker has no checkpoint or meta.properties for it yet, and writes one. That is normal at the first startup. If it should have records, check that the right disk is mounted.",
-		logged: texts(
+		recognisedBy: anyText(
 			"No checkpointed highwatermark is found",
 			"Unable to read the broker epoch in",
 			"No meta.properties file under dir",
@@ -187,7 +190,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "retention deletes segments",
 		Why:   "The segments are older or larger than the topic allows. If that is too early, check retention.ms, retention.bytes and the timestamps of the producers.",
-		logged: texts(
+		recognisedBy: anyText(
 			"due to … retention … breach",
 			"Found deletable segments",
 			"Scheduling … segment … for deletion",
@@ -197,7 +200,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "the broker is slow to stop",
 		Why:   "If the broker is killed meanwhile, its next startup must recover the logs. Give it more time to stop.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Proceeding to do an unclean shutdown",
 			"Error during controlled shutdown",
 			"waiting for the controller to approve controlled shutdown",
@@ -208,7 +211,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "a channel was closed while Kafka used it",
 		Why:   "That is most often a connection to a node that is down or has a wrong advertised address. If the trace names a segment, the broker truncated or deleted it meanwhile.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "ClosedChannelException"},
 		},
 	},
@@ -216,7 +219,7 @@ var routineReasons = []Reason{
 		Kind:  Routine,
 		Title: "the controller misses a broker's heartbeats",
 		Why:   "The controller or the broker is overloaded or was paused. Check their processors, memory, garbage collection and the latency of the metadata disk.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Timed out heartbeat",
 			"because its session has timed out",
 			"Unable to send a heartbeat because the RPC got timed out",
@@ -231,7 +234,7 @@ var routineReasons = []Reason{
 			{Text: "The brokers with the replicas are down, or their log dir is offline. Run kafsck explain on their logs."},
 			{Text: "The broker came back with another id, because its log dir wasn't kept."},
 		},
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "LeaderNotAvailableException"},
 			{Text: "LEADER_NOT_AVAILABLE"},
 			{Text: "Leader not available"},
@@ -240,9 +243,9 @@ var routineReasons = []Reason{
 		},
 	},
 	{
-		Kind:   Routine,
-		Title:  "a topic accepts records that are older than its retention",
-		Why:    "That is harmless with the default settings. If producers write old timestamps, limit them with the setting that the message names.",
-		logged: texts("This may result in frequent log rolling"),
+		Kind:         Routine,
+		Title:        "a topic accepts records that are older than its retention",
+		Why:          "That is harmless with the default settings. If producers write old timestamps, limit them with the setting that the message names.",
+		recognisedBy: anyText("This may result in frequent log rolling"),
 	},
 }

@@ -3,26 +3,29 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // stateReasons are about what a broker derives from its logs: producers, leader epochs, groups and transactions.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var stateReasons = []Reason{
 	{
-		Kind:    OnDisk,
-		Code:    finding.SnapshotSize,
-		Title:   "a producer snapshot can't be loaded",
-		Why:     "A crash or a full disk left a .snapshot file empty or damaged. The broker deletes it and reads the log from an earlier one, which only takes time. If startup fails instead, as with Kafka 0.11.0.0, move the file away: no record is in it.",
-		general: true,
-		logged: texts(
+		Kind:               CauseInLogDirs,
+		Code:               finding.SnapshotSize,
+		Title:              "a producer snapshot can't be loaded",
+		Why:                "A crash or a full disk left a .snapshot file empty or damaged. The broker deletes it and reads the log from an earlier one, which only takes time. If startup fails instead, as with Kafka 0.11.0.0, move the file away: no record is in it.",
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Failed to load producer snapshot from",
 			"SchemaException: Error reading field … logs loading",
 			"SchemaException: Error reading field … readSnapshot",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "the producers' state doesn't match the log",
 		Why: "A producer snapshot or a marker disagrees with the batches in the log. If startup fails because of that, " +
 			"move the partition's .snapshot files away: the broker rebuilds them. A follower can also fetch the partition again.",
-		next: onLogDirs("compare the open transactions with the log", "transactions"),
-		logged: texts(
+		nextCommand: onLogDirs("compare the open transactions with the log", "transactions"),
+		recognisedBy: anyText(
 			"Attempted to complete transaction … which was not started",
 			"Producer state must be empty during log initialization",
 			"UnknownProducerIdException … logs loading",
@@ -43,31 +46,31 @@ var stateReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "leader epochs are out of order",
 		Why:   "The broker corrects its leader-epoch-checkpoint, and continues.",
 		Possible: []Possibility{
 			{Text: "A leader wrote nothing in its epoch, or the topic has an old message format. That is harmless."},
 			{finding.CheckpointEpochOrder, "The file is damaged, or belongs to an earlier topic of this name."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"caused truncation of conflicting entries",
 			"This implies messages have arrived out of order",
 		),
 	},
 	{
-		Kind:  OnDisk,
-		Title: "a coordinator can't load its partition",
-		about: coordinatorFails,
-		Why:   "The groups or transactions of that partition don't work on this broker.",
-		needs: itsException,
+		Kind:             CauseInLogDirs,
+		Title:            "a coordinator can't load its partition",
+		recheckInContext: coordinatorFails,
+		Why:              "The groups or transactions of that partition don't work on this broker.",
+		askUserFor:       theStackTrace,
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A batch of the partition is damaged."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic, so a record can't be decoded."},
 			{Text: "Kafka has a bug, or a newer release wrote the records. If the check of the files finds nothing, restart the broker, and then try a newer release."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Error loading offsets from",
 			"Error loading transactions from transaction log",
 			"Failed to load metadata from",
@@ -85,53 +88,53 @@ var stateReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "a coordinator skips records that it doesn't know",
 		Why:   "The coordinator loads the rest of the partition.",
 		Possible: []Possibility{
 			{Text: "A newer release wrote them, and the broker was downgraded. That is harmless unless groups need that release's features."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
 		},
-		logged: texts("It could be a left over from an aborted upgrade"),
+		recognisedBy: anyText("It could be a left over from an aborted upgrade"),
 	},
 	{
-		Kind:   Routine,
-		Title:  "a coordinator needs a larger buffer to load a batch",
-		Why:    "The coordinator allocates a larger buffer and continues. You don't need to change any setting.",
-		logged: texts("with buffer larger … than configured"),
+		Kind:         Routine,
+		Title:        "a coordinator needs a larger buffer to load a batch",
+		Why:          "The coordinator allocates a larger buffer and continues. You don't need to change any setting.",
+		recognisedBy: anyText("with buffer larger … than configured"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a coordinator has stale state of a partition",
 		Why:   "This broker led the partition before, and didn't unload it. That is a bug in Kafka, and the log is intact. Restart this broker.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Unexpected unload of active group",
 			"as part of loading metadata at epoch",
 			"Unexpected unload of acitve group",
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a coordinator can't write to its partition",
 		Why:   "Groups of that partition can't join or commit. The rest of the line says why.",
 		Possible: []Possibility{
 			{Text: "RecordTooLargeException: the group's assignment exceeds max.message.bytes of __consumer_offsets. Raise it."},
 			{Text: "Too few replicas are in sync, or a log dir is offline. Run kafsck explain on the earlier errors."},
 		},
-		fallback: true,
-		logged: texts(
+		namesOnlyComponent: true,
+		recognisedBy: anyText(
 			"Appending metadata message for group … failed due to",
 			"Failed to append … tombstones to",
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "the transaction topic has a different number of partitions than before",
-		Why:    "Kafka finds a transaction's coordinator by that number. Restart all brokers, so that they agree about it.",
-		logged: texts("Transaction topic number of partitions has changed"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "the transaction topic has a different number of partitions than before",
+		Why:          "Kafka finds a transaction's coordinator by that number. Restart all brokers, so that they agree about it.",
+		recognisedBy: anyText("Transaction topic number of partitions has changed"),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.CoordinatorFails,
 		Title: "a record of a coordinator contradicts the records before it",
 		Why:   "The groups of that partition don't work while this broker leads it.",
@@ -139,17 +142,17 @@ var stateReasons = []Reason{
 			{finding.CoordinatorFails, "Compaction removed a record that a later one needs, or this replica missed tombstones. That is a bug in Kafka: upgrade, or let another replica lead."},
 			{finding.RecordUndecodable, "A client wrote into the internal topic."},
 		},
-		general: true,
-		logged: texts(
+		causeIsInException: true,
+		recognisedBy: anyText(
 			"Replaying record … failed",
 			"Failed to load metadata from … Replaying record",
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the producer state doesn't fit into the heap",
 		Why: "A client creates a new idempotent producer for each message, and the broker remembers them all. Raise -Xmx to start, " +
 			"correct the client, and lower producer.id.expiration.ms.",
-		logged: texts("OutOfMemoryError: Java heap space … ProducerStateManager"),
+		recognisedBy: anyText("OutOfMemoryError: Java heap space … ProducerStateManager"),
 	},
 }

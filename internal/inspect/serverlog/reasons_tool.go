@@ -3,9 +3,12 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // toolReasons are what kafka-dump-log.sh, kafka-storage.sh and kafka-metadata-shell.sh report.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var toolReasons = []Reason{
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds a time index that differs from its log",
 		Why:   "The tool reads every entry of the file, including those that the broker has not used yet.",
 		Possible: []Possibility{
@@ -13,7 +16,7 @@ var toolReasons = []Reason{
 				"That is harmless, and the index timestamp is then 0."},
 			{finding.TimeIndexMismatch, "The time index is damaged."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Found timestamp mismatch in",
 			"Found out of order timestamp in",
 			"Index timestamp:",
@@ -22,33 +25,33 @@ var toolReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds an index that differs from its log",
 		Why:   "The tool expects each entry at the last offset of the batch to which it points.",
 		Possible: []Possibility{
 			{Text: "A follower or the cleaner wrote one entry for several batches, or the index is preallocated and empty. That is harmless."},
 			{finding.IndexOffsetMismatch, "The index is damaged."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Mismatches in :",
 			"Index offset: … log offset:",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh finds a gap between offsets",
 		Why:   "The tool reports every gap, also a legal one.",
 		Possible: []Possibility{
 			{Text: "The topic is compacted. That is harmless."},
 			{finding.RecordsMissing, "Records are missing."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Non-consecutive offsets in",
 			"Non-secutive offsets in",
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Title: "kafka-dump-log.sh stops before the end of a log",
 		Why:   "The rest of the file is not a complete batch.",
 		Possible: []Possibility{
@@ -56,13 +59,13 @@ var toolReasons = []Reason{
 			{finding.LogTornTail, "A crash or a full disk interrupted the last write."},
 			{finding.BatchBadSize, "The size of a batch is damaged, and intact records may follow."},
 		},
-		logged: texts("invalid bytes at the end of"),
+		recognisedBy: anyText("invalid bytes at the end of"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "kafka-dump-log.sh can't use this file or decoder",
 		Why:   "The tool needs the file's original name, and the decoder of its topic. kafsck dump chooses the decoder itself.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Ignoring unknown file",
 			"Failed to decode message … decoder",
 			"Failed to load decoder class",
@@ -72,43 +75,43 @@ var toolReasons = []Reason{
 		),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "kafka-dump-log.sh doesn't find a file",
 		Why:   "For an index, it needs the segment's .log beside it, and for a .timeindex its .index too. Old releases also cut the path at its first dot. kafsck dump has neither limit.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Exception … (No such file or directory) … DumpLogSegments",
 			"NoSuchFileException … thread \"main\" … DumpLogSegments",
 			"Invalid max index size: -1 … DumpLogSegments",
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "kafka-metadata-shell.sh can't use this file",
-		Why:    "The tool needs a finished snapshot or segment, and fails at the active one. kafsck cluster and kafsck dump read both.",
-		logged: texts("NonWritableChannelException … SnapshotFileReader"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "kafka-metadata-shell.sh can't use this file",
+		Why:          "The tool needs a finished snapshot or segment, and fails at the active one. kafsck cluster and kafsck dump read both.",
+		recognisedBy: anyText("NonWritableChannelException … SnapshotFileReader"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "kafka-storage.sh needs to know the quorum",
 		Why: "For a new disk or a new controller of an existing cluster, add --no-initial-controllers. " +
 			"Use --standalone or --initial-controllers only to create a new cluster.",
-		beforeStart: true,
-		logged:      texts("you must specify one of the following: --standalone"),
+		brokerMayStillStart: true,
+		recognisedBy:        anyText("you must specify one of the following: --standalone"),
 	},
 	{
 		Kind:  Routine,
 		Title: "kafka-storage.sh found a formatted log dir",
 		Why: "Container images try to format at every startup and then continue, so look for a later error. In your own script, " +
 			"add --ignore-formatted to format only the others. Don't delete meta.properties.",
-		logged: texts("is already formatted", "log directories are already formatted"),
+		recognisedBy: anyText("is already formatted", "log directories are already formatted"),
 	},
 	{
-		Kind:        Elsewhere,
-		Title:       "kafka-storage.sh refuses its arguments",
-		Why:         "The tool has formatted nothing. Correct what the message names. All nodes need the same cluster id; kafka-storage.sh random-uuid makes one for a new cluster. Write an id that begins with a dash as --cluster-id=ID.",
-		general:     true,
-		beforeStart: true,
-		logged: []finding.Message{
+		Kind:                CauseOutsideLogDirs,
+		Title:               "kafka-storage.sh refuses its arguments",
+		Why:                 "The tool has formatted nothing. Correct what the message names. All nodes need the same cluster id; kafka-storage.sh random-uuid makes one for a new cluster. Write an id that begins with a dash as --cluster-id=ID.",
+		causeIsInException:  true,
+		brokerMayStillStart: true,
+		recognisedBy: []finding.Message{
 			{Exception: "FormatterException"},
 			{Text: "does not appear to be a valid UUID"},
 			{Text: "is too long to be decoded as a base64 UUID"},
@@ -132,7 +135,7 @@ var toolReasons = []Reason{
 		},
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.LogDirUnformatted,
 		Title: "kafka-storage.sh info finds a problem in the log dirs",
 		Why:   "Don't format a disk that had partitions.",
@@ -141,7 +144,7 @@ var toolReasons = []Reason{
 			{finding.MetaPropertiesConflict, "The log dirs belong to different nodes or clusters."},
 			{finding.ModeMismatch, "The configuration is for KRaft and the log dirs are for ZooKeeper, or the reverse."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"is not formatted.",
 			"Metadata for … was … but other directories featured",
 			"The kafka configuration file appears to be for … but the directories are formatted for",
@@ -149,7 +152,7 @@ var toolReasons = []Reason{
 		),
 	},
 	{
-		Kind:  OnDisk,
+		Kind:  CauseInLogDirs,
 		Code:  finding.OwnerMismatch,
 		Title: "kafka-storage.sh can't write into a log dir",
 		Why:   "The message names the file, and often leaves out the system's reason.",
@@ -157,54 +160,54 @@ var toolReasons = []Reason{
 			{finding.OwnerMismatch, "The volume belongs to root. " + giveVolume},
 			{Text: "The disk is full or read-only."},
 		},
-		general:     true,
-		next:        showOwner,
-		beforeStart: true,
-		logged: texts(
+		causeIsInException:  true,
+		nextCommand:         showOwner,
+		brokerMayStillStart: true,
+		recognisedBy: anyText(
 			"Error while writing meta.properties file … bootstrap.checkpoint.tmp",
 			"Error while writing meta.properties file … __cluster_metadata-0",
 		),
 	},
 	{
-		Kind:   OnDisk,
-		Code:   finding.BatchCRCMismatch,
-		Title:  "kafka-dump-log.sh finds a batch with a wrong checksum",
-		Why:    "The batch has changed on the disk since it was written. Another replica may have it intact.",
-		logged: texts("isvalid: false"),
+		Kind:         CauseInLogDirs,
+		Code:         finding.BatchCRCMismatch,
+		Title:        "kafka-dump-log.sh finds a batch with a wrong checksum",
+		Why:          "The batch has changed on the disk since it was written. Another replica may have it intact.",
+		recognisedBy: anyText("isvalid: false"),
 	},
 	{
-		Kind:   Routine,
-		Title:  "kafka-dump-log.sh finds an index without entries",
-		Why:    "That is normal for a segment with less than index.interval.bytes of records.",
-		logged: texts(".index is empty."),
+		Kind:         Routine,
+		Title:        "kafka-dump-log.sh finds an index without entries",
+		Why:          "That is normal for a segment with less than index.interval.bytes of records.",
+		recognisedBy: anyText(".index is empty."),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "kafka-dump-log.sh isn't allowed to open a file",
 		Why:   "The tool opens indexes, and in old releases logs, for writing. Run it as the broker's user or on a copy; don't change the owner of a log dir for it. kafsck dump only reads.",
-		logged: texts(
+		recognisedBy: anyText(
 			"(Permission denied) … Exception … DumpLogSegments",
 			"AccessDeniedException … Exception … DumpLogSegments",
 			"Read-only file system … Exception … DumpLogSegments",
 		),
 	},
 	{
-		Kind:        Elsewhere,
-		Title:       "kafka-storage.sh gets no cluster id",
-		Why:         "The tool has formatted nothing. The variable with the id is empty, or the id begins with a dash: write --cluster-id=ID.",
-		beforeStart: true,
-		logged:      texts("argument --cluster-id"),
+		Kind:                CauseOutsideLogDirs,
+		Title:               "kafka-storage.sh gets no cluster id",
+		Why:                 "The tool has formatted nothing. The variable with the id is empty, or the id begins with a dash: write --cluster-id=ID.",
+		brokerMayStillStart: true,
+		recognisedBy:        anyText("argument --cluster-id"),
 	},
 }
 
 var dumpFailed = Reason{
-	Kind:  OnDisk,
+	Kind:  CauseInLogDirs,
 	Title: "kafka-dump-log.sh can't decode a record",
 	Why:   "The tool stops at that record. kafsck dump chooses the decoder itself, and continues after damage.",
 	Possible: []Possibility{
 		{Text: "The decoder is for another topic, or the tool is older than the broker that wrote the file. In that case, the check of the files finds nothing."},
 		{finding.BatchCRCMismatch, "The segment is damaged."},
 	},
-	fallback: true,
-	logged:   texts("Exception … DumpLogSegments"),
+	namesOnlyComponent: true,
+	recognisedBy:       anyText("Exception … DumpLogSegments"),
 }

@@ -3,12 +3,15 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // zooKeeperReasons are about a cluster that keeps its metadata in ZooKeeper.
+//
+// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry.
 var zooKeeperReasons = []Reason{
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the broker can't reach ZooKeeper",
 		Why:   "Check zookeeper.connect, that its names resolve, and that a majority of the ensemble is running. If ZooKeeper is down, read its log.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "ZooKeeperClientTimeoutException", Text: "Timed out waiting for connection while in state"},
 			{Exception: "ZkTimeoutException", Text: "Unable to connect to zookeeper"},
 			{Text: "KeeperErrorCode = ConnectionLoss"},
@@ -21,10 +24,10 @@ var zooKeeperReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "the broker lost its session with ZooKeeper",
 		Why:   "A long garbage collection, a slow disk of ZooKeeper or the network kept it silent for zookeeper.session.timeout.ms. It registers again. If an old release then keeps logging that its zkVersion differs, restart that broker.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "SessionExpiredException"},
 			{Text: "Cached zkVersion"},
 			{Text: "Client session timed out, have not heard from server"},
@@ -34,10 +37,10 @@ var zooKeeperReasons = []Reason{
 		},
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "ZooKeeper and the broker disagree about the login",
 		Why:   "Check the Client section of the JAAS file, zookeeper.set.acl, and the ACLs of the path. If ZooKeeper needs no login, the broker continues; zookeeper.sasl.client=false silences it.",
-		logged: []finding.Message{
+		recognisedBy: []finding.Message{
 			{Exception: "NoAuthException"},
 			{Text: "KeeperErrorCode = NoAuth"},
 			{Text: "KeeperErrorCode = AuthFailed"},
@@ -47,51 +50,51 @@ var zooKeeperReasons = []Reason{
 		},
 	},
 	{
-		Kind:    Elsewhere,
-		Title:   "ZooKeeper lacks a path that Kafka expects",
-		Why:     "zookeeper.connect has another chroot than before, the topic or broker is gone, or ZooKeeper has lost its data. In the last case restore it before you start brokers.",
-		general: true,
-		logged: []finding.Message{
+		Kind:               CauseOutsideLogDirs,
+		Title:              "ZooKeeper lacks a path that Kafka expects",
+		Why:                "zookeeper.connect has another chroot than before, the topic or broker is gone, or ZooKeeper has lost its data. In the last case restore it before you start brokers.",
+		causeIsInException: true,
+		recognisedBy: []finding.Message{
 			{Exception: "NoNodeException"},
 			{Text: "KeeperErrorCode = NoNode"},
 		},
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "a path exists in ZooKeeper already",
-		Why:    "Brokers and tools try to create their paths each time, so that is most often harmless. If the program fails, another one has made the same change, or is still making it.",
-		logged: texts("KeeperErrorCode = NodeExists for /"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "a path exists in ZooKeeper already",
+		Why:          "Brokers and tools try to create their paths each time, so that is most often harmless. If the program fails, another one has made the same change, or is still making it.",
+		recognisedBy: anyText("KeeperErrorCode = NodeExists for /"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "a response from ZooKeeper is too large",
 		Why:   "Raise jute.maxbuffer on the brokers and on ZooKeeper. If the length is absurd, the port isn't ZooKeeper's, or only one side speaks TLS.",
-		logged: texts(
+		recognisedBy: anyText(
 			"Packet len … is out of range",
 			"Unreasonable length",
 		),
 	},
 	{
-		Kind:   Elsewhere,
-		Title:  "ZooKeeper's disk is slow",
-		Why:    "Brokers then lose their sessions. Give dataLogDir a disk of its own.",
-		logged: texts("fsync-ing the write ahead log"),
+		Kind:         CauseOutsideLogDirs,
+		Title:        "ZooKeeper's disk is slow",
+		Why:          "Brokers then lose their sessions. Give dataLogDir a disk of its own.",
+		recognisedBy: anyText("fsync-ing the write ahead log"),
 	},
 	{
-		Kind:   Routine,
-		Title:  "the broker's login at ZooKeeper failed",
-		Why:    "The broker continues without a login. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
-		logged: texts("] Auth failed"),
+		Kind:         Routine,
+		Title:        "the broker's login at ZooKeeper failed",
+		Why:          "The broker continues without a login. If ZooKeeper needs a login, correct the Client section of the JAAS file. Otherwise set zookeeper.sasl.client=false.",
+		recognisedBy: anyText("] Auth failed"),
 	},
 	{
-		Kind:  Elsewhere,
+		Kind:  CauseOutsideLogDirs,
 		Title: "ZooKeeper can't read a record of its own files",
 		Why:   "These are not Kafka's files. Copy dataDir before you change it. If a majority of the ensemble is running, this member can fetch their data again.",
 		Possible: []Possibility{
 			{Text: "A crash, a full disk or a network file system damaged the newest log or snapshot in version-2."},
 			{Text: "The length is a few million: a transaction exceeds jute.maxbuffer. Raise it."},
 		},
-		logged: texts(
+		recognisedBy: anyText(
 			"Unreasonable length … zookeeper.server.persistence.",
 			"CRC check failed … zookeeper.server.persistence.",
 		),

@@ -37,8 +37,8 @@ type Cause struct {
 // Diagnosis is what a log says.
 type Diagnosis struct {
 	Lines int64
-	// Causes begins with the most likely cause. An Echo, which is only the consequence of an earlier error,
-	// is listed only if it ranks first.
+	// Causes begins with the most likely cause. A message that is only the result of an earlier error is left out,
+	// unless it ranks first.
 	Causes []*Cause
 }
 
@@ -86,7 +86,8 @@ func (h *history) add(e *entry) {
 		h.beginRun() // these are the first lines that a starting broker logs
 		return
 	case has(e.text, "Kafka Server started"), has(e.text, "[KafkaServer id=") && has(e.text, "] started"):
-		h.started, h.up = h.run, true
+		h.started = h.run
+		h.up = true
 		h.endRecovery()
 		return
 	case has(e.text, "Logs loading complete"), has(e.text, "Loaded ") && has(e.text, " logs in "):
@@ -102,7 +103,7 @@ func (h *history) add(e *entry) {
 // belongs to the new run.
 func (h *history) beginRun() {
 	h.run++
-	if c := h.newest; c != nil && c.beforeStart && !h.up {
+	if c := h.newest; c != nil && c.brokerMayStillStart && !h.up {
 		c.run = h.run
 	} else {
 		h.newest = nil
@@ -140,8 +141,8 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 		c.Line = e.line
 		c.order = h.lines + e.line
 		c.Why = reason.whyWith(innermostException(e.text))
-		c.complete(shown)
-		c.complete(e.text)
+		c.fillPlaceFrom(shown)
+		c.fillPlaceFrom(e.text)
 	}
 	stillFatal := c.fatal && !c.survived
 	c.last = now
@@ -154,7 +155,7 @@ func (e *entry) isAside(reason *Reason) bool {
 	if e.level != levelNone || has(e.text, "Exception") {
 		return false
 	}
-	return reason.fallback || has(e.text, "VM warning:") // a fallback reason only shows which part of Kafka failed
+	return reason.namesOnlyComponent || has(e.text, "VM warning:")
 }
 
 // causeFor returns the cause that a reason has in the current run. It replaces the cause from an
@@ -204,10 +205,10 @@ func (h *history) ranked() []*Cause {
 	var causes []*Cause
 	for i, c := range h.causes {
 		c.Restarted = h.started > c.run
-		if first := h.causes[0]; i == 0 || c.Kind != Echo {
+		if first := h.causes[0]; i == 0 || c.Kind != ResultOfEarlierError {
 			causes = append(causes, c)
 		} else if c.run == first.run && first.LogDir == "" {
-			// An echo isn't listed, but it may name the log dir that the first cause doesn't.
+			// The result of an earlier error isn't listed, but it may name the log dir that the first cause doesn't.
 			first.LogDir = c.LogDir
 			first.MoreLogDirs = c.MoreLogDirs
 		}
@@ -222,7 +223,7 @@ const (
 	rankVague
 	rankSurvived
 	rankWarning
-	rankEcho
+	rankResult
 	rankLastWords
 	rankFixedByBroker
 	rankRoutine
@@ -234,15 +235,15 @@ func (c *Cause) rank() int {
 		return rankRoutine
 	case c.Reason == &lastWords: // a message such as "Exiting Kafka", which gives no cause
 		return rankLastWords
-	case c.Kind == Echo:
-		return rankEcho
+	case c.Kind == ResultOfEarlierError:
+		return rankResult
 	case c.fixedByBroker:
 		return rankFixedByBroker
 	case c.survived && c.level == levelError:
 		return rankSurvived
 	case c.level < levelError:
 		return rankWarning
-	case c.vague() && !c.beforeStart: // beforeStart: a script logged it before it started the broker
+	case c.vague() && !c.brokerMayStillStart:
 		return rankVague
 	case c.fatal:
 		return rankFatal

@@ -111,7 +111,7 @@ func TestNoHeaderHidesItsException(t *testing.T) {
 			continue
 		}
 		log := fmt.Sprintf("ERROR %s\njava.io.IOException: No space left on device\n", p.parts)
-		if got := diagnose(t, log); got.about != diskFull && got.Reason != &otherDiskFull {
+		if got := diagnose(t, log); got.recheckInContext != diskFull && got.Reason != &otherDiskFull {
 			t.Errorf("%s: %s", log, got.Title)
 		}
 	}
@@ -148,7 +148,7 @@ func TestWrappingChangesNoCause(t *testing.T) {
 }
 
 func TestConsoleWrapsWithinAWord(t *testing.T) {
-	if got := diagnose(t, "ERROR java.io.IOException: No space le\nft on device\n"); got.about != diskFull {
+	if got := diagnose(t, "ERROR java.io.IOException: No space le\nft on device\n"); got.recheckInContext != diskFull {
 		t.Error(got.Title)
 	}
 }
@@ -214,7 +214,7 @@ func TestReasonsAreComplete(t *testing.T) {
 		if r.Title == "" || !strings.HasSuffix(r.whyWith(""), ".") || len(r.Possible) == 1 {
 			t.Errorf("incomplete: %+v", r)
 		}
-		if r.Kind == OnDisk && c.Next().IsZero() {
+		if r.Kind == CauseInLogDirs && c.Next().IsZero() {
 			t.Errorf("%s: no command checks it", r.Title)
 		}
 	}

@@ -12,15 +12,15 @@ import (
 type request string
 
 const (
-	itsException   request = "The reason is in the exception that the broker logged after this message, so run kafsck explain on the whole entry, including its stack trace."
-	firstException request = "The first exception in that broker's log says why, so run kafsck explain on the whole log."
+	theStackTrace request = "The reason is in the exception that the broker logged after this message, so run kafsck explain on the whole entry, including its stack trace."
+	theWholeLog   request = "The first exception in that broker's log says why, so run kafsck explain on the whole log."
 )
 
 // whyWith returns the explanation for an entry with this innermost exception, or with none.
 // It asks for an exception only if there is none.
 func (r *Reason) whyWith(exception string) string {
-	rest := string(r.needs)
-	if r.needs != "" && exception != "" {
+	rest := string(r.askUserFor)
+	if r.askUserFor != "" && exception != "" {
 		rest = "The innermost exception is " + exception + ", from which kafsck can't tell more."
 	}
 	return strings.TrimSpace(r.Why + " " + rest)
