@@ -59,7 +59,9 @@ func NewTimeReader(src io.ReaderAt, size, baseOffset int64) *TimeReader {
 }
 
 // Lookup finds the largest timestamp ≤ target among the first entries slots,
-// like TimeIndex.lookup. See [OffsetReader.Lookup] for entries and compared.
+// like TimeIndex.lookup. A broker searches all slots of a closed index, and the
+// used ones of the index that it is writing. Lookup appends the compared slots
+// to compared, which may be nil, and returns that in the result.
 func (r *TimeReader) Lookup(target int64, entries int, compared []int32) (Search[TimeEntry], error) {
 	s, err := r.search(target, entries, largestLower, timestampKey, compared)
 	return r.finish(s, TimeEntry{Timestamp: NoTimestamp, Offset: r.base}, err)

@@ -76,6 +76,10 @@ const (
 // a whole snappy block (at most 22 times its compressed size), or a zstd window
 // (at most 128 MiB, and not more than the frame's blocks can fill).
 //
+// The budget limits the memory and the uncompressed bytes of a whole run of the
+// program. Each payload may expand to a fixed multiple of its size; anything
+// beyond that comes from a spare amount that all payloads share.
+//
 // The zero value is ready to use, with its own budget. A Decompressor must not
 // be used by several goroutines at a time.
 type Decompressor struct {

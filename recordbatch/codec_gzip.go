@@ -49,7 +49,8 @@ func (g *gzipReader) begin(deflate []byte) error {
 		g.deflate = flate.NewReader(&g.in)
 	}
 	r := g.deflate.(flate.Resetter)
-	// A single block that is stored, or has the fixed codes, needs no tables.
+	// A single block that is stored, or has the fixed codes, needs no tables, and so no gzipResetBlock. In its
+	// first byte, bit 0 (last block) is set and bit 2 (own codes) is not.
 	if len(deflate) == 0 || deflate[0]&0b101 != 0b001 {
 		g.in.Reset(gzipResetBlock)
 		if err := r.Reset(&g.in, nil); err != nil {
@@ -80,6 +81,7 @@ func (d *Decompressor) nextGzip(p []byte) (int, error) {
 			return 0, err
 		}
 		d.pos += n
+		// This is a fast path for a member that is a single block with deflate's fixed codes, and fits into p.
 		if n, read, ok := inflateFixed(p, d.src[d.pos:]); ok {
 			d.pos, g.crc, g.size = d.pos+read, crc32.ChecksumIEEE(p[:n]), uint32(n)
 			return n, d.gzipTrailer()

@@ -78,7 +78,7 @@ func (d *Decompressor) zstdHeader(f *zstdFrame) (int, error) {
 		f.hasContent = true
 		f.content = littleEndian(b[n : n+contentSize])
 		if contentSize == 2 {
-			f.content += 256
+			f.content += 256 // the format stores a size of two bytes minus 256
 		}
 		n += contentSize
 	}

@@ -31,6 +31,7 @@ func (d *Decoder) resetLegacy() {
 	if !d.openWrapper() || b.Magic != 1 {
 		return
 	}
+	// The first walk only finds the last inner offset.
 	last, found := int64(0), false
 	var inner Record
 	for d.nextInner(&inner) {
@@ -52,7 +53,8 @@ func (d *Decoder) resetLegacy() {
 		}
 		d.legacy.base = b.Offset - last
 	}
-	d.legacy.rebased = d.legacy.base >= 0
+	d.legacy.rebased = d.legacy.base >= 0 // it is only negative after an overflow
+	// Rewind for the second walk. d.index is the number of the current message, from 0.
 	d.index = -1
 	d.openWrapper()
 }
@@ -121,7 +123,8 @@ func (d *Decoder) nextLegacy() bool {
 
 // nextInner decodes the next entry inside a wrapper. If the series ends inside
 // an entry, Kafka ignores the rest; here it is damage, because nothing writes
-// it.
+// it. d.window has the uncompressed bytes that are still to be decoded, and
+// d.fill(n) extends it to n bytes if there are that many.
 func (d *Decoder) nextInner(r *Record) bool {
 	d.fill(LogOverhead)
 	if d.err != nil || len(d.window) == 0 {
@@ -153,7 +156,7 @@ func (d *Decoder) nextInner(r *Record) bool {
 		d.fail(ErrRecord, "%v", err)
 		return false
 	}
-	if Attributes(message[5]).Codec() != CodecNone {
+	if Attributes(message[5]).Codec() != CodecNone { // the attributes follow the CRC and the magic
 		d.fail(ErrRecord, "a compressed message inside a wrapper")
 		return false
 	}

@@ -6,7 +6,8 @@ import (
 
 // When a batch has a wrong checksum or an impossible length, a scan must know where to continue. This
 // file decides where the damage ends. The result is either the whole batch with an error, or a region:
-// a range of bytes that isn't treated as a batch.
+// a range of bytes that isn't treated as a batch. A header is "plausible" if a broker could have written it,
+// and head is always the raw bytes of a header.
 
 // badChecksum decides whether the length of a batch can be trusted although its
 // checksum is wrong. A damaged length may by chance lead to the start of
@@ -78,6 +79,7 @@ func (insp *inspector) logContinuesAfter(b *Batch) (bool, error) {
 	if hasNextOffset := next.Size > 0 && next.Offset == b.LastOffset()+1; hasNextOffset || insp.image {
 		return hasNextOffset, err
 	}
+	// Size is 0 if there is no plausible header. The offsets of one segment differ by less than 2³¹.
 	if err != nil || next.Size == 0 || next.Offset <= b.Offset || next.Offset-b.Offset >= 1<<31 {
 		return false, err
 	}
@@ -160,11 +162,13 @@ func looksLikeHeader(b *Batch, head []byte) bool {
 		probe.Size = LogOverhead + minLengthV2
 		return plausible(&probe, head)
 	}
+	// A v0 or v1 header has few fields to test, so an absurdly large offset counts against it too.
 	return (b.Magic == 0 || b.Magic == 1) && b.Offset >= 0 &&
 		b.Attributes&^(codecMask|logAppendTimeBit) == 0 && b.Codec() <= CodecLZ4 && b.Offset < 1<<56
 }
 
-// checksumMatchesAsV2 reports whether the entry has the checksum of a v2 batch.
+// checksumMatchesAsV2 reports whether the entry has the checksum of a v2 batch (in bytes 17 to 20), although its magic
+// isn't 2. Then only the magic is damaged, and b gets that checksum.
 func (insp *inspector) checksumMatchesAsV2(b *Batch, head []byte) (bool, error) {
 	if b.Size < HeaderSize || len(head) < HeaderSize || b.Magic == 2 {
 		return false, nil

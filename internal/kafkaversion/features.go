@@ -69,7 +69,7 @@ func Features(levels map[string]int16) (features []Feature) {
 func (f Feature) String() string { return fmt.Sprintf("%s %d", f.Name, f.Level) }
 
 // Readers returns the releases that can run with this level of the feature. For a name or a level
-// that no known release has, these are all releases after Latest.
+// that no known release has, these are all releases after Latest, the newest one that kafsck knows.
 func (f Feature) Readers() Range {
 	steps := featureSteps[f.Name]
 	if f.Name == MetadataVersion && f.Level < steps[0].level {

@@ -36,7 +36,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.in.logDir = r.Link, r.logDir
-	return p, l.fs.Listed(r.Path, err)
+	return p, l.fs.Listed(r.Path, err) // Listed turns "does not exist" into a GoneError while a broker runs
 }
 
 // Outline is Open for a caller that already has the names of the partition's files. It doesn't
@@ -54,7 +54,7 @@ func (r PartitionRef) Outline(names []string) *Partition {
 // Dir is the listing of a log directory (one of a broker's log.dirs).
 type Dir struct {
 	Path string
-	// Partitions are sorted by topic, partition number, marker and name.
+	// Partitions are sorted by topic, partition number, marker (-delete, -future or -stray) and name.
 	Partitions []PartitionRef
 	// UnknownDirs are directories that aren't named like a partition. Each of them keeps a broker
 	// from using the log directory.
@@ -70,7 +70,7 @@ type Dir struct {
 	CleanShutdown  *Entry
 	Lock           *Entry
 	Bootstrap      *Entry  // bootstrap.checkpoint
-	Leftovers      []Entry // files with a suffix
+	Leftovers      []Entry // files with a suffix such as .tmp
 	Other          []Entry // files that a broker ignores here
 
 	Issues []Issue

@@ -21,9 +21,9 @@ const MidWrite = "a broker is running: it may be writing to the end of the file,
 // broker's unfinished write. If in doubt, it rereads the log for up to a second.
 type watcher struct {
 	fs         *FS
-	noBrokerIn string // a partition directory without a running broker
-	lastReread string // the last log that was read again
-	patience   patience
+	noBrokerIn string   // a partition directory without a running broker
+	lastReread string   // the last log that was read again
+	patience   patience // retries a test with Until, for one second in total over all calls
 }
 
 // Excuse lowers a finding about a log of the partition to info if a running broker
@@ -66,7 +66,7 @@ func (w *watcher) excuse(f *finding.Finding) {
 		w.noBrokerIn = dir
 	case f.Code.IsTail() && w.isNewest(f.File):
 		f.Severity = finding.Info
-		f.Broker = MidWrite
+		f.Broker = MidWrite // the finding's text about what a broker does
 	default:
 		w.excuseIfIntactNow(f)
 	}
@@ -75,7 +75,7 @@ func (w *watcher) excuse(f *finding.Finding) {
 // isNewest reports whether a log belongs to the newest segment of its directory.
 func (w *watcher) isNewest(log string) bool {
 	p, err := w.fs.Partition(filepath.Dir(log))
-	return err == nil && p.Next(ParseName(filepath.Base(log)).BaseOffset) < 0
+	return err == nil && p.Next(ParseName(filepath.Base(log)).BaseOffset) < 0 // no segment follows it
 }
 
 // excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding

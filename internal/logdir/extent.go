@@ -21,6 +21,8 @@ func (p *Partition) FirstBase() (first int64) {
 // End returns the offset after the last intact batch. It reads the newest log from the
 // last entry of its index on.
 func (v *View) End() (end int64, err error) {
+	// The largest offset makes the scan skip as much as it can. Begin is called for the log that is read, so that an
+	// empty log ends at its base offset. Damaged batches are skipped.
 	for b, err := range v.Batches(ScanOptions{From: math.MaxInt64, Begin: func(log *Entry) { end = log.File.BaseOffset }}) {
 		if err == nil {
 			end = b.LastOffset() + 1

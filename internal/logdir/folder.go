@@ -28,7 +28,7 @@ type folder struct {
 	held    map[string]*File // the files that view keeps open, by path
 
 	watch   sync.Mutex
-	watcher watcher
+	watcher watcher // tells a running broker's unfinished writes from damage; guarded by watch
 }
 
 func newFolder(fsys *FS) *folder { return &folder{fs: fsys, watcher: watcher{fs: fsys}} }
@@ -43,7 +43,8 @@ func (f *folder) orNew() *folder {
 }
 
 // heldFiles is the number of files that all views of the process hold open. Beyond
-// maxHeldFiles, a file is opened each time it is read.
+// maxHeldFiles, which leaves more than half of the process's limit for other uses, a
+// file is opened each time it is read.
 var (
 	heldFiles    atomic.Int64
 	maxHeldFiles = min(4096, readonly.MostOpen()/2-32)

@@ -91,7 +91,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l.ofRedpanda() {
+	if l.ofRedpanda() { // Redpanda speaks Kafka's protocol, but has its own file formats
 		return nil, fmt.Errorf("%s: %w: it %w", path, ErrNotKafka, errRedpanda)
 	}
 	switch kindOfDir(path, &l) {
@@ -102,10 +102,10 @@ func (fsys *FS) Open(path string) (*Target, error) {
 		if link, err := os.Readlink(fsys.Actual(path)); err == nil {
 			p.Link = link
 		}
-		p.followLink()
+		p.followLink() // if path is a link, find the name and the log directory that the broker sees
 		return &Target{Path: path, Partition: p}, nil
 	}
-	if err := l.asEmpty(path); err != nil {
+	if err := l.asEmpty(path); err != nil { // a practically empty directory gets an error of its own
 		return nil, err
 	}
 	if baseName(path) == RemoteIndexCacheDir {
@@ -134,7 +134,7 @@ func (fsys *FS) OpenLog(path string) (*Target, error) {
 
 // entryOf returns an Entry for a file that was found by its path, not by listing its directory.
 func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
-	name := baseName(fsys.Actual(path))
+	name := baseName(fsys.Actual(path)) // Actual only differs for a file that was unpacked
 	e := &Entry{Name: name, Path: path, File: ParseName(name), Size: info.Size(), ModTime: info.ModTime(), Sparse: StatOnDisk(info).Bytes < info.Size(),
 		Stored: min(info.Size(), StatOnDisk(info).Bytes), in: newFolder(fsys)}
 	if link, err := os.Readlink(fsys.Actual(path)); err == nil {

@@ -23,8 +23,8 @@ func realPath(path string) string {
 // identity returns a string that is the same for all paths that lead to a file or directory, even
 // through a bind mount. It is "" if there is none.
 func (fsys *FS) identity(path string) string {
-	at := realPath(fsys.Actual(path))
-	if fsys == nil {
+	at := realPath(fsys.Actual(path)) // for a path in an archive, Actual returns that of its unpacked copy
+	if fsys == nil {                  // a nil FS is valid, but has no cache of identities
 		return at
 	}
 	return fsys.identities.get(at, func() string {

@@ -126,6 +126,7 @@ func (e *Editor) do(operation, path string, write func() error) (err error) {
 	return nil
 }
 
+// sync calls the given function. A test that injects faults only observes the step, and skips the real sync.
 func (e *Editor) sync(path string, sync func() error) error {
 	if e.fault != nil {
 		sync = func() error { return nil }

@@ -4,8 +4,8 @@ package place
 
 import "os"
 
-// flushAll does nothing: syncing each file is enough.
+// flushAll only writes the whole file system to disk on Linux. That is an optimisation: syncing each file is enough.
 func flushAll(*os.File) {}
 
-// flush does nothing: the kernel starts by itself.
+// flush only starts writing a range of a file early on Linux. Other kernels choose the time themselves.
 func flush(*os.File, int64, int64) {}

@@ -97,7 +97,8 @@ func (r rooted) holdLock() (*brokerlock.Lock, error) {
 }
 
 // createLock creates .lock in a log directory, and reports whether it did. A killed
-// run leaves the file, so it only gets its name once the broker can open it.
+// run leaves the file, so it only gets its name once the broker can open it. For that,
+// it gets the owner and the permissions of one of the broker's files, the model.
 func (r rooted) createLock() bool {
 	model, ok := r.findBrokerFile()
 	if !ok || runtime.GOOS == "windows" { // kafsck takes no lock on Windows
@@ -106,7 +107,7 @@ func (r rooted) createLock() bool {
 	model.Mode |= 0o600
 	create := func(name string) error {
 		f, err := r.create(name, exactAccess(model))
-		if errors.Is(err, ErrRefused) {
+		if errors.Is(err, ErrRefused) { // this user can't give the file the model's access
 			f, err = r.create(name, ownAccess(0o666)) // everybody may open it, which is harmless for an empty file
 		}
 		if err != nil {
@@ -131,6 +132,7 @@ func (r rooted) createLock() bool {
 // meta.properties often belong to root.
 func (r rooted) findBrokerFile() (Node, bool) {
 	for _, kind := range logdir.Kinds() {
+		// bootstrap.checkpoint is written by the tool that formats the directory, not by the broker.
 		if !kind.About().InLogDir || kind == logdir.KindBootstrapCheckpoint {
 			continue
 		}

@@ -14,5 +14,6 @@ func IsMountPoint(dir string) bool {
 	if mounted, known := isMountRoot(dir); known {
 		return mounted
 	}
+	// The kernel can't tell, so check whether the parent is on another file system.
 	return !new(Meter).SameDisk(dir, filepath.Join(dir, ".."))
 }

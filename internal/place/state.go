@@ -8,8 +8,10 @@ import (
 )
 
 // OpenState opens or creates a directory in which a command keeps data between its
-// runs. It fails if another run has it open.
+// runs. It fails if another run has it open, or if it overlaps the sources, the paths
+// that the command reads.
 func OpenState(path string, sources ...string) (*Dir, error) {
+	// Resume keeps the files of earlier runs. Own lets the command replace any file that isn't named like a broker's.
 	return Open(path, Options{Sources: sources, Resume: true, Own: func(name string) bool {
 		return logdir.ParseName(name).Kind == logdir.KindUnknown
 	}})
@@ -29,6 +31,7 @@ func (d *Dir) WriteFile(name string, content []byte, mode fs.FileMode) error {
 	case !old.Mode().IsRegular():
 		return refuse(d.Path(name), "it is not a regular file")
 	}
+	// A set writes its files under temporary names, and Commit renames them. Its first folder is d itself.
 	s := d.begin(ownAccess(mode))
 	f, err := s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
 	if err == nil {

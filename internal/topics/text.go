@@ -53,6 +53,8 @@ func (d *Decoded) AppendPayload(dst []byte) ([]byte, bool) {
 
 func (t Topic) unkeyed() bool { return t == ClusterMetadata || t == RemoteLogMetadata }
 
+// appendMetadata appends a record of __cluster_metadata. d.printed is the value if the dump tool can read it, which
+// may be so even if d.Err is set, for example for an unknown version.
 func (d *Decoded) appendMetadata(dst []byte) []byte {
 	if d.printed == nil {
 		return d.appendError(dst, "Error at ")

@@ -11,7 +11,7 @@ type Damage struct {
 	Name string
 	File string // suffix of the file it is for, such as ".log"
 
-	// Apply returns a damaged copy of data, and what to expect of it. layout
+	// Apply returns a damaged copy of data, and what to expect of it. seg
 	// describes the intact log, even if data is an index.
 	Apply func(data []byte, seg *Layout) (out []byte, what Expect)
 }
@@ -76,8 +76,8 @@ type edit struct {
 	removed  int64
 	inserted []byte
 
-	at    int64    // see Expect; 0 is the start of the damaged batch
-	batch int      // see Expect, for a batch that is among the kept ones
+	at    int64    // the position that a checker has to report; 0 means the start of the damaged batch
+	batch int      // the index of the batch at fault, if it is among the kept ones
 	kept  []Intact // batches that were in the removed bytes and are in the inserted ones
 }
 

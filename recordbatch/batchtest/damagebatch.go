@@ -7,7 +7,8 @@ import (
 
 // A Damage is a way to corrupt a test log, with the codes of the findings that a check may report for it. Each one
 // here is an edit, which replaces a range of bytes. If an edit writes valid batches, kept lists their indexes and new
-// positions, and batch and at are the index and the position of the batch at fault.
+// positions, and batch and at are the index and the position of the batch at fault. A Layout lists the batches of the
+// intact log, and which.in returns the index and the description (Content) of the one to damage.
 
 // Noise returns n random bytes, the same for the same seed.
 func Noise(seed uint64, n int) []byte {

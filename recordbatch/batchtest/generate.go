@@ -15,7 +15,7 @@ func Generate(seed uint64, p Profile) *Segment {
 // each of the profile's size. Transactions continue from one to the next.
 func GeneratePartition(seed uint64, p Profile, segments int) *Partition {
 	g := &generator{r: rand.New(rand.NewPCG(seed, 0x6b6166736b)), p: p, epoch: p.LeaderEpoch, next: p.BaseOffset}
-	if p.BaseOffset < 0 {
+	if p.BaseOffset < 0 { // choose one, often near the limits of an int32, a float64 or an int64
 		g.next = pick(g.r, []int64{0, 0, int64(g.r.IntN(1e6)), 1<<31 - 5, 1<<53 + 1, 1 << 62})
 	}
 	g.now = 1_600_000_000_000 + g.r.Int64N(1e11)
@@ -42,12 +42,12 @@ type generator struct {
 	r           *rand.Rand
 	p           Profile
 	seg         *Segment
-	next        int64 // offset
-	now         int64 // timestamp
-	epoch       int32 // of the partition's leader
-	coordinator int32 // epoch of the transaction coordinator
-	producers   []*producer
-	txns        []*producer
+	next        int64       // offset
+	now         int64       // timestamp
+	epoch       int32       // of the partition's leader
+	coordinator int32       // epoch of the transaction coordinator
+	producers   []*producer // idempotent, without transactions
+	txns        []*producer // transactional
 }
 
 // producer is an idempotent or transactional producer.
@@ -58,7 +58,8 @@ type producer struct {
 	open     bool // has an open transaction
 }
 
-// bumpEpoch raises the producer epoch, which restarts the sequence at 0.
+// bumpEpoch raises the producer epoch, which restarts the sequence at 0. As in Kafka, a producer's epoch stays
+// below MaxInt16.
 func (p *producer) bumpEpoch() {
 	if p.epoch < math.MaxInt16-1 {
 		p.epoch++

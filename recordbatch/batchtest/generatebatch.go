@@ -3,7 +3,8 @@ package batchtest
 import "fmt"
 
 // This file generates the random batches and records of a test segment. g.p is the profile of features to use, in
-// which Odd allows legal content that few clients write. chance(g.r, n) is true once in n times, on average.
+// which Odd allows legal content that few clients write, and Huge is the size in bytes of a rare huge value.
+// chance(g.r, n) is true once in n times, on average.
 
 // batch returns a v2 batch of n records at the next offset.
 func (g *generator) batch(n int) Batch {
@@ -138,6 +139,7 @@ func (g *generator) compacted(b Batch) Batch {
 		for _, r := range kept {
 			b.MaxTimestamp = max(b.MaxTimestamp, b.BaseTimestamp+r.TimestampDelta)
 		}
+		// A delete horizon changes the timestamp deltas, which is impossible in a record that is already encoded (Raw).
 		if chance(g.r, 3) && b.BaseTimestamp >= 0 && b.Records[0].Raw == nil {
 			b = b.WithDeleteHorizon(g.now + 86_400_000)
 		}
@@ -149,7 +151,7 @@ func (g *generator) compacted(b Batch) Batch {
 func (g *generator) legacy(magic int8) {
 	codec := pick(g.r, g.p.Codecs)
 	logAppendTime := magic == 1 && g.p.LogAppendTime && chance(g.r, 4)
-	if codec == None || codec == Zstd {
+	if codec == None || codec == Zstd { // zstd exists only in v2
 		m := g.message(magic)
 		if logAppendTime {
 			m.Attributes |= AttrLogAppendTime

@@ -6,11 +6,13 @@ import (
 )
 
 // HostileDamages replace a data batch with one whose checksum is right and
-// whose content makes false claims. They are for the same segments as
-// [LogDamages].
+// whose content is malformed, for example with false lengths or counts. The
+// segment needs at least eight uncompressed v2 data batches of two or more
+// records. Each damage lists the finding codes with which a checker may report it.
 func HostileDamages() []Damage {
 	const malformed, decompress, limit = "record-malformed", "batch-decompress-failed", "batch-decompress-limit"
 	const count, trailing, lastOffset = "batch-count-mismatch", "batch-trailing-bytes", "batch-last-offset-mismatch"
+	// RawRecords replaces the records of a batch before compression, and Payload replaces them as they are stored.
 	raw := func(name string, records []byte, codes ...string) Damage {
 		return hostile(name, func(b Batch) Batch { b.RawRecords = records; return b }, codes...)
 	}
@@ -59,7 +61,7 @@ func HostileDamages() []Damage {
 			return b.WithAttributes(AttrControl|AttrTransactional).WithProducer(5, 0, -1)
 		}, "control-malformed"),
 	}
-	for _, codec := range Codecs[1:] {
+	for _, codec := range Codecs[1:] { // all but None
 		damages = append(damages,
 			hostile(codec.String()+" of noise", func(b Batch) Batch {
 				b.Payload = Noise(uint64(codec), 300)
@@ -100,8 +102,8 @@ func BombDamages(n int64) []Damage {
 	)
 }
 
-// hostile replaces a batch with one at the same offset that has one record at
-// first.
+// hostile replaces a batch in the middle of the log (targetBatch). It builds a valid
+// batch of one empty record at the same offset, and passes it through change.
 func hostile(name string, change func(Batch) Batch, codes ...string) Damage {
 	return ReplaceBatch(name, targetBatch, func(c *Content) Entry {
 		return change(NewBatch(c.BaseOffset, c.BaseTimestamp, Record{}).WithEpoch(c.LeaderEpoch))

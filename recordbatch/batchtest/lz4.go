@@ -34,6 +34,8 @@ func (o Compression) appendLz4(dst, data []byte) []byte {
 	return dst
 }
 
+// lz4BlockSize returns the largest size of a block, which the descriptor gives as an id from 4 (64 KiB, the default)
+// to 7 (4 MiB).
 func (o Compression) lz4BlockSize() int {
 	if o.Lz4BlockID == 0 {
 		return 64 << 10
@@ -65,7 +67,7 @@ func (o Compression) appendLz4Header(dst []byte, size int) []byte {
 		dst = le.AppendUint64(dst, uint64(size))
 	}
 	checked := dst[start+len(lz4Magic):]
-	if o.Lz4BrokenChecksum {
+	if o.Lz4BrokenChecksum { // clients of message format v0 wrongly included the magic
 		checked = dst[start:]
 	}
 	return append(dst, byte(xxh32(checked)>>8))
@@ -73,7 +75,7 @@ func (o Compression) appendLz4Header(dst []byte, size int) []byte {
 
 func (o Compression) appendLz4Block(dst, data []byte) []byte {
 	block, word := data, uint32(len(data))|1<<31
-	if !o.Stored {
+	if !o.Stored { // a stored block is one that isn't compressed
 		buf := make([]byte, lz4.CompressBlockBound(len(data)))
 		var c lz4.Compressor // a new one, so that the result depends only on the data
 		n, err := c.CompressBlock(data, buf)

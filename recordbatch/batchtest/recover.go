@@ -5,8 +5,9 @@ import "hash/crc32"
 // ValidBytes returns how much of a log Kafka's LogSegment.recover keeps,
 // judging only by lengths and checksums. It walks from batch to batch
 // (FileLogInputStream) and stops at the first one whose checksum is wrong,
-// whose size is below 14, or which is cut by the end of the file. Offsets,
-// counts and contents don't matter, nor does a magic above 2.
+// whose size is below 14 (the smallest v0 message), or which is cut by the end
+// of the file. Offsets, counts and contents don't matter, nor does a magic
+// above 2.
 //
 // Recovery may stop earlier if offsets decrease or leave the segment's range,
 // or if a control record is malformed.

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// Switch is what the output says about a boolean setting of a topic. Kafka prints the settings that
-// somebody has set, whether for the topic or for the broker that answers.
+// Switch is what the output of `kafka-topics.sh --describe` says about a boolean setting of a topic. In the summary,
+// the first line about a topic, Kafka prints the settings that somebody has set, whether for the topic or for the
+// broker that answers.
 type Switch uint8
 
 // The states of a switch.

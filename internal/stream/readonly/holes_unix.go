@@ -25,7 +25,7 @@ func Stored(info fs.FileInfo) int64 {
 }
 
 // seekData looks for the next data from position on. ended reports that there is
-// none up to the end of the file.
+// none up to the end of the file. known is false if the file system can't tell.
 func seekData(f *os.File, position int64) (next int64, ended, known bool) {
 	next, err := f.Seek(position, unix.SEEK_DATA) // other reads use explicit positions, so seeking is safe
 	if errors.Is(err, unix.ENXIO) {

@@ -16,9 +16,9 @@ import (
 
 // logReplay applies the log from an offset on, and checks the whole log.
 type logReplay struct {
-	*loader
-	state replay
-	from  int64 // first offset to apply
+	*loader // has the result, and last, the last offset to apply
+	state   replay
+	from    int64 // first offset to apply
 
 	file    string
 	segment int64 // base offset of the file
@@ -55,7 +55,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 		},
 		Control: p.control,
 	}}
-	if p.startupOnly {
+	if p.startupOnly { // like a starting node, skip the batches that the checkpoint covers
 		reader.From = p.from
 	}
 	err := reader.Read(ctx, p.view, logs)
@@ -67,7 +67,7 @@ func (p *logReplay) run(ctx context.Context, logs []logdir.Entry) error {
 	}
 	p.result.Records += p.state.records
 	p.result.Skipped += p.state.skipped
-	if p.state.open {
+	if p.state.open { // the log ends within a metadata transaction, whose records were not applied
 		name := ""
 		if p.state.name != nil {
 			name = *p.state.name
@@ -103,7 +103,7 @@ func (p *logReplay) control(b *recordbatch.Batch, r *recordbatch.Record, c recor
 	}
 }
 
-// batch checks the order of batches.
+// batch checks the order of batches. It also advances the result's IntactOffset, up to the first gap.
 func (p *logReplay) batch(b *recordbatch.Batch) {
 	switch base := b.BaseOffset(); {
 	case base < p.segment:

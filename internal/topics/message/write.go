@@ -48,7 +48,7 @@ type writer struct {
 }
 
 func (w writer) object(dst []byte, v *Value) []byte {
-	tagged := slices.Clone(v.Unknown)
+	tagged := slices.Clone(v.Unknown) // tagged fields that the schema doesn't know are written back
 	for i := range v.Fields {
 		switch f, item := &v.Fields[i], &v.Items[i]; {
 		case !f.In.Has(w.version): // this version doesn't have the field
@@ -82,6 +82,7 @@ func (w writer) field(dst []byte, f *Field, v *Value, tagged bool) []byte {
 		}
 		return dst
 	case f.Kind == Object && f.Nullable.Has(w.version):
+		// A nullable object begins with a byte: 1 if it is present, and otherwise −1, or 0 in a tagged field.
 		switch {
 		case v.Null && tagged:
 			return append(dst, 0)

@@ -77,8 +77,9 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 		return []Source{s}, nil, err
 	}
 	var errs []error
-	var gone error
+	var gone error // about partitions that a running broker has deleted since they were listed
 	for _, ref := range target.Dir.Partitions {
+		// A directory with a marker (-delete, -future or -stray) is not in use.
 		if ref.Dir.Topic != topic.String() || ref.Dir.Marker != logdir.NoMarker {
 			continue
 		}

@@ -49,7 +49,8 @@ type harmless struct {
 	Count int
 }
 
-// Legend names the kinds of ranges; those without a name are not shown.
+// Legend names the kinds of byte ranges in a bar, the picture of a partition's logs. Lost ranges are removed although
+// they are intact, and Cut ones are removed without intact records. Kinds without a name are not shown.
 type Legend struct{ Intact, Damaged, Cut, Lost string }
 
 // Part is a partition, or another path that was checked.
@@ -84,7 +85,7 @@ const (
 	maxNotes     = 2000 // for all parts
 )
 
-// fold counts a harmless note together with similar ones.
+// fold counts a harmless note together with similar ones, and reports whether it did.
 func (i *Incident) fold(n Note) bool {
 	if n.State > Noted {
 		return false
@@ -98,7 +99,8 @@ func (i *Incident) fold(n Note) bool {
 	return true
 }
 
-// Add adds a part, which the incident then owns.
+// Add adds a part, which the incident then owns. The parts of each state are sorted by their records at stake, and
+// those beyond the limit are only counted.
 func (i *Incident) Add(p Part) {
 	p.Notes = slices.DeleteFunc(p.Notes, i.fold)
 	i.counts[p.State]++

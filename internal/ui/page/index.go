@@ -66,7 +66,7 @@ func (s *Segment) ReadIndex(r *indexfile.OffsetReader) error {
 
 // isUsable reports whether a lookup can start at an entry. If ok is set, item i contains its position.
 func (s *Segment) isUsable(e indexfile.OffsetEntry, i int, ok bool) bool {
-	if !ok || e.Position <= 0 {
+	if !ok || e.Position <= 0 { // a broker never indexes the first batch
 		return false
 	}
 	it := &s.batches.items[i]

@@ -8,6 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// functions format values in the HTML templates of the pages. "visible" escapes control characters and invisible ones
+// in untrusted text, and adds no quotation marks.
 var functions = template.FuncMap{
 	"bytes":   text.Size,
 	"number":  text.Number[int64],

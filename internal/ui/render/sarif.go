@@ -33,8 +33,8 @@ type SARIF struct {
 	rules    map[finding.Code]int
 }
 
-// NewSARIF returns a SARIF that writes to w. version is kafsck's version. With baseline, each
-// result has a field for whether it is new.
+// NewSARIF returns a SARIF that writes to w. version is kafsck's version. With baseline, the
+// findings were compared with those of an earlier run, and each result has a field for whether it is new.
 func NewSARIF(w io.Writer, version string, baseline bool) *SARIF {
 	s := &SARIF{lines: lines{w: w}, version: version, baseline: baseline, rules: map[finding.Code]int{}}
 	for i, e := range finding.Explanations() {
@@ -93,7 +93,7 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 		RuleID: string(f.Code), Level: sarifLevel(f.Severity),
 		Message:      sarifText{sentence(f)},
 		Fingerprints: fingerprints(f),
-		Properties:   map[string]any{"broker": f.Broker},
+		Properties:   map[string]any{"broker": f.Broker}, // what a broker does about the finding
 	}
 	if !f.Detail.IsZero() {
 		r.Properties["detail"] = f.Detail
@@ -133,7 +133,8 @@ func (s *SARIF) Finding(f *finding.Finding) error {
 	return s.err
 }
 
-// EndUnit writes nothing.
+// EndUnit is called when the check of a partition or another path is complete. SARIF doesn't group its results, so
+// it writes nothing.
 func (s *SARIF) EndUnit(string, []sanity.LeftOut) error { return s.err }
 
 // Close ends the document with the outcome of the check.
@@ -141,8 +142,8 @@ func (s *SARIF) Close(o Outcome) error {
 	s.open()
 	s.write("],\n\"invocations\":[")
 	s.json(map[string]any{
-		// A run counts as successful even if it found damage, but not if it was interrupted or could not
-		// check everything.
+		// A run counts as successful even if it found damage (exit code 3), but not if it was interrupted or
+		// could not check everything.
 		"executionSuccessful": o.Exit == 0 || o.Exit == 3,
 		"exitCode":            o.Exit,
 		"exitCodeDescription": o.exitMeaning(),

@@ -12,8 +12,8 @@ import (
 
 var errNoList = errors.New("the JSON is no list of schemas")
 
-// Import adds the answer of GET /schemas?deleted=true, or several of its pages one
-// after the other, and returns the number of schemas. It holds one entry at a time.
+// Import adds the schemas of an export: the saved answer of a schema registry to GET /schemas?deleted=true, or several
+// of its pages one after the other. It returns the number of schemas, and holds one entry in memory at a time.
 func (r *Registry) Import(export io.Reader) (n int, err error) {
 	in := &entryReader{r: limit.SchemaExport.Reader(export)}
 	in.entries = json.NewDecoder(in)
@@ -44,7 +44,7 @@ func (r *Registry) importPage(entries *json.Decoder) (n int, err error) {
 		s, before := new(stored), entries.InputOffset()
 		if err = entries.Decode(s); err == nil && s.Text != "" {
 			r.add(s, entries.InputOffset()-before)
-			n, err = n+1, r.Err()
+			n, err = n+1, r.Err() // r.Err is set once the schemas exceed a size limit
 		}
 	}
 	if err == nil {

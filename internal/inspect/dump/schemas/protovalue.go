@@ -59,7 +59,8 @@ func (w *writer) enum(d protoreflect.EnumDescriptor, n protoreflect.EnumNumber) 
 }
 
 // timestamp writes a google.protobuf.Timestamp, the one well-known type that most
-// records have. It reports whether the time is valid.
+// records have, as RFC 3339 text. It writes nothing and returns false if the time
+// is invalid or outside the years 1 to 9999.
 func (w *writer) timestamp(spans []span) bool {
 	var parts [2]uint64 // the fields seconds and nanos, whose indexes are 0 and 1
 	for _, s := range spans {
@@ -73,6 +74,6 @@ func (w *writer) timestamp(spans []span) bool {
 	for unit > 1 && fraction%1000 == 0 {
 		fraction, unit = fraction/1000, unit/1000
 	}
-	w.moment(seconds, fraction, logical{timestamp, unit})
+	w.moment(seconds, fraction, logical{timestamp, unit}) // the fraction counts in 1/unit seconds
 	return true
 }

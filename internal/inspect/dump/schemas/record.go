@@ -8,7 +8,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// Record is the decoded key and value of a record.
+// Record is the decoded key and value of a record that was written with a schema registry.
 type Record struct{ Key, Value Side }
 
 // Side is a key or a value. It has both JSON and Err if its schema was deleted
@@ -23,7 +23,7 @@ type Side struct {
 
 // Error says where and why a key or a value doesn't decode.
 type Error struct {
-	Byte   int    // counted from the start of the key or value, with its frame
+	Byte   int    // counted from the start of the key or value, including the prefix with the schema's id
 	Field  string // such as "items[2].price"; may be ""
 	Reason string // may quote a number or a byte of the contents
 }
@@ -32,7 +32,7 @@ type Error struct {
 func (e *Error) in(outer string) *Error {
 	const longest, more = 200, "..."
 	switch {
-	case len(e.Field) > longest:
+	case len(e.Field) > longest: // keep only the innermost part of a long path
 		e.Field = more + strings.TrimPrefix(e.Field, more)
 	case e.Field == "" || e.Field[0] == '[':
 		e.Field = outer + e.Field
