@@ -39,7 +39,8 @@ func inflateFixed(dst, src []byte) (written, read int, ok bool) {
 		word := binary.LittleEndian.Uint64(src[at/8:]) >> (at % 8)
 		code := uint(fixedCodes[word%512])
 		if code>>4 < endOfBlock && written < len(dst) {
-			for i := 0; i < 6 && code>>4 < endOfBlock && written < len(dst); i++ { // a word has 57 bits
+			// Symbols below endOfBlock are literal bytes. word has at least 57 valid bits, enough for six codes of 9 bits.
+			for i := 0; i < 6 && code>>4 < endOfBlock && written < len(dst); i++ {
 				dst[written] = byte(code >> 4)
 				written, at, word = written+1, at+code%16, word>>(code%16)
 				code = uint(fixedCodes[word%512])

@@ -92,6 +92,7 @@ func (d *Decompressor) snappyBlock(p []byte, at int, block []byte) (int, error) 
 	if n <= 0 || n > 5 || declared > math.MaxInt32 {
 		return 0, d.corrupt(at, "a block has an invalid uncompressed length")
 	}
+	// Up to two bytes remain after the division, and a copy of two bytes yields at most 11.
 	if most := uint64(len(block)-n)/3*64 + 11; declared > most {
 		return 0, d.corrupt(at, "a block of %d bytes can't hold the %d uncompressed bytes that it declares", len(block), declared)
 	}

@@ -8,6 +8,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
+// This file decompresses the payload of a zstd batch, d.src, from d.pos on. A payload or frame is "cut" if it ends
+// too early. The headers of each frame and of its blocks are first parsed into a zstdFrame. The library then gets
+// the blocks with a new frame header, so that it doesn't allocate whatever window the original one declares.
+
 // zstdReader reads what ZstdInputStreamNoFinalizer of zstd-jni reads: any
 // number of frames and skippable frames, including none. Frames are streamed
 // through a window no larger than their blocks can fill, which costs as little
@@ -142,14 +146,14 @@ func (d *Decompressor) zstdStream(p []byte) (int, error) {
 		return n, nil
 	case errors.Is(err, io.EOF) && !f.whole:
 		// The payload ends inside the frame. If it ends in an uncompressed block, return that part.
-		if f.rawTail >= 0 {
-			d.pending = d.src[f.rawTail:]
+		if f.rawTail >= 0 { // where the data of that block begins
+			d.pending = d.src[f.rawTail:] // the next Read returns these bytes
 		}
 		z.streaming = false
 		return n, d.zstdCut()
 	case !errors.Is(err, io.EOF):
 		return n, d.zstdCorrupt(f, err)
-	case f.hasContent && z.decoded != f.content:
+	case f.hasContent && z.decoded != f.content: // the header declares another uncompressed size
 		return n, d.zstdCorrupt(f, zstd.ErrFrameSizeMismatch)
 	}
 	d.pos, z.streaming = f.end, false

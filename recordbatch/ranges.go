@@ -75,7 +75,7 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 		s = &insp.ranges.sums[1]
 	}
 	if len(s.sums) == 0 || insp.position > s.end() {
-		// Later requests only concern bytes after this position.
+		// Start again at the position that the scan has reached, because later requests only concern bytes after it.
 		s.start, s.sums = insp.position, append(s.sums[:0], 0)
 		for s.step = smallestStep; s.step < inspectorBuffer && (insp.end-s.start)/s.step > maxSums; {
 			s.step *= 2
@@ -92,6 +92,7 @@ func (insp *inspector) checksum(p *polynomial, from, to int64) (uint32, error) {
 		return 0, err
 	}
 	upToEnd, err := insp.prefixChecksum(p, s, to)
+	// A CRC is linear: the prefix's checksum, shifted past the bytes of the range, cancels the prefix out.
 	return upToEnd ^ p.shift(upToStart, to-from), err
 }
 

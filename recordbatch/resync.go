@@ -120,6 +120,7 @@ func (insp *inspector) validLength(b *Batch) bool {
 // has a matching checksum, or −1. Unlike nextLogBatch, it may return a batch
 // that is only the value of a record. It reuses the last result if that covers from.
 func (insp *inspector) nextIntact(from int64) (int64, error) {
+	// The last search began at intactFrom (−1 if there was none), and its result was intactAt.
 	if insp.intactFrom >= 0 && from >= insp.intactFrom && (insp.intactAt < 0 || from <= insp.intactAt) {
 		return insp.intactAt, nil
 	}
@@ -171,7 +172,8 @@ func (insp *inspector) search(from int64) (int64, error) {
 				continue
 			}
 			if part[i+8]|part[i+9]|part[i+10]|part[i+11] == 0 {
-				// No batch has the length 0, so skip the zeros.
+				// No batch has the length 0. Continue with the first candidate whose length
+				// field, bytes 8 to 11, ends with the next nonzero byte.
 				i += max(zeros(part[i+9:])-3, 0)
 				continue
 			}
@@ -191,7 +193,7 @@ func (insp *inspector) search(from int64) (int64, error) {
 		}
 		at += int64(last) + 1
 		// Skip zeros like a hole: no batch begins in them, except in their last
-		// bytes, see above.
+		// lengthEnd-1 bytes, because a length field is never zero.
 		if zeros(part[last:]) == len(part)-last {
 			after, err := insp.afterHole(partEnd)
 			if err != nil {

@@ -35,11 +35,14 @@ type Options struct {
 // constant memory. If the framing breaks, it reports the damage, searches for
 // the next position at which a plausible header has a matching checksum, and
 // continues there. One damaged batch never hides the next.
+//
+// An entry is a batch, or a message of the formats v0 and v1. The framing is
+// the chain of length fields that leads from each entry to the next.
 type Scanner struct {
 	r         io.ReaderAt
 	options   Options
 	end       int64
-	inspector *inspector
+	inspector *inspector // classifies whatever isn't an intact batch, and finds the next intact one
 }
 
 // NewScanner returns a Scanner for size bytes of r. It reads nothing yet. r may
@@ -55,6 +58,7 @@ func NewScanner(r io.ReaderAt, size int64, options Options) *Scanner {
 	if options.To > 0 && options.To < size {
 		end = options.To
 	}
+	// The two values of -1 mean that the inspector has no search result cached yet.
 	return &Scanner{
 		r: r, options: options, end: end,
 		inspector: &inspector{r: r, end: end, base: options.Base, image: options.Image, intactFrom: -1, logBatchFrom: -1},

@@ -56,7 +56,7 @@ func (fsys *FS) Distinct(paths []string) []string {
 	seen := make(map[string]bool, len(paths))
 	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool {
 		at, parent := fsys.identity(path), fsys.identity(Parent(path))
-		if at == "" {
+		if at == "" { // the path can't be identified, so keep it
 			return false
 		}
 		if seen[at] {

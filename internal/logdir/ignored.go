@@ -16,9 +16,9 @@ func (p *Partition) IgnoredLogs(first, last int64) (names []string) {
 // formerLog returns the base offset of the segment whose log a file was, if its name shows that.
 func (e *Entry) formerLog() (base int64, ok bool) {
 	switch {
-	case e.File.RemoteID != "":
+	case e.File.RemoteID != "": // a file of tiered storage, not a local segment
 		return 0, false
-	case e.File.Kind == KindLog && e.File.HasOffset: // 450.log, next to an empty log that the broker has created
+	case e.File.Kind == KindLog && e.File.HasOffset: // 450.log, ignored in favor of a log with the 20-digit name
 		return e.File.BaseOffset, true
 	case e.kindByExtension() == KindLog:
 		return e.offsetInName()

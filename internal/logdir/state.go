@@ -12,6 +12,9 @@ import (
 // This file parses and caches the small files of log directories and partitions: the checkpoints,
 // meta.properties, partition.metadata and quorum-state. It distinguishes an absent, a damaged and
 // an unreadable file, because a file that kafsck can't read may still be valid for the broker.
+//
+// The type Dir is a log directory, which p.LogDir() returns for a partition. The field p.Dir is the parsed name of
+// the partition's own directory, and is only valid if p.HasName is set.
 
 // Parsed is the content of a small file, or why there is none. The caller decides whether that is a
 // fault.

@@ -18,8 +18,8 @@ type View struct {
 	Live bool
 
 	ctx     context.Context
-	loaded  func() *Partition
-	changed atomic.Bool
+	loaded  func() *Partition // the partition as the broker will load it, with complete .swap files in place
+	changed atomic.Bool       // a nested reader has returned ErrChanged
 }
 
 // ErrChanged asks Partition.View to retry. A callback returns it if a running broker's changes may

@@ -20,6 +20,9 @@ import (
 // file makes such a copy, with its owners, modes and file modification times. A Tree lists what to
 // create, parents first, with one Node for each file, directory or link. "Access" means the owner,
 // mode and extended attributes.
+//
+// An Editor makes the changes: e.in opens a directory (a rooted) and syncs it afterwards, and e.do runs one operation
+// and names it in errors. n.In(top) is the path of a node if its tree is at top.
 
 // Source is the content of a new file: the first bytes of the file at Path, or Data.
 type Source struct {

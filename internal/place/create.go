@@ -21,6 +21,7 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return f, err
 	}
+	// The file has its name before its owner here, so give it the read permissions of group and others at once.
 	if f, err = r.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600|access.file.Mode&0o044); err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func NewDraft(path string) (Draft, error) { return Draft{path}, os.MkdirAll(path
 // Path returns the path of a file in the draft, or of the draft itself for "".
 func (d Draft) Path(name string) string { return filepath.Join(d.path, name) }
 
-// Link shows an existing file under its own name.
+// Link adds a link to an existing file to the draft, under that file's base name.
 func (d Draft) Link(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {

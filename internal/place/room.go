@@ -79,7 +79,7 @@ func (m *Meter) Takes(c Copy) Use {
 			if source.Link && m.SameDisk(filepath.Dir(source.Path), u.dir) { // a hard link takes no room
 				continue
 			}
-			size = min(size, readonly.Stored(info))
+			size = min(size, readonly.Stored(info)) // the holes of a sparse file take no room
 		}
 		u.bytes += inBlocks(size)
 		u.inodes++
@@ -102,6 +102,7 @@ func (m *Meter) Frees(top string, t Tree) Use {
 	return u
 }
 
+// inBlocks rounds a size up to whole blocks of 4 KiB.
 func inBlocks(size int64) int64 { return (size + block - 1) / block * block }
 
 // Check returns an error unless every file system has room for its uses, in their order.

@@ -63,7 +63,7 @@ func (s *Set) Create(name string) (*File, error) {
 		return s.create(&File{in: s.folders[0], name: name}, s.access)
 	}
 	i := slices.IndexFunc(s.folders, func(f *folder) bool { return f.name == dir })
-	if i < 1 {
+	if i < 1 { // the subdirectory doesn't exist yet; folder 0 is the output directory
 		if err := s.mkdir(dir); err != nil {
 			return nil, err
 		}
@@ -88,6 +88,7 @@ func (s *Set) WriteFile(name string, content []byte) error {
 	return err
 }
 
+// mkdir creates a subdirectory, whose name has the suffix partial until the commit.
 func (s *Set) mkdir(name string) error {
 	if err := errors.Join(checkName(name), s.dir.checkAbsent(name)); err != nil {
 		return err
@@ -114,9 +115,9 @@ func (s *Set) create(f *File, access Access) (*File, error) {
 		return nil, err
 	}
 	f.set, f.temp = s, f.name
-	if f.in.name == "" {
+	if f.in.name == "" { // the file is directly in the output directory
 		f.temp = logdir.TempName(f.name, rand.Uint32())
-		if f.old == nil {
+		if f.old == nil { // it isn't meant to replace an existing file
 			if err := s.dir.checkAbsent(f.name); err != nil {
 				return nil, err
 			}

@@ -43,6 +43,8 @@ func ReadPartitionMetadata(r io.ReaderAt, size int64) (PartitionMetadata, error)
 	return m, nil
 }
 
+// parse fills m from the lines of a file whose size is end. The field broker of each Error is the exception that a
+// broker throws for that fault, in which pathArg stands for the file's path.
 func (m *PartitionMetadata) parse(lines []line, end int64) *Error {
 	value, fault := metadataValue(lines, 0, end)
 	if fault != nil {

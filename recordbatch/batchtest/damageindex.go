@@ -54,10 +54,13 @@ func (k indexKind[E]) entries(name string, change func(e []E, l *Layout) ([]E, i
 	}, codes...)
 }
 
-// bytes returns a damage of an index as bytes; slots of -1 are none.
+// bytes is like entries, but change works on the bytes of the index. It returns -1 for both slots if no particular
+// slot is damaged.
 func (k indexKind[E]) bytes(name string, change func(data []byte, l *Layout) ([]byte, int, int), codes ...string) Damage {
 	return Damage{Name: name, File: k.file, Apply: func(data []byte, l *Layout) ([]byte, Expect) {
 		out, from, to := change(append([]byte{}, data...), l)
+		// Expect is what a checker must report. Position and End enclose the changed bytes, and At is the position of
+		// the finding, or -1 for any. No batch or offset is lost.
 		what := Expect{At: -1, Slot: from, LastSlot: to, Batch: -1, FirstOffset: -1, LastOffset: -1, Codes: codes}
 		what.End = int64(len(out))
 		if from >= 0 {

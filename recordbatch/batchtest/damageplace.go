@@ -89,11 +89,11 @@ func orderDamages() []Damage {
 				return edit{position: b.Position, inserted: l.Bytes(data, i)[:b.Size/2]}
 			}),
 		logDamage("the log twice", []string{"offset-not-increasing"}, func(data []byte, l *Layout) edit {
-			var kept []Intact
+			var kept []Intact // the intact batches within the inserted bytes
 			for i := range l.Batches {
 				kept = append(kept, Intact{i, l.Batches[i].Position + l.Size})
 			}
-			return edit{position: l.Size, inserted: data, kept: kept, at: l.Size}
+			return edit{position: l.Size, inserted: data, kept: kept, at: l.Size} // at is the position to report
 		}),
 	}
 }

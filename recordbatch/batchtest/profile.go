@@ -9,7 +9,7 @@ type Profile struct {
 	Batches    int // about how many
 	MaxRecords int // in a usual batch
 	MaxValue   int // bytes of a usual value
-	Huge       int // bytes of a rare huge value, and records of a rare huge batch times 100; 0 is none
+	Huge       int // bytes of a rare huge value; a rare huge batch has about Huge/100 records; 0 means neither
 
 	BaseOffset  int64 // of the segment; -1 chooses a random one, sometimes beyond 2^53
 	LeaderEpoch int32 // of the first batch; -1 is unknown throughout

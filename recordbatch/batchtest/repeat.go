@@ -190,5 +190,6 @@ func (r *Repeat) ReadAt(p []byte, position int64) (int, error) {
 
 // WriteTo writes the whole log.
 func (r *Repeat) WriteTo(w io.Writer) (int64, error) {
+	// The struct hides a ReadFrom method of w, with which CopyBuffer would ignore the large buffer.
 	return io.CopyBuffer(struct{ io.Writer }{w}, io.NewSectionReader(r, 0, r.Size()), make([]byte, 1<<20))
 }

@@ -20,7 +20,7 @@ func probe(path string) (Holder, error) {
 		return Holder{}, nil // brokers never lock a pipe, and opening it would wait for a writer
 	}
 	if isOwn(info) {
-		return Holder{}, nil
+		return Holder{}, nil // except on Linux, opening and closing the file would drop this process's lock
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -53,7 +53,7 @@ func queryHolder(f *os.File) (Holder, error) {
 // permission or support is missing.
 func take(f *os.File) (taken bool, err error) {
 	err = syscall.FcntlFlock(f.Fd(), setLock, wholeFile())
-	if errors.Is(err, syscall.EINVAL) { // an old kernel
+	if errors.Is(err, syscall.EINVAL) { // on Linux, setLock is F_OFD_SETLK, which old kernels lack
 		err = syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, wholeFile())
 	}
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EACCES) {

@@ -69,7 +69,7 @@ func Read(input io.Reader) (*Cluster, error) {
 		return nil, err
 	case c.hasPartitions():
 		c.Cut = c.Cut || failure != ""
-		c.compareSettings()
+		c.compareSettings() // notes whether any topic leaves unclean.leader.election.enable unset
 		return c.Cluster, nil
 	case failure != "":
 		return nil, fmt.Errorf("%w, which failed: %q", ErrNoPartitions, failure)

@@ -153,7 +153,7 @@ func (s *Share) Proportionate(compressed int) int64 {
 }
 
 // TakeSpare asks for permission to decompress n more bytes than Proportionate allows, and returns how many are granted.
-// They come from Limits.Spare, which the whole run shares. Unfold waits until all previous units are done, so that the
+// They come from Limits.Spare, which the whole run shares. It waits until all previous units are done, so that the
 // result doesn't depend on scheduling. The error is ErrSpent or ErrStopped.
 func (s *Share) TakeSpare(n int64) (int64, error) {
 	r := s.run

@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/message"
 )
 
+// This file applies the records of the metadata log to an Image, which is the state of a controller. A message.Value
+// holds the fields of one record, under their names in Kafka's schema.
+
 // apply applies a record. It returns an error if the record refers to something
 // that doesn't exist, on which a controller fails.
 func (im *Image) apply(kind string, v *message.Value) error {
@@ -57,7 +60,7 @@ func changeNothing(*Image, *message.Value) error { return nil }
 // feature sets a level; 0 removes the feature.
 func (im *Image) feature(v *message.Value) error {
 	name, level := v.Get("name").Text(), int16(v.Get("featureLevel").Int)
-	im.highest[name] = max(im.highest[name], level)
+	im.highest[name] = max(im.highest[name], level) // the highest level that the feature ever had
 	if level == 0 {
 		delete(im.Features, name)
 	} else {

@@ -1,5 +1,5 @@
 // Package txnstate replays the logs of __transaction_state. The result is the state
-// of each transactional id in the transaction coordinators at their end.
+// that the transaction coordinators have for each transactional id at the end of those logs.
 package txnstate
 
 import (
@@ -62,7 +62,7 @@ type Result struct {
 	Skipped    int64 // number of records that could not be decoded, or have a newer type
 }
 
-// Load reads the transactional ids up to a moment, in log directories, or in partitions
+// Load reads the transactional ids up to the offset or time in at. The targets are log directories, or partitions
 // or logs of __transaction_state. It calls finding for damage. If something can't be
 // read, it returns the rest together with the error.
 func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
@@ -92,7 +92,7 @@ func Load(ctx context.Context, targets []*logdir.Target, at typed.Moment, findin
 			partition++
 		},
 	})
-	if errors.Is(readErr, topiclog.ErrManyPartitions) {
+	if errors.Is(readErr, topiclog.ErrManyPartitions) { // an offset was given, but it only has a meaning in one partition
 		return nil, readErr
 	}
 	result.Partitions = done

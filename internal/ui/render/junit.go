@@ -36,7 +36,7 @@ type suite struct {
 	written          int
 	failures, errors int
 	skipped          int
-	leftOut          int // number of failing ones beyond the limit
+	unlisted         int // number of failing findings beyond suiteLimit
 	dir              string
 }
 
@@ -56,7 +56,7 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	failing := j.fails(f)
 	if s.written == suiteLimit {
 		if failing {
-			s.leftOut++
+			s.unlisted++
 		}
 		return j.err
 	}
@@ -87,7 +87,8 @@ func (j *JUnit) Finding(f *finding.Finding) error {
 	return j.err
 }
 
-// unread adds the testcase for files that were left out for one reason.
+// unread adds the testcase for files that were left out for one reason. files.Reading is that reason, such as
+// "no-log", and files.First is the path of the first file.
 func (s *suite) unread(files sanity.LeftOut) {
 	message := files.String()
 	if files.Cause != "" {
@@ -114,9 +115,9 @@ func (j *JUnit) EndUnit(path string, leftOut []sanity.LeftOut) error {
 			s.unread(files)
 		}
 	}
-	if s.leftOut > 0 {
+	if s.unlisted > 0 {
 		fmt.Fprintf(&s.cases, "    <testcase name=\"more findings\" classname=\"%s\">\n      <failure message=\"%d more findings are not listed; --format json lists all\"/>\n    </testcase>\n",
-			escapeXML(path), s.leftOut)
+			escapeXML(path), s.unlisted)
 		s.failures++
 	}
 	tests := s.failures + s.errors + s.skipped

@@ -64,7 +64,7 @@ func Place(f *finding.Finding) string {
 	}
 	span("position", f.Position, f.EndPosition)
 	span("offset", f.Offset, f.LastOffset)
-	span("slot", f.Slot, f.Detail.LastSlot)
+	span("slot", f.Slot, f.Detail.LastSlot) // the numbers of entries in an index
 	return strings.Join(parts, ", ")
 }
 
@@ -74,7 +74,7 @@ func sentence(f *finding.Finding) string {
 	if at := Place(f); at != "" {
 		s = at + ": " + s
 	}
-	if f.Broker != "" {
+	if f.Broker != "" { // what a broker does about the problem
 		s += "; broker: " + f.Broker
 	}
 	return text.Quote(s)

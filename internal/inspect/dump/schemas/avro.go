@@ -9,6 +9,9 @@ import (
 // avroWriters convert a value of each Avro type to JSON. The Avro library is only used to parse the schema.
 // Its decoder would build the whole record in memory before a limit could apply, wouldn't say at which byte
 // it failed, and is much slower.
+//
+// The members of an avroType are its fields, branches or symbols, or the one type of an array's or map's items. A
+// member's label is its ready-made JSON: a quoted symbol, or a field's quoted name with the colon.
 var avroWriters = map[string]func(*writer, *avroType) *Error{
 	"null":    func(w *writer, _ *avroType) *Error { w.literal("null"); return nil },
 	"boolean": (*writer).avroBoolean,
@@ -175,7 +178,7 @@ func (w *writer) avroItem(t *avroType) *Error {
 	if err := t.write(w, t); err != nil {
 		return err
 	}
-	return w.next()
+	return w.next() // appends a comma, and checks the size limit of the JSON
 }
 
 // avroBlocks writes an array or a map: blocks of items, up to an empty one.

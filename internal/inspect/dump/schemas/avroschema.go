@@ -41,7 +41,7 @@ func compileAvro(sources []source) (codec, error) {
 		if err := json.Unmarshal([]byte(s.text), &tree); err != nil {
 			return nil, err
 		}
-		lenient(tree)
+		dropUnusedAttributes(tree)
 		text, err := json.Marshal(tree)
 		if err == nil {
 			schema, err = cache.Parse(string(text), avro.WithLaxNames(nil))
@@ -68,13 +68,13 @@ var avroAttributes = map[string][]string{
 	"array": {"items"}, "map": {"values"},
 }
 
-// lenient keeps only what Confluent's deserializer uses of a writer's schema. The library
+// dropUnusedAttributes keeps only what Confluent's deserializer uses of a writer's schema. The library
 // would check or interpret the rest.
-func lenient(schema any) {
+func dropUnusedAttributes(schema any) {
 	switch node := schema.(type) {
 	case []any:
 		for _, branch := range node {
-			lenient(branch)
+			dropUnusedAttributes(branch)
 		}
 	case map[string]any:
 		kind, _ := node["type"].(string)
@@ -83,19 +83,21 @@ func lenient(schema any) {
 		precision, _ := node["precision"].(float64)
 		scale, scaled := node["scale"].(float64)
 		size, _ := node["size"].(float64)
+		// A fixed of size bytes has 8*size-1 bits for the digits.
 		fits := precision >= 1 && (kind == "bytes" || precision <= (8*size-1)*math.Log10(2))
+		validDecimal := fits && (scaled || node["scale"] == nil) && scale >= 0 && scale <= min(precision, maxDecimal)
 		if logical, _ := node["logicalType"].(string); logical != "decimal" && logical != "" {
 			keep = append(keep, "logicalType")
-		} else if logical != "" && fits && (scaled || node["scale"] == nil) && scale >= 0 && scale <= min(precision, maxDecimal) {
+		} else if logical == "decimal" && validDecimal {
 			keep = append(keep, "logicalType", "precision", "scale")
 		}
 		maps.DeleteFunc(node, func(key string, value any) bool { return value == nil || !slices.Contains(keep, key) })
-		lenient([]any{node["type"], node["items"], node["values"]})
+		dropUnusedAttributes([]any{node["type"], node["items"], node["values"]})
 		fields, _ := node["fields"].([]any)
 		for i := range fields {
 			field, _ := fields[i].(map[string]any)
 			fields[i] = map[string]any{"name": field["name"], "type": field["type"]}
-			lenient(field["type"])
+			dropUnusedAttributes(field["type"])
 		}
 	}
 }
@@ -114,7 +116,7 @@ type avroUse struct {
 
 func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
 	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
-	if *to = t; t.write == nil {
+	if *to = t; t.write == nil { // not a built-in type, so n.Type refers to a named one
 		a.uses = append(a.uses, avroUse{to, namespace, strings.TrimPrefix(n.Type, ".")})
 		return
 	}

@@ -34,8 +34,8 @@ type protobufState struct {
 
 // span is one value on the wire: a number, or the bytes from start to end.
 type span struct {
-	field      int32
-	packed     bool
+	field      int32 // the index in the message's fields, not the field number
+	packed     bool  // the bytes hold several numbers of a repeated field
 	start, end int32
 	number     uint64
 }
@@ -67,7 +67,7 @@ func (w *writer) message(m *protoMessage, whole span) *Error {
 		if err := w.tryAny(spans, inside); err != nil && inside {
 			return err
 		} else if err != nil {
-			dynamic = false
+			dynamic = false // the content is invalid or too large, so write only the Any's plain fields
 		}
 	}
 	if err := w.fields(m, spans); err != nil {
@@ -210,6 +210,7 @@ func (w *writer) fields(m *protoMessage, spans []span) *Error {
 		for n < len(spans) && int(spans[n].field) == i {
 			n++
 		}
+		// dynamicpb merges the values of a message field that occurs twice, so the other one may have the required field.
 		if n == 0 && f.required && !w.protobuf.dynamic {
 			return w.fail("the required field is missing").in(f.name)
 		}
@@ -303,5 +304,5 @@ func (w *writer) item(f *protoField, s span) *Error {
 	if err := w.value(f, s); err != nil {
 		return err
 	}
-	return w.next()
+	return w.next() // appends a comma, and checks the size limit of the JSON
 }

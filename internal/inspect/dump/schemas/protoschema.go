@@ -42,7 +42,7 @@ type protoMessage struct {
 }
 
 type protoField struct {
-	name, label string
+	name, label string // label is the name as a JSON key, with the colon
 	index       int
 	kind        protoreflect.Kind
 	wire        protowire.Type
@@ -121,7 +121,7 @@ func (s *protoSchema) parse(src source) (file *descriptorpb.FileDescriptorProto,
 				d.Options.MapEntry, s.spelled[name] = new(true), true
 			}
 		case *descriptorpb.FieldDescriptorProto:
-			d.Label = d.GetLabel().Enum()
+			d.Label = d.GetLabel().Enum() // a field without a label gets the default, optional
 		}
 		return nil
 	})
@@ -135,7 +135,7 @@ func dropOptions(d proto.Message) (mapEntry bool) {
 	kept := 0
 	for i := range list.Len() {
 		switch o := list.Get(i).Message().Interface().(*descriptorpb.UninterpretedOption); {
-		case slices.ContainsFunc(o.GetName(), (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension):
+		case slices.ContainsFunc(o.GetName(), (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension): // a custom option
 		case o.GetName()[0].GetNamePart() == "map_entry":
 			mapEntry = o.GetIdentifierValue() == "true"
 		case slices.Contains([]string{"features", "allow_alias", "json_name", "deprecated_legacy_json_field_conflicts"}, o.GetName()[0].GetNamePart()):

@@ -26,9 +26,9 @@ import (
 // table describes one generated file.
 type table struct {
 	file, variable, doc string
-	artifact            string // jar
-	folder              string // in the jar
-	types               []string
+	artifact            string   // jar
+	folder              string   // in the jar
+	types               []string // the values of "type" by which schema files are chosen
 	names               []string // of schemas without a type of their own
 }
 
