@@ -59,7 +59,7 @@ func (r *Reader[E]) Layout() (Layout, error) {
 	width := r.kind.EntrySize()
 	step := len(zeros) / width * width
 	var err error
-	for p := r.pass(0, r.slots); p.more(); {
+	for p := r.pass(0, r.slots); p.more(); { // p reads the slots in chunks, and p.from is the next one to read
 		var chunk []byte
 		chunk, err = r.next(&p)
 		for len(chunk) > 0 {

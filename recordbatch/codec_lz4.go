@@ -44,6 +44,8 @@ const (
 
 func (l *lz4Reader) reset() { *l = lz4Reader{} }
 
+// nextLZ4 decodes the next block of the payload d.src, at d.pos. It either decodes into p and returns the size, or
+// leaves the bytes in d.pending for Read and returns 0. d.cut, d.corrupt and d.unsupported build errors.
 func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 	l := &d.lz4
 	if !l.started {
@@ -58,7 +60,7 @@ func (d *Decompressor) nextLZ4(p []byte) (int, error) {
 	}
 	word := binary.LittleEndian.Uint32(rest)
 	size := word &^ lz4Stored
-	if size == 0 { // with bit 31 set too
+	if size == 0 { // the end mark, whether or not bit 31 is set
 		if l.contentChecksum && len(rest) < 8 {
 			return 0, d.cut(d.pos, "the content checksum is incomplete")
 		}
@@ -146,7 +148,7 @@ func (d *Decompressor) lz4Header() error {
 		}
 	}
 	d.pos = end + 1
-	d.lz4.maxBlock = 1 << (8 + 2*(bd>>4))
+	d.lz4.maxBlock = 1 << (8 + 2*(bd>>4)) // the codes 4 to 7 mean 64 KiB, 256 KiB, 1 MiB and 4 MiB
 	d.lz4.blockChecksum = flg&lz4FlagBlockChecksum != 0
 	d.lz4.contentChecksum = flg&lz4FlagContentChecksum != 0
 	return nil

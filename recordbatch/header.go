@@ -186,7 +186,7 @@ func parseShortHeader(b *Batch, data []byte) {
 		return
 	}
 	b.PartitionLeaderEpoch, b.CRC = -1, binary.BigEndian.Uint32(data[12:])
-	if len(data) > 17 {
+	if len(data) > 17 { // the attributes follow the magic, and in v1 an 8-byte timestamp follows them
 		b.Attributes = Attributes(data[17])
 	}
 	if b.Magic == 1 && len(data) >= 26 {
@@ -253,7 +253,7 @@ func plausibleMessage(b *Batch, data []byte) bool {
 	if b.Attributes&^(codecMask|logAppendTimeBit) != 0 || b.Codec() > CodecLZ4 {
 		return false
 	}
-	keyAt := int64(18)
+	keyAt := int64(18) // the key's length follows the attributes, and in v1 the 8-byte timestamp
 	if b.Magic == 1 {
 		keyAt = 26
 	}

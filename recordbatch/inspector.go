@@ -19,19 +19,19 @@ type inspector struct {
 	// The last search: the first intact batch from intactFrom on is at intactAt
 	// (−1: none). Remembering it keeps the whole scan linear.
 	intactFrom, intactAt int64
-	// A chain of plausible headers was already followed up to here.
+	// A chain of plausible headers, in which each length leads to the next header, was already followed up to here.
 	trustedUpTo int64
-	chains      []brokenChain // see lengthsTrustedFrom
-	// Like intactFrom and intactAt, but for the last search that ignored batches inside the value of a record; see
-	// nextLogBatch.
+	chains      []brokenChain // chains of headers that broke off too early to be trusted, so as not to reread them
+	// Like intactFrom and intactAt, but for the last search that ignored batches inside the value of a record, as a
+	// topic that stores segments has them (nextLogBatch).
 	logBatchFrom, logBatchAt int64
 	// enclosed and walk cache where the records of damaged batches are, to recognize a batch inside such a value.
 	enclosed enclosed
 	walk     walk
 	// The position classified last. Nothing before it is read again.
 	position int64
-	// The bytes read to compute checksums (limited by directCredit), and the bytes read to check whether a running
-	// broker has completed a batch (limited by rereadCredit).
+	// The bytes read to compute checksums, and the bytes read to check whether a running broker has completed a
+	// batch. Both are limited, so that a log with much damage can't make the scan slow.
 	checksumBytesRead, bytesReread int64
 	ranges                         ranges // caches checksums, so that each byte is read only once
 	buffer                         []byte // for computing checksums
@@ -116,6 +116,7 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 	}
 	length := b.Size - LogOverhead
 	if !found {
+		// No intact batch follows. This is a torn write if a broker could have written the header, or if it is cut.
 		if plausible(b, head) || int64(len(head)) < maxHeader {
 			item := region(b.Position, end, ErrTornTail, "the batch has %d bytes, but only %d are in the file", b.Size, end-b.Position)
 			item.Err.Offset, item.Err.LastOffset = b.Offset, max(b.Offset, b.LastOffset())
@@ -123,6 +124,7 @@ func (insp *inspector) pastEnd(b *Batch, head []byte) (Item, error) {
 		}
 		return region(b.Position, end, ErrGarbage, "the last %d bytes of the file are not a batch", end-b.Position), nil
 	}
+	// An intact batch follows, so the file isn't torn. If the other fields look right, only the length is wrong.
 	if !looksLikeHeader(b, head) {
 		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), nil
 	}

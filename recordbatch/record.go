@@ -190,11 +190,12 @@ type shortContent struct {
 // measureShortRecord returns the layout of the record at the start of b. Its size is 0
 // unless the record is intact, and of the usual kind.
 func measureShortRecord(b []byte) shortRecord {
-	if len(b) < 10 {
+	if len(b) < 10 { // the reads up to the key's length, which follow, don't check the bounds
 		return shortRecord{}
 	}
 	word := binary.LittleEndian.Uint64(b)
 	length, n := shortVarint(word)
+	// Skip the length and the byte of attributes. The & 63 saves the compiler a check for too large a shift.
 	timestampDelta, m := shortVarint(word >> ((8*n + 8) & 63))
 	offsetDelta, o := shortVarint(word >> ((8*(n+m) + 8) & 63))
 	at := n + 1 + m + o

@@ -43,7 +43,7 @@ func (insp *inspector) classifyWithRetries(position int64) (Item, error) {
 				return item, err
 			}
 		}
-		// The file changed after it was searched.
+		// The file has changed, so the inspector's cached search results and checksums are stale.
 		insp.forget()
 	}
 }

@@ -7,16 +7,15 @@ package recordbatch
 // walk follows the records of a damaged batch, one after the other.
 type walk struct {
 	batch       int64 // the position of the batch
-	end         int64 // of the batch, as its length says
+	end         int64 // of the batch, as its length says, but at least 1; 0 means that no walk has begun
 	at          int64 // of the next record
 	broken      bool  // the next record can't be read
 	offsetDelta int32 // offset delta of the previous record
 }
 
 // endOfRecordByWalk follows the records of an uncompressed batch whose header is at
-// position from. It returns the end of the record that contains position found,
-// or −1 if the records don't lead there. Bytes after found may be damaged or
-// missing.
+// position from. found is where the search has found an intact batch. The result is the end of the record that
+// contains found, or −1 if the records don't lead there. Bytes after found may be damaged or missing.
 func (insp *inspector) endOfRecordByWalk(from, found int64) (int64, error) {
 	w := &insp.walk
 	// Continue the previous walk if it was in the same batch and hasn't passed found. Otherwise start over.
@@ -41,7 +40,9 @@ func (insp *inspector) endOfRecordByWalk(from, found int64) (int64, error) {
 		switch {
 		case !ok || record.offsetDelta <= w.offsetDelta || end > w.end: // not a possible next record of this batch
 			w.broken = true
-		case found < end && insp.image: // another file may continue in the next sector
+		case found < end && insp.image:
+			// In a disk image, the next sector may belong to another file. So the batch at found only counts as
+			// part of this record if it is exactly where the value begins.
 			return insp.beginsValue(w.at, end, record.value, found)
 		case found < end:
 			return min(end, insp.end), nil

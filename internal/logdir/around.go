@@ -40,17 +40,17 @@ func (p *Partition) LogDir() *Dir {
 	if in.logDir != nil || in.fs.isMount(p.Path) { // if p is an archive itself, the files next to it are unrelated
 		return in.logDir
 	}
-	if d := in.fs.dirAbove(p.Path); d.ofBroker {
+	if d := in.fs.dirAbove(p.Path); d.ofBroker { // it has a file that only brokers write
 		return d
 	}
 	return nil
 }
 
-// followLink gives a partition that was reached by a link the name and the log directory
-// that it has for the broker. The link may be the working directory.
+// followLink sets the name and the log directory of a partition whose path is a symbolic link. The broker may know
+// the partition by the link or by its target, so it uses the first of the two that is in a broker's log directory.
 func (p *Partition) followLink() {
 	link := filepath.Clean(p.Path)
-	if link == "." {
+	if link == "." { // the working directory may have been entered through a link
 		link, _ = os.Getwd()
 	}
 	if _, err := os.Readlink(link); err != nil || p.FS().InArchive(p.Path) {
@@ -175,7 +175,8 @@ func (s Segment) Only(kind Kind) Segment {
 	return one
 }
 
-// In returns a copy of the segment whose files are opened through p, and so through any view of p.
+// In returns a copy of the segment whose files are opened through p. If p belongs to a View, which keeps a
+// partition's files open while a broker changes them, the copy uses those open files.
 func (s Segment) In(p *Partition) Segment {
 	for _, slot := range []**Entry{&s.Log, &s.Index, &s.TimeIndex, &s.TxnIndex, &s.Snapshot} {
 		if *slot != nil {

@@ -184,7 +184,7 @@ func (f *Filter) Segments(segments []Segment) []Segment {
 }
 
 // Chosen returns a function that reports whether a file of a partition is chosen.
-// Files that belong to no segment always are.
+// Files that belong to no segment in use, such as checkpoints or a .log.deleted, always are.
 func (f *Filter) Chosen(p *Partition) func(Entry) bool {
 	if !f.ChoosesSegments() {
 		return func(Entry) bool { return true }

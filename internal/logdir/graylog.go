@@ -17,7 +17,7 @@ const (
 
 // IsGraylogJournal reports whether the log directory is a journal of Graylog. A nil Dir isn't.
 func (d *Dir) IsGraylogJournal() bool {
-	if d == nil || !d.Meta().Absent() {
+	if d == nil || !d.Meta().Absent() { // only a broker's log dir has a meta.properties
 		return false
 	}
 	// A broker may have a topic of that name, but it also writes high watermarks.
@@ -25,7 +25,7 @@ func (d *Dir) IsGraylogJournal() bool {
 	return onlyJournal || d.readOffsetFile() != nil
 }
 
-// ReadOffset returns the content of the GraylogReadOffset.
+// ReadOffset returns the last offset that Graylog has processed, from the file GraylogReadOffset.
 func (d *Dir) ReadOffset() Parsed[int64] {
 	return Parse(d.readOffsetFile(), statefile.ReadGraylogOffset)
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// errRedpanda is for the segments of Redpanda. It speaks Kafka's protocol, but its batches
+// errRedpanda is the error for opening a segment of Redpanda. Redpanda speaks Kafka's protocol, but its batches
 // have another header on disk.
 const errRedpanda TransformedError = "has Redpanda's format, not Kafka's: kafsck can't read it"
 
@@ -31,7 +31,8 @@ func (l *listing) ofRedpanda() bool {
 // redpandaDepth is how far the segments are below a data directory: kafka/TOPIC/0_12.
 const redpandaDepth = 3
 
-// aboveRedpanda reports whether a partition of Redpanda is at most so many levels below.
+// aboveRedpanda reports whether a partition of Redpanda is in a subdirectory, at most levels deep. It doesn't
+// follow symbolic links.
 func (l *listing) aboveRedpanda(levels int) bool {
 	return levels > 0 && slices.ContainsFunc(l.dirs, func(d Entry) bool {
 		inside, err := l.fs.readDir(d.Path)

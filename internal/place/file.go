@@ -20,7 +20,7 @@ import (
 // File is a new file of a set. Its content can be read until Close.
 type File struct {
 	set     *Set
-	in      *folder
+	in      *folder // the output directory, or a new subdirectory that is renamed as a whole
 	name    string
 	temp    string  // its temporary name
 	stream  *stream // nil when the content is durable
@@ -79,7 +79,7 @@ func (f *File) Close() error {
 	f.size = f.stream.size
 	f.sum = f.stream.sum.Sum(nil)
 	f.err = err
-	f.set.closed(f) // from here on only sync uses f.err
+	f.set.closed(f) // queues f to be synced in the background; from here on only sync uses f.err
 	return err
 }
 
@@ -175,8 +175,8 @@ func linksUnsupported(err error) bool {
 	return errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EMLINK)
 }
 
-// maxCopied is the size of the largest old file to copy: no broker maps a larger
-// index.
+// maxCopied is the size of the largest old file to copy as a backup. That is enough for any index, because a
+// broker can't map a larger one into memory.
 const maxCopied = math.MaxInt32
 
 // copyOld copies the old file, for file systems without links.

@@ -2,7 +2,8 @@ package place
 
 import "golang.org/x/sys/unix"
 
-// isMountRoot also sees a bind mount within one file system. Linux knows that since 5.8.
+// isMountRoot reports whether dir is a mount point. Unlike a comparison of device numbers, it also detects a bind
+// mount within one file system. known is false if statx fails or can't tell, as before Linux 5.8.
 func isMountRoot(dir string) (mounted, known bool) {
 	var stat unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, dir, unix.AT_SYMLINK_NOFOLLOW, 0, &stat); err != nil {

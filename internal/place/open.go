@@ -22,8 +22,8 @@ const partial = ".partial"
 
 // Options describe the sources and the expected content of the directory.
 type Options struct {
-	// Sources are the paths that are read. The directory must be separate from
-	// them, and new directories are no more public.
+	// Sources are the paths that the command reads. The directory must be separate from them. A new directory gets
+	// only the permissions that all sources grant, so that a copy isn't readable by more users than the original.
 	Sources []string
 	// Needs is the minimum number of bytes to be written.
 	Needs int64
@@ -68,6 +68,7 @@ func Open(path string, o Options) (*Dir, error) {
 	if len(missing) > 0 {
 		own = nil // root is only a parent of the new directory, and the command writes no files there
 	}
+	// Refuse a directory that is inside a source or a directory of Kafka, or that has too little free space.
 	err = root.check(path, o.Sources, o.Needs, own)
 	access := ownAccess(0o600)
 	if err == nil && len(missing) > 0 && !o.private {

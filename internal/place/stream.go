@@ -56,6 +56,7 @@ func (s *stream) writeInBackground() error {
 		return s.writeErr
 	}
 	chunk := s.chunk
+	// from and size are the range that the kernel hasn't yet been asked to write to disk.
 	from := s.flushed
 	size := s.size - s.flushed
 	s.chunk, s.inFlight = s.inFlight[:0], chunk
@@ -71,7 +72,7 @@ func (s *stream) writeInBackground() error {
 	return nil
 }
 
-// flush writes everything.
+// flush waits for the background write, and then writes the partly filled chunk. It doesn't sync the file.
 func (s *stream) flush() error {
 	s.writing.Wait()
 	if s.writeErr == nil && len(s.chunk) > 0 {
@@ -93,5 +94,5 @@ func (s *stream) release() {
 	s.chunk, s.inFlight = nil, nil
 }
 
-// close makes everything durable.
+// close syncs and closes the file. The caller has already called flush.
 func (s *stream) close() error { return errors.Join(s.to.Sync(), s.to.Close()) }

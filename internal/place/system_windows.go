@@ -10,6 +10,7 @@ import (
 // names.
 func syncDir(*os.File) error { return nil }
 
+// owner returns −1 for both, because files on Windows have no numeric owner and group.
 func owner(fs.FileInfo) (uid, gid int) { return -1, -1 }
 
 // grant does nothing: a new file inherits its owner and permissions from the

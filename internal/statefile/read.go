@@ -107,6 +107,6 @@ func quoted(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// maxSnapshotSize is the size of the largest file that Kafka can read into one
-// array.
+// maxSnapshotSize is the size of the largest producer snapshot that a broker can load, because it reads the file
+// into one Java array.
 const maxSnapshotSize = math.MaxInt32

@@ -17,7 +17,7 @@ func Bomb(codec Codec, baseOffset, expanded int64) Batch {
 	body := []byte{0, 0, 0, 1} // attributes, deltas, null key
 	body = AppendVarint(body, expanded)
 	head := AppendVarint(nil, int64(len(body))+expanded+1)
-	b.Payload = zeros(codec, append(head, body...), expanded+1) // a zero: no headers
+	b.Payload = zeros(codec, append(head, body...), expanded+1) // the extra zero is the record's number of headers
 	return b.WithCodec(codec, Compression{})
 }
 

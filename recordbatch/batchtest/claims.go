@@ -15,11 +15,12 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 	"between batches": func(size, claim int) []byte {
 		return claimLog(size, func(i int64, _ int) []byte { return falseHeader(i, claim) })
 	},
-	// After each claim comes the next one, in an endless chain.
+	// Each claim ends exactly at a later false header, so that the headers form chains (ladders) through the log.
 	"in ladders": func(size, claim int) []byte {
 		return claimLog(size, func(i int64, _ int) []byte { return falseHeader(i, claim-claim%claimStride) })
 	},
-	// The same, but no chain is long enough to be believed.
+	// The same, but about every 50th link points past the end of the log. A scanner only trusts the lengths in a
+	// chain of 64 headers, so no chain is long enough.
 	"in short ladders": func(size, claim int) []byte {
 		return claimLog(size, func(i int64, at int) []byte {
 			if at%(50*claim) < claim {
@@ -28,7 +29,7 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 			return falseHeader(i, claim-claim%claimStride)
 		})
 	},
-	// After each claim comes a batch of the log.
+	// Each claim ends exactly where an intact batch begins.
 	"to batches": func(size, claim int) []byte {
 		return claimLog(size, func(i int64, _ int) []byte { return falseHeader(i-1, claim-claim%claimStride+PosRecords) })
 	},
@@ -78,7 +79,7 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 }
 
 // claimStride is the distance between the false headers of a claimLog that
-// contains nothing else.
+// has only one false header and one tiny batch in turn. A multiple of it leads from one false header to another.
 var claimStride = PosRecords + len(tiny(0).Encode())
 
 // claimLog returns a log of about size bytes. Before every batch but the first
@@ -93,6 +94,7 @@ func claimLog(size int, head func(i int64, at int) []byte) []byte {
 	return log
 }
 
+// tiny returns an intact batch with one empty record.
 func tiny(offset int64) Batch { return NewBatch(offset, 1000, Record{}) }
 
 // falseHeader returns the header of a batch of size bytes with a wrong

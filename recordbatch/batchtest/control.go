@@ -37,6 +37,9 @@ func Marker(baseOffset, timestamp, producerID int64, producerEpoch int16, commit
 		WithProducer(producerID, producerEpoch, -1)
 }
 
+// The values of KRaft's control records begin with an i16 version. Each struct in them ends with a 0, its number of
+// tagged fields.
+
 // SnapshotHeader returns the value of a SnapshotHeaderRecord v0.
 func SnapshotHeader(lastContainedLogTimestamp int64) []byte {
 	return append(append64(append16(nil, int16(0)), lastContainedLogTimestamp), 0)

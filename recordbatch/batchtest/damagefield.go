@@ -45,7 +45,8 @@ func (f Field) put(batch []byte, v int64) {
 	}
 }
 
-// Which selects a batch of a layout. -1 is none.
+// Which selects the batch to damage. It returns an index into the Layout, which lists the batches of the intact
+// log, or -1 for none.
 type Which func(*Layout) int
 
 // Nth selects batch n; below 0 it counts from the end.
@@ -86,8 +87,8 @@ func (w Which) in(l *Layout) (int, *Content) {
 	return i, &l.Batches[i]
 }
 
-// SetField changes a field of a batch. With fixCRC the checksum is corrected,
-// so that only the content shows the damage.
+// SetField changes a field of a batch. With fixCRC the checksum is corrected, so that only the content shows the
+// damage. codes are the finding codes of which a check must report one.
 func SetField(which Which, f Field, fixCRC bool, value func(old int64) int64, codes ...string) Damage {
 	name := f.Name + " changed"
 	if fixCRC {

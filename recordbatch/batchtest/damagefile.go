@@ -1,6 +1,8 @@
 package batchtest
 
-// fileDamage returns a damage of a file that is neither a log nor an index.
+// fileDamage returns a damage of a file that is neither a log nor an index, for tests. A check must report
+// one of the finding codes; without codes, the change is legal. The log stays intact, so the expected result names no
+// position, index slot, batch or offset (-1).
 func fileDamage(name, file string, change func(data []byte) []byte, codes ...string) Damage {
 	return Damage{Name: name, File: file, Apply: func(data []byte, l *Layout) ([]byte, Expect) {
 		out := change(append([]byte{}, data...))
@@ -15,7 +17,8 @@ func fileDamage(name, file string, change func(data []byte) []byte, codes ...str
 	}}
 }
 
-// SnapshotDamages returns damages of a .snapshot with at least one producer.
+// SnapshotDamages returns damages of a .snapshot with at least one producer. That file has its version at byte 0, its
+// checksum at 2, the number of producers at 6, and the producers from 10 on.
 func SnapshotDamages() []Damage {
 	const file, crc, size = ".snapshot", "snapshot-crc-mismatch", "snapshot-size"
 	fixed := func(change func(b []byte)) func([]byte) []byte {

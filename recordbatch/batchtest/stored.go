@@ -8,7 +8,7 @@ import (
 var le = binary.LittleEndian
 
 // appendStoredGzip appends a gzip member (RFC 1952) whose deflate blocks are
-// stored.
+// stored, that is, not compressed.
 func appendStoredGzip(dst, data []byte) []byte {
 	dst = append(dst, 0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0)
 	rest := data
@@ -33,6 +33,7 @@ func appendStoredGzip(dst, data []byte) []byte {
 // appendStoredSnappy appends a raw snappy block that is one literal.
 func appendStoredSnappy(dst, data []byte) []byte {
 	dst = AppendUvarint(dst, uint64(len(data)))
+	// The upper six bits of a literal's tag are its length minus 1, or 61 or 63 if that follows in two or four bytes.
 	switch n := len(data) - 1; {
 	case n < 0:
 		return dst
@@ -60,6 +61,7 @@ func appendStoredZstd(dst, data []byte) []byte {
 	}
 }
 
+// zstdHeader is the magic number, a frame descriptor without flags, and the code for a window of 2 MiB.
 var zstdHeader = []byte{0x28, 0xb5, 0x2f, 0xfd, 0x00, 0x58}
 
 const (

@@ -4,4 +4,5 @@ package brokerlock
 
 import "syscall"
 
+// setLock is the fcntl command that locks a log dir's .lock file without waiting, so that no broker can start.
 const setLock = syscall.F_SETLK

@@ -36,5 +36,6 @@ func queryHolder(f *os.File) (Holder, error) {
 	return Holder{}, nil
 }
 
-// take takes no lock on Windows: brokers are only detected.
+// take would lock a log dir's .lock file, so that no broker can start while kafsck writes. On Windows it does
+// nothing: kafsck only detects a broker that is already running.
 func take(*os.File) (taken bool, err error) { return false, nil }

@@ -4,7 +4,7 @@ package xattr
 
 import "errors"
 
-// Read returns no attributes.
+// Read returns no attributes, because kafsck reads the extended attributes of files only on Linux.
 func Read(string) (Set, error) { return Set{}, nil }
 
 func get(_, _ string) ([]byte, error) { return nil, errors.ErrUnsupported }

@@ -106,6 +106,7 @@ func (t *quorumTable) addLine(s string) error {
 	}
 	// A row begins with a node id and ends with a status. A line with only one of the two is a damaged row, which add
 	// refuses. Any other line, such as a prompt, is skipped.
+	// A message of the client's own log (isLogged) may begin with a number too.
 	beginsRow := strings.Trim(cells[0], "0123456789") == "" && !isLogged(s)
 	if !beginsRow && !quorumStatus.MatchString(s) {
 		return nil

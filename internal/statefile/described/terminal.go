@@ -28,7 +28,7 @@ const redirectAdvice = "redirect the whole output to a file instead of copying i
 
 var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
-// isLogged reports whether text is a message of a client's log: one of its words is a level.
+// isLogged reports whether text is a message of a client's log: one of its words is a log level.
 func isLogged(s string) bool {
 	isWordByte := func(i int) bool {
 		if i < 0 || i >= len(s) {
@@ -100,8 +100,8 @@ func stripFormatting(s string) string {
 	return strings.ReplaceAll(s, "\u00a0", " ")
 }
 
-// withoutPrefix removes from a line what another line has before its content, such as "> " or
-// "kafka-2 | ". A timestamp differs from line to line, so any digit matches any other.
+// withoutPrefix removes prefix from the line s, if s begins with it. The prefix is what an earlier line had before
+// its content, such as "> " or "kafka-2 | ". A timestamp differs from line to line, so any digit matches any other.
 func withoutPrefix(s, prefix string) string {
 	if len(s) < len(prefix) {
 		return s

@@ -7,7 +7,10 @@ import (
 	"strings"
 )
 
-// This file joins the lines into which a terminal or a mail program has broken a row.
+// This file joins the lines into which a terminal or a mail program has broken a row of the output of
+// kafka-topics.sh --describe. A row consists of labels with values, and ends with lists of brokers:
+//
+//	Topic: orders  Partition: 0  Leader: 1  Replicas: 1,2  Isr: 1,2  Elr:
 
 // unwrapper passes on each row of kafka-topics.sh once the next line shows that it has ended.
 type unwrapper struct {
@@ -15,11 +18,11 @@ type unwrapper struct {
 	// wrapped means that some row has had more than one line.
 	wrapped bool
 
-	first  line // of the row that is being joined; its number is 0 if there is none
-	prefix string
+	first  line   // of the row that is being joined; its number is 0 if there is none
+	prefix string // the text before the row on its first line, such as "> ", which the next lines may repeat
 	joined strings.Builder
-	// needsMore means that the row hasn't come to its lists of brokers, or is a summary. Any text
-	// may continue it.
+	// needsMore means that the row has no "Isr:" yet, so any text may continue it. The summary row of a topic never
+	// has one.
 	needsMore bool
 }
 
@@ -40,7 +43,7 @@ func (u *unwrapper) add(l line) error {
 		u.append(l.text[start:])
 		return err
 	}
-	if isLogged(l.text) {
+	if isLogged(l.text) { // a message of the client's log is never part of a row
 		return u.flush()
 	}
 	rest := withoutPrefix(l.text, u.prefix)
@@ -72,6 +75,7 @@ func (u *unwrapper) append(part string) {
 	isFirst := u.joined.Len() == 0
 	u.joined.WriteString(part)
 	joined := u.joined.String()
+	// Search only the new part, and the three bytes before it, in case the line break was inside "Isr:".
 	newText := joined[max(0, len(joined)-len(part)-len("Isr")):]
 	hasISR := strings.Contains(newText, "Isr:") || strings.Contains(newText, "isr:")
 	u.needsMore = (isFirst || u.needsMore) && !hasISR
@@ -112,7 +116,7 @@ func startsWithLabel(s string) bool {
 // splitsLabel reports whether a line break is within a label, as between "LastKnown" and "Elr:".
 func splitsLabel(before, after string) bool {
 	end, _, _ := strings.Cut(after, ":")
-	tail := before[max(0, len(before)-len(labelMarkedForDeletion)):]
+	tail := before[max(0, len(before)-len(labelMarkedForDeletion)):] // no label is longer
 	beginning := tail[strings.LastIndexAny(tail, " \t")+1:]
 	return beginning != "" && slices.Contains(labels, label(strings.ToLower(beginning+end)))
 }

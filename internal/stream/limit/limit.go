@@ -18,7 +18,11 @@ type Limit struct {
 	MiB int64
 }
 
-// The limits. Each is far above what brokers, registries and kafsck write.
+// The limits. Each is far above what brokers, schema registries and kafsck write. Several are for kafsck's own files:
+//   - a baseline has the findings of an earlier check
+//   - a bundle is a support bundle, with the stored output (answers) of commands
+//   - a digest summarizes partitions so that replicas can be compared, and its inventory lists their segments
+//   - a scrub (which verifies logs in parts) and a carve (which searches raw bytes for batches) save their progress
 var (
 	TextFile         = Limit{"a broker's text file", 64}
 	ProducerSnapshot = Limit{"a producer snapshot", 256}

@@ -37,6 +37,7 @@ func Uneven[T, R any](ctx context.Context, workers int, in iter.Seq2[T, error],
 	return stream(ctx, workers, farAhead, in, emitting(work), nil)
 }
 
+// emitting turns work that returns one result into work that emits it, as Stream needs.
 func emitting[T, R any](work func(context.Context, int, T) R) func(context.Context, int, T, func(R) bool) {
 	return func(ctx context.Context, worker int, value T, emit func(R) bool) { emit(work(ctx, worker, value)) }
 }

@@ -8,7 +8,7 @@ import (
 
 const hexDigits = "0123456789abcdef"
 
-// AppendString appends b as a JSON string. It escapes only what JSON requires, and
+// AppendString appends b as a JSON string. It escapes only DEL and what JSON requires, and
 // replaces each byte that isn't UTF-8 with U+FFFD.
 func AppendString(dst, b []byte) []byte {
 	if len(b) <= 32 && verbatim(b) {
@@ -16,6 +16,7 @@ func AppendString(dst, b []byte) []byte {
 	}
 	out, ascii := AppendEscaped(append(dst, '"'), b)
 	if !ascii && !utf8.Valid(b) {
+		// Start again after the opening quote. The conversion to runes replaces the invalid bytes.
 		out, _ = AppendEscaped(out[:len(dst)+1], []byte(string([]rune(string(b)))))
 	}
 	return append(out, '"')

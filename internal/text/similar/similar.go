@@ -11,7 +11,7 @@ import (
 // that contains the typed text counts as similar, however long it is.
 func To(name string, names []string) []string {
 	name = strings.ToLower(strings.TrimSpace(name))
-	if name == "" || len(name) > 100 {
+	if name == "" || len(name) > 100 { // a longer text is no mistyped name, and is slow to compare
 		return nil
 	}
 	type candidate struct {

@@ -30,6 +30,7 @@ func Number(s string) (int64, error) {
 	switch {
 	case strings.ContainsAny(s, "xXoObB"):
 		base = 0 // let ParseInt interpret the prefix 0x, 0o or 0b
+	// Accept commas only between thousands, and underscores only inside the number.
 	case thousands.MatchString(s), !strings.Contains(s, ",") && strings.Trim(s, "_") == s:
 		s = separators.Replace(s)
 	}

@@ -28,11 +28,12 @@ var namedMonthLayouts = []string{"Mon Jan _2 15:04:05 UTC 2006", "Mon Jan _2 15:
 // like another unit. A time without a zone is in UTC, as for Kafka's tools. A period
 // counts back from now.
 func Time(s string, now time.Time) (ms int64, note string, err error) {
-	s, _, _ = strings.Cut(strings.Trim(s, "[] \t\r\n"), " (") // as in server.log, and in text.Timestamp
+	// Drop the brackets around a time in server.log, and the " (...)" that kafsck prints after a timestamp.
+	s, _, _ = strings.Cut(strings.Trim(s, "[] \t\r\n"), " (")
 	if ms, err := Number(s); err == nil {
 		if unit, name := likelyUnit(ms); unit != "" {
 			note = fmt.Sprintf("taken as milliseconds, %s; for %s write %d%s", text.Time(ms), name, ms, unit)
-		} else if date, err := time.Parse("20060102", s); err == nil && date.Year()/100 == 20 {
+		} else if date, err := time.Parse("20060102", s); err == nil && date.Year()/100 == 20 { // as in 20260131
 			note = fmt.Sprintf("taken as milliseconds, %s; for a date write %s", text.Time(ms), date.Format(time.DateOnly))
 		}
 		return ms, note, nil
@@ -47,7 +48,7 @@ func Time(s string, now time.Time) (ms int64, note string, err error) {
 		if err != nil {
 			return 0, "", errors.New("no such date or time")
 		}
-		if m[6]+m[7] == "" {
+		if m[6]+m[7] == "" { // neither the name of a zone nor an offset
 			note = "no time zone was given, so it is read as UTC, " + text.Time(t.UnixMilli())
 			if local := t.In(now.Location()).Format("Z07:00"); local != "Z" {
 				note += "; add " + local + " for this machine's zone"

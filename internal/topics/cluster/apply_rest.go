@@ -118,7 +118,7 @@ func scramKey(v *message.Value) ScramKey {
 	return ScramKey{v.Get("name").Text(), nameOrNumber(scramMechanisms, v.Get("mechanism").Int)}
 }
 
-// scram only keeps the number of iterations.
+// scram applies a SCRAM credential. It keeps only the number of iterations, and none of the secrets.
 func (im *Image) scram(v *message.Value) error {
 	im.Scram[scramKey(v)] = int32(v.Get("iterations").Int)
 	return nil

@@ -11,10 +11,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// checkpoint is a checkpoint that was read, with its image.
+// checkpoint is a KRaft snapshot (a .checkpoint file) that was read, with the cluster's metadata in it.
 type checkpoint struct {
 	Checkpoint
-	state  replay
+	state  replay // applies the records to an image of the metadata
 	intact bool
 }
 
@@ -55,7 +55,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 	reader := topiclog.Reader{Topic: topics.ClusterMetadata, Last: topiclog.All, Visitor: topiclog.Visitor{
 		Finding: reportDamage,
 		Batch: func(b *recordbatch.Batch) {
-			if c.Epoch >= 0 && b.PartitionLeaderEpoch != c.Epoch {
+			if c.Epoch >= 0 && b.PartitionLeaderEpoch != c.Epoch { // the name bootstrap.checkpoint has no epoch
 				malformed(b.Position, "epoch %d, the name says %d", b.PartitionLeaderEpoch, c.Epoch)
 			}
 		},
@@ -67,7 +67,7 @@ func (l *loader) checkpoint(ctx context.Context, entry logdir.Entry) (checkpoint
 		},
 		Control: func(b *recordbatch.Batch, r *recordbatch.Record, k recordbatch.Control) {
 			checkPosition(b, r.Offset, k.Type == recordbatch.ControlSnapshotHeader, k.Type == recordbatch.ControlSnapshotFooter)
-			if t := c.state.control(k, r.Value); t >= 0 {
+			if t := c.state.control(k, r.Value); t >= 0 { // only the header has a timestamp
 				c.Timestamp = t
 			}
 		},

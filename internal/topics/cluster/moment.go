@@ -20,9 +20,10 @@ var ErrTooEarly = errors.New("the metadata log begins after that time")
 func ReadAt(ctx context.Context, target *logdir.Target, at typed.Moment, finding func(finding.Finding)) (*Result, error) {
 	sources, dir, err := topiclog.Sources(target, topics.ClusterMetadata)
 	switch {
+	// Only with ZooKeeper does meta.properties have a broker.id. With KRaft it has a node.id.
 	case errors.Is(err, topiclog.ErrNoPartition) && dir.Meta().Value.BrokerID != nil:
 		return nil, fmt.Errorf("%s: this broker keeps the cluster's metadata in ZooKeeper, not on its disk. To list the topics in this log dir, run \"kafsck usage\" on it", target.Path)
-	case at.Time == typed.Newest.Time: // no time was given, so at.Offset applies
+	case at.Time == typed.Newest.Time: // no time was given, so at.Offset applies, and Read reports any error
 	case err != nil:
 		return nil, err
 	default:

@@ -8,8 +8,9 @@ type Replica struct {
 	Partition, Node int32
 }
 
-// Retired reports whether a record has deleted the replica's topic, or has reassigned the
-// partition away from its broker. Records before the checkpoint are unknown.
+// Retired reports whether a record of the metadata log has deleted the replica's topic, or has reassigned the
+// partition away from its broker. The image is built by replaying that log from a KRaft snapshot on, so it doesn't
+// know of replicas that were removed before the snapshot.
 func (im *Image) Retired(r Replica) bool { return im.retired[r] }
 
 // retire records that the replicas of a partition are removed, except on the brokers in stay.

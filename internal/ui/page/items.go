@@ -80,8 +80,8 @@ func (t *mergedBatches) text() string {
 	return base64.StdEncoding.EncodeToString(encoded)
 }
 
-// room returns how many bytes are left in a page, given the encoded size of the
-// items before base64, and their marks.
+// room returns how many bytes are left in a page, given the encoded size of the items before base64. It also
+// subtracts the one bit per item that says whether the item has an index entry.
 func (t *mergedBatches) room(encoded int) int {
 	return itemRoom - base64.StdEncoding.EncodedLen(encoded) - base64.StdEncoding.EncodedLen(len(t.items)/8+1)
 }
@@ -89,10 +89,10 @@ func (t *mergedBatches) room(encoded int) int {
 // encodeItems encodes items as varints (7 bits per byte, lowest first). For each
 // item:
 //
-//	4·size, +1 if a gap follows, +2 if a hole follows
+//	4·size, +1 if the field gap is present, +2 if the field hole is
 //	last − first
 //	gap: first − (last of the item before + 1), zigzag; that last is −1 at first
-//	hole
+//	hole: the bytes before the item that belong to no batch
 //
 // 0 and a number mean that the previous item is repeated so many times.
 func encodeItems(items []item) []byte {

@@ -110,7 +110,7 @@ func (w *writer) logicalBytes(b []byte, l logical) *Error {
 	case l.kind == duration:
 		w.literal(quote(avro.DurationFromBytes(b).String()))
 	default:
-		return w.bytes(b)
+		return w.bytes(b) // as base64
 	}
 	return nil
 }
@@ -126,6 +126,7 @@ func (w *writer) decimal(b []byte, scale int) {
 		}
 		w.out = strconv.AppendInt(w.out, n, 10)
 	} else {
+		// A negative number is its unsigned value minus 2^bits.
 		sign := new(big.Int).Lsh(big.NewInt(int64(b[0]>>7)), uint(8*len(b)))
 		w.out = sign.Sub(new(big.Int).SetBytes(b), sign).Append(w.out, 10)
 	}

@@ -2,8 +2,8 @@ package schemas
 
 import "strings"
 
-// knownImport returns a file that schemas import without a reference, because the
-// registry has it built in. The compiler brings those of google/protobuf.
+// knownImport returns the text of a .proto file that schemas may import without listing it as a reference, because
+// the schema registry has it built in. The files of google/protobuf aren't here, because the compiler includes them.
 func knownImport(path string) (text string, ok bool) {
 	body, ok := knownTypes[strings.TrimSuffix(path, ".proto")]
 	if !ok {

@@ -37,7 +37,7 @@ type stored struct {
 	Text       string      `json:"schema"`
 	References []reference `json:"references"`
 	Deleted    bool        `json:"deleted"` // soft-deleted: consumers can still get the schema by its id
-	identity
+	identity               // the fields from which the schema's GUID is derived
 
 	subject     subject
 	hardDeleted bool                     // deleted permanently: the registry no longer knows it
@@ -71,7 +71,7 @@ type Registry struct {
 	byName   map[string][]*stored // by the subject's name without its context
 	size     int64                // of all entries
 	err      error
-	inUse    inUse
+	inUse    inUse // the cache of compiled schemas
 }
 
 // NewRegistry returns an empty registry.
