@@ -8,7 +8,7 @@ import (
 )
 
 // To returns at most three names that are similar to name, the likeliest first. A name
-// that contains the typed text counts as similar, however long it is.
+// that contains the typed text counts as similar, however long it is. Case doesn't matter.
 func To(name string, names []string) []string {
 	name = strings.ToLower(strings.TrimSpace(name))
 	if name == "" || len(name) > 100 { // a longer text is no mistyped name, and is slow to compare
@@ -20,8 +20,9 @@ func To(name string, names []string) []string {
 	}
 	var near []candidate
 	for _, n := range names {
-		d := editDistance(name, n)
-		if strings.Contains(n, name) {
+		lower := strings.ToLower(n)
+		d := editDistance(name, lower)
+		if strings.Contains(lower, name) {
 			d = min(d, 2)
 		}
 		if d <= max(2, len(name)/3) {

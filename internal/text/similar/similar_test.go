@@ -6,7 +6,7 @@ import (
 )
 
 func TestTo(t *testing.T) {
-	names := []string{"dump", "index", "lookup", "rebuild-index", "sanity-check"}
+	names := []string{"dump", "index", "lookup", "rebuild-index", "sanity-check", "ORDERS-APP"}
 	for _, tt := range []struct {
 		name string
 		want []string
@@ -15,6 +15,8 @@ func TestTo(t *testing.T) {
 		{"DUMP ", []string{"dump"}},
 		{"sanity", []string{"sanity-check"}},
 		{"index", []string{"index", "rebuild-index"}},
+		{"ORDRES-APP", []string{"ORDERS-APP"}},
+		{"orders", []string{"ORDERS-APP"}},
 		{"", nil},
 		{"frobnicate", nil},
 	} {
