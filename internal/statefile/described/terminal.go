@@ -8,6 +8,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/stream/limit"
 	"github.com/kafsck/kafsck/internal/text"
@@ -30,19 +31,19 @@ var colour = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
 // isLogged reports whether text is a message of a client's log: one of its words is a log level.
 func isLogged(s string) bool {
-	isWordByte := func(i int) bool {
-		if i < 0 || i >= len(s) {
-			return false
-		}
-		return isLetter(s[i]) || isDigit(s[i]) || s[i] == '_'
+	separatesWords := func(r rune) bool {
+		return r >= utf8.RuneSelf || !isWordByte(byte(r))
 	}
-	for _, level := range []string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR"} {
-		if i := strings.Index(s, level); i >= 0 && !isWordByte(i-1) && !isWordByte(i+len(level)) {
+	for word := range strings.FieldsFuncSeq(s, separatesWords) {
+		switch word {
+		case "TRACE", "DEBUG", "INFO", "WARN", "ERROR":
 			return true
 		}
 	}
 	return false
 }
+
+func isWordByte(c byte) bool { return isLetter(c) || isDigit(c) || c == '_' }
 
 // eachLine calls visit for each line that isn't blank. The text may be UTF-8 or UTF-16.
 func eachLine(r io.Reader, sizeLimit limit.Limit, visit func(line) error) error {

@@ -1,0 +1,18 @@
+package described
+
+import "testing"
+
+func TestIsLogged(t *testing.T) {
+	for line, want := range map[string]bool{
+		"[2026-01-05 10:00:00,123] WARN [AdminClient] Connection failed": true,
+		"INFO":                          true,
+		"INFORMATION-client | INFO ok":  true,
+		"Topic: INFORMATION":            false,
+		"Topic: orders_ERROR Leader: 1": false,
+		"Topic: DEBUG2":                 false,
+	} {
+		if got := isLogged(line); got != want {
+			t.Errorf("isLogged(%q) = %v, want %v", line, got, want)
+		}
+	}
+}
