@@ -78,7 +78,7 @@ func TestPartsOfUnits(t *testing.T) {
 }
 
 // Data that decompresses out of proportion is granted in the order of the units.
-func TestUnfoldInOrder(t *testing.T) {
+func TestTakeSpareInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := run(t.Context())
 		if n := budget.Of(ctx).Proportionate(7); n != 21 {
