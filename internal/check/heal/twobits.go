@@ -29,24 +29,20 @@ type solutions struct {
 }
 
 // repairTwoBits repairs two flipped bits. One of them is the reason why the record at position at can't be
-// read; it is in that record or in the one at position before. With that bit flipped back, the
-// checksum identifies the other one. By itself, the checksum would identify a wrong pair too often.
+// read. It is in that record, or in the previous one, which is at position before (0 if there is none). With that
+// bit flipped back, the checksum identifies the other one. By itself, the checksum would identify a wrong pair too
+// often.
 //
 // corrected.Data is nil unless exactly one repair fits the checksum. scattered is true if a single bit explains why
 // the record can't be read. The damage then consists of flipped bits, and more of them may be anywhere in the batch,
 // even in records that parse. scattered is also true if the budget ran out before all bits were tried.
 func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, scattered bool) {
-	// The flipped bit may be in the length of a record header, and those come after the value. So the whole
-	// record is searched, according to the varint length with which it begins, but at most maxTried bytes.
-	length, _ := binary.Varint(b.data[at:min(len(b.data), at+5)])
-	// The search also covers the end of the previous record, and a margin in case the length is too small.
-	from := max(before, recordbatch.HeaderSize, at-64)
-	to := min(len(b.data), at+int(min(max(length, 0), maxTried))+256)
+	from, to := b.bytesToFlip(before, at)
 	if !b.work.spend(byteFlipCost * int64(to-from)) {
 		return Batch{}, true
 	}
 	var found solutions
-	tries := 0
+	candidates := 0
 	for i := from; i < to && !b.work.exceeded(); i++ {
 		for n := range 8 {
 			b.data[i] ^= 1 << n
@@ -58,8 +54,8 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 			}
 			if isCandidate {
 				scattered = true
-				tries++
-				if tries <= maxCandidates {
+				candidates++
+				if candidates <= maxCandidates {
 					b.findSecondBit(i, n, &found)
 				}
 			}
@@ -69,10 +65,24 @@ func (b *batch) repairTwoBits(before, at int, delta int32) (corrected Batch, sca
 	if b.work.exceeded() {
 		return Batch{}, true // a bit that wasn't tried may explain it too
 	}
-	if tries > maxCandidates || found.ambiguous {
+	if candidates > maxCandidates || found.ambiguous {
 		return Batch{}, scattered
 	}
 	return found.first, scattered
+}
+
+// bytesToFlip returns the positions between which to search for the bit that makes the record at position at
+// unreadable. The record's headers come after its value and have lengths too, so the whole record is searched, up to
+// maxTried bytes.
+func (b *batch) bytesToFlip(before, at int) (from, to int) {
+	const (
+		endOfPrevious = 64  // how many bytes of the previous record are included
+		margin        = 256 // in case the record's length is damaged, and too small
+	)
+	length, _ := binary.Varint(b.data[at:min(len(b.data), at+binary.MaxVarintLen32)])
+	from = max(before, recordbatch.HeaderSize, at-endOfPrevious)
+	to = min(len(b.data), at+int(min(max(length, 0), maxTried))+margin)
+	return from, to
 }
 
 // findSecondBit uses the checksum to find the second flipped bit, while the first (bit n of byte i) is

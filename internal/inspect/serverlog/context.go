@@ -14,35 +14,38 @@ import (
 
 // inContext corrects a reason if the entry shows that it is about something else. "Failed to
 // decompress record stream" is damage when a consumer reads the log, but not when a leader
-// refuses a request. It returns nil if the reason doesn't hold. For a failed log dir, narrowFailure
-// keeps only the causes that fit its path.
+// refuses a request. It returns nil if the reason doesn't hold.
+//
+// Some reasons have a tag, recheckInContext, that says what they are about, such as a coordinator that can't load its
+// partition. narrowFailure returns a more specific reason if a log dir has failed on Windows or in a temporary
+// directory, and otherwise nil.
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &lastWords && exceptionName.Match(e.text): // lastWords is the general message of a broker that gives up
 		return nil // the text has the cause, and kafsck doesn't know it
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
-		return &dumpFailed // the tool uses the coordinator's decoder
+		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
 		return &openAtStart
-	case r.Kind != CauseInLogDirs: // the cause isn't in the log dirs
+	case r.Kind != CauseInLogDirs: // the remaining corrections are for reasons that blame the log dirs
 		return cmp.Or(narrowFailure(r, e), r)
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, producing...):
 		return &sentCorrupt
 	case slices.Contains(batchDamage, r.Code) && hasAny(e.text, fetching...):
 		return &fetchedCorrupt
 	}
-	owner := otherOwner(e, shown)
+	foreignFile := foreignFileReason(e, shown)
 	switch {
-	case owner == nil:
+	case foreignFile == nil:
 		return cmp.Or(narrowFailure(r, e), r)
 	case r.recheckInContext == diskFull:
 		return &otherDiskFull
 	}
-	return owner
+	return foreignFile
 }
 
-// otherOwner returns the reason for a failure with a file that isn't in a log dir, or nil.
-func otherOwner(e *entry, shown []byte) *Reason {
+// foreignFileReason returns the reason for a failure with a file that isn't in a log dir, or nil.
+func foreignFileReason(e *entry, shown []byte) *Reason {
 	switch {
 	case hasAny(e.text, "/kafka-streams/", `\kafka-streams\`, "RocksDBException", "StateDirectory", "state.internals.OffsetCheckpoint"):
 		return &streamsState
@@ -50,6 +53,7 @@ func otherOwner(e *entry, shown []byte) *Reason {
 		return &zooKeeperFiles
 	case outsideFile.Match(shown), hasAny(e.text, "FileAppender", "FileOffsetBackingStore", "getPropsFromArgs", "dub path /etc/"):
 		return &outside
+	// The entry names another program, and nothing of Kafka's: no class, segment file or checkpoint.
 	case hasAny(e.text, otherPrograms...) && !hasAny(e.text, "kafka.", "/0000", "-checkpoint"):
 		return &notKafka
 	}
@@ -59,11 +63,12 @@ func otherOwner(e *entry, shown []byte) *Reason {
 // otherPrograms often run beside Kafka, and get the same errors from the operating system.
 var otherPrograms = []string{"org.elasticsearch.", "org.opensearch.", "search/data", "org.apache.flink.", "org.apache.hadoop.", "org.apache.spark.", "org.apache.cassandra."}
 
-// outsideFile is a logger's file, a key, a library or a configuration. The name of a segment begins with a digit.
+// outsideFile matches the path of a logger's file, a key, a library or a configuration. The file name must begin with
+// a letter, so that server.log matches but a segment's .log doesn't.
 var outsideFile = regexp.MustCompile(`(?:Exception: \S*[/\\]|\s/\S*/)[A-Za-z][\w.-]*\.(?:log|out|jks|p12|pem|key|crt|keytab|conf|jar|so|sh|ya?ml)(?:[\s:']|$)` +
 	`|(?:server|kafka|controller|broker|log4j2?|zookeeper|client|admin)\.properties`)
 
-// batchDamage is what a broker can find in a request as well as in its log.
+// batchDamage lists the kinds of damage that a broker can find in a request as well as in its log.
 var batchDamage = []finding.Code{
 	finding.BatchBadSize, finding.BatchBadMagic, finding.BatchBadCodec, finding.BatchCRCMismatch,
 	finding.BatchDecompressFailed, finding.BatchCountMismatch, finding.RecordMalformed, finding.LogZeroTail,

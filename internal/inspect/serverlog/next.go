@@ -15,10 +15,11 @@ import (
 // printed as placeholders, such as LOGDIR.
 
 // Next returns what to run on the broker's machine; nothing if the files aren't the cause.
+// c.Code is the finding (the kind of problem) that a check of the files would most likely report.
 func (c *Cause) Next() advice.Step {
 	switch status := advice.Kafsck("status"); {
 	case c.nextCommand != nil:
-		return c.nextCommand(&c.Place)
+		return c.nextCommand(&c.Place) // the message has a command of its own, such as showRecord below
 	case c.Kind == CauseOutsideLogDirs, c.Kind == Routine: // the cause is in the configuration, the machine or the network
 		return advice.Step{}
 	case c.Code == finding.ReleaseMismatch:
@@ -123,9 +124,9 @@ var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMisma
 // cause, because the broker found it by comparing with its user, ZooKeeper or other nodes.
 func (c *Cause) Remedies() (remedies []string) {
 	needsNoCheck := c.Code.Area() == finding.AreaStart || slices.Contains(provedByMessage, c.Code)
-	if e, _ := finding.Explain(c.Code); needsNoCheck && len(c.Possible) == 0 {
-		for _, step := range e.Next {
-			if step.Command == "" {
+	if explanation, _ := finding.Explain(c.Code); needsNoCheck && len(c.Possible) == 0 {
+		for _, step := range explanation.Next {
+			if step.Command == "" { // only the instructions in words; Next suggests the command
 				remedies = append(remedies, step.Do)
 			}
 		}

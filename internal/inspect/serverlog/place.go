@@ -28,16 +28,18 @@ func (p *Place) LogDirs() []string {
 }
 
 const (
+	// pathStart is what may precede a path, and root is an optional Windows drive. \x60 is a backtick.
 	pathStart     = `(?:^| :|[\s\[('"=\x60])`
 	root          = `(?:[A-Za-z]:)?`
 	partitionName = `[\w.-]+-\d+`
-	// A directory's name may have spaces if a name of Kafka's ends the path.
+	// directories allows spaces in names, so it must be followed by something that marks its end, such as the name
+	// of a partition or a checkpoint.
 	directories = `(?:[/\\][^/\\:,()\[\]\x60\n]*[^/\\:,()\[\]\x60\s])+?`
 	partition   = `[/\\](?P<partition>` + partitionName + `)(?:\.[0-9a-f]{32}-[a-z]+)?`
 	plainPath   = root + `[/\\][^\s:,()\[\]'"\x60]*[\w-]`
 	// In "/mnt/my disk/kafka failed", only the last name ends at a space.
 	spacedPath = root + `(?:[/\\][\w.-]+(?: [\w.-]+)*)*[/\\][^\s:,()\[\]'"\x60]*[\w-]`
-	// What Kafka writes after a log dir. Before that, the last name may have spaces too.
+	// afterLogDir is what Kafka writes after a log dir. If it follows a path, even the last name may have spaces.
 	afterLogDir = `(?:\]| \((?:kafka|org)\.| with offset | with uuid | due to | is | has | because |\. A Kafka instance)`
 )
 
@@ -46,13 +48,21 @@ const (
 var places = sync.OnceValue(func() (all []*regexp.Regexp) {
 	inLogDir := pathStart + `(?P<file>(?P<dir>` + root + directories + `)`
 	for _, expression := range []string{
+		// /data/orders-0/00000000000000000000.log
 		inLogDir + partition + `[/\\](?:\d{20}[-\d]*|leader-epoch-checkpoint|partition|quorum-state)(?:\.[a-z]+)*)`,
+		// /data/meta.properties
 		inLogDir + `[/\\](?:[a-z-]+-offset-checkpoint|meta\.properties|bootstrap\.checkpoint|\.lock|\.kafka_cleanshutdown)(?:\.tmp)?)`,
+		// Found directory /data/backup, …
 		`Found directory (?P<file>(?P<dir>` + root + directories + `)[/\\][^/\\,]+),(?:\s|$)`,
+		// Log(dir=/data/orders-0, …
 		`(?:Log\(dir=|Log in |data directory \x60|Exception: )(?P<dir>` + root + directories + `)` + partition + `(?:[\s,\x60]|$)`,
+		// … in dir /data/my logs due to …
 		`(?:\bdir[= ]|\.lock in )(?P<dir>` + root + `[/\\][\w./\\ -]*?[\w-])` + afterLogDir,
+		// … log directory /data …
 		`(?:\bdir[= ]|directory |dirs in |\.lock in |found in |dub path )(?P<dir>` + spacedPath + `)`,
+		// … for partition orders-0 …
 		`(?:[pP]artition[= ]|\b(?:for|from|of|to|log) )(?P<partition>` + partitionName + `)(?:[\s,:\])]|\.\s|$)`,
+		// …Exception: /any/other/file
 		`Exception: (?P<file>` + plainPath + `)`,
 	} {
 		all = append(all, regexp.MustCompile(expression))
@@ -65,6 +75,9 @@ var (
 	// Consumers write "orders-0 at offset 7", Kafka Streams "topic: orders, partition: 0, offset: 7".
 	recordAt = regexp.MustCompile(`(?:partition ([\w.-]+)-(\d+) at offset |topic[:=] ?([\w.-]+), partition[:=] ?(\d+), offset[:=] ?)(\d+)`)
 )
+
+// longestSearchedLine is how many bytes of a line the expressions in places are applied to.
+const longestSearchedLine = 4 * mostQuoted
 
 // fillPlaceFrom fills the unknown parts from a text.
 func (p *Place) fillPlaceFrom(text []byte) {
@@ -84,7 +97,7 @@ func (p *Place) fillPlaceFrom(text []byte) {
 	}
 	for _, place := range places() {
 		for line := range bytes.Lines(text) {
-			m := place.FindSubmatch(line[:min(len(line), 4*mostQuoted)])
+			m := place.FindSubmatch(line[:min(len(line), longestSearchedLine)])
 			for name, part := range map[string]*string{"dir": &p.LogDir, "partition": &p.Partition, "file": &p.File} {
 				if i := place.SubexpIndex(name); m != nil && i > 0 {
 					*part = cmp.Or(*part, string(m[i]))
@@ -92,6 +105,7 @@ func (p *Place) fillPlaceFrom(text []byte) {
 			}
 		}
 	}
+	// The path that was taken for the log dir may be the directory of the partition.
 	if p.Partition != "" {
 		p.LogDir = strings.TrimSuffix(p.LogDir, "/"+p.Partition)
 	}

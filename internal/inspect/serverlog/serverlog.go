@@ -14,6 +14,9 @@ import (
 
 // Cause is an occurrence of a Reason (a known message and its explanation) in a log. A log can cover several
 // runs of the broker, each from one startup to the next. A Cause describes the newest run that has the message.
+//
+// An entry is one logged message with its stack trace. It is fatal if its wording says that the broker or a log dir
+// stops. A Reason is vague if its message is unknown, or only says what failed and not why.
 type Cause struct {
 	*Reason
 	Place
@@ -60,7 +63,7 @@ type history struct {
 	up      bool   // the current run is known to have come up
 	// pasted means that the user asks about exactly this text, so INFO messages count too.
 	pasted bool
-	paste  paste
+	paste  paste  // gets a copy of the input as it is read
 	source string // the file being read
 	lines  int64  // of the files before it
 }
@@ -103,6 +106,7 @@ func (h *history) add(e *entry) {
 // belongs to the new run.
 func (h *history) beginRun() {
 	h.run++
+	// brokerMayStillStart marks the messages of such scripts.
 	if c := h.newest; c != nil && c.brokerMayStillStart && !h.up {
 		c.run = h.run
 	} else {
@@ -114,27 +118,28 @@ func (h *history) beginRun() {
 // addToCause adds an entry to the cause for its reason. shown is the line that shows the reason.
 func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	c := h.causeFor(reason)
-	l := cmp.Or(e.level, levelError)
+	severity := cmp.Or(e.level, levelError) // an entry without a level counts as an error
 	h.newest = c
 	loggerFails := reason == &outside && has(shown, ".log") // a file outside the log dirs, such as server.log
 	c.fixedByBroker = has(e.text, "rebuilding index")
 	if loggerFails || c.fixedByBroker || e.isAside(reason) {
-		l = levelWarning // logged as an error, but the broker goes on
+		severity = levelWarning // logged as an error, but the broker goes on
 	}
 	fatal, now := e.fatal(), e.time()
 	if fatal {
 		h.markSurvivors(now)
 	}
-	// The last message of a failed startup says less than its first error.
-	endsSomething := h.up || has(e.text, " in dir ")
-	ends := fatal && endsSomething
-	fatalThisTime := fatal && c.survived
-	// Vague messages share one cause, and need not be related.
-	firstFatalOfMany := ends && reason.vague() && !c.fatal
+	// A fatal entry only ranks as fatal if it stops a running broker or a log dir (" in dir "). If it merely ends a
+	// failed startup, it says less than the first error of that startup.
+	hitsBrokerOrLogDir := h.up || has(e.text, " in dir ")
+	ranksAsFatal := fatal && hitsBrokerOrLogDir
+	fatalAfterSurviving := fatal && c.survived // the broker survived this message earlier, but not this time
+	// Unrelated entries can have the same vague reason, so the first fatal one replaces the one that is quoted.
+	firstFatalOfVague := ranksAsFatal && reason.vague() && !c.fatal
 	c.Count++
 	// The cause quotes its first entry, unless a later entry is more serious.
-	if l > c.level || fatalThisTime || firstFatalOfMany {
-		c.level = l
+	if severity > c.level || fatalAfterSurviving || firstFatalOfVague {
+		c.level = severity
 		c.Message = quote(shown)
 		c.Place = Place{}
 		c.Source = h.source
@@ -146,7 +151,7 @@ func (h *history) addToCause(reason *Reason, e *entry, shown []byte) {
 	}
 	stillFatal := c.fatal && !c.survived
 	c.last = now
-	c.fatal = ends || stillFatal
+	c.fatal = ranksAsFatal || stillFatal
 	c.survived = false
 }
 
@@ -191,10 +196,12 @@ func (h *history) endRecovery() {
 // maxCauseAge is how long before a fatal error its cause may be logged.
 const maxCauseAge = 10 * time.Minute
 
-// ranked puts first what failed most recently, and within one run what failed first.
+// ranked returns the causes, the most likely first. Errors of a later run come before errors of an earlier run.
+// Otherwise the rank decides, and then the order in the log.
 func (h *history) ranked() []*Cause {
 	slices.SortStableFunc(h.causes, func(a, b *Cause) int {
-		if max(a.rank(), b.rank()) <= rankSurvived && a.run != b.run {
+		bothAreErrors := max(a.rank(), b.rank()) <= rankSurvived
+		if bothAreErrors && a.run != b.run {
 			return b.run - a.run
 		}
 		if a.Kind == Routine && b.Kind == Routine && a.level != b.level {
@@ -216,7 +223,8 @@ func (h *history) ranked() []*Cause {
 	return causes
 }
 
-// An unknown error ranks before a known warning: the warning didn't stop the broker.
+// The ranks of a cause, the most likely first. Those up to rankSurvived are errors. Even a vague error ranks before
+// a known warning, because the warning didn't stop the broker.
 const (
 	rankFatal = iota
 	rankError

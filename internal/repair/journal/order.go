@@ -78,12 +78,12 @@ func (a rank) compare(b rank) int {
 // ordered sorts steps, so that a broker that starts between two of them loses no
 // more than it would have lost before the first.
 func (j *Journal) ordered(steps []step) []step {
-	logs := make(map[location]step) // the steps for .log files
-	cut := make(map[location]bool)  // the partitions in which a .log gets shorter
+	logs := make(map[location]step)      // the steps for .log files
+	shortened := make(map[location]bool) // the partitions in which a .log gets shorter
 	for _, s := range steps {
 		if s.location == s.log() {
 			logs[s.location] = s
-			cut[s.top()] = cut[s.top()] || s.After.Size() < s.Before.Size()
+			shortened[s.top()] = shortened[s.top()] || s.After.Size() < s.Before.Size()
 		}
 	}
 	type ranked struct {
@@ -94,7 +94,7 @@ func (j *Journal) ordered(steps []step) []step {
 	split := splitLogs(logs)
 	for _, s := range steps {
 		log := logs[s.log()]
-		r := j.rankOf(s, log, cut[s.top()])
+		r := j.rankOf(s, log, shortened[s.top()])
 		// A log that passes records on to a new segment must wait for that segment, as a shrinking one does.
 		if r.turn == turnGrowing && split[s.log()] {
 			r.turn = turnShrinking
@@ -129,8 +129,9 @@ func splitLogs(logs map[location]step) map[location]bool {
 	})
 	split := make(map[location]bool)
 	var partition location
-	// oldFollows means that an existing log has a higher offset than s. newFollows means that a new log
-	// lies between s and that log.
+	// The loop goes from the highest base offset down. oldFollows means that it has passed a step for an existing log
+	// of the partition. newFollows means that it has passed a new log since the last such step. In the example, both
+	// are true when it reaches segment 0.
 	var oldFollows, newFollows bool
 	for _, s := range descending {
 		if s.top() != partition {
@@ -149,7 +150,7 @@ func splitLogs(logs map[location]step) map[location]bool {
 	return split
 }
 
-// top returns the entry of the log directory that l is, or is in.
+// top returns the first element of l's path, such as "orders-0" for "orders-0/leader-epoch-checkpoint".
 func (l location) top() location {
 	l.Name, _, _ = strings.Cut(l.Name, "/")
 	return l
@@ -162,8 +163,8 @@ func (l location) log() location {
 }
 
 // rankOf ranks a step. log is the step for the log of its segment, if there is one,
-// and cut says whether any log of its partition gets shorter.
-func (j *Journal) rankOf(s, log step, cut bool) rank {
+// and anyLogShrinks says whether any log of its partition gets shorter.
+func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	r := rank{phase: phaseLogs, dir: s.top(), turn: turnDerived, file: fileOther}
 	name := logdir.ParseName(path.Base(s.Name))
 	kind := name.Kind
@@ -171,6 +172,8 @@ func (j *Journal) rankOf(s, log step, cut bool) rank {
 	existsAfter := len(s.After) > 0
 	partition, inPartition := logdir.ParsePartitionDir(r.dir.Name)
 	movesReplicaDir := s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata()
+	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse isn't replaced in
+	// phaseLogStarts, but later with the other checkpoints, in phaseLogDir.
 	switch {
 	case kind == logdir.KindCleanShutdown && existsBefore && existsAfter:
 		r.phase = phaseEpoch
@@ -186,12 +189,13 @@ func (j *Journal) rankOf(s, log step, cut bool) rank {
 	isEpochs := kind == logdir.KindLeaderEpochCheckpoint
 	replacesUnreadableEpochs := isEpochs && existsBefore && !parses(j.path(s.location), s, statefile.ReadLeaderEpochs)
 	writesMetadataSnapshot := kind == logdir.KindKRaftCheckpoint && existsAfter
-	// New leader epochs are written before the segments that get their records. But if a log is cut, they are left in
-	// turnDerived, and follow the segments.
+	// Then place the step within its partition. A partition.metadata is only ever replaced in phaseUnreadable. New
+	// leader epochs are written before the segments that get their records. But if a .log of the partition gets
+	// shorter, they are left in turnDerived, and follow the segments.
 	switch {
 	case isTopicID && existsBefore, replacesUnreadableEpochs:
 		r.phase = phaseUnreadable
-	case isTopicID, isEpochs && !cut, writesMetadataSnapshot:
+	case isTopicID, isEpochs && !anyLogShrinks, writesMetadataSnapshot:
 		r.turn = turnIdentity
 	case kind == logdir.KindLog:
 		r.turn = turnOf(s)

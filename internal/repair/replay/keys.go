@@ -24,6 +24,9 @@ import (
 // k.before are the replica after and before the repair. A Refusal rejects the result, and its Witness is the
 // copy that proves it wrong. Its kinds are KeyLost (a key lacks its latest value), KeyBack (a deleted key has a
 // value again) and TombstoneSkipped (the cleaner would drop a tombstone without applying it).
+//
+// The result may keep the flaws that Kafka itself has caused in the replica, or in the copy that the operator
+// prefers. k.mayInheritFrom is true for those two inputs.
 
 // room limits the memory for keys.
 type room struct {
@@ -53,9 +56,9 @@ type record struct {
 // keyHistory holds the last records of a key.
 type keyHistory struct {
 	latest record // in any log
-	// mine is the last record in the result, and before is the last one in the replica before the
-	// repair. If there is no such record, its holders are empty.
-	mine, before record
+	// inResult is the last record in the result, and beforeRepair the last one that the replica had. If there is no
+	// such record, its holders are empty.
+	inResult, beforeRepair record
 	// awaitsFetch means that the key has a later record, which the broker will fetch after the repair.
 	awaitsFetch bool
 	// tombstoneSkipped means that the result has a value followed by a tombstone below the cleaner
@@ -119,13 +122,14 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 		case k.isSuspect(r) && !deletesNothing:
 			suspects[r.key] = struct{}{}
 		default:
-			delete(suspects, r.key)
+			delete(suspects, r.key) // only the last record of a key counts
 		}
 		if len(suspects) > k.room.suspects {
 			return ErrTooManyKeys
 		}
 		return nil
 	})
+	// Each key that is still suspect at the end needs a keyHistory, which takes more memory than its hash.
 	if err == nil && len(suspects) > k.room.histories {
 		err = ErrTooManyKeys
 	}
@@ -236,34 +240,36 @@ func (f *keyHistories) reset() {
 // checkAll returns the refusal with the lowest offset, or nil. A key whose last record isn't
 // suspect passes, whether it was followed or not.
 func (k *keys) checkAll(followed *keyHistories) (first *Refusal) {
-	for _, f := range followed.all {
-		if f.latest.holders != 0 && k.isSuspect(f.latest) {
-			first = earlier(first, k.checkKey(f))
+	for _, h := range followed.all {
+		if h.latest.holders != 0 && k.isSuspect(h.latest) {
+			first = earlier(first, k.checkKey(h))
 		}
 	}
 	return first
 }
 
 // note adds the next record of a key.
-func (k *keys) note(f *keyHistory, r record) {
+func (k *keys) note(h *keyHistory, r record) {
 	if r.offset >= k.horizon {
-		f.awaitsFetch = true
+		h.awaitsFetch = true
 		return
 	}
-	f.latest = r
+	h.latest = r
 	if r.holders.has(k.before) {
-		f.before = r
+		h.beforeRepair = r
 	}
 	if r.holders.has(k.result) {
-		belowCleanerOffset := r.tombstone && r.offset < k.result.cleanerOffset()
-		leavesValue := f.hasValue() && !k.skippedBefore(f.mine, r)
-		valueSurvives := f.tombstoneSkipped || leavesValue
-		f.tombstoneSkipped = belowCleanerOffset && valueSurvives
-		f.mine = r
+		// The cleaner doesn't apply a tombstone below its offset. That matters if the result has a value before it,
+		// either directly or before an earlier tombstone that is skipped too.
+		unappliedTombstone := r.tombstone && r.offset < k.result.cleanerOffset()
+		followsValue := h.resultHasValue() && !k.skippedBefore(h.inResult, r)
+		valueSurvives := h.tombstoneSkipped || followsValue
+		h.tombstoneSkipped = unappliedTombstone && valueSurvives
+		h.inResult = r
 	}
 }
 
-func (f *keyHistory) hasValue() bool { return f.mine.holders != 0 && !f.mine.tombstone }
+func (h *keyHistory) resultHasValue() bool { return h.inResult.holders != 0 && !h.inResult.tombstone }
 
 // skippedBefore reports whether an input already has both records below its own cleaner offset, so
 // that the repair isn't the cause.
@@ -274,12 +280,12 @@ func (k *keys) skippedBefore(value, tombstone record) bool {
 }
 
 // checkKey returns what is wrong with a key in the result, or nil.
-func (k *keys) checkKey(f keyHistory) *Refusal {
-	switch latest := f.latest; {
-	case f.tombstoneSkipped:
-		return &Refusal{Kind: TombstoneSkipped, Offset: f.mine.offset, Witness: k.result.Path}
-	case f.awaitsFetch:
-		return k.checkUntilFetched(f)
+func (k *keys) checkKey(h keyHistory) *Refusal {
+	switch latest := h.latest; {
+	case h.tombstoneSkipped:
+		return &Refusal{Kind: TombstoneSkipped, Offset: h.inResult.offset, Witness: k.result.Path}
+	case h.awaitsFetch:
+		return k.checkUntilFetched(h)
 	case latest.holders.has(k.result):
 		return k.checkKept(latest)
 	case k.givenUp(latest.offset, latest.offset):
@@ -287,31 +293,31 @@ func (k *keys) checkKey(f keyHistory) *Refusal {
 	case latest.tombstone:
 		// The result lacks the tombstone. That is fine if it has no value to delete, or if the replica or
 		// the preferred copy had the same flaw.
-		ownWithValue := func(l *log) bool { return k.mayInheritFrom(l) && f.mine.holders.has(l) }
-		if !f.hasValue() || k.inputLacking(latest, ownWithValue) != nil {
+		ownWithValue := func(l *log) bool { return k.mayInheritFrom(l) && h.inResult.holders.has(l) }
+		if !h.resultHasValue() || k.inputLacking(latest, ownWithValue) != nil {
 			return nil
 		}
-		return &Refusal{Kind: KeyBack, Offset: f.mine.offset, Witness: k.holder(latest).Path}
+		return &Refusal{Kind: KeyBack, Offset: h.inResult.offset, Witness: k.holder(latest).Path}
 	}
-	return k.checkLacking(f)
+	return k.checkLacking(h)
 }
 
 // checkUntilFetched checks a key whose latest record the broker has yet to fetch. Until then, the
 // result must keep the value that the replica had, even if a longer copy has already compacted it
 // away.
-func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
-	had := f.before.holders != 0 && !f.before.tombstone
-	keeps := f.mine.holders != 0 && f.mine.offset >= f.before.offset
+func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
+	had := h.beforeRepair.holders != 0 && !h.beforeRepair.tombstone
+	keeps := h.inResult.holders != 0 && h.inResult.offset >= h.beforeRepair.offset
 	dropsValue := had && !keeps
-	if !dropsValue || f.latest.tombstone || k.givenUp(f.before.offset, f.before.offset) {
+	if !dropsValue || h.latest.tombstone || k.givenUp(h.beforeRepair.offset, h.beforeRepair.offset) {
 		return nil
 	}
 	notLonger := func(l *log) bool { return l.reach() <= k.horizon } // reach is the end of its valid history
 	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted.
-	if k.inputLacking(f.before, notLonger) != nil {
+	if k.inputLacking(h.beforeRepair, notLonger) != nil {
 		return nil
 	}
-	return &Refusal{Kind: KeyLost, Offset: f.before.offset, Witness: k.before.Path}
+	return &Refusal{Kind: KeyLost, Offset: h.beforeRepair.offset, Witness: k.before.Path}
 }
 
 // checkKept checks a value that the result has and an input lacks. Either that input has lost the
@@ -322,15 +328,15 @@ func (k *keys) checkUntilFetched(f keyHistory) *Refusal {
 // and missed the tombstone.
 func (k *keys) checkKept(r record) *Refusal {
 	witness := k.inputLacking(r, everyInput)
-	last := min(k.lastGap, k.result.reach()-1)
+	last := min(k.lastGap, k.result.reach()-1) // the last offset at which the tombstone could have been
 	roomForTombstone := last > r.offset
 	mayBeDeleted := !r.tombstone && witness != nil && roomForTombstone
 	if !mayBeDeleted || k.givenUp(r.offset, last) {
 		return nil
 	}
-	showsRest := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
+	rulesOutTombstone := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
 	had := r.holders.has(k.before) || touches(k.before.Healed, r.offset, r.offset)
-	stays := had && slices.ContainsFunc(k.inputs, showsRest)
+	stays := had && slices.ContainsFunc(k.inputs, rulesOutTombstone)
 	// A record that no input has, such as one from a healed batch, passes too.
 	if k.holder(r) == nil || stays {
 		return nil
@@ -340,26 +346,25 @@ func (k *keys) checkKept(r record) *Refusal {
 
 // checkLacking checks a key whose latest value the result lacks. That is acceptable if an undamaged
 // input lacks it too, which suggests that it was deleted by a tombstone that has expired.
-func (k *keys) checkLacking(f keyHistory) *Refusal {
-	if f.hasValue() && f.mine.value == f.latest.value {
+func (k *keys) checkLacking(h keyHistory) *Refusal {
+	if h.resultHasValue() && h.inResult.value == h.latest.value {
 		return nil // the same record; one copy has a wrong offset
 	}
-	// excuses selects the inputs that count. mayInheritFrom is true for the replica itself and for the copy
-	// that the operator prefers, because the result may keep the flaws that Kafka has caused in those.
+	// excuses selects the inputs that make the loss acceptable if they lack the value too.
 	excuses := everyInput
-	if f.hasValue() {
+	if h.resultHasValue() {
 		// The result has an older value, so only an input with that same value excuses it. Any input may
 		// do so for a transaction, because a follower that has missed the abort marker treats it as committed.
 		excuses = func(l *log) bool {
-			mayExcuse := k.mayInheritFrom(l) || f.latest.transactional
-			return mayExcuse && f.mine.holders.has(l)
+			mayExcuse := k.mayInheritFrom(l) || h.latest.transactional
+			return mayExcuse && h.inResult.holders.has(l)
 		}
 	}
-	roomForTombstone := f.latest.offset < k.lastGap
-	if roomForTombstone && k.inputLacking(f.latest, excuses) != nil {
+	roomForTombstone := h.latest.offset < k.lastGap
+	if roomForTombstone && k.inputLacking(h.latest, excuses) != nil {
 		return nil
 	}
-	return &Refusal{Kind: KeyLost, Offset: f.latest.offset, Witness: k.holder(f.latest).Path}
+	return &Refusal{Kind: KeyLost, Offset: h.latest.offset, Witness: k.holder(h.latest).Path}
 }
 
 // holder returns the first input that has a record, or nil.

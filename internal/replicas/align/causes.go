@@ -92,6 +92,7 @@ func classifySeams(s *survey) *seamCauses {
 func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	replica := at.id.replica
 	count := &at.byHolder[holder]
+	// missing counts the records that the holder has, and that the replica should have too.
 	missing := count.values + v.removedEarly(at, count)
 	// If another broker's cleaner may have processed the seam, its tombstones may simply have expired.
 	tombstonesProveLoss := v.cleanerKnown(at)
@@ -104,6 +105,7 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	// missing keys are explained if the holder can't show 3 or more later offsets.
 	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, reach-v.end)
 	mayBeReplaced := missing <= unseen
+	// Those offsets are enough to explain the missing values, but not the missing tombstones as well.
 	onlyTombstonesUnexplained := mayBeReplaced && missing+count.tombstones > unseen
 	switch {
 	case onlyTombstonesUnexplained && !tombstonesProveLoss:
@@ -113,7 +115,9 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	case mayBeReplaced && v.ends[holder] < reach:
 		return cleaned // the holder lags, so it hasn't fetched the replacements yet
 	case mayBeReplaced && v.withDamage.has(holder) && v.pastOwnCleaner(at):
-		return likelyLost // otherwise a repair would replace the holder's intact values by this gap
+		// The holder's damage might hide replacements, but nothing shows that the gap was ever compacted. If it
+		// didn't count as a loss, a repair would copy the gap and drop the holder's intact values.
+		return likelyLost
 	case mayBeReplaced || v.catchesUp(replica):
 		return mayBeDeleted
 	// The remaining keys must have been deleted, but there are too few vacant offsets for their tombstones.
@@ -123,9 +127,10 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	return v.lostOrDeleted(holder, at)
 }
 
-// removedEarly counts the records of a seam whose replacements no cleaner has reached, if that proves a
-// loss. An interrupted cleaner can also remove such records without updating its checkpoint, but
-// then in many places and inside batches. So only a replica's single gap counts.
+// removedEarly counts the records of a seam that are gone although no cleaner has reached the later records of
+// their keys. For example, the value at offset 10 is gone, its key occurs again at 900, and the cleaners have only
+// reached 500. An interrupted cleaner can cause that too, because it hasn't updated its checkpoint, but then in many
+// places and inside batches. So the result is 0 unless the seam is a gap, and the replica's only seam of this sort.
 func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
 	isOnlyGap := at.id.kind != hasBatch && v.removedEarlySeams[at.id.replica] == 1
 	// No batch may show compaction beyond the cleaner checkpoints, and no truncation or repair may have lowered
@@ -198,12 +203,14 @@ func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 
 // lostOrDeleted classifies a seam that either a loss or missed tombstones could explain.
 func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
-	// Both show that the holder fetched the log after the seam only once it was compacted, so tombstones there may
-	// have expired by then.
+	// The holder was away if it fetched the offsets after the seam only when its leader had already compacted them.
+	// The tombstones there may have expired by then.
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
-	confirmed := wasAway || at.byHolder[holder].shared // shared means that several replicas lack one of the values
+	severalReplicasLackValue := at.byHolder[holder].shared
+	suggestsDeletion := wasAway || severalReplicasLackValue
+	mayBeLostFile := at.id.kind == gapBetweenFiles // a lost segment leaves the same gap
 	switch {
-	case confirmed && at.id.kind != gapBetweenFiles:
+	case suggestsDeletion && !mayBeLostFile:
 		return deleted
 	case wasAway || v.missedTombstones.has(holder):
 		return likelyDeleted

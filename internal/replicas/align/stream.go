@@ -112,7 +112,7 @@ func (s *stream) overrule(e *intact.Entry, reason, message string) {
 }
 
 // without classifies how the replica lacks the merged batch e: it has a gap there, or damage, or it says nothing
-// about these offsets (absent). Its head must come after e.
+// about these offsets (absent). Its head must come after e, or be nil.
 func (s *stream) without(e *intact.Entry) presenceKind {
 	h := s.head
 	r := s.replica
@@ -122,10 +122,11 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 	case s.misplaced && h != nil:
 		return damaged // its batch for these offsets had a damaged base offset
 	case s.overruled:
-		return absent
+		return absent // its last batch conflicted with the merged log, so a gap after it proves nothing
 	case h == nil:
-		// The log has no more batches. That is only a gap if an empty segment follows e, and the log ends
-		// neither with damaged bytes nor with a batch whose base offset is wrong (EndsOutOfPlace).
+		// The log has no more batches, so it normally just ends before e. But if its newest segment is empty and
+		// begins after e, then e is between two files, which is handled below. For that, the log must end neither
+		// with damaged bytes nor with a batch whose base offset is wrong (EndsOutOfPlace).
 		if s.EndsDamaged() || s.EndsOutOfPlace() || e.Last >= r.newestBase() {
 			return absent
 		}
@@ -157,23 +158,23 @@ func (s *stream) twin(e *intact.Entry) *intact.Entry {
 		return nil
 	}
 	var twin *intact.Entry
-	// look sets twin if o is one, and reports whether o has the content of e at the same offset.
-	look := func(o *intact.Entry) (agrees bool) {
+	// examine is called for each candidate o. It sets twin if o has the content of e and a more credible offset.
+	// It returns true if o has that content at the same offset, which confirms e and ends the search.
+	examine := func(o *intact.Entry) (confirmsE bool) {
 		if o == nil || o.Batch.CRC != e.Batch.CRC || o.Batch.Size != e.Batch.Size {
 			return false
 		}
 		// Believe o's offset if a neighbor confirms it and no damage precedes e, or if a single flipped bit
 		// would turn it into e's offset.
-		confirmed := !e.AfterLoss && !o.OffsetUnconfirmed()
-		explained := confirmed || intact.OneBitApart(o.First, e.First)
-		if explained && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
+		confirmedByNeighbor := !e.AfterLoss && !o.OffsetUnconfirmed()
+		credible := confirmedByNeighbor || intact.OneBitApart(o.First, e.First)
+		if credible && e.Room.Has(o.First) { // Room is the range of offsets between the neighbors of e
 			twin = o
 		}
 		return o.First == e.First
 	}
-	// Search the head and the batches that the reader has read ahead. One that agrees with e confirms e's
-	// offset.
-	if look(s.head) || slices.ContainsFunc(s.Ahead(), look) {
+	// The candidates are the head and the batches that the reader has read ahead.
+	if examine(s.head) || slices.ContainsFunc(s.Ahead(), examine) {
 		return nil
 	}
 	return twin
