@@ -34,10 +34,12 @@ type Outcomes struct {
 type Open struct {
 	Producer, First, Records int64
 
-	// Compaction can empty a marker, which then no longer says commit or abort. unmarked counts the
-	// records before the last such marker, and afterEmptied is the offset after that marker.
-	unmarked, afterEmptied int64
-	// stopsAt is the offset at which a consumer stops: First, unless the snapshot has another.
+	// The cleaner can remove the record of a marker, which then no longer says commit or abort, and ends nothing.
+	// recordsBeforeEmptyMarker counts the records before the last such marker, and afterEmptyMarker is the offset
+	// after that marker.
+	recordsBeforeEmptyMarker, afterEmptyMarker int64
+	// stopsAt is the offset at which a consumer stops. It is First, unless the snapshot gives the transaction
+	// another first offset.
 	stopsAt int64
 }
 
@@ -65,13 +67,13 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	if b.IsLegacy() {
 		return
 	}
-	o.reach(b.BaseOffset())
+	o.advanceTo(b.BaseOffset())
 	t, open := o.open[b.ProducerID]
 	switch {
 	case !b.IsTransactional():
 	case b.IsControl(): // a transaction marker
 		if open {
-			o.marker(t, b)
+			o.applyMarker(t, b)
 		}
 	case open:
 		t.Records += int64(b.Count)
@@ -79,11 +81,11 @@ func (o *Outcomes) Add(b *recordbatch.Batch) {
 	case o.Snapshot.Opens(b): // false only for some batches that the cleaner has emptied
 		o.begin(Open{Producer: b.ProducerID, First: b.BaseOffset(), Records: int64(b.Count), stopsAt: b.BaseOffset()})
 	}
-	o.reach(b.LastOffset() + 1)
+	o.advanceTo(b.LastOffset() + 1)
 }
 
-// reach advances to an offset, and applies the producer snapshot on passing the snapshot's offset.
-func (o *Outcomes) reach(offset int64) {
+// advanceTo moves on to an offset, and applies the producer snapshot on passing the snapshot's offset.
+func (o *Outcomes) advanceTo(offset int64) {
 	if o.next < o.Snapshot.offset && o.Snapshot.offset <= offset {
 		o.applySnapshot()
 	}
@@ -110,12 +112,12 @@ func (o *Outcomes) applySnapshot() {
 	}
 }
 
-// marker ends a transaction. If the marker can't be read, the outcome is unknown. If the cleaner has removed the
-// marker's record and left an empty batch, the transaction stays open, as it does for a broker.
-func (o *Outcomes) marker(t Open, b *recordbatch.Batch) {
+// applyMarker ends the transaction t. If the marker b can't be read, the outcome is unknown. If the cleaner has
+// removed the marker's record and left an empty batch, the transaction stays open, as it does for a broker.
+func (o *Outcomes) applyMarker(t Open, b *recordbatch.Batch) {
 	if b.Count == 0 {
-		t.unmarked = t.Records
-		t.afterEmptied = b.LastOffset() + 1
+		t.recordsBeforeEmptyMarker = t.Records
+		t.afterEmptyMarker = b.LastOffset() + 1
 		o.open[t.Producer] = t
 		return
 	}
@@ -124,7 +126,8 @@ func (o *Outcomes) marker(t Open, b *recordbatch.Batch) {
 		o.commit(t)
 		return
 	}
-	o.end(t.Producer, b.LastOffset(), ok && kind == recordbatch.ControlAbort)
+	aborted := ok && kind == recordbatch.ControlAbort
+	o.endUncommitted(t.Producer, span{first: t.First, last: b.LastOffset(), aborted: aborted})
 }
 
 func (o *Outcomes) controlType(b *recordbatch.Batch) (kind recordbatch.ControlType, ok bool) {
@@ -136,35 +139,34 @@ func (o *Outcomes) controlType(b *recordbatch.Batch) (kind recordbatch.ControlTy
 	return c.Type, err == nil
 }
 
-// commit ends a transaction with a COMMIT marker. If an emptied marker came earlier in the transaction, the
-// records before that marker get an unknown outcome: a consumer gets them, but it may have aborted them.
+// commit ends a transaction with a COMMIT marker. If an empty marker came earlier in the transaction, the records
+// before it get an unknown outcome: a consumer gets them, but the empty marker may have been an ABORT.
 func (o *Outcomes) commit(t Open) {
 	delete(o.open, t.Producer)
-	if t.unmarked > 0 {
-		o.lost += t.unmarked
-		o.notCommitted[t.Producer] = append(o.notCommitted[t.Producer], span{first: t.First, last: t.afterEmptied - 1})
+	if t.recordsBeforeEmptyMarker > 0 {
+		o.lost += t.recordsBeforeEmptyMarker
+		o.notCommitted[t.Producer] = append(o.notCommitted[t.Producer], span{first: t.First, last: t.afterEmptyMarker - 1})
 	}
 }
 
-// Lose records that the batches just before the offset below are lost or damaged. Each open transaction for
+// Lose records that the batches just before the offset resumesAt are lost or damaged. Each open transaction for
 // which mayEnd is true may have had its marker among them, so it ends here with an unknown outcome, whatever a
 // later marker says. A nil mayEnd selects all open transactions.
-func (o *Outcomes) Lose(below int64, mayEnd func(Open) bool) {
+func (o *Outcomes) Lose(resumesAt int64, mayEnd func(Open) bool) {
 	for producer, t := range o.open {
 		if mayEnd == nil || mayEnd(t) {
-			o.end(producer, below-1, false)
+			o.endUncommitted(producer, span{first: t.First, last: resumesAt - 1, aborted: false})
 		}
 	}
 }
 
-// end closes a producer's transaction at the offset last, as aborted or else with an unknown outcome.
-func (o *Outcomes) end(producer, last int64, aborted bool) {
-	t := o.open[producer]
-	delete(o.open, producer)
-	if !aborted {
-		o.lost += t.Records
+// endUncommitted closes a producer's open transaction, which was aborted or has an unknown outcome.
+func (o *Outcomes) endUncommitted(producer int64, s span) {
+	if !s.aborted {
+		o.lost += o.open[producer].Records
 	}
-	o.notCommitted[producer] = append(o.notCommitted[producer], span{t.First, last, aborted})
+	delete(o.open, producer)
+	o.notCommitted[producer] = append(o.notCommitted[producer], s)
 }
 
 // Undecided returns how many records are in transactions that are open, or whose
@@ -225,5 +227,5 @@ func (o *Outcomes) outcome(b *recordbatch.Batch) (aborted, known bool) {
 	if i == len(all) || all[i].first > offset {
 		return false, true // its transaction was committed
 	}
-	return all[i].aborted, all[i].aborted
+	return all[i].aborted, all[i].aborted // a span that wasn't aborted has an unknown outcome
 }

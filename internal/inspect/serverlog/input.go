@@ -29,7 +29,7 @@ func ReadFile(ctx context.Context, path string, stdin io.Reader) (*Diagnosis, er
 
 // ReadFiles reads the files of one log, the oldest first.
 func ReadFiles(ctx context.Context, paths []string, stdin io.Reader) (*Diagnosis, error) {
-	var h history
+	var h history // collects the causes of failure from all files
 	done := make(chan error, 1)
 	go func() { // a read from a terminal or a pipe can't be interrupted
 		var err error
@@ -68,7 +68,8 @@ func (h *history) readFile(ctx context.Context, path string, in io.Reader) error
 	return nil
 }
 
-// ReadMessage reads a pasted message. It always has a cause, which may be the unknown one.
+// ReadMessage reads a pasted message. The diagnosis always has a cause: if nothing is recognised, the message itself
+// is the cause, with the reason unknown.
 func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 	d, err := Read(ctx, strings.NewReader(message))
 	if err != nil || len(d.Causes) > 0 {
@@ -78,17 +79,20 @@ func ReadMessage(ctx context.Context, message string) (*Diagnosis, error) {
 	return d, nil
 }
 
-// Is reports whether a file is a text log that a program wrote. It is false for a file named like a
-// segment, because text in a segment is damage.
+// Is reports whether the file at path is a text log such as server.log: one of its first lines has a log level or
+// mentions an exception. It is false for a file named like a segment, because text in a segment is damage.
 func Is(path string) bool {
 	head := headOf(path)
-	return !bytes.HasPrefix(head, []byte{0}) && slices.ContainsFunc(bytes.Split(head, []byte("\n")), func(line []byte) bool {
-		l, _ := levelOf(unwrap(line))
+	beginsWithZero := bytes.HasPrefix(head, []byte{0})
+	isLogLine := func(line []byte) bool {
+		l, _ := levelOf(unwrap(line)) // unwrap extracts the text if the line is JSON
 		return l != levelNone || has(line, "Exception")
-	})
+	}
+	return !beginsWithZero && slices.ContainsFunc(bytes.Split(head, []byte("\n")), isLogLine)
 }
 
-// headOf returns the first text of a regular file, or nil if it can't be a log.
+// headOf returns the beginning of a file's text, at most mostText bytes. It returns nil if the file isn't a regular
+// one, has an offset in its name like the files of a segment, or can't be read as text.
 func headOf(path string) []byte {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || logdir.ParseName(filepath.Base(path)).HasOffset {
 		return nil
@@ -118,7 +122,8 @@ func openText(r io.Reader) (io.Reader, error) {
 	if head, _ := plain.Peek(32); bytes.IndexByte(head, 0) >= 0 && len(bytes.Trim(head, "\x00")) > 0 {
 		return nil, errNoText
 	}
-	if head, _ := plain.Peek(262); bytes.HasSuffix(head, []byte("\x00ustar")) { // a tar archive
+	const tarMagicEnd = 262 // a tar archive has "ustar" at position 257
+	if head, _ := plain.Peek(tarMagicEnd); bytes.HasSuffix(head, []byte("\x00ustar")) {
 		return nil, errNoText
 	}
 	return plain, nil

@@ -8,6 +8,10 @@ import (
 
 // An excerpt of server.log from a mail, a chat or a ticket often has wrapped or joined lines, and changed
 // quotes. This file undoes that, so that Kafka's messages can still be recognised.
+//
+// An entry is one message of the log with its stack trace. A history collects the failures that the entries
+// show. Its Diagnosis lists them as Causes, the most important first, and each has a Reason, which is one of the
+// Kafka messages that kafsck knows.
 
 // longestPaste limits the input that is read again as a paste.
 const longestPaste = 16 << 10
@@ -26,12 +30,14 @@ func (p *paste) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// conclude returns the diagnosis. If a short text shows no clear cause, it reads the text
-// again: with messages of any level, and then with its wrapped lines joined.
+// conclude returns the diagnosis. If the input is a short excerpt whose root cause wasn't recognised, it reads the
+// text three more times, and keeps the most specific result: as it is, with its wrapped lines joined by a space,
+// and with them joined directly. Unlike the first reading, these also consider INFO messages (history.pasted).
 func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	best := h.diagnosis()
-	wholeLog := h.run > 0 || h.up // the text includes a broker startup, so it isn't an excerpt
-	if h.paste.tooLong || wholeLog || best.hasInnerCause() {
+	// h.run counts the broker's startups, and h.up means that one has succeeded. A text with a startup is no excerpt.
+	wholeLog := h.run > 0 || h.up
+	if h.paste.tooLong || wholeLog || best.hasRootCause() {
 		return best, nil
 	}
 	for _, text := range [][]byte{h.paste.text, joinWrapped(h.paste.text, " "), joinWrapped(h.paste.text, "")} {
@@ -46,11 +52,14 @@ func (h *history) conclude(ctx context.Context) (*Diagnosis, error) {
 	return best, nil
 }
 
-// hasInnerCause reports whether the cause was taken from an inner exception of a stack trace.
-func (d *Diagnosis) hasInnerCause() bool {
+// hasRootCause reports whether the first cause comes from a line that names an exception, and says why something
+// failed, and not only what failed.
+func (d *Diagnosis) hasRootCause() bool {
 	return len(d.Causes) > 0 && d.Causes[0].saysWhy() && isCauseLine([]byte(d.Causes[0].Message))
 }
 
+// saysMoreThan reports whether the first cause of d is a known message, and more specific than the first cause of
+// other.
 func (d *Diagnosis) saysMoreThan(other *Diagnosis) bool {
 	if len(d.Causes) == 0 || d.Causes[0].Kind == Unknown {
 		return false
@@ -61,17 +70,18 @@ func (d *Diagnosis) saysMoreThan(other *Diagnosis) bool {
 	return d.Causes[0].outweighs(other.Causes[0].Reason)
 }
 
-// lineBreak includes the marks of a quoted mail.
+// lineBreak matches a line break with the blanks around it, and the ">" marks of a quoted mail.
 var lineBreak = regexp.MustCompile(`[ \t\r]*\n[> \t]*`)
 
-// beginsCause matches a line that begins with an exception. Its place shows which is the innermost.
+// beginsCause matches a line that begins with an exception. Such lines aren't joined, because their order shows
+// which exception is the innermost.
 var beginsCause = regexp.MustCompile(`^(?:Caused by: )?` + exceptionName.String())
 
-// joinWrapped joins each line that begins neither an entry nor a cause to the line before it. A mail wraps at a
-// space, and a console anywhere.
+// joinWrapped joins each line that begins neither an entry nor an exception to the line before it. The separator
+// is " " to undo a mail's wrapping, which replaces a space, and "" for a console, which wraps anywhere.
 func joinWrapped(text []byte, separator string) (joined []byte) {
 	for _, line := range lineBreak.Split(string(text), -1) {
-		l, _ := levelOf([]byte(line + " "))
+		l, _ := levelOf([]byte(line + " ")) // a level such as ERROR is only recognised if something follows it
 		if l == levelNone && !beginsCause.MatchString(line) {
 			joined = append(joined, separator...)
 		} else if joined != nil {

@@ -32,15 +32,16 @@ var ErrWritten = errors.New("a broker or another program has written there since
 // stamps maps each entry of a log directory to a hash of its state, to detect later changes.
 type stamps map[string]string
 
-// unknown is the stamp of a directory that couldn't be listed.
-const unknown = "unknown"
+// unlistedStamp is the stamp of a tree with a directory that this user may not list. If it was recorded, no later
+// state counts as a change.
+const unlistedStamp = "unknown"
 
 // stampOf returns a hash of the names, sizes and times of a tree, in any order.
 func stampOf(t place.Tree) string {
 	var sum uint64
 	for _, n := range t {
 		if n.Unread {
-			return unknown
+			return unlistedStamp
 		}
 		h := fnv.New64a()
 		h.Write(fmt.Appendln(nil, n.Size, n.Modified, uint32(n.Mode.Type()), n.Name, n.Target))
@@ -49,7 +50,8 @@ func stampOf(t place.Tree) string {
 	return strconv.FormatUint(sum, 16)
 }
 
-// expected returns the tree at each location of a round after the given number of steps.
+// expected returns what must be at each location of a round once its first taken steps are finished: the result of
+// the last of these steps at that location, or else what was there before the round.
 func (r *round) expected(taken int) map[location]place.Tree {
 	trees := make(map[location]place.Tree)
 	for i, s := range r.Steps {
@@ -70,7 +72,7 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 	if err != nil {
 		return nil, err
 	}
-	replaced := r.expected(0)
+	replaced := r.expected(0) // only its keys matter: all locations that the round replaces
 	all := make(stamps)
 	// Leave out what the round replaces, the journal's temporary files, and the log dir's lock file.
 	skipped := func(name string) bool {
@@ -89,36 +91,40 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 		if err != nil {
 			return nil, err
 		}
-		all[strings.ToValidUTF8(e.Name(), "?")] = stampOf(slices.DeleteFunc(tree, func(n place.Node) bool {
-			first, _, _ := strings.Cut(n.Name, "/")
-			return skipped(e.Name() + "/" + first)
-		}))
+		// In a partition directory, the round may replace single entries, which are skipped with all below them.
+		tree = slices.DeleteFunc(tree, func(n place.Node) bool {
+			child, _, _ := strings.Cut(n.Name, "/")
+			return skipped(e.Name() + "/" + child)
+		})
+		all[strings.ToValidUTF8(e.Name(), "?")] = stampOf(tree) // the key is stored as JSON
 	}
 	return all, nil
 }
 
-// verify returns ErrWritten unless the changed log directories are as the latest round left them
-// after the given number of steps.
+// verify returns ErrWritten unless the disk is as the latest round r left it after the given number of steps. It
+// ignores the log directories in which no round has a step.
 func (j *Journal) verify(r *round, taken int) error {
 	written := func(l location) error { return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten) }
-	changed := make(map[int]bool)
-	for _, r := range append(slices.Clone(j.applied), r) {
-		for _, s := range r.Steps {
-			changed[s.LogDir] = true
+	hasSteps := make(map[int]bool) // by log dir
+	for _, anyRound := range append(slices.Clone(j.applied), r) {
+		for _, s := range anyRound.Steps {
+			hasSteps[s.LogDir] = true
 		}
 	}
-	for _, logDir := range slices.Sorted(maps.Keys(changed)) {
-		then := r.Stamps[logDir]
+	// What r leaves alone must still have the recorded stamps, and no entry may be added or removed.
+	for _, logDir := range slices.Sorted(maps.Keys(hasSteps)) {
+		recorded := r.Stamps[logDir]
 		now, err := j.stamp(logDir, r)
 		if err != nil {
 			return err
 		}
-		for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(then)), maps.Keys(now)) {
-			if now[name] != then[name] && then[name] != unknown {
+		for _, name := range slices.AppendSeq(slices.Sorted(maps.Keys(recorded)), maps.Keys(now)) {
+			if now[name] != recorded[name] && recorded[name] != unlistedStamp {
 				return written(location{logDir, name})
 			}
 		}
 	}
+	// What r replaces must be in its old or its new state, depending on whether the step was taken.
 	expected := r.expected(taken)
 	for _, s := range r.Steps {
 		if s.Access {

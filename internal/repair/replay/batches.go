@@ -17,7 +17,7 @@ import (
 // all logs.
 func (t *checker) checkBatches(ctx context.Context) error {
 	logs := t.logs()
-	var expected int64
+	var afterPreviousRow int64
 	transactions := newTransactions(ctx, t)
 	err := walk(ctx, logs, func(s *row) error {
 		for _, input := range t.inputs {
@@ -25,23 +25,8 @@ func (t *checker) checkBatches(ctx context.Context) error {
 				return err
 			}
 		}
-		var mostRecords int64
-		for _, l := range logs {
-			if b := s.batch(l); b != nil && !b.overruled { // overruled means that the operator prefers another copy here
-				mostRecords = max(mostRecords, b.records)
-			}
-		}
-		t.recordCount += mostRecords
-		// Note the last offset at which possibly no log has a record: inside this batch, or before it. The later
-		// check of the keys needs it, because a tombstone that every cleaner has removed can't have had a higher
-		// offset.
-		fewerRecordsThanOffsets := mostRecords <= s.last-s.first
-		if fewerRecordsThanOffsets {
-			t.lastGap = s.last
-		} else if s.first > expected {
-			t.lastGap = s.first - 1
-		}
-		expected = s.last + 1
+		t.noteRecordsAndGaps(s, logs, afterPreviousRow)
+		afterPreviousRow = s.last + 1
 		for _, input := range t.inputs {
 			if err := t.checkKept(s, input); err != nil {
 				return err
@@ -55,6 +40,25 @@ func (t *checker) checkBatches(ctx context.Context) error {
 	return transactions.finish()
 }
 
+// noteRecordsAndGaps updates two figures for later checks: t.recordCount, and t.lastGap, which is the highest offset
+// at which possibly no log has a record. A tombstone or a marker that every cleaner has removed can't have had a
+// higher offset.
+func (t *checker) noteRecordsAndGaps(s *row, logs []*log, afterPreviousRow int64) {
+	var mostRecords int64
+	for _, l := range logs {
+		if b := s.batch(l); b != nil && !b.overruled { // overruled means that the operator prefers another copy here
+			mostRecords = max(mostRecords, b.records)
+		}
+	}
+	t.recordCount += mostRecords
+	fewerRecordsThanOffsets := mostRecords <= s.last-s.first
+	if fewerRecordsThanOffsets {
+		t.lastGap = s.last // the gap may be anywhere in the batch
+	} else if s.first > afterPreviousRow {
+		t.lastGap = s.first - 1
+	}
+}
+
 // checkConflict refuses a result that has a different batch than an input at the same offsets. If
 // the replica had that batch before, the repair isn't the cause; the rest of that input is then
 // ignored.
@@ -65,8 +69,8 @@ func (t *checker) checkConflict(s *row, input *log) error {
 		return nil
 	}
 	overlap := mine.first <= theirs.last && theirs.first <= mine.last
-	// No checksum covers a base offset, so a batch only proves a conflict if it directly follows the previous
-	// one.
+	// No checksum covers a base offset, so a batch only proves a conflict if its offsets continue where the
+	// previous batch of its log ends (follows).
 	isWitness := theirs.follows && t.isRequired(theirs)
 	if !overlap || !isWitness || t.agree(mine, theirs) {
 		return nil
@@ -147,9 +151,9 @@ func (t *checker) mayBeCleaned(s *row, b *batch, resultRecords int64) bool {
 	}
 	// It also can if the replica was compacted past b (CleanedTo is its cleaner offset), but is damaged there,
 	// so that it is unknown what its cleaner had left. The later check of the keys decides that case.
-	hiddenInBefore := b.last < t.before.CleanedTo && !t.before.isIntactAt(b.first, b.last)
-	isAsClean := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
-	return hiddenInBefore || slices.ContainsFunc(t.inputs, isAsClean)
+	ownCompactionUnknown := b.last < t.before.CleanedTo && !t.before.isIntactAt(b.first, b.last)
+	lacksThemToo := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
+	return ownCompactionUnknown || slices.ContainsFunc(t.inputs, lacksThemToo)
 }
 
 // records returns how many records a log has in this row.
@@ -160,9 +164,11 @@ func (s *row) records(l *log) int64 {
 	return 0
 }
 
-// canFetch reports whether the replica gets a batch back from its leader, or the operator
-// has chosen a copy without it. A log's Standing is, in rising order, Unknown, Behind, InSync or Preferred.
-// The first input is the replica itself.
+// canFetch reports whether the repair may drop the replica's batch b. It may if the replica will be a follower,
+// and another input that may lead has those offsets. It also may if the operator has preferred another copy.
+//
+// A log's Standing is, in rising order: Unknown (a backup, or no metadata), Behind (can't lead at the next startup),
+// InSync (may lead), or Preferred by the operator. The first input is the replica itself, t.before.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind

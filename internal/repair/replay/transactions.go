@@ -28,6 +28,12 @@ import (
 // transaction gets another outcome, Hanging if one stays open, and AbortUnindexed if no .txnindex lists an
 // abort.
 
+// An Outcome is Committed, Aborted or Open. These two names for Open say why there is no commit or abort.
+const (
+	noMarker        = Open // the batch isn't a transaction marker
+	markerMayBeLost = Open // damage may hide the marker of the transaction
+)
+
 // ledger records the outcomes of one log's transactions, according to that log's own markers.
 type ledger struct {
 	open map[int64]transaction // by producer
@@ -37,9 +43,8 @@ type ledger struct {
 }
 
 type transaction struct {
-	first, last int64 // the offsets of its records
-	// outcome is Open also if its marker may have been in damaged bytes.
-	outcome Outcome
+	first, last int64   // the offsets of its records
+	outcome     Outcome // set when it is closed: Committed, Aborted or markerMayBeLost
 	// removedBy is an input in which compaction has removed the first batch, which proves that the
 	// transaction has ended.
 	removedBy *log
@@ -76,19 +81,19 @@ func newTransactions(ctx context.Context, t *checker) *transactions {
 	return x
 }
 
-// marker returns the outcome that a batch declares, or Open if it is no marker. Like a broker, it
+// marker returns the outcome that a batch declares, or noMarker. Like a broker, it
 // ignores a marker whose record compaction has removed.
 func (x *transactions) marker(b *batch) Outcome {
 	if b == nil || !b.IsControl() {
-		return Open
+		return noMarker
 	}
 	x.decoder.Reset(b.Batch)
 	if !x.decoder.Next() {
-		return Open
+		return noMarker
 	}
 	switch c, err := recordbatch.ParseControl(x.decoder.Record()); {
 	case err != nil || !c.IsEndTransaction:
-		return Open
+		return noMarker
 	case c.Type == recordbatch.ControlCommit:
 		return Committed
 	}
@@ -116,10 +121,10 @@ func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 	// Damage in an input may hide a marker. The result is taken as it is, because consumers will
 	// read it that way.
 	if open && l != x.result && touches(l.unverified, t.last, b.first) {
-		l.ledger.close(b.ProducerID, Open)
+		l.ledger.close(b.ProducerID, markerMayBeLost)
 		open = false
 	}
-	if outcome := x.marker(b); outcome != Open && open {
+	if outcome := x.marker(b); outcome != noMarker && open {
 		l.ledger.close(b.ProducerID, outcome)
 	}
 	if b.IsControl() || b.records == 0 {
@@ -155,11 +160,11 @@ func (x *transactions) checkMarker(s *row) error {
 		b := s.batch(input)
 		theirs := x.marker(b)
 		// A marker that an earlier repair wrote in place of a lost one (a substitute) is no evidence.
-		if theirs == Open || theirs == mine || isSubstituteMarker(b) {
+		if theirs == noMarker || theirs == mine || isSubstituteMarker(b) {
 			continue
 		}
-		// Where the operator prefers another copy, this marker only counts if compaction may have removed
-		// it from that copy.
+		// b is overruled if the operator prefers another copy here. It then only counts if the result has no record
+		// in its place, and compaction may be the reason.
 		mayBeCompactedAway := x.Compacted && s.records(x.result) == 0
 		if b.overruled && !mayBeCompactedAway {
 			continue
@@ -168,10 +173,15 @@ func (x *transactions) checkMarker(s *row) error {
 			return &Refusal{Kind: Ending, Offset: t.first, Producer: b.ProducerID, Witness: input.Path}
 		}
 	}
-	if mine == Open {
+	if mine == noMarker {
 		return nil
 	}
-	// The result has a marker here. It must agree with the operator's decision and the .txnindex files.
+	return x.checkResultMarker(s, mine)
+}
+
+// checkResultMarker checks that the result's marker, which declares the outcome mine, agrees with the plan's
+// decision and with the .txnindex files.
+func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
 	producer := s.batch(x.result).ProducerID
 	t, open := x.result.ledger.open[producer]
 	if !open {
@@ -181,7 +191,7 @@ func (x *transactions) checkMarker(s *row) error {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}
 	if mine == Aborted && x.result.Planned != nil {
-		return nil // the .txnindex isn't written yet
+		return nil // the result exists only as a plan, so it has no .txnindex yet
 	}
 	if mine == Aborted {
 		return x.checkIndexed(s, producer, t)
@@ -271,26 +281,26 @@ func (x *transactions) finish() error {
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })
-	markerMayBeLost := x.givenUp(t.last+1, math.MaxInt64) // the plan gives up offsets after t's records
+	laterOffsetsGivenUp := x.givenUp(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {
 	// The plan leaves it open on purpose, or the broker may still fetch the marker. An undecided transaction has
 	// the zero Outcome, which is not Open.
 	case decided == Open || mayFetchMarker:
 		return nil
-	case isDecided || markerMayBeLost:
+	// The plan should have ended it. No input proves that, so the replica itself is named as the witness.
+	case isDecided || laterOffsetsGivenUp:
 		return x.before
 	}
-	// An input in which the same transaction is open too shows that it is really open, provided that it has no
-	// damage where the marker could have been. A marker that no copy has any more can only have been at an
-	// offset without any record, and x.lastGap is the last of those. Without such an input, t.removedBy (if set)
-	// proves that the transaction has ended.
-	last := max(t.last, min(x.result.reach()-1, x.lastGap))
+	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
+	// highest of those.
+	lastPossibleMarker := max(t.last, min(x.result.reach()-1, x.lastGap))
+	// The transaction is really open if an input has it open too, and has no damage that could hide the marker.
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]
-		return open && theirs.first == t.first && l.isIntactOrHealedAt(t.first, last)
+		return open && theirs.first == t.first && l.isIntactOrHealedAt(t.first, lastPossibleMarker)
 	}
 	if slices.ContainsFunc(x.inputs, hangsToo) {
 		return nil
 	}
-	return t.removedBy
+	return t.removedBy // nil unless compaction proves that the transaction has ended
 }

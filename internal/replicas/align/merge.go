@@ -17,6 +17,10 @@ import (
 // The partition's Lineage has the authoritative history of leader epochs, and for each replica the offset at
 // which it diverges from that history. A replica that is marked Further isn't a replica of its own, but more
 // files of the one before it.
+//
+// A stream reads one replica. Its atBatch says what that replica has at the offsets of the batch that was merged
+// last. If that is the same batch, but compacted differently, atBatch.version keeps the entry, because
+// Merger.Compact may still choose it. A stream is overruled if its latest batch lost against another replica.
 
 // Reasons for leaving out a batch, besides the reasons in package intact.
 const (
@@ -182,7 +186,7 @@ func (m *Merger) before(a, b *intact.Entry) bool {
 	if a.First != b.First {
 		return a.First < b.First
 	}
-	if a.Records != b.Records && m.versions(a, b) {
+	if a.Records != b.Records && m.areVersions(a, b) {
 		return a.Records > b.Records
 	}
 	better, _ := m.better(a, b)
@@ -245,8 +249,7 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	// If compaction made the replica's version of the last merged batch differ, it was held until now. Release
-	// it.
+	// Release the replica's own version of the last merged batch, if it had one.
 	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
@@ -300,9 +303,9 @@ func (m *Merger) decide(left *intact.Entry, kept string, keptEpoch int32, by str
 	})
 }
 
-// dropTwin handles a batch that best and another replica have at different offsets, which means
-// that one base offset is damaged. It drops the copy with the wrong offset, and reports whether it
-// dropped one.
+// dropTwin handles a batch that best and another replica have at different offsets, which means that one base
+// offset is damaged. For example, best has it at offset 4, and the other replica at 20. dropTwin drops the copy with
+// the wrong offset, and reports whether it dropped one.
 func (m *Merger) dropTwin(best *stream) bool {
 	e := best.head
 	for _, s := range m.streams {
@@ -313,17 +316,7 @@ func (m *Merger) dropTwin(best *stream) bool {
 		if h.First == e.First && h.Batch.CRC == e.Batch.CRC {
 			continue
 		}
-		// Assume that the offset of e is wrong, unless best also has the head of s at another offset.
-		// Either offset could then be wrong, and the better batch stays.
-		// s.twin(e) is the batch of s that has the content of e at another offset, or nil.
-		wrong := best
-		right := s.twin(e)
-		if best.twin(h) == e {
-			if better, _ := m.better(e, h); better || right == nil {
-				wrong = s
-				right = e
-			}
-		}
+		wrong, right := m.blameOffset(best, s)
 		misplaced := wrong.head
 		if right != nil && m.votes(misplaced) == 1 { // no other replica confirms its offset
 			wrong.head = nil
@@ -335,6 +328,24 @@ func (m *Merger) dropTwin(best *stream) bool {
 	return false
 }
 
+// blameOffset returns which of two streams has its head at a wrong offset, and the other stream's copy of that
+// batch, which has the right offset. right is nil if neither head is suspect.
+//
+// s.twin(e) returns the batch of s that has the content of e at another, credible offset. It is nil if s has none,
+// or if a neighbor of e confirms the offset of e.
+func (m *Merger) blameOffset(best, other *stream) (wrong *stream, right *intact.Entry) {
+	twinInOther := other.twin(best.head)
+	otherIsSuspect := best.twin(other.head) == best.head
+	if otherIsSuspect {
+		bestIsSuspect := twinInOther != nil
+		// If both offsets are suspect, the better batch stays.
+		if bestIsBetter, _ := m.better(best.head, other.head); bestIsBetter || !bestIsSuspect {
+			return other, best.head
+		}
+	}
+	return best, twinInOther
+}
+
 // compareReplicas records in each stream what that replica has at the offsets of the merged batch e,
 // and then drops the heads that overlap e.
 func (m *Merger) compareReplicas(e *intact.Entry) {
@@ -344,8 +355,8 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 			// The replica has no batch here. without classifies the reason.
 			s.atBatch = presence{kind: s.without(e)}
 		case h == e || equal(h, e):
-			s.hold(nil) // it has the same bytes
-		case m.versions(h, e):
+			s.hold(nil) // hold sets atBatch to hasBatch. The bytes are the same, so there is no version to keep.
+		case m.areVersions(h, e):
 			s.hold(h) // it has the batch, but compacted differently
 		default:
 			_, by := m.better(e, h)
@@ -359,7 +370,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		}
 		s.head = nil
 		switch {
-		case s.atBatch.version != nil: // Compact may still choose this version, so advance releases it
+		case s.atBatch.version != nil: // advance releases it later
 		case h.GiveWay(e): // h was damaged, and GiveWay has dropped it
 		case s.atBatch.kind == hasBatch:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
@@ -375,10 +386,10 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 	}
 }
 
-// versions reports whether two batches are the same batch at different stages of compaction. The
+// areVersions reports whether two batches are the same batch at different stages of compaction. The
 // cleaner preserves the offset range, producer and epoch (MemoryRecords.filterTo). Only the range
 // of a compressed v0 or v1 message shrinks, because it is derived from its records.
-func (m *Merger) versions(a, b *intact.Entry) bool {
+func (m *Merger) areVersions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
 	// A rescued batch was rebuilt from the undamaged records of a damaged one.
 	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()

@@ -64,37 +64,42 @@ func (f *finder) link(ctx context.Context) error {
 }
 
 // damagedBetween reports whether run a and the next run in the source, b, belong to one file with damage
-// between them. It accepts two kinds of damage: a batch in which only the length is wrong, and a damaged
-// header after which a producer continues its sequence.
+// between them. It accepts two kinds of damage: a damaged header after which a producer continues its sequence,
+// and a batch in which only the length is wrong.
 func (f *finder) damagedBetween(a, b *run) (bool, error) {
 	size := b.from - a.to
-	// If a ends at a sector boundary, the bytes after it may just be another file. maxCut is the size of the
-	// largest batch to consider.
-	if a.source != b.source || a.to%sector == 0 || size > maxCut || b.first <= a.last {
+	endsAtSector := a.to%sector == 0 // the bytes after a may then just be another file
+	tooFarApart := size > maxCut     // maxCut is the size of the largest batch to consider
+	if a.source != b.source || endsAtSector || tooFarApart || b.first <= a.last {
 		return false, nil
 	}
-	head, err := f.read(a.source, a.to, min(size, recordbatch.HeaderSize))
-	if err != nil || int64(len(head)) < recordbatch.HeaderSize {
+	header, err := f.read(a.source, a.to, min(size, recordbatch.HeaderSize))
+	if err != nil || int64(len(header)) < recordbatch.HeaderSize {
 		return false, err
 	}
 	var between recordbatch.Batch
-	if !recordbatch.LikelyHeader(&between, head, a.to) {
-		rest, err := f.read(a.source, a.to, sector-a.to%sector)
-		// Zeros up to the next sector are the end of a file, and not damage.
-		hasData := len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0
-		return hasData && compareProducers(a, b) == producerContinues, err
+	if recordbatch.LikelyHeader(&between, header, a.to) {
+		return f.onlyLengthWrong(a, &between, b)
 	}
-	if between.Offset < a.expected() || between.LastOffset() >= b.first || !f.spend(size) { // spend charges the read budget
+	// Either the header is damaged, or the file ends with a. In that case, zeros fill the rest of the sector.
+	rest, err := f.read(a.source, a.to, sector-a.to%sector)
+	fileGoesOn := len(rest) >= recordbatch.HeaderSize && len(bytes.Trim(rest, "\x00")) > 0
+	return fileGoesOn && compareProducers(a, b) == producerContinues, err
+}
+
+// onlyLengthWrong reports whether all bytes between the runs a and b are one batch, whose header is between. That
+// is so if its offsets fit between the runs, and its checksum matches these bytes, whatever length it declares.
+func (f *finder) onlyLengthWrong(a *run, between *recordbatch.Batch, b *run) (bool, error) {
+	size := b.from - a.to
+	offsetsFit := between.Offset >= a.expected() && between.LastOffset() < b.first
+	if !offsetsFit || !f.spend(size) { // spend charges the read budget
 		return false, nil
 	}
 	data, err := f.read(a.source, a.to, size)
 	if err != nil || int64(len(data)) < size {
 		return false, err
 	}
-	// If the checksum fits all bytes up to b, they are one batch with a wrong length.
-	// sumOf returns the CRC table for the batch's format, and the position in the batch at which the checksum
-	// starts.
-	s := sumOf(&between)
+	s := sumOf(between) // the CRC table for the batch's format, and the position at which the checksum starts
 	return crc32.Checksum(data[s.start:], s.table) == between.CRC, nil
 }
 
@@ -108,8 +113,9 @@ func (f *finder) joinDamagedLogs() {
 		for ; next < len(f.runs) && f.runs[next].source == f.runs[first].source; next++ {
 			a, b := f.runs[next-1], f.runs[next]
 			by := compareProducers(a, b)
-			noProducers := len(a.tail)+len(b.head) == 0
-			isOneLog = isOneLog && b.first > a.last && (by == producerContinues || by == unknown && noProducers)
+			noProducers := by == unknown && len(a.tail)+len(b.head) == 0
+			producersFit := by == producerContinues || noProducers
+			isOneLog = isOneLog && b.first > a.last && producersFit
 		}
 		for i := first + 1; isOneLog && i < next; i++ {
 			f.groups.join(int32(first), int32(i))
@@ -124,17 +130,17 @@ func (f *finder) joinDamagedLogs() {
 // end one. If several groups fit, none is joined.
 func (f *finder) joinConsecutive(by evidence) {
 	all := f.groups.all()
-	begin, end := make(map[int64][]*group), make(map[int64][]*group)
+	beginningAt := make(map[int64][]*group)  // the groups that may begin a file, by their first offset
+	endingBefore := make(map[int64][]*group) // the groups that may end a file, by the offset after their last
 	for _, g := range all {
-		// A file begins at a sector boundary, but its first batch may seem to begin a few bytes away from it. Up
-		// to zerosAtEnds (7) bytes after the boundary are accepted. So are up to 16 bytes before it, because the
-		// checksum doesn't cover the start of a batch, so bytes of another file can pass for it
-		// (mayHaveForeignOffset).
+		// A file begins at a sector boundary, but the scan may find its first batch slightly off. The group may begin
+		// up to zerosAtEnds (7) bytes after the boundary. It may also begin up to 16 bytes before it
+		// (mayHaveForeignOffset): no checksum covers the start of a batch, so bytes of another file can pass for it.
 		if from := g.beginning.from; from%sector <= zerosAtEnds || mayHaveForeignOffset(from) {
-			begin[g.first] = append(begin[g.first], g)
+			beginningAt[g.first] = append(beginningAt[g.first], g)
 		}
 		if !g.ending.torn {
-			end[g.expected()] = append(end[g.expected()], g)
+			endingBefore[g.expected()] = append(endingBefore[g.expected()], g)
 		}
 	}
 	type link struct{ a, b *group }
@@ -144,8 +150,8 @@ func (f *finder) joinConsecutive(by evidence) {
 	}
 	for _, a := range all {
 		// b must be the only possible successor of a, and a the only possible predecessor of b.
-		b := only(begin[a.expected()], func(other *group) bool { return fit(a, other) })
-		if !a.ending.torn && b != nil && a == only(end[b.first], func(other *group) bool { return fit(other, b) }) {
+		b := only(beginningAt[a.expected()], func(other *group) bool { return fit(a, other) })
+		if !a.ending.torn && b != nil && a == only(endingBefore[b.first], func(other *group) bool { return fit(other, b) }) {
 			links = append(links, link{a, b})
 		}
 	}
@@ -154,9 +160,10 @@ func (f *finder) joinConsecutive(by evidence) {
 	}
 }
 
-// positionsFit reports whether b may come after a, judging by their positions on the disk. That is so if b
-// begins at a sector boundary, like a file. It is also so if a ends and b begins at the same position within
-// a sector: the file was then fragmented so near the edge of a batch that foreign bytes happened to complete it.
+// positionsFit reports whether b may come after a, judging by their positions on the disk. That is so if b begins
+// at a sector boundary, like a file. It is also so if a ends and b begins at the same position within a sector, as
+// two fragments of one file do. The file is then split within a few bytes of the edge of a batch, and the bytes
+// next to the fragment on the disk happen to complete that batch, so that it doesn't look cut.
 func positionsFit(a, b *run) bool { return b.from%sector == 0 || b.from%sector == a.to%sector }
 
 // only returns the only element that ok accepts, or nil if there are none or

@@ -31,13 +31,13 @@ type scanner struct {
 	held   *batch // the newest batch, not yet in a run
 	// If damaged batches follow the newest one, these are the position and the offset after them.
 	damageEnd, offsetAfterDamage int64
-	ended                        int64 // position where the last run ends
+	previousRunEnd               int64 // a position
 }
 
 // scan searches a source from a place on.
 func (f *finder) scan(ctx context.Context, source int, at place) error {
-	s := scanner{finder: f, source: source, ended: at.ended}
-	defer s.finish()
+	s := scanner{finder: f, source: source, previousRunEnd: at.ended}
+	defer s.flush()
 	var decoder recordbatch.Decoder
 	in := &f.sources[source]
 	for chunk, err := range recordbatch.NewScanner(in.Reader, in.Size, recordbatch.Options{Image: true, From: at.from}).Chunks() {
@@ -54,8 +54,8 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 			case chunk.Items[i].Err == nil:
 				s.next(newBatch(&decoder, b))
 				if s.run == nil { // nothing depends on the bytes before b
-					// Save the progress. The argument false means only if the last save was long enough ago.
-					if err := f.save(place{source, b.Position, s.ended}, false); err != nil {
+					const saveNow = false // save the progress only if the last save was long enough ago
+					if err := f.save(place{source, b.Position, s.previousRunEnd}, saveNow); err != nil {
 						chunk.Release()
 						return err
 					}
@@ -66,7 +66,7 @@ func (f *finder) scan(ctx context.Context, source int, at place) error {
 				// A damaged batch of the same file doesn't end the run.
 				s.damageEnd = b.EndPosition()
 				s.offsetAfterDamage = b.LastOffset() + 1
-			default:
+			default: // the bytes may be the rest of an intact batch that begins inside the held one
 				b, err := f.overlappedBatch(source, s.held.to)
 				if err != nil {
 					chunk.Release()
@@ -126,65 +126,77 @@ func (s *scanner) next(b *batch) {
 	}
 	if !s.inSameFile(b.from, b.first) {
 		s.addHeld(nil)
-		s.finish()
+		s.flush()
 	} else {
 		s.addHeld(b)
 	}
 	s.held = b
 }
 
-// addHeld adds the newest batch to a run. next is the one that follows it in the
-// file; nil if there is none.
+// addHeld adds the held batch to the current run, or begins a new run with it. next is the batch that follows it
+// in the file, or nil.
 func (s *scanner) addHeld(next *batch) {
 	b := s.held
 	s.held = nil
-	if s.run != nil {
-		// Check whether b begins another file. At a sector boundary, a lower offset or a broken producer
-		// sequence is enough. Elsewhere, the next batch must confirm the lower offset, which may be damaged.
-		goesBack := b.first <= s.run.last
-		atSector := b.from%sector == 0
-		// compareProducer returns contradiction if the producer's epoch falls, or its sequence skips more numbers
-		// than there are offsets between the run and b.
-		breaksAtSector := atSector && (goesBack || compareProducer(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction)
-		confirmedByNext := next != nil && next.first == b.expected()
-		if breaksAtSector || goesBack && confirmedByNext {
-			s.end()
-		}
+	if s.run != nil && s.beginsOtherFile(b, next) {
+		s.endRun()
 	}
 	if s.run == nil {
 		if mayHaveForeignOffset(b.from) && next != nil && next.first != b.expected() {
 			return // the bytes of its base offset probably belong to another file
 		}
-		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.ended} // −1: no offsets yet
-	}
-	last := s.run.last
-	outOfPlace := b.first <= last
-	if next != nil && next.first > last && next.first <= b.last {
-		// The two batches overlap, so one has a wrong offset, unless next begins another file. b is to blame
-		// if next isn't at a sector boundary, or if b would exactly fill the gap before next.
-		fillsGap := next.first == last+1+b.last-b.first+1
-		outOfPlace = outOfPlace || next.from%sector != 0 || fillsGap
+		s.run = &run{span: span{-1, -1}, source: s.source, from: b.from, prior: s.previousRunEnd} // −1: no offsets yet
 	}
 	// A batch that is out of place stays in the run's bytes, but its offsets are ignored.
-	s.run.add(b, outOfPlace)
+	s.run.add(b, s.isOutOfPlace(b, next))
 	s.finder.copies.note(int32(len(s.finder.runs)), b) // to recognise other runs with the same batches
 }
 
-// finish ends the current run.
-func (s *scanner) finish() {
+// beginsOtherFile reports whether b belongs to another file than the current run, although it comes right after
+// it on the disk. At a sector boundary, a lower offset or a broken producer sequence is enough. Elsewhere, a lower
+// offset may just be damaged, so the next batch must confirm it.
+func (s *scanner) beginsOtherFile(b, next *batch) bool {
+	goesBack := b.first <= s.run.last
+	if b.from%sector != 0 {
+		return goesBack && next != nil && next.first == b.expected()
+	}
+	// compareProducer returns contradiction if the producer's epoch falls, or its sequence skips more numbers than
+	// there are offsets between the run and b.
+	return goesBack || compareProducer(s.run.tail, &b.producer, b.first-s.run.expected()) == contradiction
+}
+
+// isOutOfPlace reports whether the base offset of b is probably damaged, because b doesn't fit between the current
+// run and the next batch.
+func (s *scanner) isOutOfPlace(b, next *batch) bool {
+	if b.first <= s.run.last {
+		return true
+	}
+	nextFitsRunButNotB := next != nil && next.first > s.run.last && next.first <= b.last
+	if !nextFitsRunButNotB {
+		return false
+	}
+	// Either b has a wrong offset, or next begins another file, which it only can at a sector boundary. Even there,
+	// b is to blame if it would exactly fill the gap: for example, if the run ends with 9, b has 70-74, and next
+	// begins with 15.
+	offsetCount := b.last - b.first + 1
+	fillsGap := next.first == s.run.expected()+offsetCount
+	return next.from%sector != 0 || fillsGap
+}
+
+// flush adds the held batch, if any, to a run, and ends that run.
+func (s *scanner) flush() {
 	if s.held != nil {
 		s.addHeld(nil)
 	}
-	s.end()
+	s.endRun()
 }
 
-// end hands the current run to the finder, unless none of its batches had usable offsets. Unlike finish, it leaves
-// the held batch alone.
-func (s *scanner) end() {
+// endRun hands the current run to the finder, unless none of its batches had usable offsets.
+func (s *scanner) endRun() {
 	if s.run == nil {
 		return
 	}
-	s.ended = s.run.to
+	s.previousRunEnd = s.run.to
 	if s.run.last >= 0 {
 		s.finder.add(s.run)
 	}
