@@ -68,20 +68,22 @@ func (s *State) Needs(broker int32) bool {
 	switch {
 	case s == nil:
 		return true
-	case len(s.Replicas) == 1, s.hasNoELR():
+	case len(s.Replicas) == 1, s.hasNoELR(): // no other replica could take its place, or there is no ELR
 		return false
 	case slices.Contains(s.ISR, broker): // its shutdown would put it into the ELR
 		return true
-	case !s.mayBeInELR(broker):
+	case !s.mayBeInELR(broker): // it has no place to lose
 		return false
-	case s.Unclean:
+	case s.Unclean: // without it, an unclean election may choose a replica with fewer records
 		return true
-	case s.Leader != NoLeader:
+	case s.Leader != NoLeader: // the partition is online, and isn't waiting for an election
 		return false
 	}
-	// As the only eligible replica and the last leader, it is elected either way.
+	// The partition is offline. If the broker is both the only member of the ELR and the last known leader, it is
+	// elected with or without its place.
 	alone := []int32{broker}
-	return !slices.Equal(s.ELR, alone) || !slices.Equal(s.LastKnownELR, alone)
+	electedAnyway := slices.Equal(s.ELR, alone) && slices.Equal(s.LastKnownELR, alone)
+	return !electedAnyway
 }
 
 // LastLeader returns the broker that leads, or that led before the partition went offline. It
@@ -96,7 +98,8 @@ func (s *State) LastLeader() int32 {
 	return NoLeader
 }
 
-// Eligible returns the brokers that Kafka guarantees to have every committed record.
+// Eligible returns the brokers that can lead even if unclean elections are off: the ISR, the ELR, and the last
+// known leader.
 func (s *State) Eligible() []int32 {
 	eligible := slices.Concat(s.ISR, s.ELR)
 	for _, broker := range s.LastKnownELR {

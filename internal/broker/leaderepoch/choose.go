@@ -69,8 +69,8 @@ func Choose(logs []Log) Lineage {
 	return Follow(written, authority)
 }
 
-// Follow is Choose for a caller who knows which log leads. An epoch without a record then
-// counts: followers truncate to its start.
+// Follow compares the logs with logs[authority], for a caller who knows which log leads. Unlike in Choose, an
+// epoch without a record counts, because followers truncate to its start.
 func Follow(logs []Log, authority int) Lineage {
 	leader := logs[authority].normalized()
 	for _, l := range logs {
@@ -206,8 +206,8 @@ func (l Log) limit(leader Log) int64 {
 	return limit
 }
 
-// endOf returns the offset below which the epoch of another log's run belongs to the history
-// of l; 0 if it doesn't at all.
+// endOf takes a run of another log, and returns the offset at which the run's epoch ends in l. It returns 0 if l
+// never had that epoch, and NoLimit if the epoch is still going on in l, or damage in l may hide it.
 func (l Log) endOf(run Run) int64 {
 	// EndOffset is a leader's reply to a follower: the latest epoch up to the given one, and where it ends. For
 	// an epoch below all known ones it returns the given epoch, so has must confirm it.
@@ -220,11 +220,11 @@ func (l Log) endOf(run Run) int64 {
 	return 0
 }
 
-// mayHaveLost reports whether l may lack the epoch of a run only because it has lost the batches that would show
-// it. That is possible if l has no checkpoint, has no intact batch at the offsets of the run, and was in an
-// older epoch before them.
+// mayHaveLost reports whether l may lack the epoch of another log's run only because it has lost the batches that
+// would show it. For example, l has no checkpoint, has epoch 1 up to offset 9, and is damaged from 10 to 19. A run
+// with epoch 2 at the offsets 12 to 15 may then belong to the history of l too.
 func (l Log) mayHaveLost(run Run) bool {
-	before, _ := l.Epochs.At(run.Last)
+	lastSeenEpoch, _ := l.Epochs.At(run.Last)
 	overlaps := func(own Run) bool { return own.First <= run.Last && run.First <= own.Last }
-	return l.Inferred && run.Epoch > before && !slices.ContainsFunc(l.Runs, overlaps)
+	return l.Inferred && run.Epoch > lastSeenEpoch && !slices.ContainsFunc(l.Runs, overlaps)
 }

@@ -15,9 +15,8 @@ import (
 // to position To, How names the method, and Lost counts the records that couldn't be kept. The lower-case batch
 // is the damaged input.
 
-// inARow is how many consecutive records must be readable before the damage
-// counts as over.
-const inARow = 8
+// recordsToResume is how many consecutive records must be readable before the damage counts as over.
+const recordsToResume = 8
 
 // minRecordLength is the length of a record whose six fields take one byte each.
 const minRecordLength = 6
@@ -65,47 +64,48 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 	}
 	var body []byte              // the records that are kept
 	at := recordbatch.HeaderSize // the position of the next record
-	before := 0                  // the position of the previous record; 0 if there is none
+	previous := 0                // the position of the previous record; 0 if there is none
 	delta := int32(0)            // the offset delta that the next record must have
 	kept := int32(0)
 	passedDamage := false
-	largest, earlier := int64(-1), int64(-1) // the largest timestamp, with and without the last kept record
+	maxTime := int64(-1)                // the largest timestamp of the kept records
+	maxTimeWithoutPrevious := int64(-1) // the same, in case the previous record must be dropped
 	for at < size {
 		end, time, ok := b.record(at, delta)
 		if ok {
 			body = append(body, b.data[at:end]...)
-			earlier, largest = largest, max(largest, time)
-			before = at
+			maxTimeWithoutPrevious = maxTime
+			maxTime = max(maxTime, time)
+			previous = at
 			at = end
 			delta++
 			kept++
 			continue
 		}
-		// The record can't be read. repairTwoBits tries to correct the whole batch by flipping two bits, and
-		// sets corrected.Data if it succeeds. If it fails, scattered says that one flipped bit would explain
-		// this record (or that the budget ran out). The other flipped bits may then be in records that still
-		// parse, so no record can be trusted. A last record that ends in zeros is an exception: one bit in a
-		// length would explain those too, by making them part of a value.
-		zeroed := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
-		corrected, scattered := b.repairTwoBits(before, at, delta)
+		// The record can't be read. First try to correct the whole batch by flipping two bits.
+		lastRecordEndsInZeros := delta == b.Count-1 && bytes.HasSuffix(b.data, []byte{0, 0, 0})
+		corrected, mayBeFlippedBits := b.repairTwoBits(previous, at, delta)
 		if corrected.Data != nil {
 			return corrected, true
 		}
-		if scattered && !zeroed {
+		// If one flipped bit may explain this record, more bits may be flipped in records that still parse, so no
+		// record can be trusted. That doesn't follow for zeros at the end of the last record: a flipped bit in a
+		// length would explain those too, by making them part of a value.
+		if mayBeFlippedBits && !lastRecordEndsInZeros {
 			return Batch{}, false
 		}
 		// Give up at a second damaged range, because the records between the two may come from another batch.
-		paid := b.work.spend(resumeCost * int64(size-at))
-		if passedDamage || !paid {
+		withinBudget := b.work.spend(resumeCost * int64(size-at))
+		if passedDamage || !withinBudget {
 			return Batch{}, false
 		}
 		passedDamage = true
 		// Drop the previous record, in whose value the damage may begin. The header before the first record
 		// needs no such care, because damage would have changed the record count at its end.
-		if before > 0 {
-			body = body[:len(body)-(at-before)]
+		if previous > 0 {
+			body = body[:len(body)-(at-previous)]
 			kept--
-			largest = earlier
+			maxTime = maxTimeWithoutPrevious
 		}
 		at, delta = b.resume(at+1, delta)
 		if work.exceeded() {
@@ -114,10 +114,10 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 		if at < 0 {
 			break
 		}
-		before = at
+		previous = at
 	}
-	// If bytes were added or removed, the last records may belong to another
-	// batch.
+	// If the damage has added or removed bytes, the records after it may belong to another batch. They are only
+	// trusted if they complete the record count, and the data then ends or goes on with a plausible header (mayEndAt).
 	endsAsDeclared := delta == b.Count && mayEndAt(data, size)
 	resumed := at >= 0 // records were found after the damage
 	mayBeMixed := resumed && !endsAsDeclared
@@ -127,7 +127,7 @@ func rescueRecords(data []byte, work *budget) (Batch, bool) {
 	rescued := Batch{To: size, How: Records, Detail: fmt.Sprintf("%d of %d records are outside the damage", kept, b.Count), Lost: int64(b.Count - kept)}
 	b.Count = kept
 	if !b.usesAppendTime() {
-		b.MaxTimestamp = largest
+		b.MaxTimestamp = maxTime
 	}
 	rescued.Data = recordbatch.AppendBatch(nil, &b.Batch, body)
 	return rescued, true
@@ -172,8 +172,7 @@ func (b *batch) record(at int, delta int32) (end int, time int64, ok bool) {
 	}
 	for i := range headers {
 		if i >= freeHeaders {
-			paid := b.work.spend(headerCost)
-			if !paid {
+			if !b.work.spend(headerCost) {
 				return 0, 0, false
 			}
 		}
@@ -193,12 +192,13 @@ func (b *batch) resume(from int, after int32) (int, int32) {
 		if n <= 0 || length < minRecordLength || at+n+2 > len(b.data) || b.data[at+n] != 0 {
 			continue
 		}
-		_, skip := binary.Varint(b.data[at+n+1:])
-		if skip <= 0 {
+		// After the length and the attributes come the timestamp delta and the offset delta.
+		_, timestampSize := binary.Varint(b.data[at+n+1:])
+		if timestampSize <= 0 {
 			continue
 		}
-		delta, _ := binary.Varint(b.data[at+n+1+skip:])
-		if delta > int64(after) && delta < int64(b.Count) && b.recordsParse(at, int32(delta), inARow) {
+		delta, _ := binary.Varint(b.data[at+n+1+timestampSize:])
+		if delta > int64(after) && delta < int64(b.Count) && b.recordsParse(at, int32(delta), recordsToResume) {
 			return at, int32(delta)
 		}
 	}

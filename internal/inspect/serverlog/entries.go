@@ -54,6 +54,7 @@ func readEntries(ctx context.Context, r io.Reader, use func(*entry)) (lines int6
 			lines++
 			// One raw line can contain several, if it is JSON (unwrap) or has lost its line breaks (unjoin).
 			for line := range bytes.Lines(unjoin(unwrap(raw))) {
+				// Replace typographic characters, and translate the operating system's error messages.
 				line = inEnglish(plainCharacters(line))
 				if l, _ := levelOf(line); l != levelNone || !e.continuesWith(line) {
 					use(&e)
@@ -123,7 +124,7 @@ func (e *entry) time() (t time.Time) {
 // continuesWith reports whether a line without a level belongs to the entry.
 func (e *entry) continuesWith(line []byte) bool {
 	switch {
-	case e.line == 0:
+	case e.line == 0: // no entry has begun yet
 		return false
 	case e.level >= levelWarning, isFrame(line), has(line, "Caused by"):
 		return true
@@ -133,7 +134,8 @@ func (e *entry) continuesWith(line []byte) bool {
 	return onlyHeader && has(line, "Exception") && !has(e.text, "Exception")
 }
 
-// levelOf finds the level of a line after any prefix, and returns what follows it.
+// levelOf returns the level of a line, and the text after it. The level is the first upper-case word that names
+// one and is followed by a separator, as in "ERROR ", "[WARN]" or "INFO:". LOG_ERROR is one word, and doesn't count.
 func levelOf(line []byte) (l level, rest []byte) {
 	if bytes.HasPrefix(line, []byte("Caused by: ")) { // its message may quote a level
 		return levelNone, line
@@ -143,6 +145,7 @@ func levelOf(line []byte) (l level, rest []byte) {
 		for i < len(line) && inConstantName(line[i]) {
 			i++
 		}
+		// line[from:i] is the word. No level is shorter than WARN, and \x1b begins a terminal's color code.
 		if i-from < len("WARN") || i == len(line) || strings.IndexByte(" \t]:|\x1b", line[i]) < 0 {
 			continue
 		}
@@ -150,7 +153,7 @@ func levelOf(line []byte) (l level, rest []byte) {
 			return l, line[i+1:]
 		}
 	}
-	if has(line, `Exception in thread "`) {
+	if has(line, `Exception in thread "`) { // the JVM prints an uncaught exception without a level
 		return levelError, line
 	}
 	return levelNone, line

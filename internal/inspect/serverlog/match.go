@@ -19,10 +19,10 @@ type pattern struct {
 	parts     [][]byte
 	length    int  // of its text; 0 if it is only the name of an exception
 	info      bool // the broker logs it at level INFO
-	rank      int  // its place among all patterns
+	rank      int  // its index in patterns()
 }
 
-// patterns returns the messages of all reasons, the more specific ones first.
+// patterns returns the messages of all reasons, sorted by their number of parts and then by length, largest first.
 var patterns = sync.OnceValue(func() (all []pattern) {
 	for _, r := range allReasons() {
 		for _, m := range r.recognisedBy {
@@ -46,17 +46,19 @@ var infoPatterns = sync.OnceValue(func() *patternIndex {
 	return indexPatterns(slices.DeleteFunc(slices.Clone(patterns()), func(p pattern) bool { return !p.info }))
 })
 
-// match returns the reason for an entry, or nil, and the line that shows it. Java prints
-// the root of a chain of exceptions last, so the innermost exception that says why decides.
-// Among other lines, the later one wins, unless its reason is less specific. With anyLevel, an entry of the
-// level INFO or WARN is matched like an error.
+// match returns the reason for an entry, or nil, and the line that shows it. If several lines match, the later one
+// wins, unless the earlier reason outweighs it by being more specific. But a later exception whose reason names a
+// cause always wins, because Java prints the root of a chain of exceptions last.
+//
+// With anyLevel, which is for pasted text, an entry of the level INFO or WARN is matched like an error.
 func match(e *entry, anyLevel bool) (found *Reason, shown []byte) {
 	among := everyPattern()
 	if e.level == levelInfo && !anyLevel {
 		among = infoPatterns()
 	}
 	for line := range bytes.Lines(e.text) {
-		if len(line) < len(e.text) && isOnlyFrame(line) {
+		// A stack frame is only matched if it is the whole entry.
+		if hasOtherLines := len(line) < len(e.text); hasOtherLines && isOnlyFrame(line) {
 			continue
 		}
 		r := matchLine(among, e, line)
@@ -93,7 +95,8 @@ func matchLine(among *patternIndex, e *entry, line []byte) *Reason {
 	return best.reason
 }
 
-// precedes reports whether p wins if other matches the same line.
+// precedes reports whether p wins if other matches the same line. The more specific reason, which has the higher
+// weight, wins. With equal weights, the pattern with the lower rank does.
 func (p *pattern) precedes(other *pattern) bool {
 	if other == nil {
 		return true
@@ -101,8 +104,8 @@ func (p *pattern) precedes(other *pattern) bool {
 	return cmp.Or(other.reason.weight()-p.reason.weight(), p.rank-other.rank) < 0
 }
 
-// Candidates returns the reasons for an exception of which only the name is known. The
-// name may be in any case, with its package, or without "Exception".
+// Candidates returns the reasons for an exception of which only the name is known, each wrapped in a Cause with
+// its general explanation. The name may be in any case, with its package, or without "Exception".
 func Candidates(name string) (causes []*Cause) {
 	name = strings.Trim(name, " \t\r\n:.")
 	if name == "" || strings.Contains(name, " ") {

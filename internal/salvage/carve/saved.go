@@ -107,8 +107,8 @@ type place struct {
 	ended  int64 // position where the last run before it ends
 }
 
-// code encodes or decodes what was found before a place. It returns false if data belongs to other
-// sources, or is damaged.
+// code encodes or decodes the progress of a search: the place at which it continues, and all that it has found
+// before that place. It returns false if c.data was saved for other sources, or is damaged.
 func (f *finder) code(c *coder, at *place) bool {
 	sources := crc32.NewIEEE()
 	for _, s := range f.sources {
@@ -152,9 +152,13 @@ func (c *copies) code(to *coder) {
 	}
 }
 
-// save saves what was found before a place. Unless now is set, it does so at most once per saveEvery.
-func (f *finder) save(at place, now bool) error {
-	if f.memory == nil || !now && time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery) {
+// save saves what was found before a place. Unless force is set, it does so at most once per saveEvery.
+func (f *finder) save(at place, force bool) error {
+	if f.memory == nil {
+		return nil
+	}
+	savedRecently := time.Since(f.saved) < cmp.Or(f.memory.every, saveEvery)
+	if savedRecently && !force {
 		return nil
 	}
 	c := coder{data: fmt.Appendf(nil, header, version)}
@@ -164,19 +168,22 @@ func (f *finder) save(at place, now bool) error {
 	return err
 }
 
-// restore loads what an earlier search saved, and returns where to continue.
+// restore loads what an earlier search saved, and returns where to continue. If nothing usable was saved, that is
+// the zero place, the beginning of the first source.
 func (f *finder) restore() (at place) {
-	if f.memory == nil || len(f.memory.Saved) < 4 {
+	if f.memory == nil || len(f.memory.Saved) < crc32.Size {
 		return at
 	}
-	end := len(f.memory.Saved) - 4
+	end := len(f.memory.Saved) - crc32.Size
 	data := f.memory.Saved[:end]
+	checksumMatches := crc32.ChecksumIEEE(data) == binary.BigEndian.Uint32(f.memory.Saved[end:])
 	numbers := bytes.TrimPrefix(data, fmt.Appendf(nil, header, version))
-	before := *f
-	if crc32.ChecksumIEEE(data) != binary.BigEndian.Uint32(f.memory.Saved[end:]) || !f.code(&coder{data: numbers, reading: true}, &at) {
-		// Start from the beginning. The copy in before shares its maps with f, so they may hold half-read data.
-		*f, at = before, place{}
+	original := *f
+	if !checksumMatches || !f.code(&coder{data: numbers, reading: true}, &at) {
+		// Discard what was decoded. original shares the maps in f.copies with f, so those need replacing too.
+		*f = original
 		f.copies = newCopies()
+		return place{}
 	}
 	return at
 }

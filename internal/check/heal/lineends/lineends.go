@@ -15,11 +15,6 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The type search holds the two limits of an attempt: the credit, which is how many bytes it may still read,
-// and the most line feeds that a batch may have for two lost CRs to be tried. Its method spend takes bytes from
-// the credit, and reports whether it sufficed. Its method insert puts a CR before one or two of the given line
-// feeds so that the checksum matches, and returns that batch and the number of CRs.
-
 // Change is how line endings were converted.
 type Change string
 
@@ -40,9 +35,10 @@ const (
 // and the position in the converted log at which the next one begins. The batch is
 // nil if no conversion explains the data. The error is a read error.
 //
-// Undo is for naming the cause of damage. Only UndoIn is sure enough to restore records.
-// Both find lost CRs by trying the line feeds (ends) one by one or in pairs. Each try may match the checksum
-// by chance, so pairs are only tried in a batch with at most mostEndsToName or mostEndsToProve line feeds.
+// Undo is for naming the cause of damage, and only UndoIn is reliable enough to restore records. Both find up to
+// two lost CRs by inserting them before line feeds until the checksum matches, which can also happen by chance. So
+// UndoIn only looks for two CRs in a batch with at most mostEndsToProve line feeds, while Undo accepts the higher
+// limit mostEndsToName.
 func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change Change, err error) {
 	head := make([]byte, min(size-position, headBytes))
 	if err := readFull(r, head, position); err != nil {
@@ -57,7 +53,7 @@ func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change
 	if batch == nil {
 		credit = mostRead
 		// Search more widely. A wrong match is then more likely, so the next batch must confirm it.
-		batch, n, change = undo(data, search{&credit, mostEndsToName})
+		batch, n, change = undo(data, search{credit: &credit, endsForTwo: mostEndsToName})
 		if batch != nil && !follows(batch, data[n:]) {
 			batch = nil
 		}
@@ -68,16 +64,21 @@ func Undo(r io.ReaderAt, size, position int64) (batch []byte, next int64, change
 // follows reports whether rest is the end of the log, or begins like the next batch.
 func follows(batch, rest []byte) bool {
 	const magic, offsetSize = recordbatch.MagicPosition, 8
-	return len(bytes.Trim(rest, "\x00")) == 0 ||
-		len(rest) > magic && rest[magic] == batch[magic] && bytes.Compare(rest[:offsetSize], batch[:offsetSize]) > 0
+	if len(bytes.Trim(rest, "\x00")) == 0 {
+		return true
+	}
+	// The next batch has the same magic, and a higher base offset.
+	return len(rest) > magic && rest[magic] == batch[magic] && bytes.Compare(rest[:offsetSize], batch[:offsetSize]) > 0
 }
 
 // UndoIn is Undo for the start of data. It subtracts from credit how many bytes it
 // reads, and stops if there is no credit left.
 func UndoIn(data []byte, credit *int64) (batch []byte, next int, change Change) {
-	return undo(data, search{credit, mostEndsToProve})
+	return undo(data, search{credit: credit, endsForTwo: mostEndsToProve})
 }
 
+// undo tries both conversions on the batch at the start of data. s.spend subtracts bytes from the credit, and
+// reports whether it sufficed.
 func undo(data []byte, s search) (batch []byte, next int, change Change) {
 	// A conversion at most doubles the size of a batch.
 	data = data[:min(int64(len(data)), 2*maxOriginalSize(data[:min(len(data), headBytes)]))]
@@ -94,9 +95,9 @@ func undo(data []byte, s search) (batch []byte, next int, change Change) {
 // headBytes contain the length of a batch, even if its header was converted.
 const headBytes = 2 * recordbatch.HeaderSize
 
-// maxOriginalSize returns the largest size that a batch may have had before the conversion, or
-// 0. head is its converted header. If the base offset contained a line feed, the conversion has moved
-// the length field, so the length is read in three ways.
+// maxOriginalSize returns the largest plausible size that a batch may have had before the conversion, or 0. head
+// is its converted header. If the base offset contained a line feed, the conversion has moved the length field. So
+// the length is read as it is, with added CRs removed, and with one removed CR put back.
 func maxOriginalSize(head []byte) (want int64) {
 	restored := bytes.Replace(head, lf, crlf, 1)
 	for _, size := range []int64{sizeOf(head), sizeOf(bytes.ReplaceAll(head, crlf, lf)), sizeOf(restored)} {
@@ -126,8 +127,9 @@ func sizeOf(data []byte) int64 {
 	return max(0, recordbatch.LogOverhead+int64(int32(binary.BigEndian.Uint32(data[8:]))))
 }
 
-// undoAdded removes the CR from each CR LF pair. git leaves the pairs that a batch already had unchanged,
-// so it also tries to keep the CR of up to two pairs.
+// undoAdded reverses the conversion from LF to CR LF. It returns the original batch, or nil, and how many bytes of
+// data that batch takes up. It first removes the CR of every pair. But git doesn't convert the pairs that a batch
+// already had, so if the checksum is still wrong, s.insert puts up to two CRs back where they make it match.
 func (s search) undoAdded(data []byte) ([]byte, int) {
 	plain := bytes.ReplaceAll(data, crlf, lf)
 	want := int(sizeOf(plain))
@@ -167,7 +169,8 @@ func consumed(data []byte, want, kept int) int {
 	return n
 }
 
-// undoRemoved inserts a CR before up to two line feeds.
+// undoRemoved reverses the conversion from CR LF to LF, by inserting a CR before one or two of the first mostEnds
+// line feeds. Its results are the same as for undoAdded.
 func (s search) undoRemoved(data []byte) ([]byte, int) {
 	var ends []int
 	for at := 0; len(ends) < mostEnds; at++ {
@@ -208,13 +211,16 @@ func Shortened(data []byte) bool {
 		return false
 	}
 	batch := data[:end]
-	missing, ends := float64(b.Size-int64(end)), float64(bytes.Count(batch, lf))
+	missingCRs := float64(b.Size - int64(end))
+	lineFeeds := float64(bytes.Count(batch, lf))
+	// The conversion leaves no pairs, except where the original had CR CR LF, so one pair is tolerated.
+	stillHasPairs := bytes.Count(batch, crlf) > 1
 	// Undo can restore up to two CRs, and no more can be missing than there are line feeds.
-	if missing <= 2 || missing > ends || bytes.Count(batch, crlf) > 1 { // CR CR LF leaves a pair
+	if missingCRs <= 2 || missingCRs > lineFeeds || stillHasPairs {
 		return false
 	}
-	byChance := float64(bytes.Count(batch, cr)) * ends / float64(len(batch))
-	// The first case is binary data, in which pairs occur by chance. The second is text with CR LF line
-	// endings.
-	return missing <= 2*byChance+6 || 2*missing >= ends
+	pairsByChance := float64(bytes.Count(batch, cr)) * lineFeeds / float64(len(batch))
+	fitsBinaryData := missingCRs <= 2*pairsByChance+6 // pairsByChance is only an average, so allow a margin
+	fitsText := 2*missingCRs >= lineFeeds             // at least half of the lines ended in CR LF
+	return fitsBinaryData || fitsText
 }
