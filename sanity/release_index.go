@@ -82,8 +82,11 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
 		// broker even in a segment that it would recover.
 		preventsStartup := r.before(0, 9) && (!recovered || f.Code == finding.IndexSize && r.before(0, 8, 1))
+		if harmless || !slices.Contains(files, f.File) {
+			continue
+		}
+		f.Detail.AtStartup = "" // this release never uses the wrong entry
 		switch {
-		case !slices.Contains(files, f.File), harmless:
 		case preventsStartup:
 			f.Severity = finding.Error
 			f.Broker = "the broker does not start: the index fails the check of " + r.name()

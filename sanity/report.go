@@ -91,6 +91,9 @@ func (r *report) finish() []*finding.Finding {
 	})
 	for _, f := range r.findings {
 		// For a finding that stands for several faults, this adds how many others there are.
+		if f.Slot >= 0 && f.Count() > 1 {
+			f.Detail.FirstMessage = f.Message
+		}
 		f.Message += finding.Others(f)
 		r.summary.Count(f)
 	}

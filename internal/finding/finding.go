@@ -33,6 +33,8 @@ type Finding struct {
 // Detail has the fields that only some findings have. Fields that don't apply
 // are omitted from JSON. They are sorted by name.
 type Detail struct {
+	// AtStartup is the part of Broker that says what a wrong last entry of an .index does at startup.
+	AtStartup      string `json:"atStartup,omitempty"`
 	Baseline       bool   `json:"baseline,omitempty"`       // known from a baseline: the run doesn't fail because of it
 	Bytes          *int64 `json:"bytes,omitempty"`          // size of a file
 	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 is one
@@ -40,8 +42,10 @@ type Detail struct {
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
 	EntryTimestamp *int64 `json:"entryTimestamp,omitempty"` //
 	// Evidence proves that records existed that are missing now.
-	Evidence        []Claim `json:"evidence,omitempty"`
-	Exception       string  `json:"exception,omitempty"`       // the class that a broker throws
+	Evidence  []Claim `json:"evidence,omitempty"`
+	Exception string  `json:"exception,omitempty"` // the class that a broker throws
+	// FirstMessage is the Message about the first of several index entries, without the count of the others.
+	FirstMessage    string  `json:"firstMessage,omitempty"`
 	Group           *uint32 `json:"group,omitempty"`           // in which the broker's user would have access
 	IndexEntriesOff int64   `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
 	LastSlot        int64   `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
@@ -52,13 +56,19 @@ type Detail struct {
 	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
 	// NegativeEpoch means that a leader-epoch-checkpoint is only malformed by a number below 0.
 	NegativeEpoch bool `json:"-"`
+	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
+	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
 	// finding. It is only set if a later entry does more harm, and so determines Offset.
 	OffsetOfFirstEntry *int64 `json:"-"`
 	Partition          *int32 `json:"partition,omitempty"` // number, with Topic
 	ProducerID         *int64 `json:"producerId,omitempty"`
 	Record             *int   `json:"record,omitempty"` // within its batch, from 0
-	Topic              string `json:"topic,omitempty"`
+	// RecordsAtRisk is for a warning. It means that a broker would delete or never serve intact records.
+	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
+	// TooNew means that batches are intact, but that the named Kafka release can't read them.
+	TooNew bool   `json:"-"`
+	Topic  string `json:"topic,omitempty"`
 	// WrongSnapshot is for a transaction-ghost. It means that the producer snapshot never matched
 	// the log, rather than having become outdated.
 	WrongSnapshot bool `json:"-"`

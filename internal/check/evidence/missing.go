@@ -257,8 +257,9 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	f := m.finding(finding.RecordsMissing)
 	// The records may still be in a segment that somebody has compressed or renamed, such as a .log.gz.
 	ignored := a.p.IgnoredLogs(m.First, m.Last)
+	unreadable := a.unreadableLog(m)
 	state := "lost"
-	if len(ignored) > 0 {
+	if len(ignored) > 0 || unreadable != "" {
 		state = "missing"
 	}
 	lost := "1 offset is " + state
@@ -275,12 +276,29 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
+	case unreadable != "":
+		f.Message += fmt.Sprintf("; they may be in %s, which kafsck can't read", unreadable)
+		f.Broker = "kafsck can't tell whether they are lost"
 	case most < a.Start: // before the first log
 		f.Broker = followersDeleteToo
 	case most < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	}
 	a.Findings = append(a.Findings, f)
+}
+
+// unreadableLog returns the name of a log that begins in a missing range but couldn't be listed, such as a
+// link to a disk that isn't mounted. It returns "" if there is none.
+func (a *stateBuilder) unreadableLog(m *Missing) string {
+	for _, issue := range a.p.UnreadIssues() {
+		name := filepath.Base(issue.Path)
+		file := logdir.ParseName(name)
+		isLog := file.Kind == logdir.KindLog && file.HasOffset
+		if isLog && m.First <= file.BaseOffset && file.BaseOffset <= m.Last {
+			return name
+		}
+	}
+	return ""
 }
 
 // reportUnverified reports missing offsets that some files name, but whose loss isn't proved.

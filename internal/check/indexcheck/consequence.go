@@ -150,7 +150,11 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
 	if harmful {
-		f.Broker = fmt.Sprintf("lookups of offsets %d to %d %s", h.low, h.high, x.failure(&x.entries[h.slot]))
+		offsets := fmt.Sprintf("offsets %d to %d", h.low, h.high)
+		if h.low == h.high {
+			offsets = fmt.Sprintf("offset %d", h.low)
+		}
+		f.Broker = "lookups of " + offsets + " " + x.failure(&x.entries[h.slot])
 		// If the harmful entry is one of this finding's own, the finding gets the offsets of the failing lookups.
 		// Detail keeps the offset that its first entry alone would have given it.
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
@@ -169,6 +173,7 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	}
 	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
 		lost := fmt.Sprintf("after a clean shutdown, the broker assumes that the log ends at offset %d", x.base)
+		f.Detail.AtStartup = lost
 		if harmful {
 			lost = f.Broker + "; " + lost
 		}

@@ -7,7 +7,7 @@ func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 		{"too early", ".....", pairs{{25, 100}, {49, 400}}, rolled, "", "read more of the log"},
 		{"position 0", ".....", pairs{{25, 0}}, rolled, "", "read more of the log"},
 		{"too late", ".....", pairs{{15, 300}}, rolled, "", "offsets 15-29:|offsets 15 to 29 start too late"},
-		{"too late for one offset", ".....", pairs{{29, 300}}, closed, "", "offsets 29 to 29 start too late|!clean shutdown"},
+		{"too late for one offset", ".....", pairs{{29, 300}}, closed, "", "offset 29 start too late|!clean shutdown"},
 		{"inside a batch", ".....", pairs{{19, 100}, {29, 250}, {49, 400}}, rolled, "", "offsets 29 to 48 start inside"},
 		{"past a rolled log", ".....", pairs{{29, 500}}, rolled, "", "skip to the next segment|!clean shutdown"},
 		{"past the newest log", ".....", pairs{{29, 500}}, closed, "", "consumers hang; after a clean shutdown"},
@@ -22,7 +22,7 @@ func TestConsequenceOfAWrongOffsetEntry(t *testing.T) {
 		{"equally bad entries", ".....", pairs{{10, 150}, {30, 260}}, rolled, "", "offsets 10-29:"},
 		{"harmless before a harmful one", ".....", pairs{{15, 100}, {29, 200}, {39, 350}}, rolled, "", "offsets 15-15:|!read more|!offsets 0 to 0"},
 		{"harmless after a harmful one", ".....", pairs{{19, 150}, {29, 200}, {35, 300}}, rolled, "", "offsets 35-35:"},
-		{"zeros that the broker searches", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offsets 19 to 19 "},
+		{"zeros that the broker searches", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, End{Growing: true}, "", "offset 19 "},
 		{"zeros that the broker skips", ".....", pairs{{19, 150}, {29, 200}, {}, {}, {}}, active, "", "offsets 19 to 28 "},
 	})
 }

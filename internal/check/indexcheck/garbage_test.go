@@ -80,6 +80,10 @@ func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
 		for _, f := range findings {
 			var low, high int64
 			_, err := fmt.Sscanf(f.Broker, "lookups of offsets %d to %d", &low, &high)
+			if err != nil {
+				_, err = fmt.Sscanf(f.Broker, "lookups of offset %d", &low)
+				high = low
+			}
 			if named := err == nil; named != (len(lost) > 0) || named && (!lost[low] || !lost[high]) {
 				t.Fatalf("%x: slot %d: %q, but %d offsets are lost", data, f.Slot, f.Broker, len(lost))
 			} else if named {
