@@ -122,7 +122,7 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	if err := decoder.Decode(&l); err != nil {
-		return "", fmt.Errorf("no JSON object: %w", err)
+		return "", fmt.Errorf("no JSON object (%w). A baseline must be the saved output of sanity-check --format json", err)
 	}
 	if decoder.More() {
 		return "", errors.New("more than one JSON object")

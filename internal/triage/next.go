@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -39,28 +41,45 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	worst := findings[max(firstOther, 0)]
 	p, d := placeOf(s, worst.File)
 	inArchive := s.FS().InArchive(worst.File)
-	inLogBytes := p != nil && worst.Position >= 0 && kindOf(worst) == logdir.KindLog
 	switch {
 	case worst.Code == finding.DirEmpty && !inArchive:
 		return advice.Do(`see which disk is mounted there; for a new disk, read "kafsck explain dir-empty"`, advice.Run("df", "-h").Paths(worst.File))
-	case worst.Code.Unchecked(), inArchive:
-		// A file that couldn't be checked or can't be changed has no repair, only an explanation.
+	case worst.Code.Unchecked() && !inArchive:
+		return forUnchecked(s, worst)
+	case inArchive && worst.Severity == finding.Error && !worst.Code.Unchecked():
+		step := advice.Do("to get advice on a repair, run this command on the broker's own files")
+		step.Why = "the damage is inside an archive, and kafsck doesn't change archives"
+		return step
+	case inArchive:
+		return advice.Explain(string(worst.Code))
+	case worst.Code == finding.RecordsMissing && p != nil && p.Unread() != nil: // the records may be in an unreadable log
+		return makeReadable()
 	case onlyIndexes && renamedLog(s, worst.File) != "":
 		return RebuildIndex(s, renamedLog(s, worst.File))
+	case onlyIndexes && p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !isUsedByBroker(d):
+		step := addMissingLogs()
+		step.Why = "a damaged index can only be rebuilt from its .log"
+		return step
 	case onlyIndexes && p != nil:
 		if paths := WithMisleadingSnapshots(all); paths != nil && !s.FS().ReadOnly(p.Path) {
 			return advice.RebuildSnapshots(paths...).WithInstruction("rebuild the producer snapshots first, because a .txnindex is built from them")
 		}
 		return rebuildIndexes(s, p, partitionsOf(findings, worst), findings)
-	case worst.Severity < finding.Error:
-		// A warning doesn't justify changing a log.
+	case worst.Severity < finding.Error: // a warning doesn't justify changing a log
+		return forWarning(s, p, d, findings, worst)
 	case isUsedByBroker(d):
-		return advice.Do("before you start a broker, look at the repair plan (this changes nothing)", advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
-	// Outside a broker's log dir, kafsck repair doesn't apply, but salvage can copy what is intact.
-	case inLogBytes && !allEmpty(s, partitionsOf(findings, worst)):
-		return advice.Salvage(partitionsOf(findings, worst), SalvageFlags(findings)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
+		return repairPlan(s, d)
 	}
-	return advice.Explain(string(worst.Code))
+	return forCopy(s, p, findings, worst)
+}
+
+func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
+	plan := "the repair plan"
+	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d }) { // only a part of it was checked
+		plan += " for the whole log dir"
+	}
+	return advice.Do("before you start a broker, look at "+plan+" (this changes nothing)",
+		advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
 }
 
 // isUsedByBroker tells a real log dir, which kafsck repair can work on, from a folder of copied
@@ -157,10 +176,10 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 	// guessed means that index.interval.bytes was estimated from the spacing of the intact indexes.
 	switch _, guessed := s.SuggestedInterval(p); {
 	case len(paths) == 1 && guessed:
-		step.Instruction += " (with the same interval as the intact indexes)"
+		step.Instruction += " (with the same index.interval.bytes as the intact indexes)"
 	case len(paths) == 1:
 		interval := s.Config(p).IndexInterval
-		step.Instruction += fmt.Sprintf(" (interval %d, from %s)", interval.Value, interval.Source.Phrase())
+		step.Instruction += fmt.Sprintf(" (with index.interval.bytes=%d, from %s)", interval.Value, interval.Source.Phrase())
 	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
@@ -280,12 +299,14 @@ func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
 func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	findings := slices.DeleteFunc(slices.Clone(all), func(f *finding.Finding) bool {
 		if f.Code == finding.IOError {
-			_, err := s.FS().Stat(f.File)
+			_, err := os.Lstat(s.FS().Actual(f.File)) // a dangling link exists, and its disk may only be unmounted
 			return errors.Is(err, fs.ErrNotExist)
 		}
 		return f.Detail.Baseline || f.Severity == finding.Info
 	})
-	slices.SortStableFunc(findings, WorstFirst)
+	slices.SortStableFunc(findings, func(a, b *finding.Finding) int {
+		return cmp.Or(cmp.Compare(b.Severity, a.Severity), order.TrueFirst(a.Detail.RecordsAtRisk, b.Detail.RecordsAtRisk), WorstFirst(a, b))
+	})
 	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
 }
 

@@ -35,11 +35,16 @@ func TestTheNextStepAfterACheck(t *testing.T) {
 		"a note":                       {findings{at(replica, ".log", finding.OffsetGap, finding.Info)}, ""},
 		"damage that a baseline has":   {findings{&known}, ""},
 		"a sparse index":               {findings{at(replica, ".index", finding.IndexSparse, finding.Info)}, "kafsck rebuild-index --in-place"},
-		"a warning":                    {findings{warning}, "kafsck explain log-torn-tail"},
+		"a warning":                    {findings{warning}, "kafsck status"},
 		"a damaged index":              {findings{warning, index}, "kafsck rebuild-index --only-damaged"},
 		"a log comes before its index": {findings{index, log}, "kafsck repair"},
 		"a log outside of a log dir":   {findings{at(loose, ".log", finding.BatchCRCMismatch, finding.Error)}, "kafsck salvage"},
-		"an unreadable file":           {findings{at(replica, ".log", finding.IOError, finding.Error)}, "kafsck explain io-error"},
+		"an unknown format":            {findings{at(replica, ".log", finding.Unsupported, finding.Error)}, "kafsck explain unsupported"},
+		"a torn copy":                  {findings{at(loose, ".log", finding.LogTornTail, finding.Warning)}, "kafsck status"},
+		"a deleted partition":          {findings{new(finding.At(finding.PartitionDelete, replica))}, "kafsck salvage"},
+		"an unread archive":            {findings{new(finding.At(finding.FileUnread, loose+".tgz"))}, "kafsck sanity-check"},
+		"a broker's orphan":            {findings{at(replica, ".index", finding.FileOrphan, finding.Warning)}, "kafsck explain file-orphan"},
+		"a copy without a remedy":      {findings{at(loose, ".snapshot", finding.SnapshotSize, finding.Error)}, "kafsck explain snapshot-size"},
 		"a mistyped path":              {findings{at(replica, ".lgo", finding.IOError, finding.Error)}, ""},
 		"an empty directory":           {findings{new(finding.At(finding.DirEmpty, t.TempDir()))}, "df -h"},
 		"a snapshot would spoil the new .txnindex": {findings{
@@ -50,5 +55,9 @@ func TestTheNextStepAfterACheck(t *testing.T) {
 		if !strings.HasPrefix(got, row.want) || (got == "") != (row.want == "") {
 			t.Errorf("%s: got %q", name, got)
 		}
+	}
+	unreadable := Next(c.Open(), findings{at(replica, ".log", finding.IOError, finding.Error)})
+	if !strings.HasPrefix(unreadable.Instruction, "fix the cause of the read error") {
+		t.Errorf("an unreadable file: got %q", unreadable.Instruction)
 	}
 }

@@ -1,0 +1,157 @@
+package triage
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
+// This file has the next steps for the findings that "kafsck repair" doesn't answer: data that couldn't be
+// checked, warnings, and errors in copied partitions, which are in no broker's log dir. The store gives access
+// to the files, and its SettingFlags make a suggested command see the same settings as this run.
+
+// forUnchecked returns the step for a finding which says that something could not be checked.
+func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
+	switch {
+	case f.Detail.NotKafka:
+		return advice.Do("correct the path: it must be a log dir, a partition directory, or one of Kafka's files in them")
+	case f.Code == finding.IOError && isLogDir(s, f.File) && isLogDir(s, logdir.Parent(f.File)):
+		return advice.Do("check the inner log dir by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
+	case f.Code == finding.IOError:
+		return makeReadable()
+	}
+	return advice.Explain(string(f.Code))
+}
+
+func isLogDir(s *store.Store, path string) bool {
+	t, err := s.FS().Open(path)
+	return err == nil && t.Dir != nil
+}
+
+func makeReadable() advice.Step {
+	step := advice.Do("fix the cause of the read error, and run this command again")
+	step.Why = "data that kafsck can't read may be intact or damaged. The usual causes are permissions, a missing mount and a failing disk"
+	return step
+}
+
+// forWarning returns the step for f, one of the warnings. p and d are its partition and its log dir, and may be nil.
+func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*finding.Finding, f *finding.Finding) advice.Step {
+	status := func(paths ...string) advice.Step {
+		return advice.Do("before you start the broker, see whether that is safe (this changes nothing)",
+			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
+	}
+	mattersAtStartup := f.Code.IsTail() || f.Detail.RecordsAtRisk
+	switch {
+	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
+		if step := renameSegments(s, p); len(step.Commands) > 0 {
+			return step
+		}
+	case mattersAtStartup && isUsedByBroker(d):
+		return status(logDirsWith(s, d)...)
+	case f.Code.IsTail() && p != nil && p.HasName:
+		return status(partitionsOf(warnings, f)...)
+	case f.Code == finding.PartitionDelete:
+		step := advice.Salvage([]string{f.File}).WithInstruction("if you still need its records, copy them before the broker starts")
+		step.Why = "if the partition was deleted on purpose, there is nothing to do"
+		return step
+	case f.Code == finding.FileUnread:
+		step := advice.Do("check that file by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
+		step.Why = "the result says nothing about the unread file. If it is a damaged archive, replace it first"
+		return step
+	case f.Code == finding.FileOrphan && !isUsedByBroker(d):
+		return addMissingLogs()
+	}
+	return advice.Explain(string(f.Code)).WithInstruction("read whether this warning needs any action")
+}
+
+// renameSegments returns the step that gives a partition's segment files the names that a broker opens. It
+// leaves out the files with a further suffix, such as .swap or .gz.
+func renameSegments(s *store.Store, p *logdir.Partition) advice.Step {
+	step := advice.Change("rename the segment, so that the broker loads it")
+	for _, segment := range p.Segments {
+		for _, e := range append(segment.Indexes(), segment.Log) {
+			if e == nil || e.File.Canonical || e.File.Suffix != logdir.NoSuffix || s.FS().InArchive(e.Path) {
+				continue
+			}
+			right := filepath.Join(p.Path, logdir.FileName(segment.BaseOffset, e.File.Kind))
+			step.Commands = append(step.Commands, advice.Run("mv", "-n").Paths(e.Path, right))
+		}
+	}
+	return step
+}
+
+func addMissingLogs() advice.Step {
+	step := advice.Do("put the missing .log files back beside the other files, and run this command again")
+	step.Why = "a check needs the .log files. Copies often lack them, for example because of *.log in a .gitignore"
+	return step
+}
+
+// forCopy returns the step for the error f, which is one of errs. It is in no broker's log dir, and p is its
+// partition or nil.
+func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
+	step := remedyForCopy(s, p, errs, f)
+	// The step covers the partitions and the logs, but not the files of a log dir itself.
+	elsewhere := slices.IndexFunc(errs, func(o *finding.Finding) bool {
+		other, _ := placeOf(s, o.File)
+		return other == nil && o.Code != f.Code && o.Code.Area() == finding.AreaOther
+	})
+	if elsewhere >= 0 {
+		code := string(errs[elsewhere].Code)
+		step.More = append(step.More, advice.Explain(code).WithInstruction("that doesn't fix "+code+". For its remedy, read"))
+	}
+	return step
+}
+
+func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
+	name := logdir.ParseName(filepath.Base(f.File))
+	inLogBytes := name.Kind == logdir.KindLog && f.Position >= 0
+	switch {
+	case f.Detail.TooNew:
+		step := advice.Do("don't start that release on these files; use the release that wrote them")
+		step.Why = "these batches are intact, but their format is too new for the release in --kafka-version"
+		return step
+	case p == nil:
+	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
+		return advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
+	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
+		step := advice.Salvage([]string{p.Path}, advice.Literal("--from"), advice.Placeholder("OTHER-DIR"))
+		step.Why = "only another replica or a backup of this partition can have the lost records"
+		return step.WithInstruction("with its directory as OTHER-DIR, merge both into a new copy")
+	case name.Kind == logdir.KindLeaderEpochCheckpoint:
+		step := advice.Salvage([]string{p.Path}).WithInstruction("write a copy of the partition with a new leader-epoch-checkpoint")
+		step.Why = "the batches contain their leader epochs, so kafsck can rebuild this file"
+		return step
+	case f.Code == finding.FileName && name.Kind.IsSegment() && !name.HasOffset && !s.FS().ReadOnly(p.Path):
+		return advice.MoveAway(f.File).WithInstruction("move this file out of the partition directory")
+	}
+	step := advice.Explain(string(f.Code)).WithInstruction("read which one fits your case")
+	step.Why = "the right remedy depends on more than these files show"
+	return step
+}
+
+// ForLeftOut returns the step with which a run could also check the files that it has left out, if there is one.
+func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
+	for _, t := range c.LeftOut() {
+		if s.FS().InArchive(t.First) {
+			continue
+		}
+		p, d := placeOf(s, t.First)
+		// Fails is false if the user has accepted the omission, or if the missing log may be normal.
+		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
+		needsLog := lacksLog && t.Fails
+		switch {
+		case t.Reading == store.IndexAbsent && p != nil:
+			return RebuildIndex(s, p.Path).WithInstruction("create the missing indexes of " + filepath.Base(p.Path))
+		case needsLog && p != nil && p.Unread() != nil:
+			return makeReadable()
+		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it
+		case needsLog, t.Reading == store.IndexAlone:
+			return addMissingLogs()
+		}
+	}
+	return advice.Step{}
+}
