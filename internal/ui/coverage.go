@@ -3,6 +3,7 @@ package ui
 import (
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/triage"
@@ -11,14 +12,26 @@ import (
 // Conclude ends the output of a command that prints data. It reports the files that weren't
 // checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {
+	p.conclude(s, func() advice.Step { return nextAfterCheck(s, p.faults, s.Coverage()) })
+}
+
+// conclude only calls next if it prints a step, because choosing one reads files.
+func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 	p.LeftOut(s)
 	if p.JSON() || p.FromArchive || p.Quiet {
 		return
 	}
-	if step := triage.Next(s, p.faults); len(step.Commands) > 0 {
-		p.asideWrapped("", stepSentences(step))
-		p.asideLines(p.CommandLines(nextLabel, step))
+	if lines := p.nextLines(next()); len(lines) > 0 {
+		p.asideLines(lines)
 	}
+}
+
+// nextAfterCheck returns the step for the findings, or else for the files that were left out.
+func nextAfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverage) advice.Step {
+	if step := triage.Next(s, findings); !step.IsZero() {
+		return step
+	}
+	return triage.ForLeftOut(s, c)
 }
 
 // ConcludeDump is like Conclude, but suggests a step only for damaged indexes, because people dump
@@ -27,7 +40,7 @@ func (p *Printer) ConcludeDump(s *store.Store) {
 	if slices.ContainsFunc(p.faults, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex }) {
 		p.faults = nil
 	}
-	p.Conclude(s)
+	p.conclude(s, func() advice.Step { return triage.Next(s, p.faults) })
 }
 
 // LeftOut reports on stderr which files weren't read, and sets the exit code accordingly. It is
@@ -53,12 +66,23 @@ func (p *Printer) exitByCoverage(c store.Coverage) {
 func (p *Printer) noteLeftOut(c store.Coverage) {
 	p.reportedCoverage = true
 	for _, t := range c.ForPeople() {
-		switch weight := t.Reading.Weight(); {
-		case weight == store.Asked: // the user excluded these files
-		case weight == store.Unproven, !p.Quiet: // Unproven files fail the run
+		// A command that has failed leaves its files unread. The error says more than their number would.
+		followsFromFailure := p.complained && t.Reading == store.NotRead && t.Cause == ""
+		if p.notesOmission(t) && !followsFromFailure {
 			p.asideWrapped("kafsck: ", leftOutText(t))
 		}
 	}
+}
+
+// notesOmission reports whether files that were left out get a line on stderr.
+func (p *Printer) notesOmission(t store.Tally) bool {
+	switch t.Reading.Weight() {
+	case store.Asked: // the user excluded these files
+		return false
+	case store.Unproven: // they fail the run
+		return true
+	}
+	return !p.Quiet
 }
 
 // leftOutText returns words such as "not checked: 2 indexes without a .log, such as PATH".
@@ -77,8 +101,8 @@ func leftOutText(t store.Tally) string {
 }
 
 // leftOutClauses describes the unchecked files, in clauses to append to the summary line.
-func leftOutClauses(c store.Coverage) (clauses string) {
-	for _, t := range c.ForPeople() {
+func leftOutClauses(tallies []store.Tally) (clauses string) {
+	for _, t := range tallies {
 		clauses += "; " + t.String()
 	}
 	return clauses

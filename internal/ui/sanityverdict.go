@@ -1,0 +1,134 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// shownFindings sums up the findings of a check as people see them. A finding with an "unchecked" code says
+// that kafsck couldn't check something. That is no damage, so it isn't counted among the errors.
+type shownFindings struct {
+	all       sanity.Summary // includes the unchecked findings, as the formats for CI need
+	checked   sanity.Summary
+	unchecked []string // the paths that could not be checked
+	inPart    bool     // an unchecked finding is only about a part of its file
+	atRisk    bool     // a warning says that a broker would drop intact records
+}
+
+func (s *shownFindings) add(f *finding.Finding) {
+	s.all.Count(f)
+	if !f.Code.Unchecked() {
+		s.checked.Count(f)
+		isNewRisk := f.Detail.RecordsAtRisk && !f.Detail.Baseline
+		s.atRisk = s.atRisk || isNewRisk
+		return
+	}
+	s.inPart = s.inPart || f.Position >= 0
+	s.unchecked = slices.Compact(append(s.unchecked, f.File))
+}
+
+// summary returns the two parts of the last line: the verdict with the counts of the findings, and what was
+// read. totals is empty if there is nothing to add.
+func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals string) {
+	verdict = s.verdict(r, exit)
+	if counts := &s.checked; !s.hasNoResult(r) {
+		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
+		totals = readClause(&r.Summary) + s.uncheckedClause()
+	}
+	totals += hiddenClause(r.Tally) + leftOutClauses(r.Summary.Coverage.ForPeople())
+	return verdict, strings.TrimPrefix(totals, "; ")
+}
+
+// hasNoResult reports whether the check has neither read nor found anything, so that "0 errors" would mislead.
+func (s *shownFindings) hasNoResult(r *triage.Result) bool {
+	return r.Summary.Files+s.checked.Errors+s.checked.Warnings+s.checked.Infos == 0
+}
+
+// lastLine returns the summary as one line.
+func (s *shownFindings) lastLine(r *triage.Result, exit int) string {
+	verdict, totals := s.summary(r, exit)
+	if totals == "" {
+		return verdict
+	}
+	return verdict + "; " + totals
+}
+
+func (s *shownFindings) verdict(r *triage.Result, exit int) string {
+	hasErrors := s.checked.Errors > 0
+	leftOut := r.Summary.Coverage.Worst()
+	switch {
+	case r.Interrupted:
+		return "interrupted; checked so far"
+	case s.hasNoResult(r):
+		return "nothing was checked"
+	case exit == ExitFailed:
+		return "not fully checked"
+	case hasErrors && exit == ExitOK: // the baseline has all the errors
+		return "nothing new"
+	case hasErrors:
+		return "damaged"
+	case leftOut >= store.Incomplete:
+		return "not fully checked"
+	case s.atRisk:
+		return "records are at risk"
+	case r.Summary.Files == 0:
+		return "nothing was checked"
+	case !r.Summary.Healthy():
+		return "no damage in what was read"
+	}
+	verdict := "healthy"
+	if leftOut == store.Asked || r.Tally.Hidden > 0 { // flags excluded some files or findings
+		verdict += " within your selection"
+	}
+	if s.checked.Warnings > 0 {
+		verdict += ", with warnings"
+	}
+	return verdict
+}
+
+// readClause says how much was read. It leaves out counts of zero, which would look like lost data if the
+// run has only read an index.
+func readClause(s *sanity.Summary) string {
+	if s.Files == 0 {
+		return ""
+	}
+	clause := "; " + text.Count(s.Files, "file") + ", " + text.Size(s.Bytes)
+	if s.Batches > 0 {
+		clause += ", " + text.Count(s.Batches, "intact batch") + ", " + text.Count(s.Records, "record")
+	}
+	return clause
+}
+
+func (s *shownFindings) uncheckedClause() string {
+	switch n := len(s.unchecked); {
+	case n == 0:
+		return ""
+	case n > 1:
+		return "; could not check " + text.Count(n, "path") + ", such as " + s.unchecked[0]
+	case s.inPart:
+		return "; could not check a part of " + s.unchecked[0]
+	}
+	return "; could not check " + s.unchecked[0]
+}
+
+// hiddenClause names hidden errors separately, because the verdict may be "healthy" in spite of them.
+func hiddenClause(t triage.Tally) string {
+	const hidden = " hidden by --only or --ignore"
+	switch others := t.Hidden - t.HiddenErrors; {
+	case t.Hidden == 0:
+		return ""
+	case t.HiddenErrors == 0:
+		return "; not counted: " + text.Count(others, "finding") + hidden
+	case others == 0:
+		return "; not counted: " + text.Count(t.HiddenErrors, "error") + hidden
+	default:
+		return "; not counted: " + text.Count(t.HiddenErrors, "error") + " and " + text.Count(others, "other finding") + hidden
+	}
+}
