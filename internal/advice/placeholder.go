@@ -15,7 +15,7 @@ var meanings = []Explained{
 	{Name: "FETCHED", Means: "a new directory for the copies"},
 	{Name: "SAVED", Means: "a new directory for the unused replicas, outside of every log dir"},
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},
-	{Name: "MACHINE", Means: "the host of another broker or controller"},
+	{Name: "MACHINE", Means: "the host of the other broker or controller"},
 	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "that broker's log dirs"},
 }

@@ -23,6 +23,8 @@ type Step struct {
 	Stopped bool
 	// ReadOnly is set if the step takes the place of one that would change read-only files.
 	ReadOnly bool
+	// InQuestion is set for a choice that the Question for the leaders offers too.
+	InQuestion bool
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
 	More []Step

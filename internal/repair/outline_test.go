@@ -212,7 +212,7 @@ const (
 	moveOut    = "mkdir, mv"
 	whoLeads   = "topics, repair --leaders"
 	askAgain   = "topics, repair"
-	makeDigest = "ssh scrub --digest"
+	makeDigest = "ssh scrub --digest, ssh cat, status"
 	prefer0    = "repair --prefer 0/t-0"
 	prefer1    = "repair --prefer 1/t-0"
 	prefer2    = "repair --prefer 2/t-0"

@@ -64,8 +64,8 @@ func TestAMissingMetadataLogAndDamageAreAskedAboutTogether(t *testing.T) {
 
 func TestTheConfigurationShowsThatAMetadataLogIsLost(t *testing.T) {
 	s := oneOfThreeVoters(t).remove("0"+metadataLog).config("process.roles=broker,controller", "node.id=0", voters)
-	s.plan().offers(askBoth+"status --config --leaders --quorum", makeDigest)
-	s.badIndex(0, 0).plan().offers(askBoth+"repair --config --leaders --quorum", makeDigest)
+	s.plan().offers(askBoth+"status --config --leaders --quorum", makeDigest+" --config")
+	s.badIndex(0, 0).plan().offers(askBoth+"repair --config --leaders --quorum", makeDigest+" --config")
 	s.config("process.roles=broker,controller", "node.id=0", "controller.quorum.voters=0@a:1").plan().offers("rebuild-metadata")
 }
 

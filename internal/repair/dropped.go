@@ -1,0 +1,62 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// This file has the advice for a directory whose records a broker drops: it is named -delete or -stray, or
+// startup would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts
+// a step first among its Choices, and makes it d.next, which kafsck status prints. Live means that the broker is
+// running.
+
+// offerToSave adds the choices to the decision about such a directory. If a stopped broker has already set it
+// aside, moving it away is always safe: that keeps the records, and the broker can start.
+func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
+	move := advice.MoveAway(path)
+	copyOut := advice.Salvage([]string{path})
+	metadataIsDamaged := func(other *Decision) bool { return other.Kind == Metadata }
+	switch {
+	case d.Code == finding.PartitionDelete:
+		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
+	case d.Code == finding.PartitionStray && slices.ContainsFunc(plan.Decisions, metadataIsDamaged):
+		d.Advice = "deal with the metadata log first, because its damage may be the cause"
+	}
+	if d.Code != finding.PartitionStray && !dir.Evidence.Live {
+		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
+		d.recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
+		return
+	}
+	d.Choices = []advice.Step{move.WithInstruction("then move the directory out of the log dir")}
+	d.recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
+	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir"
+}
+
+// movesDeleted reports whether the recommended choice moves a -delete directory away.
+func (d *Decision) movesDeleted() bool {
+	return d.Code == finding.PartitionDelete && d.next.Stopped
+}
+
+// mostMoved is the number of directories that one command moves.
+const mostMoved = 20
+
+// moveDeleted returns the recommended choice of a decision about a -delete directory, made for all of them.
+func (plan *Plan) moveDeleted(like *Decision) advice.Step {
+	deleted := slices.DeleteFunc(slices.Clone(plan.Decisions), func(d *Decision) bool { return !d.movesDeleted() })
+	if len(deleted) < 2 {
+		return like.next
+	}
+	var paths []string
+	for _, d := range deleted[:min(len(deleted), mostMoved)] {
+		paths = append(paths, d.Path)
+	}
+	which := fmt.Sprintf("the %d directories", len(paths))
+	if len(paths) < len(deleted) {
+		which = fmt.Sprintf("the first %d of the %d directories", len(paths), len(deleted))
+	}
+	return advice.MoveAway(paths...).WithInstruction("if you still need the records, move " + which + " out of the log dir")
+}

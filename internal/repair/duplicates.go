@@ -1,0 +1,53 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// This file has the advice for a broker that has two directories for one partition, and therefore doesn't start.
+// A Marker is the suffix of a directory's name, such as -future. State.End is a replica's log end offset.
+
+// moveDuplicate returns the step that moves the shorter directory of r's partition away.
+func (plan *Plan) moveDuplicate(r *replica) advice.Step {
+	copies := plan.duplicatesOf(r)
+	shortest := copies[0]
+	longest := copies[len(copies)-1]
+	step := advice.MoveAway(shortest.Path).WithInstruction("move the shorter of the two copies out of its log dir")
+	switch {
+	case shortest == longest && r.Listing.Dir.Marker != logdir.NoMarker: // it is in the same log dir as its partition
+		step.Instruction = "move this second copy out of the log dir"
+	case shortest == longest: // the other copy wasn't selected
+	case shortest.State.End == longest.State.End:
+		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.Dir, shortest.State.End)
+		step.Instruction = "move one of the two copies out of its log dir"
+	default:
+		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.End, longest.Path, longest.State.End)
+	}
+	return step
+}
+
+// duplicatesOf returns a broker's directories for r's partition, the shortest first. Of two equally long ones,
+// the later path counts as the shorter.
+func (plan *Plan) duplicatesOf(r *replica) []*replica {
+	copies := []*replica{r}
+	for _, p := range plan.partitions {
+		if p.Name.String() != r.Listing.Dir.String() {
+			continue
+		}
+		for _, o := range slices.Concat(p.inDirs, p.local()) {
+			duplicate := o.Node == r.Node && o.Listing.Dir.Marker == r.Listing.Dir.Marker
+			if duplicate && !slices.Contains(copies, o) {
+				copies = append(copies, o)
+			}
+		}
+	}
+	slices.SortFunc(copies, func(a, b *replica) int {
+		return cmp.Or(cmp.Compare(a.State.End, b.State.End), cmp.Compare(b.Path, a.Path))
+	})
+	return copies
+}
