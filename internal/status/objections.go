@@ -39,6 +39,11 @@ func leavesOpen(precondition finding.Precondition, reason string) *objection {
 	return &objection{Objection: facts.Objection{Precondition: precondition, Reason: reason}}
 }
 
+// isAboutDeletion reports whether the objection is about the records in a -delete directory.
+func (o *objection) isAboutDeletion() bool {
+	return o.problem != nil && o.problem.Code == finding.PartitionDelete
+}
+
 // objections returns all objections, the most important first. ofPlan are those that planning the repair has
 // found.
 func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
@@ -121,6 +126,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	}
 	about, _ := finding.Explain(p.Code)
 	switch {
+	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "": // the two offsets alone don't show the harm
+		return p.Finding.Message + " → " + p.Finding.Broker, true
 	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true
@@ -128,6 +135,8 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return p.Finding.Message, p.Stops
 	case p.Code == finding.ReplicaBehind:
 		return p.Finding.Message, false
+	case p.Stops && p.Code == finding.MetaPropertiesMalformed:
+		return fmt.Sprintf("startup would fail at %s: %s", name, p.Finding.Message), true
 	case p.Stops && p.Code == finding.FileName:
 		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
 	case p.Stops:
@@ -157,6 +166,8 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	// doesn't load, but that may have the records.
 	case p.WaitsFor != nil && len(p.WaitsFor.IgnoredLogs) > 0:
 		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.IgnoredLogs[0])
+	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
+		return fmt.Sprintf("%s lacks %s", name, records)
 	case len(p.Unseen) > 0:
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen:

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
-	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -17,19 +16,29 @@ func (p *Printer) decision(d *repair.Decision) {
 	for _, choice := range p.repairChoices(d) {
 		p.choice("  - ", choice)
 	}
-	if d.Advice != "" {
+	if d.Advice != "" && !d.AdviceIsLastChoice {
 		p.Wrap("  recommendation: ", "    ", d.Advice)
+	}
+}
+
+// askedDecision shows a decision whose first choices are in the question with which the screen ends.
+func (p *Printer) askedDecision(d *repair.Decision) {
+	p.decisionSituation(d)
+	others := d.ChoicesBesideQuestion()
+	if len(others) == 0 {
+		p.Fit("  recommendation: follow the steps at the end of this output")
+		return
+	}
+	p.Fit("  recommendation: follow the steps at the end of this output. Only if they don't help:")
+	for _, choice := range others {
+		p.choice("  - ", choice)
 	}
 }
 
 // decisionSituation shows what has to be decided, without the choices.
 func (p *Printer) decisionSituation(d *repair.Decision) {
-	question := "what to do about"
-	if d.Code == finding.RetentionDue {
-		question = "whether to keep the expired records in"
-	}
 	p.Line("")
-	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("%s %s (%s):", question, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
+	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("what to do about %s (%s):", d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() { // a command whose output helps to decide
@@ -45,7 +54,7 @@ func (p *Printer) choice(label string, step advice.Step) {
 }
 
 func (p *Printer) copies(copies []repair.CopyState) {
-	if len(copies) == 0 {
+	if len(copies) < 2 { // the table is for choosing between copies
 		return
 	}
 	rows := [][]string{{"copy", "state", "offsets", "compacted to", "epoch", "in sync"}}

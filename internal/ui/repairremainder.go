@@ -17,7 +17,7 @@ func (p *Printer) repairRemainder(plan *repair.Plan) {
 	for _, f := range plan.Refetches {
 		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
 	}
-	p.Step("  - ", plan.CaughtUp())
+	p.choice("  - ", plan.CaughtUp())
 }
 
 func someNames(names []string) string {

@@ -1,0 +1,22 @@
+package status
+
+import (
+	"errors"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// AfterFailedPaths returns the next step if none of the user's paths could be opened. Only an empty directory
+// has one; for other failures it is the zero Step.
+func AfterFailedPaths(s *store.Store) advice.Step {
+	for _, err := range s.Failed() {
+		if failed, ok := errors.AsType[*store.PathError](err); ok && errors.Is(err, logdir.ErrEmpty) {
+			return triage.Next(s, []*finding.Finding{new(finding.At(finding.DirEmpty, failed.Path))})
+		}
+	}
+	return advice.Step{}
+}
