@@ -1,6 +1,10 @@
 package ui
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 // recoveryReasons has the words for the reasons why broker startup changes a file.
 var recoveryReasons = map[string]string{
@@ -27,3 +31,12 @@ var recoveryReasons = map[string]string{
 // recoveryReason returns a reason in words. The code of a finding about damage stays as it is,
 // because kafsck explain takes it.
 func recoveryReason(code string) string { return cmp.Or(recoveryReasons[code], code) }
+
+// reasonText is like recoveryReason, but puts the title of a finding before its code.
+func reasonText(code string) string {
+	reason := recoveryReason(code)
+	if about, isCode := finding.Explain(finding.Code(reason)); isCode {
+		return about.Title + " (" + code + ")"
+	}
+	return reason
+}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -166,10 +167,19 @@ func (l *load) countLoss(p *logDecision) error {
 		unknown := finding.BatchBadSize
 		if l.options.Version.Before(0, 11) {
 			unknown = finding.BatchBadMagic // intact, but in a later format
+			p.FormatTooNew = c.firstMagic > newestMagic(l.options.Version)
 		}
 		p.Reason = string(cmp.Or(c.first, unknown))
 	}
 	return nil
+}
+
+// newestMagic returns the newest message format that a release before 0.11 can read.
+func newestMagic(v kafkaversion.Version) int8 {
+	if v.Before(0, 10) {
+		return 0
+	}
+	return 1
 }
 
 // lossCounter counts the records that a log has from the byte position from on, and
@@ -179,6 +189,7 @@ type lossCounter struct {
 	next        int64 // the offset that the next batch should have
 	lost        Loss
 	first       finding.Code // the kind of damage at the position from, if there is any
+	firstMagic  int8         // the format of the batch at that position, if it is intact
 	decoder     recordbatch.Decoder
 }
 
@@ -197,6 +208,8 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 			return err
 		case damaged && damage.Position == c.from:
 			c.first = finding.FromCorrupt(damage).Code
+		case !damaged && b.Position == c.from:
+			c.firstMagic = b.Magic
 		}
 		switch {
 		case b == nil && errors.Is(err, recordbatch.ErrZeroTail):

@@ -116,6 +116,8 @@ type Decision struct {
 	// reasons. Text may give details.
 	Reason, Text string
 	Lost         Loss
+	// FormatTooNew means that the log is truncated at an intact batch, whose format the release doesn't know.
+	FormatTooNew bool
 }
 
 // Rebuilds reports whether startup certainly replaces or deletes the old indexes of a log.

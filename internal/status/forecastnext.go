@@ -1,0 +1,137 @@
+package status
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/repair"
+)
+
+// This file chooses the advice with which kafsck recovery ends. A Forecast embeds the report of kafsck status:
+// Start says whether the broker may start, Reason why not, and Next what to do first. cause is the objection
+// that Reason describes. Unknown are the partitions whose startup can't be predicted, and Damage means that
+// records are or will be lost, or that the broker doesn't start.
+
+// Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
+func (f *Forecast) Advice(paths []string) advice.Step {
+	// A partition that is named without its log dir is always simulated as after a crash. clean is the index of a
+	// log dir for which that is misleading, because it was shut down cleanly, or −1.
+	clean := slices.IndexFunc(f.Dirs, func(d *facts.LogDir) bool { return !d.FullyChecked && d.Clean })
+	// The worst problem is left to startup, but isn't harmless: the broker must fetch records again.
+	fetchesAgain := len(f.Problems) > 0 && f.Problems[0].Action == advice.ToStart && !f.Problems[0].Harmless
+	switch {
+	case f.Start != facts.Yes:
+		return f.beforeStart()
+	case len(f.NonVoters) > 0: // a controller must get its vote back
+		return f.Next
+	case clean >= 0:
+		return advice.Do("to see what the next startup really does, check the whole log dir", advice.Kafsck("recovery").Paths(f.Dirs[clean].Path))
+	case fetchesAgain:
+		return advice.Step{Why: "the broker handles the problem by itself: " + f.Problems[0].Why, Instruction: "start the broker"}
+	case f.Lost.Any(): // startup removes bytes from a log
+		return advice.Step{Why: "startup would only remove damaged bytes, and would lose no intact records", Instruction: "start the broker"}
+	case len(paths) == 0:
+		return advice.Do("start the broker")
+	}
+	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
+	step.Why = "the broker can start, but this forecast only covers the damage that startup notices"
+	return step
+}
+
+// beforeStart returns the advice of recovery if the broker may not start yet.
+func (f *Forecast) beforeStart() advice.Step {
+	const notYet = "don't start the broker yet: "
+	if release := f.tooOldRelease(); release != "" {
+		return advice.Step{
+			Why:         "don't start Kafka " + release + " on these logs: it would delete the intact records that are in a newer format",
+			Instruction: "install the Kafka release that wrote these logs, or a newer one",
+		}
+	}
+	if f.waitsForUnread() {
+		return advice.Step{
+			Why:         notYet + "kafsck couldn't read all files, so it is unknown whether startup would lose records",
+			Instruction: "fix the errors shown above, and run this command again",
+		}
+	}
+	step := f.Next
+	step.Why = notYet + f.Reason
+	cause := f.Cause()
+	ofPartition := cause != nil && cause.Replica != nil
+	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
+	case ofPartition && rebuildsMissingIndex(cause):
+		step.Why += ". This Kafka release would rebuild it, but brokers before 2.3 may use an empty index instead"
+	case loadsWithoutLoss && !ofPartition:
+		step.Why = "although the logs would load, " + step.Why
+	}
+	if step.IsZero() {
+		step.Instruction = "check again when this is resolved"
+	}
+	return step
+}
+
+// rebuildsMissingIndex reports whether the problem of a partition is a missing .index that the simulated
+// startup rebuilds.
+func rebuildsMissingIndex(p *repair.Remedy) bool {
+	if p.Code != finding.IndexMissing || p.Replica.Prediction == nil {
+		return false
+	}
+	log := filepath.Clean(logdir.SiblingPath(p.Finding.File, logdir.KindLog))
+	return slices.ContainsFunc(p.Replica.Prediction.Decisions, func(d startup.Decision) bool {
+		return d.File == log && d.Action == startup.RebuildIndex
+	})
+}
+
+// Cause returns the problem that Reason describes, or nil if the reason is something else.
+func (f *Forecast) Cause() *repair.Remedy {
+	if f.cause == nil {
+		return nil
+	}
+	return f.cause.problem
+}
+
+// IsCause reports whether Reason describes this finding.
+func (f *Forecast) IsCause(x *finding.Finding) bool {
+	if f.cause == nil {
+		return false
+	}
+	cause := f.cause.unverified
+	if problem := f.Cause(); problem != nil {
+		cause = problem.Finding
+	}
+	return cause != nil && cause.Code == x.Code && cause.File == x.File
+}
+
+// tooOldRelease returns the name of the simulated release if Reason is about a log whose format it doesn't know,
+// and otherwise "". No repair helps then.
+func (f *Forecast) tooOldRelease() string {
+	cause := f.Cause()
+	if cause == nil || cause.Replica == nil || cause.Replica.Prediction == nil {
+		return ""
+	}
+	p := cause.Replica.Prediction
+	if !slices.ContainsFunc(p.Decisions, func(d startup.Decision) bool { return d.FormatTooNew }) {
+		return ""
+	}
+	return p.Options.Version.Name()
+}
+
+// waitsForUnread reports whether the partitions that can't be predicted come before all other advice. Records
+// that seem to be missing from such a partition may be in the files that couldn't be read.
+func (f *Forecast) waitsForUnread() bool {
+	if len(f.Unknown) == 0 || f.Damage {
+		return false
+	}
+	cause := f.Cause()
+	if cause == nil {
+		return true
+	}
+	return cause.Code == finding.RecordsMissing && slices.Contains(f.Unknown, cause.Replica)
+}
+
+// Overrules reports whether Advice replaces the advice of the repair plan, together with its Question and Costs.
+func (f *Forecast) Overrules() bool { return f.tooOldRelease() != "" || f.waitsForUnread() }

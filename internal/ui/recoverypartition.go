@@ -1,0 +1,334 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/ui/page"
+)
+
+// This file describes the forecast of kafsck recovery for one partition. A finding is a fault that a check has
+// reported, and f.Replica.Problem is the worst one, together with its effect on startup.
+
+const recoveryMetadataNote = "this is the metadata log: a node always loads it as after an unclean shutdown, and then loads its newest snapshot"
+
+// exceptionLine returns the first line of a stack trace, without the package of its class.
+func exceptionLine(s string) string {
+	s, _, _ = strings.Cut(s, "\n")
+	if class, _, ok := strings.Cut(s, ": "); ok && strings.HasSuffix(class, "Exception") {
+		return s[strings.LastIndexByte(class, '.')+1:]
+	}
+	return s
+}
+
+// forecastSection is the text about one partition. A quiet one is only counted, unless --all is given.
+type forecastSection struct {
+	name  string
+	lines []string
+	quiet bool  // no records are lost, now or at startup
+	fails bool  // startup fails at this partition
+	stake int64 // records at stake
+}
+
+// row adds a line with a word, such as "truncate", in a column of its own.
+func (s *forecastSection) row(word, words string) { s.line("  %-9s %s", word, text.Quote(words)) }
+
+func (s *forecastSection) line(format string, args ...any) {
+	s.lines = append(s.lines, fmt.Sprintf(format, args...))
+}
+
+// forecastView describes what broker startup would do to one partition. Lost is what startup removes, and
+// Missing counts the offsets that are lost already. PastEnd are batches that stay in the file after the log end
+// offset. After is what the broker does to the partition once it has loaded it, and Findings are further
+// reasons against startup.
+type forecastView struct{ *facts.PartitionForecast }
+
+// harmless reports whether no records are lost, now or at startup.
+func (f forecastView) harmless() bool {
+	return !f.Damage() && !f.Forgotten.Any() && len(f.After)+len(f.Findings) == 0
+}
+
+// fails reports whether startup fails at this partition, before, while or after it loads the log.
+func (f forecastView) fails() bool {
+	problem := f.Replica.Problem()
+	stops := problem != nil && problem.Stops
+	return stops || !f.Loads
+}
+
+func (r recoveryView) describe(f forecastView) forecastSection {
+	p := f.Prediction
+	s := forecastSection{quiet: f.harmless(), fails: f.fails(), stake: f.atStake()}
+	name := f.Name()
+	if len(r.Dirs) > 1 && r.BrokerID < 0 {
+		name = p.Path // several brokers have the partition
+	}
+	s.name = text.Quote(name)
+	// The advice is about the cause, so the forecast must show it even if startup takes no notice of it.
+	if cause := r.Cause(); cause != nil && cause.Replica == f.Replica {
+		s.quiet = false
+		if !f.shows(cause.Finding) {
+			f = f.with(cause.Finding)
+		}
+	}
+	s.line("%s: %s", s.name, text.Quote(f.outcomeLine()))
+	if f.deleted() {
+		return s
+	}
+	if !p.Loads && p.Failure.File != p.Path {
+		s.row("cause", f.failureText())
+	}
+	for _, x := range f.remarks() {
+		s.row(x.word, x.text)
+	}
+	s.decisions(f, r.all)
+	if p.Lost.IntactBatches > 0 {
+		s.line("  the loss includes intact data: %s with %s%s", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record"), lossTimes(&p.Lost))
+	}
+	if p.Marker == logdir.Future && !s.fails {
+		s.row("note", "the broker was moving this replica here from another log dir, and continues the move after startup")
+	}
+	if !r.all {
+		return s
+	}
+	if p.Metadata {
+		s.row("note", recoveryMetadataNote)
+	}
+	if f.ToRead() > 0 && f.Interval.Source != store.FromDefault {
+		s.row("note", fmt.Sprintf("the broker rebuilds indexes with an interval of %d bytes, from %s", f.Interval.Value, f.Interval.Source.Phrase()))
+	}
+	if expires := f.Replica.Expires; expires != nil {
+		s.row("note", expires.Message)
+	}
+	return s
+}
+
+// shows reports whether the text about the partition already describes a finding and its effect.
+func (f forecastView) shows(x *finding.Finding) bool {
+	sameCode := func(other *finding.Finding) bool { return other.Code == x.Code }
+	actsOnIt := func(d startup.Decision) bool {
+		listed := d.Lost.Any() || d.Action == startup.RebuildIndex
+		return listed && startup.Code(d.Reason) == x.Code
+	}
+	switch {
+	case !f.Loads, slices.ContainsFunc(f.Findings, sameCode), slices.ContainsFunc(f.Decisions, actsOnIt):
+		return true
+	case x.Code == finding.RecordsMissing:
+		return f.Missing > 0
+	case x.Code == finding.SnapshotMissing:
+		return f.Forgotten.Any()
+	case x.Code == finding.PartitionDelete, x.Code == finding.PartitionStray:
+		return len(f.After) > 0
+	}
+	// A finding that only the simulation has made describes the loss that is shown anyway.
+	return f.Lost.Any() && !slices.Contains(f.Replica.Findings, x)
+}
+
+// with returns a copy of the forecast that has one more finding.
+func (f forecastView) with(x *finding.Finding) forecastView {
+	copied := *f.PartitionForecast
+	copied.Findings = append(slices.Clip(copied.Findings), x)
+	return forecastView{&copied}
+}
+
+// failureText names the file at which loading fails and, if it is known, what is wrong with it.
+func (f forecastView) failureText() string {
+	where := filepath.Base(f.Failure.File)
+	if f.Failure.Position >= 0 {
+		where += fmt.Sprintf(" at position %d", f.Failure.Position)
+	}
+	code := startup.Code(f.Failure.Reason)
+	if problem := f.Replica.Problem(); code == finding.LoadFails && problem != nil && f.FailsAt(problem.Finding) {
+		code = problem.Code
+	}
+	if code == finding.LoadFails { // the exception says more than this code
+		return "the broker can't read " + where
+	}
+	return where + ": " + reasonText(string(code))
+}
+
+// forecastRemark describes records that are affected by something other than a decision
+// about a file.
+type forecastRemark struct {
+	word, text string
+	state      page.State
+}
+
+func (f forecastView) remarks() (all []forecastRemark) {
+	for _, x := range f.Findings {
+		all = append(all, forecastRemark{x.Severity.String(), f.findingText(x), page.Damaged})
+	}
+	if f.PastEnd.Any() {
+		all = append(all, forecastRemark{"past end", pastEndText(&f.PastEnd), page.Damaged})
+	}
+	if f.Forgotten.Any() {
+		all = append(all, forecastRemark{"warning", forgottenText(&f.Forgotten), page.Warned})
+	}
+	for _, m := range f.Replica.State.Missing {
+		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + "; the evidence is in " + proof(&m), page.Damaged})
+	}
+	for _, a := range f.After {
+		all = append(all, forecastRemark{"then", f.afterText(a), page.Warned})
+	}
+	return all
+}
+
+// findingText describes a finding about the partition, and what it means for the broker.
+func (f forecastView) findingText(x *finding.Finding) string {
+	switch {
+	case x.File == f.Path && x.Broker == "": // the simulation has made it, and only its code says what is wrong
+		return reasonText(string(x.Code))
+	case x.Broker == "":
+		return objectionText(x)
+	}
+	return fmt.Sprintf("%s; %s (%s)", findingMessage(x), x.Broker, x.Code)
+}
+
+// deleted reports whether the broker deletes the directory. What it does with the
+// files before doesn't matter then.
+func (f forecastView) deleted() bool {
+	return f.Loads && len(f.After) > 0 && f.After[0].Action == string(evidence.Delete)
+}
+
+// outcomeLine returns the outcome for the partition, in one line.
+func (f forecastView) outcomeLine() string {
+	switch {
+	case f.deleted():
+		return f.afterText(f.After[0])
+	case f.TakesLogDirOffline():
+		return "can't be loaded, so the log dir would go offline with " + exceptionLine(f.Failure.Error())
+	case !f.Loads:
+		return "can't be loaded, so the broker would stop with " + exceptionLine(f.Failure.Error())
+	case f.fails():
+		return "startup would fail at this partition"
+	}
+	return fmt.Sprintf("%s; after startup: log start %d, log end %d, %s", f.outcome(), f.LogStart, f.LogEnd, text.Count(len(f.Segments), "segment"))
+}
+
+// headlineHasLoss reports whether outcomeLine describes what startup removes. Missing records matter more than
+// a few bytes without a complete batch.
+func (f forecastView) headlineHasLoss() bool {
+	outweighed := f.Lost.Batches == 0 && f.Missing > 0
+	return f.Lost.Any() && !f.fails() && !outweighed
+}
+
+// outcome returns the loss for the headline, whatever its cause.
+func (f forecastView) outcome() string {
+	switch {
+	case f.headlineHasLoss():
+		return lossText(&f.Lost)
+	case f.Missing > 0:
+		return missingText(f.Missing)
+	case f.ExpiredEarly > 0:
+		return expiredEarlyText(f.ExpiredEarly)
+	case f.PastEnd.Any():
+		return pastEndOutcome(&f.PastEnd)
+	case f.Forgotten.Any(), len(f.Findings) > 0:
+		return "has a problem, although loading it would lose no records"
+	case len(f.After) > 0, f.Replica.Expires != nil:
+		return "loading it would lose no records"
+	}
+	return "nothing would be lost"
+}
+
+// atStake counts the records that are lost or can't be read. A problem that keeps
+// the broker from starting outranks any number.
+func (f forecastView) atStake() int64 {
+	if !f.Loads {
+		return math.MaxInt64
+	}
+	return f.Lost.Records + f.PastEnd.Records + f.Missing + f.ExpiredEarly
+}
+
+// proof returns the strongest evidence that offsets are missing.
+func proof(m *evidence.Missing) string {
+	best := slices.MaxFunc(m.Evidence, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
+	return filepath.Base(best.File) + ": " + best.Says
+}
+
+func (f forecastView) afterText(a facts.AfterStart) string {
+	switch a.Action {
+	case string(evidence.Delete):
+		deletion := "the broker deletes the directory and its " + text.Count(a.Records, "record") + " about a minute after startup"
+		if f.Marker == logdir.Delete {
+			return "marked for deletion, so " + deletion
+		}
+		return deletion
+	case string(evidence.Stray):
+		return "the cluster doesn't know the partition, so the broker renames the directory to -stray: " + text.Count(a.Records, "record")
+	}
+	return "if this broker is a follower, it truncates what the leader doesn't have: " + text.Count(a.Records, "record")
+}
+
+func missingText(records int64) string {
+	return "already missing before startup: " + text.Count(records, "record")
+}
+
+func expiredEarlyText(records int64) string {
+	return "startup would remove " + text.Count(records, "record") + " that retention deleted too early"
+}
+
+func pastEndOutcome(x *startup.Loss) string {
+	return "startup would make " + text.Count(x.Records, "record") + " unreadable"
+}
+
+// pastEndText describes data that stays in the file after the end of the log.
+func pastEndText(x *startup.Loss) string {
+	return fmt.Sprintf("the broker would set the log end offset too low, so consumers couldn't fetch %s, and new records would get the same offsets",
+		cmp.Or(offsetRange(x.FirstOffset, x.LastOffset), "the last records"))
+}
+
+// forgottenText describes what the broker no longer knows, and the consequence.
+func forgottenText(f *startup.Forgotten) string {
+	s := "there is no producer snapshot, so the broker would forget " + text.Count(f.Producers, "producer")
+	if n := int64(len(f.Transactions)); n > 0 {
+		s += fmt.Sprintf("; the records of %s would become visible, even if the transaction is aborted later", text.Count(n, "open transaction"))
+	}
+	return s
+}
+
+// lossText describes a loss for people.
+func lossText(x *startup.Loss) string {
+	s := "startup would remove " + text.Size(x.Bytes) + " of incomplete data"
+	if x.Batches > 0 {
+		s = fmt.Sprintf("startup would lose %s (%s, %s)", text.Count(x.Records, "record"), text.Count(x.Batches, "batch"), text.Size(x.Bytes))
+	}
+	return s + lossOffsets(x.FirstOffset, x.LastOffset)
+}
+
+// lossTimes is ", timestamps A to B" for the intact records of a loss, or "" if there are none.
+func lossTimes(x *startup.Loss) string {
+	if x.FirstTime < 0 {
+		return ""
+	}
+	return fmt.Sprintf(", timestamps %s to %s", text.Time(x.FirstTime), text.Time(x.LastTime))
+}
+
+// lossOffsets is ", offsets A to B", or "" if they are unknown.
+func lossOffsets[O ~int64](first, last O) string {
+	if first < 0 {
+		return ""
+	}
+	return ", " + offsetRange(first, last)
+}
+
+// offsetRange returns "offset 7" or "offsets 7 to 9", or "" if the offsets are unknown.
+func offsetRange[O ~int64](first, last O) string {
+	switch {
+	case first < 0:
+		return ""
+	case last <= first:
+		return fmt.Sprintf("offset %d", first)
+	}
+	return fmt.Sprintf("offsets %d to %d", first, last)
+}
