@@ -77,7 +77,9 @@ func (b *builder) addRecovery(f *status.Forecast) error {
 	f.Each(b.names, l.put)
 	b.recoveryExit = new(f.Exit())
 	for _, r := range f.Unknown {
-		b.result.Failures = append(b.result.Failures, r.Err)
+		if r.Partition != nil { // a directory that can't be listed is among the failures already
+			b.result.Failures = append(b.result.Failures, r.Err)
+		}
 		b.result.LeftOut = append(b.result.LeftOut, Omission{What: "in " + recoveryName + ", what can't be predicted", Why: b.names.Text(r.Err.Error())})
 	}
 	return l.w.end()

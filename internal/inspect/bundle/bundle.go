@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
+	"path/filepath"
 
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/place"
@@ -59,6 +61,9 @@ type builder struct {
 	result       Result
 }
 
+// ManifestPath is the name of the manifest in the archive.
+const ManifestPath = topDir + manifestName
+
 // Write writes a support bundle of the store's only target to the new file out, which only appears once it
 // is complete. An error means that no bundle was written. If just some files could not be read, their
 // errors are in Result.Failures.
@@ -66,7 +71,7 @@ func Write(ctx context.Context, st *store.Store, out string, o Options) (*Result
 	target := st.Targets()[0]
 	set, archive, err := place.NewFile(out, place.FileOptions{Sources: []string{st.FS().Actual(target.Path)}})
 	if err != nil {
-		return nil, err
+		return nil, explainBadOutput(out, err)
 	}
 	defer func() { _ = set.Discard() }()
 	file, err := set.Create("report.spool")
@@ -142,6 +147,18 @@ func (b *builder) addContent(ctx context.Context, it *item) error {
 		return nil
 	}
 	return b.addStateFile(it)
+}
+
+// explainBadOutput adds the remedy to an error about the place of the bundle.
+func explainBadOutput(out string, err error) error {
+	missing, isPathError := errors.AsType[*fs.PathError](err)
+	switch {
+	case errors.Is(err, place.ErrRefused):
+		return fmt.Errorf("%w; choose another path for --out", err)
+	case isPathError && errors.Is(err, fs.ErrNotExist) && missing.Path == filepath.Dir(out):
+		return fmt.Errorf("%w; create this directory for --out first", err)
+	}
+	return err
 }
 
 // omit records a file whose content isn't in the bundle. Only a read error counts as a failure. A
