@@ -32,7 +32,7 @@ func TestBrokerStartsWithoutWhatMayGo(t *testing.T) {
 	k := oracle.Open(t)
 	root := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
 	script, _, code := run(t, "usage", "--free", "1GB", "--all", root)
-	if code != exitNotFound || bytes.Contains(script, []byte("LOSES")) {
+	if code != exitNotFound || bytes.Contains(script, []byte("WARNING")) {
 		t.Fatalf("exit %d\n%s", code, script)
 	}
 	carryOut(t, script, "")

@@ -1,0 +1,20 @@
+package ui
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/inspect/usage"
+)
+
+func TestUsageMentionsOpenFilesOnlyForManySegments(t *testing.T) {
+	for segments, want := range map[int]bool{manySegments - 1: false, manySegments: true} {
+		var out strings.Builder
+		p := New(&out, &out, Options{})
+		p.Usage(Usage{Report: &usage.Report{Segments: segments}})
+		p.Flush()
+		if got := strings.Contains(out.String(), "needs an open file"); got != want {
+			t.Errorf("%d segments: %s", segments, &out)
+		}
+	}
+}
