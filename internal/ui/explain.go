@@ -1,6 +1,10 @@
 package ui
 
 import (
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
@@ -59,13 +63,48 @@ func (p *Printer) explanationPage(e *finding.Explanation) {
 		p.Lines("", part.title)
 		p.Lines(text.Wrap("  ", "  ", part.text, width)...)
 	}
-	p.Lines("", "Next")
+	heading := "Next"
+	if len(e.Next) > 1 {
+		heading += " (begin with the first step that applies)"
+	}
+	p.Lines("", heading)
 	for _, s := range e.Next {
 		p.Lines(text.Wrap("  - ", "    ", s.Do, width)...)
 		if s.Command != "" {
 			p.Line("      %s", s.Command)
 		}
 	}
+	if legend := placeholderLegend(e.Next); legend != "" {
+		p.Line("")
+		p.Lines(text.Wrap("  ", "  ", legend, width)...)
+	}
+}
+
+// pagePlaceholders are the paths that the commands on a page leave to the reader.
+var pagePlaceholders = []advice.Explained{
+	{Name: "LOGDIR", Means: "the broker's log dir"},
+	{Name: "OTHER-LOGDIR", Means: "another broker's log dir"},
+	{Name: "DIR", Means: "the partition's directory"},
+	{Name: "OTHER-DIR", Means: "the partition directory to compare it with"},
+	{Name: "FILE", Means: "the affected file"},
+	{Name: "OUT", Means: "a new directory outside of every log dir"},
+}
+
+// placeholderLegend explains the placeholders in the commands of the steps, or returns "".
+func placeholderLegend(steps []finding.Step) string {
+	var words, meanings []string
+	for _, s := range steps {
+		words = append(words, strings.FieldsFunc(s.Command, func(r rune) bool { return r == ' ' || r == '/' })...)
+	}
+	for _, placeholder := range pagePlaceholders {
+		if slices.Contains(words, placeholder.Name) {
+			meanings = append(meanings, placeholder.Name+" is "+placeholder.Means)
+		}
+	}
+	if len(meanings) == 0 {
+		return ""
+	}
+	return text.List(meanings, "and") + "."
 }
 
 type explanationJSON struct {
