@@ -110,7 +110,7 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 	starts := v.LogDir().Checkpoint(logdir.KindLogStarts)
 	p := &Partition{Path: v.Path, listing: v.Partition, store: s}
 	if !starts.OK() && !starts.Absent() {
-		p.Unread = fmt.Errorf("the log start offset is unknown, so the result may be a deleted record: %w", starts.Err)
+		p.Unread = fmt.Errorf("%w. Without that file the log start offset is unknown, so the result may be a deleted record. To see how to fix the file, run kafsck status on the log dir", starts.Err)
 	}
 	if named != nil {
 		p.Path, p.Segments = named.Path, []logdir.Segment{v.SegmentOfNamed(named)}
@@ -160,6 +160,13 @@ func (p *Partition) markRemote(s *store.Store, r *Result) {
 func (p *Partition) MayDifferInWhole(r *Result) bool {
 	foundOffset := r.Found != nil && !r.Target.ByTime && r.Target.Special == NotSpecial
 	return p.Whole != "" && !foundOffset
+}
+
+// MayBeInOtherSegment reports whether nothing was found in a named segment, for a reason that need not hold for the
+// segments beside it.
+func (p *Partition) MayBeInOtherSegment(r *Result) bool {
+	deleted := r.Why == BeforeStart && p.LogStartFile != ""
+	return p.Whole != "" && r.Found == nil && r.Why != Remote && !deleted
 }
 
 // EndedIn returns the segment in which a lookup ended.

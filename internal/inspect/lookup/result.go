@@ -1,6 +1,8 @@
 package lookup
 
 import (
+	"slices"
+
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
@@ -66,6 +68,23 @@ type Result struct {
 
 	// Findings are the problems found: damage, missing indexes, wrong entries.
 	Findings []finding.Finding
+}
+
+// MetWrongEntry reports whether the lookup had to ignore an index entry that a broker would use.
+func (r *Result) MetWrongEntry() bool {
+	return slices.ContainsFunc(r.Walks, func(w Walk) bool {
+		wrongTime := w.Time != nil && w.Time.State == IndexLies
+		return wrongTime || w.Offset.State == IndexLies
+	})
+}
+
+// MetDamagedLog reports whether the lookup found an error in the log of a segment that it searched.
+func (r *Result) MetDamagedLog() bool {
+	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		isItsLog := func(w Walk) bool { return w.Segment.Log.Path == f.File }
+		isDamage := f.Severity == finding.Error && f.Position >= 0 && !f.Code.Unchecked()
+		return isDamage && slices.ContainsFunc(r.Walks, isItsLog)
+	})
 }
 
 // Missed is a record in a later segment than the only one that a broker searches by time.
