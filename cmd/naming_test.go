@@ -156,7 +156,7 @@ func TestEverySpellingLeadsToTheLogDir(t *testing.T) {
 		os.WriteFile("server.properties", []byte("log.dirs="+dir), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	const settings = "index.interval.bytes 64 from the topic's config"
+	const settings = "index.interval.bytes 64 and segment.index.bytes 100 from the topic's config"
 	for _, c := range []struct{ in, command, want string }{
 		{".", "rebuild-index link", settings},
 		{".", "rebuild-index link/" + log, settings},

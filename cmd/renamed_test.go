@@ -67,7 +67,7 @@ func TestRenamedFilesMeetOnlyTheirOwn(t *testing.T) {
 	if code, said := withInput(t, nil, "sanity-check", index); code != exitDamage {
 		t.Errorf("a wrong index: exit %d\n%s", code, said)
 	}
-	if code, said := withInput(t, nil, "rebuild-index", "--in-place", log); code != exitOK || !strings.Contains(said, "(1).index is damaged") {
+	if code, said := withInput(t, nil, "rebuild-index", "--in-place", log); code != exitOK || !strings.Contains(said, "(1).index was damaged") {
 		t.Errorf("rebuild-index: exit %d\n%s", code, said)
 	}
 	damaged := contentOf(t, log)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/place/placetest"
@@ -61,8 +62,11 @@ func TestFullIndex(t *testing.T) {
 	o.InPlace, o.Interval, o.MaxIndexSize = true, 0, 24
 	plans, err := run(t, dir, o)
 	err = errorsOf(plans, err)
-	if !errors.Is(err, rebuild.ErrFull) || !strings.Contains(err.Error(), "Attempt to append to a full time index (size = 1).") {
+	if !errors.Is(err, rebuild.ErrFull) || !strings.Contains(err.Error(), "because segment.index.bytes is only 24") {
 		t.Errorf("got %v", err)
+	}
+	if thrown, ok := errors.AsType[*indexfile.KafkaError](err); !ok || thrown.Message != "Attempt to append to a full time index (size = 1)." {
+		t.Errorf("got the exception %v", thrown)
 	}
 }
 

@@ -114,8 +114,11 @@ func TestPrefixEndsWhereRecoveryThrows(t *testing.T) {
 	if got.Damage == nil || got.Damage.Thrown == nil || got.Damage.Position != want.LogBytes {
 		t.Fatalf("got %+v", got.Damage)
 	}
-	if !strings.Contains(got.Damage.String(), "InvalidOffsetException") {
-		t.Errorf("the exception is missing: %v", got.Damage)
+	if !strings.HasSuffix(got.Damage.Thrown.Class, ".InvalidOffsetException") {
+		t.Errorf("got the exception %v", got.Damage.Thrown)
+	}
+	if !strings.HasSuffix(got.Damage.String(), "a broker's recovery empties the segment") {
+		t.Errorf("the consequence is missing: %v", got.Damage)
 	}
 	for i, x := range got.Files {
 		if x.SHA256 != want.Files[i].SHA256 {

@@ -9,6 +9,10 @@ type RebuildRun struct {
 	// Failed means that the exit code isn't 0.
 	Failed     bool
 	LogDamaged bool // some .log is damaged
+	// TooLarge means that a new index didn't fit into segment.index.bytes. OutDirUsed means that the output
+	// directory already had one of the files.
+	TooLarge   bool
+	OutDirUsed bool
 	// Sparse means that some index is intact, but has so few entries that lookups are slow. ReadOnly means that
 	// the files are on a read-only file system.
 	Sparse   bool
@@ -29,6 +33,8 @@ const (
 	WriteDenser           // rebuild the sparse indexes with more entries
 	UseOriginals          // run it on the broker's own files
 	CopyBack              // copy the files from --out-dir into their partitions
+	MakeRoom              // run again, with flags that let the index fit
+	OtherOutDir           // run again, with an empty output directory
 )
 
 // FollowUp chooses the next step.
@@ -40,6 +46,10 @@ func (r RebuildRun) FollowUp() FollowUp {
 	// The files couldn't be replaced in place, but another run can write them to an output directory.
 	case r.ReadOnly && r.InPlace && r.Refused:
 		return WriteFiles
+	case r.TooLarge:
+		return MakeRoom
+	case r.OutDirUsed:
+		return OtherOutDir
 	case r.Failed:
 		return NoFollowUp
 	case r.InPlace && r.Written:

@@ -18,6 +18,8 @@ func TestTheNextStepAfterARebuild(t *testing.T) {
 		"a read-only disk refuses them":   {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
 		"a refusal for another reason":    {RebuildRun{Failed: true, InPlace: true, Refused: true, Needed: true}, NoFollowUp},
 		"a refusal in --out-dir":          {RebuildRun{Failed: true, ToOutDir: true, Refused: true, ReadOnly: true}, NoFollowUp},
+		"an index doesn't fit":            {RebuildRun{Failed: true, Refused: true, TooLarge: true}, MakeRoom},
+		"--out-dir has the files already": {RebuildRun{Failed: true, ToOutDir: true, Refused: true, OutDirUsed: true}, OtherOutDir},
 		"sparse indexes":                  {RebuildRun{Sparse: true}, WriteDenser},
 		"sparse ones in an archive":       {RebuildRun{Sparse: true, Archived: true}, NoFollowUp},
 		"sparse ones on a read-only disk": {RebuildRun{Sparse: true, InPlace: true, ReadOnly: true}, NoFollowUp},

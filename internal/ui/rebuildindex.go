@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"iter"
 	"maps"
 	"path/filepath"
@@ -42,7 +43,13 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if p.JSON() && o.Quick {
 		p.Object(rebuildQuickJSON{"rebuild-quick", v.segments, v.segments - v.unread})
 	}
-	if p.JSON() || v.segments == 0 && p.Code() != ExitOK {
+	if p.JSON() {
+		return
+	}
+	if v.segments == 0 && p.Code() != ExitOK {
+		if v.failed == 0 && v.coverage.Fails(false) {
+			p.Note("nothing was rebuilt: an index is built from its .log, and kafsck found none that it can use")
+		}
 		return
 	}
 	if p.Format == Table {
@@ -85,14 +92,20 @@ type rebuildView struct {
 	refused  int // segments that could not be rebuilt
 	failed   int // errors that came without a plan for a segment
 
-	// Each of the files is counted as one of identical, valid, optional and needed.
-	files     int
-	identical int // the old file equals the rebuilt one
-	valid     int // the old file differs from the rebuilt one, but isn't damaged
-	optional  int // there is no old file, and a broker needs none
-	needed    int // the old file must be replaced, or is missing
+	// Why segments were refused.
+	refusedAsDamaged bool
+	outDirUsed       bool              // --out-dir already has one of the files
+	tooSmall         *rebuild.Settings // the settings with which an index didn't fit, or nil
+
+	// Each of the files is counted as one of correct, unverified, optional and needed.
+	files      int
+	correct    int // the old file isn't damaged, although it may differ from the rebuilt one
+	unverified int // the old file differs from the rebuilt one, and its log is too damaged to check it
+	optional   int // there is no old file, and a broker needs none
+	needed     int // the old file must be replaced, or is missing
 
 	written    int
+	unneeded   int // files that were written although the old ones were not damaged
 	backups    bool
 	damagedLog string // the first partition with a damaged log
 
@@ -123,9 +136,6 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.unread++
 	}
 	v.settings = plan.Settings
-	if !v.options.OnlyDamaged {
-		v.printSuggestedInterval()
-	}
 	for i := range plan.Files {
 		v.addFile(plan, &plan.Files[i])
 	}
@@ -157,11 +167,7 @@ func (v *rebuildView) printSuggestedInterval() {
 		return
 	}
 	v.printSettings()
-	hint := "the intact indexes seem to use a different interval; to match them, add --interval " + text.Int(*v.settings.Suggested)
-	if v.options.Config == "" {
-		hint += ", or give the broker's server.properties with --config"
-	}
-	v.Wrap("  ", "  ", hint)
+	v.Wrap("  ", "  ", fmt.Sprintf("(the intact indexes seem to use --interval %d, but a broker works with either)", *v.settings.Suggested))
 	v.intervalPrinted = true
 }
 
@@ -183,20 +189,26 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	v.files++
 	switch {
 	case x.Identical:
-		v.identical++
+		v.correct++
 	case needed:
 		v.countNeeded()
 		v.neededFiles = append(v.neededFiles, x.File)
 	case x.Before == nil:
 		v.optional++
+	case plan.Damage != nil && !plan.Damage.InUse && !plan.Damage.Tail:
+		v.unverified++
 	default:
-		v.valid++
+		v.correct++
 	}
 	if x.Sparse && !slices.Contains(v.sparse, v.partition) {
 		v.sparse = append(v.sparse, v.partition)
 	}
 	if x.Written != "" {
 		v.written++
+	}
+	if x.Written != "" && !needed {
+		v.unneeded++
+		v.printSuggestedInterval()
 	}
 	if x.Written != "" && needed && v.options.OutDir != "" {
 		v.outFiles[v.partition] = append(v.outFiles[v.partition], x.Written)
@@ -222,32 +234,51 @@ func (v *rebuildView) printSettings() {
 		return
 	}
 	s := &v.settings
-	line := fmt.Sprintf("%s: using index.interval.bytes %d from %s", v.partition, s.Interval, s.IntervalSource.Phrase())
-	if s.MaxIndexSizeSource != store.FromDefault {
-		line += fmt.Sprintf(", and segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
+	interval := fmt.Sprintf("%s: using index.interval.bytes %d", v.partition, s.Interval)
+	size := fmt.Sprintf("segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
+	line := interval + " from " + s.IntervalSource.Phrase()
+	switch {
+	case v.options.Snapshots && len(v.options.Kinds) == 0: // the settings don't affect the content of snapshots
+		line = v.partition + ":"
+	case s.MaxIndexSizeSource == store.FromDefault:
+	case s.MaxIndexSizeSource == s.IntervalSource:
+		line = interval + " and " + size
+	default:
+		line += ", and " + size
 	}
 	v.Wrap("", "    ", line)
 	v.settingsPrinted = true
 }
 
 func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
-	state, action := "is damaged", "would be rebuilt"
+	verb := "is "
+	if x.Written != "" && v.options.InPlace {
+		verb = "was "
+	}
+	state := "damaged"
 	switch {
 	case x.Before == nil:
-		state = "is missing"
+		state = "missing"
 	case !x.Damaged:
-		state = "differs from a replay of the log"
+		state = "different from a replay of the log"
 	}
+	action := "would be rebuilt"
 	if x.Written != "" {
 		action = v.paint(green, "rebuilt")
 	}
+	if x.Entries > 0 { // an empty index is normal for a short log, but "0 entries" looks like a failure
+		action += " with " + text.Count(x.Entries, "entry")
+	}
 	v.printSettings()
-	v.Line("  %s %s: %s with %s", text.Quote(filepath.Base(x.File)), v.paint(red, state), action, text.Count(x.Entries, "entry"))
-	if f := plan.Fault(x); f != nil {
+	v.Line("  %s %s: %s", text.Quote(filepath.Base(x.File)), v.paint(red, verb+state), action)
+	switch f := plan.Fault(x); {
+	case f != nil:
 		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", f.Code, f.Message))
 		if x.Written == "" {
 			v.Wrap("    → ", "      ", f.Broker)
 		}
+	case x.Before != nil && !x.Snapshot && x.Before.Bytes > int64(plan.Settings.MaxIndexSize):
+		v.Wrap("    ", "      ", "the old file is larger than segment.index.bytes, so the broker can't open it at startup")
 	}
 }
 
@@ -263,11 +294,14 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 			v.Object(rebuildRefusedObject(plan))
 		}
 		v.Failed(plan.Err)
-		if errors.Is(plan.Err, rebuild.ErrDamaged) {
+		switch {
+		case errors.Is(plan.Err, rebuild.ErrDamaged):
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
-			v.Note("note: to index only the part before the damage, add --damaged prefix")
-		} else if errors.Is(plan.Err, rebuild.ErrFull) && !v.options.Fit {
-			v.Note("note: the new index would be larger than segment.index.bytes. Raise that limit with --max-index-size or, if the old index is damaged, add --only-damaged to rebuild it anyway")
+			v.refusedAsDamaged = v.refusedAsDamaged || d != nil // snapshots are refused without a Damage
+		case errors.Is(plan.Err, rebuild.ErrFull):
+			v.tooSmall = &plan.Settings
+		case errors.Is(plan.Err, fs.ErrExist) && v.options.OutDir != "":
+			v.outDirUsed = true
 		}
 	case d != nil && d.InUse:
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
@@ -285,25 +319,35 @@ func (v *rebuildView) summary() {
 	for _, source := range slices.Sorted(maps.Keys(v.sources)) {
 		sources = append(sources, fmt.Sprintf("from %s for %s", source.Phrase(), text.Count(v.sources[source], "partition")))
 	}
-	if len(v.partitions) == 1 {
+	switch {
+	case v.files == 0: // nothing was built, so the settings don't matter
+	case len(v.partitions) == 1:
 		v.printSettings()
-	} else if len(v.partitions) > 1 {
+	case v.unneeded > 0, v.Format == Table: // partitions with a damaged file have already printed their settings
 		v.Wrap("", "  ", "in total, using index.interval.bytes "+text.List(sources, "and"))
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
 	}
+	if v.unread > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
+	}
 	if v.refused > 0 {
 		v.Wrap("", "  ", fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment")))
 	}
-	if v.failed > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("the result is incomplete because of %s above", text.Count(v.failed, "error")))
+	hasUnchecked := v.refused == 0 && v.Code() == ExitFailed
+	if v.failed > 0 || hasUnchecked {
+		v.Wrap("", "  ", "the result is incomplete: fix what is reported above, and run this again")
 	}
 	v.printWritten()
-	if v.unread > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("Quick check: the indexes of %s look right, so their logs were not read. "+
-			"To also find wrong entries that are in ascending order, repeat the command without --quick.", text.Count(v.unread, "segment")))
+}
+
+// unreadSegments counts the segments whose logs --quick didn't read.
+func (v *rebuildView) unreadSegments() string {
+	if v.compared > 0 {
+		return text.Count(v.unread, "other segment")
 	}
+	return text.Count(v.unread, "segment")
 }
 
 // checkedFiles says in what state the existing files were.
@@ -313,11 +357,11 @@ func (v *rebuildView) checkedFiles() string {
 		noun = "file"
 	}
 	var states []string
-	if v.identical > 0 {
-		states = append(states, countIs(v.identical, "correct"))
+	if v.correct > 0 {
+		states = append(states, countIs(v.correct, "correct"))
 	}
-	if v.valid > 0 {
-		states = append(states, countIs(v.valid, "usable (a rebuild chooses other entries, which is harmless)"))
+	if v.unverified > 0 {
+		states = append(states, text.Number(v.unverified)+" can't be verified past the damage")
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))
@@ -352,8 +396,11 @@ func (v *rebuildView) printWritten() {
 		v.Line("wrote %s", files)
 	case !isDryRun:
 		v.Line("no file was written")
-	case v.needed > 0 || v.valid > 0:
+	case v.needed > 0 || len(v.sparse) > 0:
 		v.Line("this was a dry run, so no file was changed")
+	}
+	if v.unneeded > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
+		v.Wrap("", "  ", "without --only-damaged, kafsck also replaces correct files that differ from a rebuilt one")
 	}
 }
 
@@ -367,6 +414,8 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		Refused:    v.refused+v.failed > 0,
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
+		TooLarge:   v.tooSmall != nil,
+		OutDirUsed: v.outDirUsed,
 		Sparse:     len(v.sparse) > 0,
 		ReadOnly:   v.readOnly,
 		Archived:   v.FromArchive || onlyInArchives,
@@ -377,7 +426,13 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 func (v *rebuildView) next(flags []advice.Word) advice.Step {
 	switch v.wholeRun().FollowUp() {
 	case triage.ExamineLog:
-		return advice.Do("find out how to repair the damaged log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+		return v.examineLog()
+	case triage.MakeRoom:
+		return v.makeRoom()
+	case triage.OtherOutDir:
+		step := advice.Do("repeat the command with a new directory for --out-dir")
+		step.Why = "kafsck doesn't overwrite files in the output directory"
+		return step
 	case triage.WriteFiles:
 		return v.writeStep(flags)
 	case triage.CheckAgain:
@@ -389,12 +444,32 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 		return step
 	case triage.UseOriginals:
 		step := advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
-		step.Why = "kafsck can't change files that are compressed or in an archive"
+		step.Why = "the originals still need the rebuild, because kafsck can't change compressed or archived files"
 		return step
 	case triage.CopyBack:
 		return v.copyBack()
 	}
 	return advice.Step{}
+}
+
+func (v *rebuildView) examineLog() advice.Step {
+	step := advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+	step.Why = "the log itself is damaged, and a new index can't fix that"
+	if v.refusedAsDamaged {
+		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, add --damaged prefix")}
+	}
+	return step
+}
+
+// makeRoom returns the step after a new index didn't fit into segment.index.bytes.
+func (v *rebuildView) makeRoom() advice.Step {
+	// With Fit, an index only fails to fit if the limit has no room for a single entry.
+	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
+		return advice.Do("repeat the command with a larger --max-index-size")
+	}
+	step := advice.Do("repeat the command with --only-damaged")
+	step.Why = "with --only-damaged, kafsck keeps the intact indexes, and rebuilds the damaged ones despite this limit"
+	return step
 }
 
 // isUnpacked reports whether a file is neither compressed nor in an archive.
@@ -420,7 +495,7 @@ func (v *rebuildView) allClear() {
 // copyBack returns the commands that put the files of --out-dir in place. cp keeps the owner
 // and the ACL of a file that it overwrites.
 func (v *rebuildView) copyBack() advice.Step {
-	step := advice.Change("copy the new files into the partition as the broker's user")
+	step := advice.Change("then copy the new files into the partition as the broker's user")
 	step.Why = "the partition is read-only, so first make its disk writable"
 	for _, partition := range v.partitions {
 		if files := v.outFiles[partition]; files != nil {
