@@ -140,8 +140,14 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 	}
 }
 
-// writeKafkaIndexReport writes what Kafka's tool says about an index.
-func (r *run) writeKafkaIndexReport(e *logdir.Entry) error {
+// What precedes the report of Kafka's tool about an index, so that it isn't mistaken for a further problem.
+const (
+	sameDamage = "kafka-dump-log.sh reports the same problem as follows"
+	falseAlarm = "this index is valid, because an entry may have the first offset of its batch, as before Kafka 2.0. kafka-dump-log.sh raises this false alarm for it"
+)
+
+// writeKafkaIndexReport writes what Kafka's tool says about an index, after an introduction.
+func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error {
 	kind, segment := e.File.Kind, e.Segment()
 	needed := []*logdir.Entry{e}
 	if kind != logdir.KindTxnIndex {
@@ -171,6 +177,9 @@ func (r *run) writeKafkaIndexReport(e *logdir.Entry) error {
 		report, err = kafkatool.TimeIndex(r.ctx, files[0], files[2], files[1], segment.BaseOffset)
 	default:
 		report, err = kafkatool.TxnIndex(files[0], segment.BaseOffset)
+	}
+	if err == nil && len(report.Stderr) > 0 {
+		r.sink.out.Note("note: %s", introduction)
 	}
 	return r.writeReport(report, e, err)
 }

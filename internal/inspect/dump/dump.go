@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -65,15 +66,28 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 			r.logDir(t.Dir)
 		}
 	}
-	r.noteObsolete()
+	if failedAtOnce := r.sink.failed && len(r.rows) == 0; !failedAtOnce {
+		r.noteObsolete()
+	}
 	if n := r.sink.unverified; n > 0 {
 		out.Note("note: the output has %s that may have been aborted, because the transaction marker may be lost. To see which records, use --format json", text.Count(n, "record"))
 	}
-	mayPrintNothing := o.searches() || o.Format == Formatted && o.filtersByRange()
-	if mayPrintNothing && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
+	if r.selectsRecords() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
 	}
 	return r.rows, r.ended()
+}
+
+// selectsRecords reports whether the flags may leave no record to print, which the output alone wouldn't show.
+func (r *run) selectsRecords() bool {
+	switch {
+	case r.searches():
+		return true
+	case r.Format == Text: // "Dumping" lines without batches would look like an empty log
+		hasBatches := func(s Summary) bool { return logdir.ParseName(filepath.Base(s.File)).Kind.HasBatches() }
+		return r.byTime() && !r.OnlyDamaged && r.Limit != 0 && slices.ContainsFunc(r.rows, hasBatches)
+	}
+	return r.Format == Formatted && r.filtersByRange()
 }
 
 // ended returns why the dump must stop: the output has failed, or the user has interrupted it.
@@ -89,13 +103,16 @@ func (r *run) reportError(err error) {
 // dumpNamedFile dumps a file that the user has named, with a note if a flag doesn't apply to it.
 func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	if r.Committed && e.File.Kind == logdir.KindLog {
-		if p := e.Partition(); r.consumer == nil || r.consumerPath != p.Path {
+		mayBeServed := e.File.Suffix == logdir.NoSuffix || e.File.Suffix == logdir.Swap
+		p := e.Partition()
+		isLoaded := r.consumer != nil && r.consumerPath == p.Path
+		if mayBeServed && !isLoaded {
 			if err := p.View(r.ctx, r.loadConsumer); err != nil {
 				return err
 			}
 		}
 		if !r.served[e.Name] {
-			r.sink.out.Note("note: %s is left out, because a broker doesn't serve this file to consumers", e.Path)
+			r.sink.out.Note("note: %s is left out, because a broker doesn't serve this file to consumers. To dump it, leave out --committed", e.Path)
 			return nil
 		}
 	}
@@ -185,7 +202,7 @@ func (r *run) files(list []logdir.Entry) {
 
 // errUnknownKind means that the name of a file doesn't determine its kind. Kafka's
 // tool ignores such a file with a message.
-var errUnknownKind = errors.New("unknown kind of file: a broker writes no file with such a name")
+var errUnknownKind = errors.New("unknown kind of file: a broker writes no file with such a name. If it is a copy of a broker's file, give it its original name")
 
 // file dumps one file of any kind.
 func (r *run) file(e *logdir.Entry) error {

@@ -103,8 +103,12 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	}
 	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	hasOddEntry := checks.mixesConventions && e.File.Kind == logdir.KindOffsetIndex
-	if r.Format == Text && (len(faults) > 0 || logIsDamaged || hasOddEntry) {
-		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e))
+	switch {
+	case r.Format != Text:
+	case len(faults) > 0, logIsDamaged:
+		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e, sameDamage))
+	case hasOddEntry:
+		return cmp.Or(r.sink.err, r.writeKafkaIndexReport(e, falseAlarm))
 	}
 	return r.sink.err
 }

@@ -24,7 +24,8 @@ func (r *run) reportLosses(p *logdir.Partition) {
 	wanted := offsets.Span{First: r.FromOffset, Last: r.ToOffset}
 	gaps := offsets.Union(r.gaps...).Within(wanted)
 	r.gaps = nil
-	if len(gaps) == 0 || r.ended() != nil {
+	// A log that couldn't be opened, such as a link to an unmounted disk, also leaves a gap, but proves no loss.
+	if len(gaps) == 0 || p.Unread() != nil || r.ended() != nil {
 		return
 	}
 	for _, f := range r.store.LostRecords(p, wanted) {
