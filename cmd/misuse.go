@@ -22,7 +22,7 @@ func noCommand(root *cobra.Command, args []string) error {
 	for _, c := range root.Commands() {
 		names = append(names, c.Name())
 		if slices.Contains(c.SuggestFor, strings.ToLower(args[0])) {
-			near = append(near, c.Name())
+			near = append(near, withPurpose(c))
 		}
 	}
 	if len(near) == 0 {
@@ -32,6 +32,11 @@ func noCommand(root *cobra.Command, args []string) error {
 		near = similar.To(args[0], names)
 	}
 	return usageErrorf("unknown command %q%s", args[0], similar.Question(near, "; kafsck --help lists them"))
+}
+
+// withPurpose names a command and says what it does, for a user who knows it under another name.
+func withPurpose(c *cobra.Command) string {
+	return fmt.Sprintf("%s (%s)", c.Name(), strings.ToLower(c.Short[:1])+c.Short[1:])
 }
 
 // strictHelp makes cobra's own commands refuse unknown arguments, instead of

@@ -37,7 +37,7 @@ type Filter struct {
 // Validate returns an error if the filter is invalid.
 func (f *Filter) Validate() error {
 	if _, err := path.Match(f.Topic, ""); err != nil {
-		return fmt.Errorf("topic pattern %q: %w", f.Topic, err)
+		return fmt.Errorf("%w; give a topic name, or a pattern such as 'orders*' or 'orders-[ab]'", err)
 	}
 	if f.Newest < 0 {
 		return fmt.Errorf("number of newest segments is negative: %d", f.Newest)

@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"slices"
-
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/store"
@@ -34,12 +32,8 @@ func nextAfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverag
 	return triage.ForLeftOut(s, c)
 }
 
-// ConcludeDump is like Conclude, but suggests a step only for damaged indexes, because people dump
-// damaged logs on purpose.
+// ConcludeDump is like Conclude, but suggests no step for files that were left out.
 func (p *Printer) ConcludeDump(s *store.Store) {
-	if slices.ContainsFunc(p.faults, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex }) {
-		p.faults = nil
-	}
 	p.conclude(s, func() advice.Step { return triage.Next(s, p.faults) })
 }
 

@@ -127,8 +127,11 @@ func ParseRange(s string) (r Range, err error) {
 	if !ranged {
 		return r, err
 	}
-	if err != nil || r.Last < r.First {
+	if err != nil {
 		return Range{}, errors.New("expected a number or a range, as in 100-200, 100 or 100-")
+	}
+	if r.Last < r.First {
+		return Range{}, fmt.Errorf("a range begins with its smaller number, as in %d-%d", r.Last, r.First)
 	}
 	return r, nil
 }
