@@ -90,7 +90,7 @@ func SameHeaders(a, b *Record) bool {
 }
 
 var (
-	errShortRecord   = errors.New("the record ends too early")
+	errRecordCut     = errors.New("the record ends too early")
 	errLongVarint    = errors.New("a variable-length number has too many bytes")
 	errRecordLeft    = errors.New("extra bytes after the record's last field")
 	errHeaderCount   = errors.New("wrong number of headers")
@@ -107,7 +107,7 @@ func positionError(at int) error {
 	case nullKey:
 		return errHeaderKeySize
 	}
-	return errShortRecord
+	return errRecordCut
 }
 
 // varBytes returns the bytes at b[at:], which are preceded by their length, and
@@ -260,7 +260,7 @@ func (r *Record) setOffsetAndTime(b *Batch, timestampDelta int64, offsetDelta in
 // A negative length is null. Source: LegacyRecord.
 func parseMessage(r *Record, message []byte) error {
 	if len(message) < minMessageV0 {
-		return errShortRecord
+		return errRecordCut
 	}
 	*r = Record{
 		Offset: r.Offset, Timestamp: -1, Sequence: -1,
@@ -271,7 +271,7 @@ func parseMessage(r *Record, message []byte) error {
 	at := 6
 	if r.Magic == 1 {
 		if len(message) < minMessageV1 {
-			return errShortRecord
+			return errRecordCut
 		}
 		r.Timestamp = int64(binary.BigEndian.Uint64(message[at:]))
 		at += 8
@@ -292,7 +292,7 @@ func parseMessage(r *Record, message []byte) error {
 // takeSized reads a 4-byte length and that many bytes.
 func takeSized(b []byte, at int) (value []byte, present bool, next int, err error) {
 	if len(b)-at < 4 {
-		return nil, false, at, errShortRecord
+		return nil, false, at, errRecordCut
 	}
 	size := int(int32(binary.BigEndian.Uint32(b[at:])))
 	at += 4
@@ -300,7 +300,7 @@ func takeSized(b []byte, at int) (value []byte, present bool, next int, err erro
 		return nil, false, at, nil
 	}
 	if size > len(b)-at {
-		return nil, false, at, errShortRecord
+		return nil, false, at, errRecordCut
 	}
 	return b[at : at+size : at+size], true, at + size, nil
 }

@@ -96,7 +96,7 @@ func (p *partitionCheck) names() {
 func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
 	// Next returns the base offset of the first .log after an offset.
-	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.Next(name.BaseOffset-1) == name.BaseOffset
+	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
 }
 
 // directoryName reports a directory that ends in -delete, -future or -stray, or whose name is invalid.

@@ -75,7 +75,7 @@ func (w *watcher) excuse(f *finding.Finding) {
 // isNewest reports whether a log belongs to the newest segment of its directory.
 func (w *watcher) isNewest(log string) bool {
 	p, err := w.fs.Partition(filepath.Dir(log))
-	return err == nil && p.Next(ParseName(filepath.Base(log)).BaseOffset) < 0 // no segment follows it
+	return err == nil && p.NextBaseOffset(ParseName(filepath.Base(log)).BaseOffset) < 0 // no segment follows it
 }
 
 // excuseIfIntactNow reports whether the damage was only temporary, and lowers the finding

@@ -165,9 +165,9 @@ func hasBrokerFile(l *listing) bool {
 	return slices.ContainsFunc(l.files, func(e Entry) bool { return e.File.Canonical && e.File.Kind != KindLock })
 }
 
-// Above returns the error for a path that is the parent of log directories, if a
+// ParentDirError returns the error for a path that is the parent of log directories, if a
 // single log directory is needed.
-func Above(path string, found []string) error {
+func ParentDirError(path string, found []string) error {
 	const most = 5
 	list := strings.Join(found[:min(len(found), most)], ", ")
 	if len(found) > most {

@@ -113,7 +113,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	}
 	// If there are log directories further down, the error from Above names them.
 	if found, err := fsys.Find(path); err != nil || found[0] != path {
-		return nil, cmp.Or(err, Above(path, found))
+		return nil, cmp.Or(err, ParentDirError(path, found))
 	}
 	if l.aboveRedpanda(redpandaDepth) {
 		return nil, fmt.Errorf("%s: %w: it %w", path, ErrNotKafka, errRedpanda)

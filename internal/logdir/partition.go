@@ -241,9 +241,9 @@ func (p *Partition) find(base int64) (int, bool) {
 	return slices.BinarySearchFunc(p.Segments, base, func(s Segment, base int64) int { return cmp.Compare(s.BaseOffset, base) })
 }
 
-// Next returns the base offset of the first segment with a log after base, −1 if
+// NextBaseOffset returns the base offset of the first segment with a log after base, −1 if
 // there is none.
-func (p *Partition) Next(base int64) int64 {
+func (p *Partition) NextBaseOffset(base int64) int64 {
 	after := sort.Search(len(p.Segments), func(i int) bool { return p.Segments[i].BaseOffset > base })
 	for _, s := range p.Segments[after:] {
 		if s.Log != nil {

@@ -158,7 +158,7 @@ func (p *Partition) Closed() bool { return p.LogDir().Clean() && p.Dir.Marker !=
 
 // LeftOpen reports whether the segment with a base offset is the newest, and no clean shutdown has
 // closed it. It may then end with a torn batch, or with preallocated zeros.
-func (p *Partition) LeftOpen(base int64) bool { return !p.Closed() && p.Next(base) < 0 }
+func (p *Partition) LeftOpen(base int64) bool { return !p.Closed() && p.NextBaseOffset(base) < 0 }
 
 // Checkpointed returns the partition's entry in one of the Checkpoints of its log
 // directory, or 0 and false. Dir.Checkpoint says whether that file is damaged.

@@ -187,7 +187,7 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 // segment one by one (MayOutliveLog). Interrupted means that a .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
-	olderThanAllLogs := !named && base < p.Next(-1) // Next(-1) is the base offset of the first log
+	olderThanAllLogs := !named && base < p.NextBaseOffset(-1) // Next(-1) is the base offset of the first log
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.File.Kind,
 		offsets:       OffsetsOf(p, base),
@@ -212,7 +212,7 @@ func (a *audit) stray(file *stray) {
 
 // OffsetsOf returns the offsets from a base offset up to the partition's next log.
 func OffsetsOf(p *logdir.Partition, base int64) offsets.Span {
-	if next := p.Next(base); next >= 0 {
+	if next := p.NextBaseOffset(base); next >= 0 {
 		return offsets.Span{First: base, Last: next - 1}
 	}
 	return offsets.Span{First: base, Last: offsets.All.Last}

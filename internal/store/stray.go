@@ -301,7 +301,7 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	base := t.File.File.BaseOffset
 	file.offsets = OffsetsOf(p, base)
-	return p.Next(base-1) == base // Next returns the first base offset above its argument
+	return p.NextBaseOffset(base-1) == base // Next returns the first base offset above its argument
 }
 
 // mount unpacks a stray, and makes its content appear under the stray's own path. It reports whether the stray is

@@ -46,7 +46,7 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim
 // of the log.
 func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
 	hasBatches := end.Next > s.BaseOffset
-	nextBase := a.p.Next(s.BaseOffset)
+	nextBase := a.p.NextBaseOffset(s.BaseOffset)
 	endIsConfirmed := end.Next == nextBase || a.closedAt(end.Next)
 	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next
 	// segment nor a clean shutdown confirms that end.
@@ -100,7 +100,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
 	// whether to believe the .index. An empty .timeindex confirms an empty older segment, if the cleaner has run
 	// on the partition (Cleaned). withFile skips an empty file, so that result then stands.
-	newest := a.p.Next(s.BaseOffset) < 0
+	newest := a.p.NextBaseOffset(s.BaseOffset) < 0
 	agrees := !newest && a.p.Cleaned() && end.Position == 0 && s.TimeIndex != nil && s.TimeIndex.Size == 0
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)

@@ -18,10 +18,10 @@ import (
 // can have a gap before it. A gap after the last log has no known end, and reaches to offsets.All.Last.
 func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
 	// p.Next returns the base offset of the first log after an offset, or −1.
-	if isFirstLog := base == p.Next(-1); isFirstLog && beganBefore(p, base) {
+	if isFirstLog := base == p.NextBaseOffset(-1); isFirstLog && beganBefore(p, base) {
 		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
 	}
-	switch next := p.Next(base); {
+	switch next := p.NextBaseOffset(base); {
 	case next > end:
 		gaps = append(gaps, offsets.Span{First: end, Last: next - 1})
 	case next < 0 && HasReached(p, end):
@@ -44,7 +44,7 @@ func beganBefore(p *logdir.Partition, firstBase int64) bool {
 // HasReached reports whether any file suggests that a record was once written at an offset.
 func HasReached(p *logdir.Partition, offset int64) bool {
 	// A .log begins after the offset.
-	if p.Next(offset) >= 0 {
+	if p.NextBaseOffset(offset) >= 0 {
 		return true
 	}
 	reached := offset < recordedEnd(p) || newestIndexReaches(p, offset)

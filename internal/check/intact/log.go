@@ -54,7 +54,7 @@ func Logs(files []logdir.Entry, dir *logdir.Partition) []*Log {
 		}
 	}
 	if n := len(logs); n > 0 && dir != nil { // the partition may have later segments that aren't among the files
-		logs[n-1].Next = dir.Next(logs[n-1].Base)
+		logs[n-1].Next = dir.NextBaseOffset(logs[n-1].Base)
 	}
 	return logs
 }

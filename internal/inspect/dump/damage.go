@@ -122,7 +122,7 @@ func isUntrimmed(f *finding.Finding, p *logdir.Partition, segment *logdir.Segmen
 // shutdown doesn't trim the indexes of the metadata log, or of directories that were set aside.
 func trimsIndexes(p *logdir.Partition, base int64) bool {
 	trimmedAtShutdown := p.Closed() && !p.Dir.IsMetadata() && !p.Dir.Marker.SetAside()
-	return p.Next(base) >= 0 || trimmedAtShutdown
+	return p.NextBaseOffset(base) >= 0 || trimmedAtShutdown
 }
 
 // noteUncheckedIndexes says that a flag for indexes does nothing for a named log. Kafka's tool

@@ -114,7 +114,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	})
 	listing := l.partition.listing
 	// The segment is closed if another one follows it, or if the broker was shut down cleanly.
-	closed := listing.Next(s.BaseOffset) >= 0 || listing.Closed()
+	closed := listing.NextBaseOffset(s.BaseOffset) >= 0 || listing.Closed()
 	if indexed && closed && c.Timestamp >= target {
 		// The log has a later timestamp than its .timeindex. For a closed segment, a broker trusts the
 		// index, and would wrongly skip the segment.

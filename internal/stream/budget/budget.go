@@ -92,8 +92,8 @@ func Unit(ctx context.Context) (unit context.Context, turn func()) {
 	}
 }
 
-// Hand returns a context that has the cancellation and the values of ctx, but uses the Share of unit.
-func Hand(ctx, unit context.Context) context.Context {
+// WithShareOf returns a context that has the cancellation and the values of ctx, but uses the Share of unit.
+func WithShareOf(ctx, unit context.Context) context.Context {
 	return context.WithValue(ctx, key{}, Of(unit))
 }
 
