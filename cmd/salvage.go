@@ -7,7 +7,9 @@ import (
 	"math"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text/typed"
@@ -19,6 +21,7 @@ func newSalvageCommand(global *globalOptions) *cobra.Command {
 	var records typed.Range
 	var committed bool
 	var segmentBytes *int64
+	var again advice.Command
 	return command{
 		use:        "salvage [flags] PATH... --out-dir DIR",
 		short:      "Copy every intact batch into new segments, even after damage",
@@ -90,6 +93,7 @@ of its records.
 		},
 		check: func(r *request) error {
 			r.Typed.SegmentBytes = segmentBytes
+			again = retypedSalvage(r)
 			switch printsRecords := r.changed("records"); {
 			case len(r.paths)+len(o.Carve) == 0 && r.Config == "":
 				return fmt.Errorf("salvage needs at least one PATH (or --carve)%s", helpHint(r.command))
@@ -111,7 +115,7 @@ of its records.
 			return o.Validate()
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) (err error) {
-			view := p.Salvage(&o)
+			view := p.Salvage(&o, again)
 			if o.OutDir == "" { // --records
 				query := salvage.Query{First: records.First, Last: records.Last, Committed: committed, Visit: view.Records()}
 				err = salvage.Records(ctx, s, o, query, p)
@@ -128,4 +132,20 @@ of its records.
 			return err
 		},
 	}.build(global)
+}
+
+// retypedSalvage returns the user's command, without the flags that only apply to this run's output directory.
+func retypedSalvage(r *request) advice.Command {
+	command := advice.Kafsck("salvage").Paths(r.paths...)
+	r.set.Visit(func(flag *pflag.Flag) {
+		_, hasValue := flag.Value.(*flagValue)
+		switch {
+		case flag.Name == "out-dir" || flag.Name == "resume":
+		case hasValue:
+			command = command.With(r.retyped(flag.Name)...)
+		case flag.Value.String() == "true":
+			command = command.Args("--" + flag.Name)
+		}
+	})
+	return command
 }

@@ -1,0 +1,42 @@
+package ui
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+)
+
+// closeWith ends the output with a step. Below a table or CSV it goes to stderr, so that stdout has only the data.
+func (p *Printer) closeWith(step advice.Step) {
+	switch {
+	case step.IsZero() || p.JSON():
+	case p.Format == Text:
+		p.Next(step)
+	case !p.Quiet:
+		p.asideLines(p.nextLines(step))
+	}
+}
+
+// afterDamagedReplay returns the step for damage that was reported while an internal topic was replayed, or the
+// zero Step. effect says what the damage means for the output.
+func (p *Printer) afterDamagedReplay(effect string) advice.Step {
+	var partitions []string
+	for _, f := range p.faults {
+		if dir := filepath.Dir(f.File); !f.Code.Unchecked() && !slices.Contains(partitions, dir) {
+			partitions = append(partitions, dir)
+		}
+	}
+	if len(partitions) == 0 {
+		return advice.Step{}
+	}
+	if p.FromArchive { // a command can't name a directory inside an archive
+		partitions = p.Paths
+	}
+	step := advice.Do("find out how to repair it", advice.Kafsck("status", "--full").Paths(partitions...))
+	step.Why = "because of the damage above, " + effect
+	return step
+}
+
+// hasFailed reports whether an error was printed about something that couldn't be read or done.
+func (p *Printer) hasFailed() bool { return p.code == ExitFailed }

@@ -1,0 +1,104 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/salvage"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file ends the output of kafsck salvage: it says how to recover missing records, or how to use the result.
+
+const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
+
+// End says what to do with the result.
+func (v *SalvageView) End(r *salvage.Result) {
+	v.StopProgress()
+	switch {
+	case v.JSON():
+		if r.Broker != nil {
+			v.Object(r.Broker)
+		}
+	case v.Format == Table:
+		v.Table([]string{"partition", "segments", "batches", "records", "bytes", "firstOffset", "logEndOffset", "left", "lostOffsets", "conflicts"}, v.rows)
+		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the ranges of the source that were left out, "lostOffsets" the offsets ` +
+			`that the copy lacks, and "conflicts" the places where the sources disagreed.`)
+		v.closeWith(v.nextStep(r))
+	case r.Steps != nil:
+		v.install(r.Steps)
+	case r.Broker != nil && v.savedNothing():
+		v.Fit("No records were saved, so the result is empty. Keep the original files.")
+		v.Next(v.afterEmptyResult())
+	default:
+		carvedWithoutName := len(v.request.Carve) > 0 && v.request.As == ""
+		if carvedWithoutName && r.Broker != nil {
+			v.Fit("Batches don't contain the name of their topic, so kafsck has numbered the partitions that it found. Use the sample records to identify them.")
+		}
+		v.Next(v.nextStep(r))
+	}
+}
+
+// savedNothing reports whether the output directory has no batches. It is false for a resumed run,
+// because an earlier run may have saved some.
+func (v *SalvageView) savedNothing() bool {
+	return v.empty > 0 && v.empty == len(v.rows) && !v.request.Resume
+}
+
+func (v *SalvageView) afterEmptyResult() advice.Step {
+	if carve := v.shortfall.Carve(); !carve.IsZero() && !v.FromArchive {
+		return carve
+	}
+	return v.retry()
+}
+
+// nextStep returns the step that recovers more records if there is one, and otherwise the step that uses the result.
+func (v *SalvageView) nextStep(r *salvage.Result) advice.Step {
+	step := v.retry()
+	switch {
+	case r.Broker == nil && step.IsZero() && v.metadataLog != "":
+		return advice.Do("check that a controller can replay the saved metadata log", advice.Kafsck("cluster").Paths(v.metadataLog))
+	case r.Broker == nil:
+	case step.IsZero():
+		return advice.Do("read how to start Kafka on the result, and how to copy its topics into another cluster", advice.Run("cat").Paths(r.Broker.Readme))
+	case len(step.Commands) == 0 && !v.hasFailed():
+		// Only the operator knows whether there is another replica.
+		step = advice.Do("otherwise, read how to start Kafka on this result", advice.Run("cat").Paths(r.Broker.Readme))
+		step.Why = fromReplica
+	default:
+		step.More = append(step.More, advice.Do("to use this result as it is, read "+r.Broker.Readme))
+	}
+	return step
+}
+
+// retry returns the step with which another run may save more, or the zero Step.
+func (v *SalvageView) retry() advice.Step {
+	step := v.shortfall.Retry(v.again, v.FromArchive)
+	switch {
+	case step.IsZero() && v.hasFailed():
+		step = advice.Step{
+			Why:         "salvage could not read or copy everything, because of the errors above",
+			Instruction: "fix those errors, and run salvage again with a new --out-dir",
+		}
+	case step.IsZero() && v.shortfall.NeedsReplica():
+		return advice.Do(fromReplica)
+	}
+	if v.shortfall.NeedsReplica() {
+		step.More = append(step.More, advice.Do("if another broker has a replica, also add --from with the path of that replica"))
+	}
+	return step
+}
+
+// install prints the commands that move the result into the log dir of --for.
+func (v *SalvageView) install(steps []advice.Step) {
+	if retry := v.shortfall.Retry(v.again, v.FromArchive); !retry.IsZero() {
+		v.Lines(v.stepLines("  ", retry.WithInstruction("to get a more complete result before you install it, run"))...)
+	} else if v.shortfall.NeedsReplica() {
+		v.Fit("%s", asSentence(fromReplica, "."))
+	}
+	v.Fit("The partitions are ready for the log dir %s, which is still unchanged.", text.Quote(v.request.For))
+	v.Fit("Followers truncate their logs to match the leader. So if other brokers have replicas, first repeat this salvage for each, with its log dir as --for.")
+	v.Fit("Each command below installs one partition, and keeps its old directory in %s.", text.Quote(v.request.OutDir))
+	v.Fit("next: while all brokers with a replica are stopped, put the new directories in place:")
+	for _, step := range steps {
+		v.Lines(v.CommandLines("  ", step)...)
+	}
+}
