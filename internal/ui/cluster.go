@@ -15,7 +15,7 @@ import (
 // Cluster prints the metadata of a cluster as far as it could be read. result may be nil.
 func (p *Printer) Cluster(result *cluster.Result, err error) {
 	if errors.Is(err, cluster.ErrTooEarly) {
-		p.complain(ExitNotFound, err)
+		p.complain(ExitNotFound, fmt.Errorf("%w; give a later time, or leave out --at to see the newest metadata", err))
 		return
 	}
 	p.Failed(err)
@@ -36,6 +36,7 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 		p.Note("the metadata transaction %q is unfinished, so the output leaves out its %s", *result.OpenTransaction, text.Count(result.Pending, "record"))
 	}
 	p.noteSkipped(result.Skipped)
+	p.closeWith(p.afterDamagedReplay("this metadata may be incomplete"))
 }
 
 // clusterTopicRows returns a row for each topic, which counts its offline and under-replicated partitions.

@@ -42,22 +42,30 @@ func (p *Printer) Coordinator(result *txnstate.Result) {
 		p.Columns("", coordinatorColumns, rows)
 		p.Wrap("", "", coordinatorSummary(result))
 	}
+	p.closeWith(p.afterDamagedReplay("transactional ids may be missing, and the states shown may be too old"))
 }
 
 func coordinatorSummary(result *txnstate.Result) string {
 	found := "Found " + text.Count(len(result.States), "transactional id") + " in " +
 		text.Count(len(result.Partitions), "partition") + " of __transaction_state"
-	unfinished := 0
+	var unfinished, expired int
 	for i := range result.States {
 		if result.States[i].Pending() {
 			unfinished++
+		}
+		if result.States[i].Expired {
+			expired++
 		}
 	}
 	if unfinished == 0 {
 		return found + ", with no unfinished transaction."
 	}
+	verdict := "No transaction had exceeded its timeout by then."
+	if expired > 0 {
+		verdict = text.Count(expired, "transaction") + " had exceeded the timeout by then, so check that the coordinator is running."
+	}
 	return found + ", with " + text.Count(unfinished, "unfinished transaction") +
-		`. "pendingMs" is how long a transaction had been open when the newest record of that log was written.`
+		`. "pendingMs" is how long a transaction had been open when the newest record of that log was written. ` + verdict
 }
 
 var coordinatorColumns = []string{"transactionalId", "state", "producerId", "epoch", "lastUpdate", "pendingMs", "partitions"}

@@ -45,6 +45,14 @@ type Options struct {
 	History string
 }
 
+// choosingFlag returns the flag with which the user named a group.
+func (o *Options) choosingFlag() string {
+	if o.History != "" {
+		return "--history"
+	}
+	return "--group"
+}
+
 // All reads everything.
 var All = Options{At: typed.Newest}
 
@@ -129,7 +137,8 @@ func (r *Result) choose(im *image, all []Group, o *Options) {
 		if slices.Contains(names, name) {
 			r.Missing = append(r.Missing, fmt.Errorf("group %q: no commit of that time or before is left in the log", name))
 		} else {
-			r.Missing = append(r.Missing, fmt.Errorf("no group %q%s", name, similar.Question(similar.To(name, names), "")))
+			hint := cmp.Or(similar.Question(similar.To(name, names), ""), "; to list the groups, leave out "+o.choosingFlag())
+			r.Missing = append(r.Missing, fmt.Errorf("no group %q%s", name, hint))
 		}
 	}
 }

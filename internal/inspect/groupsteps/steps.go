@@ -45,9 +45,9 @@ func IntoRange(g *groups.Group) advice.Step {
 	for _, topic := range chosen {
 		reset = reset.Flag("--topic", topic)
 	}
-	step := advice.Do("then move those offsets to the nearest valid offset",
+	step := advice.Do("to avoid that, stop the consumers, and move those offsets to the nearest valid offset",
 		reset.Args("--shift-by", "0", "--execute"))
 	step.Why = "group " + g.Name + " has committed offsets that are outside of the log, so auto.offset.reset " +
-		"would decide where its consumers continue. To avoid that, first stop the consumers"
+		"would decide where its consumers continue"
 	return step
 }

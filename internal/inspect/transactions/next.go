@@ -1,22 +1,58 @@
 package transactions
 
-import "github.com/kafsck/kafsck/internal/advice"
+import (
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 // NextStep returns the advice that kafsck transactions prints for a partition, or the zero Step. Ghosts
-// come first: they are transactions that a producer snapshot wrongly lists as open. archived means that
-// the files are in an archive, where they can't be repaired.
+// come first: they are transactions that a producer snapshot wrongly lists as open. Forgotten transactions are
+// the opposite. archived means that the files are in an archive, where they can't be repaired.
 func (r *Report) NextStep(archived bool) advice.Step {
 	switch {
-	case r.Ghosts > 0 && !archived:
-		return r.stepToRemoveGhosts()
+	case r.Ghosts+r.Forgotten > 0 && !archived:
+		return r.stepToRebuildSnapshots()
 	// OpenList[0] is the oldest open transaction. Decided is its outcome according to the coordinator's log, or
 	// nil if that is unknown. Without it, damage in the log may hide the marker.
 	case r.Open > 0 && r.Damaged && r.OpenList[0].Decided == nil:
 		return r.stepToCheckDamage()
+	case r.HasWrongIndex() && !r.Damaged && !archived:
+		return r.stepToRebuildIndex()
 	case r.Open > 0:
 		return r.stepToEnd(r.OpenList[0])
+	case r.Damaged && !archived:
+		return advice.Do("find out how to repair the log of "+r.Partition, advice.Kafsck("status", "--full").Paths(r.scan.partition.Path))
 	}
 	return advice.Step{}
+}
+
+// HasWrongIndex reports whether a .txnindex contradicts the log.
+func (r *Report) HasWrongIndex() bool {
+	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		return f.Severity == finding.Error && slices.Contains(indexDamage, f.Code)
+	})
+}
+
+// stepToRebuildIndex returns the advice for a wrong .txnindex. An open transaction is a separate problem,
+// whose advice follows.
+func (r *Report) stepToRebuildIndex() advice.Step {
+	p := r.scan.partition
+	step := advice.RebuildIndex(p.Path)
+	if p.FS().ReadOnly(p.Path) {
+		step = advice.MakeWritable()
+	}
+	step.Why = "a transaction index is wrong, so read_committed consumers may get aborted records, or miss committed ones"
+	if r.Open == 0 {
+		return step
+	}
+	if end := r.stepToEnd(r.OpenList[0]); !end.IsZero() {
+		end.Why = strings.TrimSuffix("the open transaction is a separate problem: "+end.Why, ": ")
+		step.More = append(step.More, end)
+	}
+	return step
 }
 
 // stepToCheckDamage returns the advice to run kafsck status. It replaces the advice to abort the transaction,

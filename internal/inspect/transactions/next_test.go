@@ -18,7 +18,7 @@ func TestNextStepForADamagedLog(t *testing.T) {
 	}{
 		{name: "the outcome is unknown", open: []*Transaction{{}}, command: "kafsck status orders-0", says: "repair the log first"},
 		{name: "the coordinator has committed it", open: []*Transaction{{Decided: new(Committed)}}, says: "move the leadership"},
-		{name: "no transaction is open"},
+		{name: "no transaction is open", command: "kafsck status --full orders-0", says: "how to repair the log"},
 	} {
 		r := Report{OpenList: c.open, scan: &scan{source: source{partition: partition}}}
 		r.Damaged = true
