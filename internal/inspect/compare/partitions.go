@@ -64,6 +64,8 @@ type Copy struct {
 	ReadAt         int64  `json:"readAt"` // epoch milliseconds
 	// Complete is false if a digest was made before all of the partition was read.
 	Complete bool `json:"complete"`
+	// FromDigest means that the copy is described by a digest, which may be older than the files.
+	FromDigest bool `json:"-"`
 }
 
 // Totals is the last object of a comparison of several partitions. The fields Equal to Diverged count the
@@ -183,6 +185,7 @@ func (g *group) compare(ctx context.Context, from *store.Store) (*Partition, err
 		p.Sides = append(p.Sides, Copy{
 			Path: r.set.pathOf(r.at), BrokerID: Offset(r.set.BrokerID), LogStartOffset: d.LogStart, LogEndOffset: d.End,
 			HighWatermark: Offset(d.HighWatermark), LeaderEpoch: d.Epochs.Latest(), ReadAt: d.ReadAt, Complete: len(d.Unread) == 0,
+			FromDigest: r.set.dirs == nil,
 		})
 	}
 	p.EndsApart = g.endsApart(copies)

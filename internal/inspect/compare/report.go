@@ -102,3 +102,9 @@ type Summary struct {
 	Equal           bool        `json:"equal"` // the same records on both sides
 	Exit            int         `json:"exit"`  // the exit code, set by the command
 }
+
+// DifferentTopics reports whether the topic ids show that a and b aren't replicas of one partition.
+func (s *Summary) DifferentTopics() bool {
+	a, b := s.A.TopicID, s.B.TopicID
+	return a != nil && b != nil && *a != *b
+}

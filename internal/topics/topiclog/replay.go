@@ -33,7 +33,7 @@ var ErrManyPartitions = errors.New("an offset only applies to one partition, but
 // All.
 func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed, error) {
 	if last != All && len(logs) > 1 {
-		return nil, fmt.Errorf("%w: %s, %s", ErrManyPartitions, logs[0].Source.Name, logs[1].Source.Name)
+		return nil, fmt.Errorf("%w, such as %s and %s; give one partition directory, or a time instead of the offset", ErrManyPartitions, logs[0].Source.Name, logs[1].Source.Name)
 	}
 	list := make([]Replayed, 0, len(logs))
 	var errs []error

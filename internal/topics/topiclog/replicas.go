@@ -59,7 +59,7 @@ func checkSameCluster(targets []*logdir.Target) error {
 		case first == "":
 			first, cluster = t.Path, *id
 		case *id != cluster:
-			return fmt.Errorf("%s and %s belong to different clusters: give the paths of one", first, t.Path)
+			return fmt.Errorf("%s and %s belong to different clusters: give only the log dirs of one cluster", first, t.Path)
 		}
 	}
 	return nil

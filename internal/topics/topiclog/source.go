@@ -51,7 +51,7 @@ func (s *Source) list(p *logdir.Partition) {
 }
 
 // ErrNoPartition means that a path contains no partition of the topic.
-var ErrNoPartition = errors.New("no partition of the topic is there")
+var ErrNoPartition = errors.New("has no partition")
 
 // OtherTopicError means that a directory or a file doesn't belong to the topic.
 type OtherTopicError struct {
@@ -61,7 +61,7 @@ type OtherTopicError struct {
 }
 
 func (e *OtherTopicError) Error() string {
-	return fmt.Sprintf("%s: not a %s of %s", e.Path, e.What, e.Topic)
+	return fmt.Sprintf("%s: not a %s of %s; give a whole log dir, or a directory such as %[3]s-0", e.Path, e.What, e.Topic)
 }
 
 // Sources returns the partitions of a topic in a target: those in use in a log
@@ -98,7 +98,7 @@ func Sources(target *logdir.Target, topic topics.Topic) (sources []Source, dir *
 	if err := errors.Join(errs...); err != nil || len(sources) > 0 {
 		return sources, target.Dir, errors.Join(err, gone)
 	}
-	return nil, target.Dir, fmt.Errorf("%s: %s: %w", target.Path, topic, ErrNoPartition)
+	return nil, target.Dir, fmt.Errorf("%s: %w of %s; give the log dirs of nodes that have this topic", target.Path, ErrNoPartition, topic)
 }
 
 func partitionSource(p *logdir.Partition, topic topics.Topic) (Source, error) {
