@@ -90,7 +90,8 @@ func (r *report) finish() []*finding.Finding {
 			cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.Code, b.Code))
 	})
 	for _, f := range r.findings {
-		// For a finding that stands for several faults, this adds how many others there are.
+		// If a finding stands for several faults, its message describes the first. Others appends how many more
+		// there are. For index entries, the message is also kept without that addition.
 		if f.Slot >= 0 && f.Count() > 1 {
 			f.Detail.FirstMessage = f.Message
 		}
@@ -100,12 +101,12 @@ func (r *report) finish() []*finding.Finding {
 	return r.findings
 }
 
-// combiner combines consecutive faults with the same code in one file into one finding, so that a thousand wrong
-// index entries in a row are reported once. A file gets at most finding.MostOfCode findings of each code. Any
-// further faults are added to the last of them.
+// combiner combines a series, which is consecutive faults with the same code in one file, into one finding, so that a
+// thousand wrong index entries in a row are reported once. A file gets at most finding.MostOfCode findings of each
+// code. Any further faults are added to the last of them.
 type combiner struct {
 	report *report
-	open   map[finding.Code]*finding.Finding // findings that the next fault with this code extends
+	open   map[finding.Code]*finding.Finding // the finding of each series that hasn't ended yet
 	counts map[finding.Code]int              // how many findings each code has
 	last   map[finding.Code]*finding.Finding // the latest finding of each code, even if its series has ended
 }
@@ -116,10 +117,10 @@ func newCombiner(r *report) *combiner {
 
 // add reports a fault, or adds it to the finding that it extends.
 func (d *combiner) add(f finding.Finding) *finding.Finding {
-	if run := d.run(f.Code); run != nil {
-		run.Extend(&f)
-		d.open[f.Code] = run
-		return run
+	if earlier := d.findingToExtend(f.Code); earlier != nil {
+		earlier.Extend(&f)
+		d.open[f.Code] = earlier
+		return earlier
 	}
 	p := d.report.add(f)
 	d.open[f.Code], d.last[f.Code] = p, p
@@ -127,10 +128,10 @@ func (d *combiner) add(f finding.Finding) *finding.Finding {
 	return p
 }
 
-// run returns the finding that the next fault with this code extends, or nil.
-func (d *combiner) run(code finding.Code) *finding.Finding {
-	if run := d.open[code]; run != nil {
-		return run
+// findingToExtend returns the finding that the next fault with this code extends, or nil.
+func (d *combiner) findingToExtend(code finding.Code) *finding.Finding {
+	if series := d.open[code]; series != nil {
+		return series
 	}
 	if d.counts[code] >= finding.MostOfCode {
 		return d.last[code]
@@ -138,11 +139,11 @@ func (d *combiner) run(code finding.Code) *finding.Finding {
 	return nil
 }
 
-// once combines all faults with this code in the file into one finding.
+// once is like add, but always extends the latest finding with this code, even if its series has ended.
 func (d *combiner) once(f finding.Finding) *finding.Finding {
-	if run := d.last[f.Code]; run != nil {
-		run.Extend(&f)
-		return run
+	if earlier := d.last[f.Code]; earlier != nil {
+		earlier.Extend(&f)
+		return earlier
 	}
 	return d.add(f)
 }

@@ -21,9 +21,11 @@ type Step struct {
 	Why string
 	// Stopped is set if the broker must be stopped first.
 	Stopped bool
-	// ReadOnly is set if the step takes the place of one that would change read-only files.
+	// ReadOnly is set if the files are read-only, so that the step says how to get writable ones instead of
+	// changing them.
 	ReadOnly bool
-	// InQuestion is set for a choice that the Question for the leaders offers too.
+	// InQuestion is set if the step is also part of the Question, the advice on how to find out whether other
+	// brokers lead. Output that shows the Question leaves such a step out, so that it doesn't appear twice.
 	InQuestion bool
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
@@ -35,9 +37,9 @@ type Command []Word
 
 // Word is one argument of a command.
 type Word struct {
-	text   string
+	text   string // is quoted for the shell if necessary
 	isPath bool
-	syntax string // follows the text without quotes
+	syntax string // is appended without quotes: a shell operator, a wildcard or a placeholder
 }
 
 // Out stands for a new directory that the operator chooses.
@@ -133,6 +135,8 @@ func (c Command) Quoted(given ...string) []string {
 	return words
 }
 
+// asGiven returns an absolute path as the user would have typed it. absolute has the absolute form of each given
+// path. If "data" was given in /srv, then /srv/data/orders-0 becomes data/orders-0.
 func asGiven(path string, given []string, absolute []Word) string {
 	for i, abs := range absolute {
 		if rest, below := strings.CutPrefix(path, abs.text); below && (rest == "" || rest[0] == filepath.Separator) {

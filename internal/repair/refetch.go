@@ -25,8 +25,8 @@ import (
 // the marker below. So the plan empties that file. The file stays, and the broker loads its logs as after any
 // clean shutdown. But the broker then leaves the ELR of all its partitions, so none of them may depend on it.
 
-// staysFollower reports whether a replica can't be elected before it has caught up, or whether a
-// step can see to that.
+// staysFollower reports whether a replica can't be elected before it has caught up, either already or once the
+// marker is emptied.
 func (p *partition) staysFollower(r *replica) bool {
 	switch {
 	// anyMayLead means that the repair changes the metadata log, and with it the record of who was in sync. Only
@@ -37,17 +37,19 @@ func (p *partition) staysFollower(r *replica) bool {
 	case !r.MayLead():
 		return true
 	}
-	// The replica can be elected. Emptying the marker prevents that if only the ELR makes it electable.
+	// The replica can be elected. Emptying the marker prevents that if another broker leads, and only the broker
+	// epoch in the marker keeps this one electable.
 	return p.LeadsOnlyByEpoch(r.Replica) && p.plan.partitionNeedingEpoch(r.Dir) == nil
 }
 
 // refetch notes that the broker will fetch records of a replica again. Call it only if staysFollower is true.
 func (p *partition) refetch(r *replica) {
 	r.refetched = true
-	r.leavesELR = r.MayLead()
+	r.leavesELR = r.MayLead() // an electable replica only stays a follower if its marker is emptied
 }
 
-// partitionNeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil.
+// partitionNeedingEpoch returns a partition that may need the broker of a log dir to keep its broker epoch, and so
+// to stay in the ELR, or nil. It caches the result.
 func (plan *Plan) partitionNeedingEpoch(d *facts.LogDir) *logdir.PartitionDir {
 	if plan.needingEpoch == nil {
 		plan.needingEpoch = make(map[*facts.LogDir]*logdir.PartitionDir)
@@ -108,11 +110,10 @@ func (a *adviser) holdForELR() {
 }
 
 // whyElectable says why a replica could be elected although a running broker leads, and returns the
-// choice that prevents its election.
+// choice that prevents its election. "The output" is the --leaders file, saved from kafka-topics.sh --describe.
 func (p *partition) whyElectable(r *replica) (why string, preventElection advice.Step) {
-	// again returns a step that runs the commands in first, saves the output of kafka-topics.sh --describe anew,
-	// and repeats the repair with it.
 	describe := p.plan.describeCommand()
+	// again returns a step that runs the commands in first, saves the output anew, and repeats the repair with it.
 	again := func(reason string, first ...advice.Command) advice.Step {
 		step := p.plan.withLeaders()
 		step.Commands = append(append(first, describe), step.Commands...)

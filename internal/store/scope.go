@@ -17,6 +17,7 @@ import (
 //   - LogAbsent and IndexAlone: an index has no log. LogAbsent fails the run, whereas IndexAlone is only
 //     mentioned.
 //   - LogUnreadable and LogDamaged: an index couldn't be compared with all of its log.
+//   - OffsetIndexAbsent: a .timeindex couldn't be verified, because its segment has no .index.
 //   - EndsOnly: only the beginning and the end of an index were checked.
 //   - BaseInferred: the index was renamed, so its base offset was inferred from its own entries.
 
@@ -54,8 +55,8 @@ const (
 	IndexesOptional IndexUse = iota // it can answer without them
 	IndexesListed                   // it prints them, and compares them with the log if that is there
 	IndexesChecked                  // it compares them with the log
-	// IndexesVerified is Kafka's --verify-index-only, and IndexEndsVerified its
-	// --index-sanity-check. Both only list a .txnindex.
+	// IndexesVerified imitates kafka-dump-log.sh --verify-index-only, and IndexEndsVerified imitates its
+	// --index-sanity-check. Neither verifies a .txnindex, which is only printed.
 	IndexesVerified
 	IndexEndsVerified
 )
@@ -64,7 +65,11 @@ func (sc *Scope) readsSegments() bool { return sc.Logs || sc.Indexes != IndexesO
 
 // dependsOn reports whether one of these offsets matters to the answer.
 func (sc *Scope) dependsOn(span offsets.Span) bool {
-	return sc.Offsets == nil || sc.Offsets.First <= sc.Offsets.Last && sc.Offsets.Overlaps(span)
+	if sc.Offsets == nil {
+		return true
+	}
+	isEmpty := sc.Offsets.First > sc.Offsets.Last
+	return !isEmpty && sc.Offsets.Overlaps(span)
 }
 
 // fileState is what the run has seen of a file.
@@ -105,8 +110,9 @@ func (sc *Scope) logReading(log logFacts) Reading {
 // indexFacts are the facts that decide the reading of an index that has its log.
 type indexFacts struct {
 	kind       logdir.Kind
-	state, log fileState
-	expendable bool // as in logFacts
+	state      fileState // of the index
+	log        fileState // of its log
+	expendable bool      // as in logFacts
 	// besideNamedLog means that the user named only the log of the segment.
 	besideNamedLog bool
 	baseInferred   bool // the file was renamed, and its base offset is inferred
@@ -115,7 +121,7 @@ type indexFacts struct {
 
 func (sc *Scope) indexReading(index indexFacts) Reading {
 	use := sc.useOf(index.kind)
-	likeKafka := use == IndexesVerified || use == IndexEndsVerified
+	likeDumpLog := use == IndexesVerified || use == IndexEndsVerified
 	switch {
 	case index.state == unopened:
 		if use == IndexesOptional || sc.Selects || index.expendable || index.besideNamedLog {
@@ -128,7 +134,7 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 	case use == IndexesOptional: // the other cases don't affect the answer; only baseInferred, below, does
 	case index.state == unreadable:
 		return Unreadable
-	case likeKafka && index.noOffsetIndex:
+	case likeDumpLog && index.noOffsetIndex:
 		return OffsetIndexAbsent
 	case use == IndexEndsVerified:
 		return EndsOnly
@@ -146,7 +152,7 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 // orphanFacts are the facts that decide the reading of an index without its log.
 type orphanFacts struct {
 	kind    logdir.Kind
-	offsets offsets.Span // that the log may have had
+	offsets offsets.Span // the offsets that the missing log may have had
 	named   bool         // the user gave the path of this index
 	// beingDeleted means that a broker has begun to delete or replace the segment.
 	beingDeleted bool
@@ -172,8 +178,8 @@ func (sc *Scope) orphanReading(orphan orphanFacts) Reading {
 
 // useOf returns what the command does with an index of this kind.
 func (sc *Scope) useOf(kind logdir.Kind) IndexUse {
-	likeKafka := sc.Indexes == IndexesVerified || sc.Indexes == IndexEndsVerified
-	if likeKafka && kind == logdir.KindTxnIndex {
+	likeDumpLog := sc.Indexes == IndexesVerified || sc.Indexes == IndexEndsVerified
+	if likeDumpLog && kind == logdir.KindTxnIndex {
 		return IndexesListed
 	}
 	return sc.Indexes

@@ -36,7 +36,7 @@ type stray struct {
 
 	reading Reading
 	cause   string
-	offsets offsets.Span // that it may have
+	offsets offsets.Span // the offsets that it may contain
 }
 
 // strayFacts are the facts that decide whether the store opens a stray.
@@ -84,11 +84,13 @@ const deepestArchive = 4
 // straySearch looks for strays below the PATHs.
 type straySearch struct {
 	*Store
-	// covered has the partitions, log dirs and files that the run reads, by their clean paths.
+	// covered maps the clean path of each partition, log dir and file that the run reads to its target. The target
+	// of a partition in a log dir is that log dir.
 	covered map[string]*logdir.Target
 	// unchosen has the partitions of log dirs that the filter leaves out.
 	unchosen map[string]bool
-	real     map[string]bool // see isRead; nil until it is needed
+	// realPaths has the files and partitions in covered, with symbolic links resolved. isRead fills it on first use.
+	realPaths map[string]bool
 	// seen has the real paths of the strays found so far, because one PATH may be below another.
 	seen  map[string]bool
 	root  string
@@ -103,7 +105,7 @@ func (s *Store) newStraySearch() *straySearch {
 	return search
 }
 
-// cover notes that the run reads a target. A partition of a log dir leads to the log dir.
+// cover notes that the run reads a target. For a log dir, that includes its partitions.
 func (s *straySearch) cover(t *logdir.Target) {
 	paths := []string{t.Path}
 	if t.Dir != nil {
@@ -119,24 +121,28 @@ func (s *straySearch) cover(t *logdir.Target) {
 	}
 }
 
-// isPartition reports whether the run reads a directory as a partition, under this spelling.
+// isPartition reports whether the run reads a directory as a partition. It doesn't resolve symbolic links.
 func (s *straySearch) isPartition(dir string) bool {
 	dir = filepath.Clean(dir)
 	t := s.covered[dir]
-	return t != nil && (t.Partition != nil || t.Dir != nil && dir != filepath.Clean(t.Path))
+	if t == nil {
+		return false
+	}
+	isInLogDir := t.Dir != nil && dir != filepath.Clean(t.Path)
+	return t.Partition != nil || isInLogDir
 }
 
-// isRead reports whether the PATHs lead to a file or a partition by any spelling.
+// isRead reports whether the run reads a file or a partition, even if it reaches it by another path or a link.
 func (s *straySearch) isRead(path string) bool {
-	if s.real == nil {
-		s.real = map[string]bool{}
+	if s.realPaths == nil {
+		s.realPaths = map[string]bool{}
 		for known, t := range s.covered {
 			if t.File != nil || s.isPartition(known) {
-				s.real[realPath(known)] = true
+				s.realPaths[realPath(known)] = true
 			}
 		}
 	}
-	return s.real[realPath(path)]
+	return s.realPaths[realPath(path)]
 }
 
 func (s *Store) isNamedArchive(path string) bool {
@@ -177,8 +183,9 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 	return strays
 }
 
-// straysByName is the search of a command without a scope. It goes by the names, and doesn't look
-// into partitions, because that would list each of them a second time.
+// straysByName lists the strays for a command that reads no segments, so that a note can mention them. It marks them
+// NotChosen, and adopts none. It goes by the names, and doesn't look into partitions, because that would list each of
+// them a second time.
 func (s *Store) straysByName() (strays []stray) {
 	search := s.newStraySearch()
 	byName := func(c clues) form {
@@ -301,7 +308,7 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	p, _ := s.fs.Partition(partition) // its reader reports the error
 	base := t.File.File.BaseOffset
 	file.offsets = OffsetsOf(p, base)
-	return p.NextBaseOffset(base-1) == base // Next returns the first base offset above its argument
+	return p.NextBaseOffset(base-1) == base // the first base offset above base-1
 }
 
 // mount unpacks a stray, and makes its content appear under the stray's own path. It reports whether the stray is

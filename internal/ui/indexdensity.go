@@ -17,6 +17,7 @@ type density struct {
 	seen   int
 }
 
+// maxDensity is the largest number of values in the sample.
 const maxDensity = 1 << 16
 
 // add records a value. When the sample is full, it drops every second value and doubles the stride.
@@ -40,12 +41,14 @@ func (d *density) add(v int64) {
 // densityLevels are the heights of a cell, from a single entry to the fullest cell.
 const densityLevels = "▁▂▃▄▅▆▇█"
 
-// draw draws one line of cells. The height of a cell shows how many entries are in
-// it.
+// draw draws one line of cells, between a title and the labels of its two ends. Each cell stands for an equal part of
+// the range of values. It is a gold bar whose height shows how many entries are in it, or a grey dot (the colour
+// ground) if there are none.
 func (d *density) draw(p *Printer, kind indexfile.Kind, logSize int64) {
 	if len(d.values) < 2 {
 		return
 	}
+	// The line goes from lo to hi. For an .index that is the whole log, and otherwise the range of the values.
 	lo, hi := int64(0), int64(math.MinInt64)
 	if kind == indexfile.Offset && logSize > 0 {
 		hi = logSize - 1

@@ -6,14 +6,13 @@ import (
 	"unicode/utf8"
 )
 
-// terminalWriter writes to a terminal. It escapes characters that JSON allows but
-// terminals act on: DEL, the C1 controls (U+009B begins a sequence as ESC [ does)
-// and those that change the direction of text. \uXXXX means the same in JSON; other
-// formats are quoted before.
+// terminalWriter writes to a terminal, and replaces the characters that a terminal would act on by \uXXXX. This is
+// needed for JSON, which allows them unescaped in strings, and in which \uXXXX means the same character. In the other
+// output formats, text is already quoted when it gets here.
 type terminalWriter struct {
 	w    io.Writer
 	rest []byte // the beginning of an incomplete rune
-	out  []byte
+	out  []byte // a buffer that is reused
 }
 
 func (t *terminalWriter) Write(b []byte) (int, error) {
@@ -37,7 +36,10 @@ func (t *terminalWriter) Write(b []byte) (int, error) {
 
 func actsOnTerminal(r rune) bool {
 	switch {
-	case 0x7f <= r && r <= 0x9f, r == 0x61c, r == 0x200e, r == 0x200f, 0x2028 <= r && r <= 0x202e, 0x2066 <= r && r <= 0x2069:
+	case 0x7f <= r && r <= 0x9f, // DEL and the C1 controls; U+009B begins a sequence as ESC [ does
+		r == 0x61c, r == 0x200e, r == 0x200f, // marks of the text direction
+		0x2028 <= r && r <= 0x202e, // line and paragraph separators, and embeddings and overrides of the direction
+		0x2066 <= r && r <= 0x2069: // isolates of the direction
 		return true
 	}
 	return false

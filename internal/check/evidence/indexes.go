@@ -15,8 +15,8 @@ import (
 // should.
 //
 // An End describes the end of a segment's log: Position is its byte position, and Next the offset after its
-// last batch. a.End is the end offset of the whole partition, and a.p.Next returns the base offset of the
-// following segment, or −1.
+// last batch. a.End is the end offset of the whole partition, and a.p.NextBaseOffset returns −1 for the newest
+// segment.
 //
 // A stateBuilder (a) collects what the files of one replica show, and a.p is the listing of its directory. A
 // finding.Claim is one file's statement that an offset existed. An index is "untrimmed" while it still has its
@@ -33,24 +33,24 @@ func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim
 	add := func(e *logdir.Entry, offset int64) {
 		evidence = append(evidence, finding.Claim{File: e.Path, Says: fmt.Sprintf("it has an entry for offset %d", offset), LastOffset: offset})
 	}
-	if offset, ok := a.lastOffset(s, end); ok {
+	if offset, ok := a.offsetIndexPastEnd(s, end); ok {
 		add(s.Index, offset)
 	}
-	if offset, ok := a.lastTimedOffset(s, end); ok {
+	if offset, ok := a.timeIndexPastEnd(s, end); ok {
 		add(s.TimeIndex, offset)
 	}
 	return evidence
 }
 
-// lastTimedOffset returns the offset of the last entry of a .timeindex, if its batch is past the end
+// timeIndexPastEnd returns the offset of the last entry of a .timeindex, if its batch is past the end
 // of the log.
-func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
+func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end End) (offset int64, ok bool) {
 	hasBatches := end.Next > s.BaseOffset
 	nextBase := a.p.NextBaseOffset(s.BaseOffset)
-	endIsConfirmed := end.Next == nextBase || a.closedAt(end.Next)
+	endsAsExpected := end.Next == nextBase || a.closedAt(end.Next)
 	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next
 	// segment nor a clean shutdown confirms that end.
-	if hasBatches && (endIsConfirmed || len(end.Damage) > 0) {
+	if hasBatches && (endsAsExpected || len(end.Damage) > 0) {
 		return 0, false
 	}
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
@@ -68,18 +68,18 @@ func (a *stateBuilder) lastTimedOffset(s *logdir.Segment, end End) (offset int64
 	return offset, ok
 }
 
-// lastOffset returns the offset of the last entry of an .index, if its batch is
+// offsetIndexPastEnd returns the offset of the last entry of an .index, if its batch is
 // past the end of the log.
-func (a *stateBuilder) lastOffset(s *logdir.Segment, end End) (offset int64, ok bool) {
+func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end End) (offset int64, ok bool) {
 	a.withFile(s.Index, func(r io.ReaderAt, size int64) {
 		entries := indexfile.NewOffsetReader(r, size, s.BaseOffset)
-		ask := func(log io.ReaderAt, _ int64) {
+		compareWithLog := func(log io.ReaderAt, _ int64) {
 			offset, ok = indexcheck.OffsetPast(entries, log, end.Position, end.Next)
 		}
-		if end.Position == 0 {
-			ask(nil, 0)
+		if end.Position == 0 { // the log is empty or missing, so withFile would skip it
+			compareWithLog(nil, 0)
 		} else {
-			a.withFile(s.Log, ask)
+			a.withFile(s.Log, compareWithLog)
 		}
 		// If other files confirm the end of the log, the index only counts if its first entry points into this
 		// log.
@@ -98,10 +98,13 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		return true
 	}
 	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
-	// whether to believe the .index. An empty .timeindex confirms an empty older segment, if the cleaner has run
-	// on the partition (Cleaned). withFile skips an empty file, so that result then stands.
+	// whether to believe the .index.
 	newest := a.p.NextBaseOffset(s.BaseOffset) < 0
-	agrees := !newest && a.p.Cleaned() && end.Position == 0 && s.TimeIndex != nil && s.TimeIndex.Size == 0
+	if s.TimeIndex != nil && s.TimeIndex.Size == 0 {
+		// An empty .timeindex confirms an empty older segment, if the log cleaner has run on the partition.
+		return !newest && a.p.Cleaned() && end.Position == 0
+	}
+	agrees := false
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
@@ -124,7 +127,7 @@ func (a *stateBuilder) closedAt(next int64) bool {
 	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()
 }
 
-// withFile calls read with a listed file. It ignores files that can't be opened.
+// withFile calls read with a listed file. It does nothing if the file is missing, is empty or can't be opened.
 func (a *stateBuilder) withFile(e *logdir.Entry, read func(io.ReaderAt, int64)) {
 	if e == nil || e.Size == 0 {
 		return

@@ -36,17 +36,21 @@ func (d *Dir) ownCopy() *Cluster {
 // to 3.7 compare them (QuorumState.initialize).
 func (f *fit) staticVoters() {
 	b, own := &f.Broker, f.ownCopy()
-	// Voters in the metadata log, or a quorum-state of a later version than 0, mean that the quorum is dynamic.
-	if own == nil || b.Config == nil || len(own.Voters) > 0 || own.QuorumState == nil || own.QuorumState.DataVersion > 0 {
+	if own == nil || b.Config == nil || own.QuorumState == nil {
+		return
+	}
+	if isDynamic := len(own.Voters) > 0 || own.QuorumState.DataVersion > 0; isDynamic {
 		return
 	}
 	before, now := own.voterIDs(), b.Config.Voters()
 	// changed are the ids that are in only one of the two lists.
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(id int32) bool { return slices.Contains(before, id) && slices.Contains(now, id) })
 	const differ = "controller.quorum.voters has the nodes %v, but quorum-state has %v"
-	switch settings := b.Config.Settings; {
-	// A controller that has run in a static quorum is now configured as for a dynamic one.
-	case b.Role == RoleController && own.LastEpoch > 0 && settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != "":
+	settings := b.Config.Settings
+	hasRunInQuorum := own.LastEpoch > 0
+	configuredAsDynamic := settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != ""
+	switch {
+	case b.Role == RoleController && hasRunInQuorum && configuredAsDynamic:
 		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
 	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0: // there is nothing to compare
 	case len(changed) > 0 && b.Release.Before(3, 8):
@@ -74,6 +78,7 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 		}
 		q := d.setup.Clusters[i].QuorumState
 		namesThisNode := q != nil && id != d.Node() && q.LeaderID == d.Node()
+		// The voter's memory only counts if the metadata log shows no later epoch.
 		if namesThisNode && q.LeaderEpoch >= d.Cluster.LastEpoch {
 			return id, false
 		}
@@ -113,8 +118,8 @@ func (f *fit) voterID() {
 	voters := f.Cluster.Voters
 	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
 	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
-		// This is an error if the node is the only voter, and otherwise an unverified warning.
-		f.report(len(voters) == 1, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
+		isError := len(voters) == 1 // the node is the only voter
+		f.report(isError, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
 			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
 	}
 }

@@ -15,7 +15,13 @@ import (
 //   - rightLater: it has the last offset of a later batch. That is valid too, because Kafka 2.0 to 4.0.0 index
 //     an append of several batches with its first position and its last offset.
 //   - unchecked: the log itself is in doubt there, so the index isn't blamed.
-//   - the faults, such as mismatch and insideBatch. The method why has the message for each.
+//
+// The other results are faults:
+//   - zero: all bytes of the entry are zero, although entries follow it.
+//   - offsetRange: its offset is outside the segment. outsideLog: its position is. pastLog: both are past the end.
+//   - insideBatch: no batch begins at its position.
+//   - mismatch: a batch begins there, but the offset doesn't fit it.
+//   - notRising: it isn't above the previous entry.
 //
 // A Batch has the byte range from Position to End, and the offsets from First to Last. A Suspect batch has
 // offsets that contradict its neighbours, an Unreliable one has wrong content, and AfterGap means that the bytes
@@ -289,8 +295,8 @@ func (x *Offsets) overdue() bool {
 }
 
 // EntryRequired reports whether an appending broker must have added an entry within this
-// many bytes of the log, judging by the largest distance between entries and
-// the largest batch.
+// many bytes of the log. That is assumed above twice the sum of the largest distance between entries and the largest
+// batch. For example, with entries 5000 bytes apart and batches of 1000 bytes, the limit is 12,000 bytes.
 func EntryRequired(bytes, distance, largestBatch int64) bool {
 	return bytes > 2*(max(distance, leastDistance)+largestBatch)
 }
@@ -370,7 +376,8 @@ func (x *Offsets) describe(f *finding.Finding, slot int) {
 	f.Message = x.why(slot)
 }
 
-// shift returns by how many bytes the position of a wrong entry is too small.
+// shift returns by how many bytes the position of a wrong entry is too small, which is negative if it is too large. It
+// returns 0 if the entry isn't wrong, or if its true position is unknown.
 func (x *Offsets) shift(slot int) int64 {
 	e := &x.entries[slot]
 	if s := x.states[slot]; !s.wrong() || s == zero || s == notRising || e.truePosition < 0 {
@@ -383,6 +390,7 @@ func (x *Offsets) shift(slot int) int64 {
 // number of bytes: that many bytes were inserted into the log, or removed from
 // it.
 func (x *Offsets) markShiftedSeries(end *End) {
+	// Each series has the slots from first to i, and its positions are too small by the number of bytes in by.
 	for i := 0; i < len(x.states); i++ {
 		by, first := x.shift(i), i
 		if by == 0 {

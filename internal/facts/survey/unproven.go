@@ -76,8 +76,8 @@ func (c *Cluster) reportUnproven() {
 }
 
 // evidenceFor returns what shows that a replica is complete. gap has its unexplained offsets, or is nil if only
-// its end is in doubt. A copy that ends before the end of the gap says nothing about the gap, and neither does a
-// repair that has left it.
+// its end is in doubt. Another copy only counts if it reaches the end of the gap. A repair only counts if there is
+// no gap, because it evidently didn't fill this one.
 func (p *Partition) evidenceFor(r *Replica, gap offsets.Spans) facts.EndEvidence {
 	saved := p.cluster.Leaders.Saved // when the --leaders file was saved
 	isWitness := func(o *Replica) bool { return p.isOtherCopy(o, r) && o.End() >= gap.End() }
@@ -116,10 +116,13 @@ func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
 	}
 	for _, o := range p.Replicas {
 		if o.Backup {
-			// The range begins at the log end that r is known to have had (Reached), but not among offsets that
-			// a replica has already deleted (below Start). It ends after o's last intact batch (Held) that
-			// agrees with the partition's leader epochs (History).
-			lacks = lacks.Plus(offsets.Between(max(p.Verdict.Start, r.Reached()), o.Held().Intersect(o.History()).End()))
+			// Reached is the log end that r is known to have had. Offsets below Verdict.Start don't count, because a
+			// replica has already deleted them.
+			from := max(p.Verdict.Start, r.Reached())
+			// Held are the offsets of o's intact batches, and History the offsets at which o agrees with the
+			// partition's leader epochs.
+			usable := o.Held().Intersect(o.History())
+			lacks = lacks.Plus(offsets.Between(from, usable.End()))
 		}
 	}
 	return lacks
@@ -134,8 +137,8 @@ func (p *Partition) isOtherCopy(other, r *Replica) bool {
 }
 
 // repairedSince reports whether a repair has written a log of a replica, or made its directory,
-// after the output of the cluster was saved. It then had another copy, or the operator's word
-// that the records are lost, so the question needn't be asked again.
+// after the --leaders file was saved. That repair had another copy, or the operator's word
+// that the records are lost, so no further evidence is needed.
 //
 // A repair gives its files a rounded modification time, which distinguishes them from files edited by hand.
 func repairedSince(saved time.Time, replica *logdir.Partition) bool {

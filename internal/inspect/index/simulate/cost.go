@@ -36,11 +36,11 @@ type Simulator struct {
 	appender Appender
 	result   Simulation
 
-	scanSum  float64
-	readSum  int64
-	scans    quantiles
-	position int64 // position of the last entry in the segment, else 0
-	batches  int64 // batches since that position, before the next one
+	scanSum  float64   // log bytes scanned by all lookups
+	readSum  int64     // index entries compared by all lookups
+	scans    quantiles // of the bytes scanned per lookup
+	position int64     // position of the last entry in the segment, else 0
+	batches  int64     // batches since that position, before the next one
 
 	// These count the lookups in the current segment by where their offset falls in its index.
 	equal   []int64 // equal[i]: exactly on entry i
@@ -55,6 +55,7 @@ func New(rule Rule) *Simulator {
 
 // Append adds the next batch.
 func (s *Simulator) Append(b Batch) {
+	// p has the position of the batch, whether a segment was rolled before it, and whether it gets an index entry.
 	p := s.appender.Append(b)
 	r := &s.result
 	if p.Roll != NotRolled {
@@ -127,14 +128,19 @@ func (s *Simulator) endSegment() {
 // it does a binary search there. Otherwise it compares entry 0, and then searches the earlier entries.
 func (s *Simulator) searches(n int) int64 {
 	firstWarm := indexfile.Offset.WarmFirstSlot(n)
+	// Lookups of offsets after the entry firstWarm have made one comparison, with that entry.
 	warm := s.comparisons(firstWarm, n-1, 1, true, n)
-	return warm + s.comparisons(0, firstWarm, 2, false, firstWarm) + 2*s.before
+	// All others have made two. That ends the lookups of offsets before entry 0, and the rest search the entries from
+	// 0 to firstWarm.
+	beforeFirstEntry := 2 * s.before
+	cold := s.comparisons(0, firstWarm, 2, false, firstWarm)
+	return warm + cold + beforeFirstEntry
 }
 
-// comparisons returns the total number of comparisons of all lookups whose binary search has narrowed to
-// the entries lo to hi. Each of them has made the number in compared so far. A lookup of an entry's own
-// offset ends when that entry is compared, and loDone says that this has happened for entry lo. Lookups
-// of offsets after the entry with the index end are left to the caller.
+// comparisons returns the total number of comparisons of all lookups whose binary search has narrowed to the entries
+// lo to hi. compared is how many comparisons each of them has made so far. Two parameters keep lookups from being
+// counted twice: loDone leaves out the lookups of entry lo's own offset, and end leaves out the lookups of offsets
+// that fall after entry number end.
 func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int) int64 {
 	if lo == hi {
 		n := int64(0)
@@ -148,7 +154,10 @@ func (s *Simulator) comparisons(lo, hi int, compared int64, loDone bool, end int
 	}
 	compared++
 	mid := (lo + hi + 1) / 2
-	return s.comparisons(lo, mid-1, compared, loDone, end) + s.equal[mid]*compared + s.comparisons(mid, hi, compared, true, end)
+	below := s.comparisons(lo, mid-1, compared, loDone, end)
+	atMid := s.equal[mid] * compared // a lookup of an entry's own offset ends when that entry is compared
+	above := s.comparisons(mid, hi, compared, true, end)
+	return below + atMid + above
 }
 
 // Result ends the simulation and returns its result.
