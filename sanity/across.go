@@ -28,8 +28,8 @@ type crossCheck struct {
 	apart      bool                    // compare only within one log dir, as the others may be copies of it
 }
 
-// owner is a broker as identified by meta.properties. Topic ids and partitions
-// are compared within one owner.
+// owner is a broker as identified by meta.properties. Partitions are compared within one owner, and topic ids within
+// one cluster.
 type owner struct {
 	node    int32
 	cluster string
@@ -81,21 +81,22 @@ func (a *crossCheck) topic(r *unitResult) {
 	if !hasTopicID || deletedOrStray {
 		return
 	}
-	if p.partitionState != nil && p.partitionState.Topic != nil && p.partitionState.Topic.Name == p.p.Dir.Topic {
+	k := topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}
+	own := seenTopic{p.topicID, p.p.Metadata.Path}
+	if state := p.partitionState; state != nil && state.Topic != nil && state.Topic.Name == k.topic {
 		// The cluster's metadata has this id, so it is the right one. Make it the id with which later partitions
 		// are compared.
-		a.topics[topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}] = seenTopic{p.topicID, p.p.Metadata.Path}
+		a.topics[k] = own
 		return
 	}
-	k := topicKey{ownerOf(p.p.LogDir()).cluster, p.p.Dir.Topic}
 	if !r.viaLogDir {
-		// Partitions given alone are compared only with those in the same
-		// directory.
+		// Partitions given alone are compared only with those in the same directory, so its path takes the place of
+		// the cluster id.
 		k.cluster = filepath.Join(p.p.Path, "..")
 	}
 	first, ok := a.topics[k]
 	if !ok {
-		first = seenTopic{p.topicID, p.p.Metadata.Path}
+		first = own
 		// If only some partitions of the log dir are checked, compare with the id that a check of all would use,
 		// so that the result doesn't depend on the selection.
 		if d := p.p.LogDir(); d != nil && !p.c.store.SelectsAllOf(d) {

@@ -11,8 +11,8 @@ import (
 
 // epochCheck checks the leader epochs of the batches, which no checksum covers.
 type epochCheck struct {
-	last int32 // epoch so far, −1 if unknown
-	// checkpoint is leader-epoch-checkpoint, if it can be trusted.
+	last int32 // the highest epoch of the faultless batches so far, −1 if unknown
+	// checkpoint is leader-epoch-checkpoint, or empty if that can't be trusted.
 	checkpoint leaderepoch.History
 }
 
@@ -36,11 +36,13 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	}
 	// Covering returns the checkpoint's entry for the epoch that contains the offset.
 	if entry, known := e.checkpoint.Covering(cur.base); known && entry.Epoch != cur.epoch {
-		e.unknown(s, cur, entry)
+		e.reportMismatch(s, cur, entry)
 		return
 	}
-	spike := next != nil && next.magic == 2 && next.epoch >= 0 && e.last >= 0 && next.epoch < cur.epoch && next.epoch >= e.last
-	if cur.epoch < e.last || spike && len(e.checkpoint) == 0 {
+	neighboursKnown := next != nil && next.magic == 2 && next.epoch >= 0 && e.last >= 0
+	spike := neighboursKnown && e.last <= next.epoch && next.epoch < cur.epoch
+	spikeWithoutCheckpoint := spike && len(e.checkpoint) == 0
+	if cur.epoch < e.last || spikeWithoutCheckpoint {
 		around := "an earlier batch has " + decimal(int64(e.last))
 		if spike {
 			around = "the next batch has " + decimal(int64(next.epoch))
@@ -53,8 +55,8 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 	e.last = max(e.last, cur.epoch)
 }
 
-// unknown reports a batch whose epoch differs from the checkpoint's entry for its offset.
-func (e *epochCheck) unknown(s *segmentCheck, cur *batchSummary, entry statefile.EpochEntry) {
+// reportMismatch reports a batch whose epoch differs from the checkpoint's entry for its offset.
+func (e *epochCheck) reportMismatch(s *segmentCheck, cur *batchSummary, entry statefile.EpochEntry) {
 	f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
 	// A running broker (live) writes the checkpoint in the background (LeaderEpochFileCache), so a batch may have
 	// a newer epoch than the file.

@@ -43,9 +43,14 @@ func (c Command) splitAtFlags() (parts []Command) {
 	return parts
 }
 
-// sameArgument reports whether two words mean the same, however a path among them is spelled. A
-// placeholder that the operator has pasted unchanged has become the path of that name.
+// sameArgument reports whether a word that is to be added means the same as one that the command has already. Paths
+// are compared in their absolute form. The placeholder OUT also matches the path ./OUT, because the operator may have
+// pasted an earlier command without replacing it.
 func sameArgument(added, present Word) bool {
-	mayBePath := added.isPath || added.text == ""
-	return added == present || mayBePath && Path(added.text+added.syntax) == Path(present.text)
+	if added == present {
+		return true
+	}
+	isPlaceholder := added.text == ""
+	mayBePath := added.isPath || isPlaceholder
+	return mayBePath && Path(added.text+added.syntax) == Path(present.text)
 }

@@ -37,7 +37,7 @@ type Detail struct {
 	AtStartup      string `json:"atStartup,omitempty"`
 	Baseline       bool   `json:"baseline,omitempty"`       // known from a baseline: the run doesn't fail because of it
 	Bytes          *int64 `json:"bytes,omitempty"`          // size of a file
-	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 is one
+	Count          int64  `json:"count,omitempty"`          // how many faults are in the finding; 0 also means one
 	EntryOffset    *int64 `json:"entryOffset,omitempty"`    // what an index entry says
 	EntryPosition  *int32 `json:"entryPosition,omitempty"`  //
 	EntryTimestamp *int64 `json:"entryTimestamp,omitempty"` //
@@ -46,7 +46,7 @@ type Detail struct {
 	Exception string  `json:"exception,omitempty"` // the class that a broker throws
 	// FirstMessage is the Message about the first of several index entries, without the count of the others.
 	FirstMessage    string  `json:"firstMessage,omitempty"`
-	Group           *uint32 `json:"group,omitempty"`           // in which the broker's user would have access
+	Group           *uint32 `json:"group,omitempty"`           // id of a Unix group that would give the broker's user access
 	IndexEntriesOff int64   `json:"indexEntriesOff,omitempty"` // entries that damage of the log has made wrong
 	LastSlot        int64   `json:"lastSlot,omitempty"`        // of the last index entry concerned, where there are several
 	Line            int     `json:"line,omitempty"`            // of a text file, from 1
@@ -81,7 +81,9 @@ func (f *Finding) Records() int64 {
 	if f.Offset >= 0 {
 		records = max(1, f.LastOffset-f.Offset+1)
 	}
-	if f.Code == BatchCRCMismatch { // its last offset comes from damaged bytes, so it is unreliable
+	// The last offset of a batch with a wrong checksum may be damaged too, and absurdly high. So count at most one
+	// record for each byte of the batch.
+	if f.Code == BatchCRCMismatch {
 		records = min(records, max(1, f.EndPosition-f.Position))
 	}
 	if f.Detail.LostRecords != nil {
@@ -175,7 +177,9 @@ func (f *Finding) AppendJSON(dst []byte) []byte {
 	if err != nil {
 		return append(dst, "null"...)
 	}
-	if f.Slot == 0 && f.Detail.Count == 1 { // the only lastSlot that omitempty must not drop
+	// A finding that counts one entry, in slot 0, has a real lastSlot of 0. omitempty has dropped it, so add it to
+	// the detail, which is the last field.
+	if f.Slot == 0 && f.Detail.Count == 1 {
 		encoded = append(encoded[:len(encoded)-len("}}")], `,"lastSlot":0}}`...)
 	}
 	return append(dst, encoded...)

@@ -39,6 +39,8 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	firstOther := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
 	onlyIndexes := firstOther < 0
 	worst := findings[max(firstOther, 0)]
+	// p is the partition and d the log dir of that finding, or nil. An Unchecked code says that something couldn't be
+	// checked, not that it is damaged.
 	p, d := placeOf(s, worst.File)
 	inArchive := s.FS().InArchive(worst.File)
 	switch {
@@ -56,6 +58,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return makeReadable()
 	case onlyIndexes && renamedLog(s, worst.File) != "":
 		return RebuildIndex(s, renamedLog(s, worst.File))
+	// Somebody has copied indexes without their logs. Swapped are the .log.swap files.
 	case onlyIndexes && p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !isUsedByBroker(d):
 		step := addMissingLogs()
 		step.Why = "a damaged index can only be rebuilt from its .log"
@@ -70,7 +73,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	case isUsedByBroker(d):
 		return repairPlan(s, d)
 	}
-	return forCopy(s, p, findings, worst)
+	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
 }
 
 func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
@@ -107,7 +110,8 @@ func allEmpty(s *store.Store, paths []string) bool {
 	return true
 }
 
-// denserIndexes returns the step for sparse indexes, if there are any and it can run.
+// denserIndexes returns the step that rebuilds sparse indexes, which are intact but have too few entries. It returns
+// the zero Step if there are none outside archives, or if one of them is read-only.
 func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	sparse := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool {
 		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().InArchive(f.File)
@@ -124,7 +128,8 @@ func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	return step
 }
 
-// SalvageFlags returns the flags without which a salvage would copy one of these faults.
+// SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise
+// copy that batch as it is.
 func SalvageFlags(findings []*finding.Finding) advice.Command {
 	if slices.ContainsFunc(findings, (*finding.Finding).SpoilsContent) {
 		return advice.Run("--decode")
@@ -149,7 +154,7 @@ func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
 	for _, f := range findings {
 		if path := logdir.Parent(f.File); f.Code == finding.SnapshotMismatch && spoiled[path] {
 			paths = append(paths, path)
-			spoiled[path] = false
+			spoiled[path] = false // list each partition once
 		}
 	}
 	return paths

@@ -20,6 +20,13 @@ import (
 	"github.com/kafsck/kafsck/rebuild"
 )
 
+// A rebuild.Plan is the result for one segment. Each of its Files is a rebuilt index or producer snapshot: Before
+// describes the old file, or is nil, and Written is the path of the new one, or "". plan.Damage is where a broker's
+// recovery would stop reading the log. That is no fault if a running broker is writing there (InUse), or if it is an
+// incomplete last batch after a crash (Tail).
+//
+// The coverage says which files the run has left out, and v.Paths are the paths that the user typed.
+
 // RebuildIndex prints the result of rebuild-index for each segment, then a summary and the next
 // step. flags are the flags that a suggested command must repeat.
 func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
@@ -47,7 +54,8 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		return
 	}
 	if v.segments == 0 && p.Code() != ExitOK {
-		if v.failed == 0 && v.coverage.Fails(false) {
+		const foundDamage = false
+		if v.failed == 0 && v.coverage.Fails(foundDamage) { // the run only fails because of the files that it left out
 			p.Note("nothing was rebuilt: an index is built from its .log, and kafsck found none that it can use")
 		}
 		return
@@ -158,7 +166,7 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	v.printLogProblem(plan)
 }
 
-// noSuggestion is the interval of partitions whose indexes fit their settings.
+// noSuggestion is the key in byInterval for the partitions whose indexes suggest no other interval than their settings.
 const noSuggestion = -1
 
 // printSuggestedInterval names the interval that fits the intact indexes, once for each partition.
@@ -463,7 +471,8 @@ func (v *rebuildView) examineLog() advice.Step {
 
 // makeRoom returns the step after a new index didn't fit into segment.index.bytes.
 func (v *rebuildView) makeRoom() advice.Step {
-	// With Fit, an index only fails to fit if the limit has no room for a single entry.
+	// The option Fit already accepts too many entries. With it, an index only fails if the limit has no room for a
+	// single one.
 	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
 		return advice.Do("repeat the command with a larger --max-index-size")
 	}
@@ -569,7 +578,7 @@ func (v *rebuildView) checkAgain() advice.Command {
 	}
 	if namesLogs || len(v.partitions) == 1 {
 		paths = v.partitions
-		v.Paths = slices.Concat(v.Paths, paths) // so that they are spelled as they were typed
+		v.Paths = slices.Concat(v.Paths, paths) // paths in v.Paths are printed as they are spelled there
 	} else if len(paths) == 0 { // the log dirs came from --config
 		paths = []string{logdir.Parent(v.partition)}
 	}

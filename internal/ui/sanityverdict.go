@@ -18,7 +18,7 @@ type shownFindings struct {
 	all       sanity.Summary // includes the unchecked findings, as the formats for CI need
 	checked   sanity.Summary
 	unchecked []string // the paths that could not be checked
-	inPart    bool     // an unchecked finding is only about a part of its file
+	inPart    bool     // an unchecked finding has a position, so it is only about a part of its file
 	atRisk    bool     // a warning says that a broker would drop intact records
 }
 
@@ -60,8 +60,11 @@ func (s *shownFindings) lastLine(r *triage.Result, exit int) string {
 	return verdict + "; " + totals
 }
 
+// verdict returns the first words of the last line. exit is the exit code of the run.
 func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	hasErrors := s.checked.Errors > 0
+	// leftOut grades the most serious thing that the run didn't read. In rising order, it is harmless, the user's
+	// choice (Asked), a limit on the result (Partial), or a gap that the output must mention (Incomplete and above).
 	leftOut := r.Summary.Coverage.Worst()
 	switch {
 	case r.Interrupted:
@@ -70,7 +73,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "nothing was checked"
 	case exit == ExitFailed:
 		return "not fully checked"
-	case hasErrors && exit == ExitOK: // the baseline has all the errors
+	case hasErrors && exit == ExitOK: // the user has accepted all the errors with --baseline
 		return "nothing new"
 	case hasErrors:
 		return "damaged"
@@ -80,7 +83,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "records are at risk"
 	case r.Summary.Files == 0:
 		return "nothing was checked"
-	case !r.Summary.Healthy():
+	case !r.Summary.Healthy(): // there is no error, but the check hasn't read everything
 		return "no damage in what was read"
 	}
 	verdict := "healthy"

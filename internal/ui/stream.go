@@ -10,22 +10,23 @@ import (
 )
 
 // Stream is stdout or stderr. Commands finish their work on files even if nobody reads
-// the output: after the first failed write the rest is dropped, and the error counts
-// at the end.
+// the output: after the first failed write the rest is dropped. Write never fails,
+// so the caller checks Err at the end.
 type Stream struct {
 	// Lost, if it is set, is called at the first error.
 	Lost func()
 
-	to, w io.Writer
-	err   error
+	original io.Writer // the writer that NewStream was given
+	w        io.Writer // original, which is wrapped in a terminalWriter if it is a terminal
+	err      error
 }
 
 // NewStream returns a stream that writes to w.
 func NewStream(w io.Writer) *Stream {
 	if isTerminal(w) {
-		return &Stream{to: w, w: &terminalWriter{w: w}}
+		return &Stream{original: w, w: &terminalWriter{w: w}}
 	}
-	return &Stream{to: w, w: w}
+	return &Stream{original: w, w: w}
 }
 
 func (s *Stream) Write(b []byte) (int, error) {
@@ -38,7 +39,7 @@ func (s *Stream) Write(b []byte) (int, error) {
 }
 
 // Unwrap returns the writer below the stream.
-func (s *Stream) Unwrap() io.Writer { return s.to }
+func (s *Stream) Unwrap() io.Writer { return s.original }
 
 // Err returns why output was lost. A reader that went away, as head does, is not an error.
 func (s *Stream) Err() error {

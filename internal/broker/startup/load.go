@@ -130,7 +130,8 @@ func (l *load) begin() error {
 	return l.retryAfterSplits(l.loadSegments)
 }
 
-// finish sets the offsets, and rebuilds the producer state.
+// finish determines the log start offset, trims the leader epochs to the log, and rebuilds the producer state. end
+// is the log end offset.
 func (l *load) finish(end, recoveryPoint int64) error {
 	first := l.segments[0].base
 	start := max(l.options.LogStart, first)
@@ -142,7 +143,7 @@ func (l *load) finish(end, recoveryPoint int64) error {
 		l.epochs.TruncateFromStart(l.options.LogStart)
 	}
 	if l.options.Version.Before(0, 11) { // these releases have no producer state
-		return l.done(start, end, recoveryPoint)
+		return l.recordOutcome(start, end, recoveryPoint)
 	}
 	// Delete the snapshots that belong to no segment, then load the newest one and replay the log after it.
 	if err := l.logProducers.removeStray(l.segments); err != nil {
@@ -151,12 +152,12 @@ func (l *load) finish(end, recoveryPoint int64) error {
 	if err := l.logProducers.rebuild(l.segments, start, end, l.options.Clean); err != nil {
 		return err
 	}
-	return l.done(start, end, recoveryPoint)
+	return l.recordOutcome(start, end, recoveryPoint)
 }
 
-// done performs the remaining steps of UnifiedLog: the first unstable offset,
-// the topic id.
-func (l *load) done(start, end, recoveryPoint int64) error {
+// recordOutcome stores the offsets and the producer state in the prediction. It also performs the last two steps of
+// UnifiedLog, either of which can still fail: finding the first unstable offset, and reading the topic id.
+func (l *load) recordOutcome(start, end, recoveryPoint int64) error {
 	l.prediction.LogStart = start
 	l.prediction.LogEnd = end
 	l.prediction.LastStable = end
@@ -172,7 +173,7 @@ func (l *load) done(start, end, recoveryPoint int64) error {
 	first = min(first, l.logProducers.unreplicated)
 	if first < math.MaxInt64 {
 		var err error
-		if l.prediction.LastStable, err = l.find(max(first, start), end); err != nil {
+		if l.prediction.LastStable, err = l.findBatch(max(first, start), end); err != nil {
 			return err
 		}
 	}
@@ -204,10 +205,10 @@ func (l *load) readTopicID() error {
 	return l.at(l.asStorage(thrownBy(err, path), path), f.name, -1)
 }
 
-// find makes the read with which a broker finds the first unstable offset
+// findBatch makes the read with which a broker finds the first unstable offset
 // (UnifiedLog.maybeConvertToOffsetMetadata). It returns the offset of the batch
 // that contains the offset, or of the next one.
-func (l *load) find(offset, end int64) (int64, error) {
+func (l *load) findBatch(offset, end int64) (int64, error) {
 	s := floor(l.segments, offset)
 	if l.options.Version.Before(2, 4) { // Log.updateFirstUnstableOffset reads only that segment
 		if s != nil {
@@ -256,6 +257,7 @@ func (l *load) last() *segment { return l.segments[len(l.segments)-1] }
 
 // retryAfterSplits repeats a step whenever a segment had to be split.
 func (l *load) retryAfterSplits(step func() error) error {
+	const mostSplits = 1000 // after that, the splitting is taken to be endless
 	for {
 		err := step()
 		var overflow errOverflow
@@ -263,7 +265,7 @@ func (l *load) retryAfterSplits(step func() error) error {
 			return err
 		}
 		l.splits++
-		if l.splits > 1000 {
+		if l.splits > mostSplits {
 			return errEndless
 		}
 		if err := l.split(overflow.segment); err != nil {

@@ -26,6 +26,12 @@ import (
 // f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
 // Its other arguments are the code, the file, what the broker does as a result, and the message.
 
+// These name the first argument of fit.report where it doesn't depend on a condition.
+const (
+	asError      = true
+	asUnverified = false
+)
+
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
 // wasUsedByBroker reports whether a broker has run on a log dir: it isn't just a place with copies
@@ -40,14 +46,14 @@ func (f *fit) formatted() {
 	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
 	switch b := &f.Broker; {
 	case !f.Listing.Meta().Absent():
-	case b.Mode == KRaft:
+	case b.Mode == KRaft: // without a configuration or signs of use, the directory may only hold copies
 		f.report(b.Config != nil || wasUsedByBroker(f.Listing), finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
-	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft):
-		f.report(true, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
+	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft): // another log dir suggests KRaft
+		f.report(asError, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
-		f.report(false, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
+		f.report(asUnverified, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.report(false, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties, which a KRaft broker needs to start (a ZooKeeper broker doesn't)", f.Path)
+		f.report(asUnverified, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties, which a KRaft broker needs to start (a ZooKeeper broker doesn't)", f.Path)
 	}
 }
 
@@ -64,9 +70,9 @@ func (f *fit) nodeID() {
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
+		f.report(asError, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
 	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
-		f.report(true, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
+		f.report(asError, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
 }
 
@@ -167,7 +173,10 @@ func (s *Setup) isMoreCommon(a, b string) bool {
 			first = id
 		}
 	}
-	return len(nodes[a]) > len(nodes[b]) || len(nodes[a]) == len(nodes[b]) && first == a
+	if len(nodes[a]) == len(nodes[b]) {
+		return first == a
+	}
+	return len(nodes[a]) > len(nodes[b])
 }
 
 // shareTopic reports whether two log dirs have the same id for their first common topic.
@@ -228,7 +237,7 @@ func (f *fit) missingDisk() {
 		for _, id := range f.Elsewhere() {
 			ids = append(ids, id.String())
 		}
-		f.report(true, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
+		f.report(asError, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"log.dirs has no disk with the directory.id %s, which holds %s", text.List(ids, "or"), text.Count(len(lost), "partition"))
 	}
 }
@@ -257,7 +266,7 @@ func (f *fit) lostID() {
 	for _, id := range f.Elsewhere() {
 		for topic, n := range f.Assigned() {
 			if f.Listing.Has(topic.Name, n) && slices.Contains(topic.Partitions[n].Directories, id) {
-				f.report(false, finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)
+				f.report(asUnverified, finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)
 				return
 			}
 		}
@@ -270,18 +279,21 @@ func (f *fit) wiped() {
 	if wasUsedByBroker(f.Listing) || hasTopics(f.Listing) {
 		return
 	}
-	here := f.Broker.partitionNames()
+	onBroker := f.Broker.partitionNames()
 	var lost []string
 	for topic, n := range f.Assigned() {
 		p, name := topic.Partitions[n], logdir.PartitionDir{Topic: topic.Name, Partition: n}.String()
+		if len(p.Replicas) != 1 || onBroker[name] {
+			continue
+		}
 		// Assigned also yields the broker's partitions for which the metadata names no log dir. Those can't have
 		// been here if this directory is only meant for the metadata log.
-		if len(p.Replicas) == 1 && !here[name] && (f.hasAssignedDir(p) || !f.OnlyMetadata()) {
+		if f.hasAssignedDir(p) || !f.OnlyMetadata() {
 			lost = append(lost, name)
 		}
 	}
 	if len(lost) > 0 {
-		f.report(true, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
+		f.report(asError, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"%s has no partitions, but had the only replica of %s, such as %s", f.Path, text.Count(len(lost), "partition"), lost[0])
 	}
 }

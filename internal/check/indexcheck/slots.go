@@ -173,7 +173,7 @@ func (s *slots) nextSlot() (int, bool) {
 // later one doesn't. For example, of the offsets 10, 90, 30, 40, the wrong one is 90. That third entry is looked
 // for only within 64 slots.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
-	counts := func(i int) bool {
+	isCompared := func(i int) bool {
 		if s.states[i] == unchecked {
 			return withoutLog
 		}
@@ -181,13 +181,13 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 	}
 	before := -1
 	for i := range s.states {
-		if !counts(i) {
+		if !isCompared(i) {
 			continue
 		}
 		if before >= 0 && conflict(before, i) {
 			culprit := i
 			next := i + 1
-			for next < min(len(s.states), i+64) && !counts(next) {
+			for next < min(len(s.states), i+64) && !isCompared(next) {
 				next++
 			}
 			earlierIsWeaker := s.states[before] == rightLater && s.states[i] == right
@@ -271,10 +271,14 @@ func (s *slots) at(code finding.Code, first, last int) finding.Finding {
 // first.
 func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []finding.Finding {
 	all := s.sizeFindings(end)
-	// A run is the latest series of faults with one code: the index of its finding in all, its last slot, and how
-	// many series the code has had. After finding.MostOfCode series, further faults are folded into the last finding.
-	type run struct{ at, last, runs int }
-	runs := map[finding.Code]*run{}
+	// Faults with one code form a series, and share a finding, if only wrong slots are between them. After
+	// finding.MostOfCode series, all further faults are folded into the last finding.
+	type series struct {
+		finding  int // the index in all of the finding for the latest series
+		lastSlot int // of that series
+		count    int // how many series the code has had
+	}
+	byCode := map[finding.Code]*series{}
 	staleFrom := -1
 	for i, x := range s.states {
 		if x == stale && staleFrom < 0 {
@@ -284,19 +288,20 @@ func (s *slots) report(end *End, describe func(f *finding.Finding, slot int)) []
 			continue
 		}
 		code := codes[s.Kind].faults[x]
-		r := runs[code]
+		r := byCode[code]
 		if r == nil {
-			r = &run{last: -2}
-			runs[code] = r
+			r = &series{}
+			byCode[code] = r
 		}
-		if r.runs > 0 && (s.allWrongBetween(r.last, i) || r.runs == finding.MostOfCode) {
-			all[r.at].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1) // extend the finding by this slot
-			r.last = i
+		continuesSeries := r.count > 0 && s.allWrongBetween(r.lastSlot, i)
+		if continuesSeries || r.count == finding.MostOfCode {
+			all[r.finding].Fold(1, int64(i), int64(i+1)*int64(s.Kind.EntrySize()), -1) // extend the finding by this slot
+			r.lastSlot = i
 			continue
 		}
 		f := s.at(code, i, i)
 		describe(&f, i)
-		r.at, r.last, r.runs = len(all), i, r.runs+1
+		*r = series{finding: len(all), lastSlot: i, count: r.count + 1}
 		all = append(all, f)
 	}
 	if staleFrom >= 0 {
@@ -329,7 +334,8 @@ func (s *slots) allWrongBetween(from, to int) bool {
 	return true
 }
 
-// sizeFindings reports faults in the size of the file.
+// sizeFindings reports faults in the size of the file. Zeros at the end are one fault, however many slots they fill,
+// so their finding has no Count.
 func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	l, width := &s.Layout, s.Kind.EntrySize()
 	if l.Remainder != 0 {

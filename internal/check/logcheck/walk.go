@@ -25,7 +25,7 @@ type Walk struct {
 
 	previous    int64 // the last offset so far, −1 before the first batch
 	before      Batch // the previous batch; its End is 0 if there is none
-	afterDamage bool  // the offset at which the next batch should begin is unknown
+	afterDamage bool  // damage or a batch with wrong offsets came last, so the next offset is unknown
 	skippedHead bool  // the walk begins inside the file, and has not seen a batch yet
 
 	gap       int64 // position of the batch before the first gap in the offsets, −1 if there is none
@@ -62,9 +62,10 @@ func (w *Walk) Batch(b *recordbatch.Batch, next *recordbatch.Item) *finding.Find
 		w.skippedHead, w.previous = false, b.Offset-1
 	}
 	first, last := w.offsetsOf(b, w.previous)
-	// Fewer records than offsets show compaction, except in a placeholder, the batch that a repair writes at the end of
-	// a lost range. A gap before a placeholder is expected.
-	if b.IsLegacy() || b.Count <= b.LastOffsetDelta && !evidence.IsPlaceholder(b) {
+	// A batch with fewer records than offsets was compacted. The exception is a placeholder, the batch that a repair
+	// writes at the end of a lost range.
+	compacted := !b.IsLegacy() && b.Count <= b.LastOffsetDelta && !evidence.IsPlaceholder(b)
+	if b.IsLegacy() || compacted {
 		w.gapsLegal = true
 	}
 	var f *finding.Finding
@@ -142,9 +143,12 @@ func (w *Walk) successor(b *recordbatch.Batch, next *recordbatch.Item) *recordba
 		return &next.Batch
 	}
 	for header, err := range recordbatch.Headers(w.log, w.size, b.EndPosition()) {
+		if err != nil {
+			return nil
+		}
 		// Only the header was read. If its offset overlaps b, it makes b look wrong, so verify its checksum
 		// first.
-		if err != nil || header.Offset <= b.LastOffset() && !w.isIntact(header) {
+		if header.Offset <= b.LastOffset() && !w.isIntact(header) {
 			return nil
 		}
 		return new(*header)

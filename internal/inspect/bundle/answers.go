@@ -14,11 +14,14 @@ import (
 )
 
 // A support bundle has no records, so its recipient can't repeat the checks. This file runs them while the
-// bundle is made, and stores their JSON output. b.names removes private text from that output.
+// bundle is made, and stores their JSON output. b.names removes private text from that output. b.lines begins a file in
+// the bundle, given its name and description. Its put method writes one JSON object as a line, and w.end closes it.
 
-// addCheckResults adds what sanity-check, recovery and status say about the target.
+// addCheckResults adds what sanity-check, recovery and status say about the target, which is a single File, a
+// Partition directory or a log dir (Dir).
 func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 	report, err := b.addFindings(ctx, t)
+	// report is the source of the output of status, and forecast of recovery. For a log dir they are the same.
 	forecast := report
 	if err == nil && t.Partition != nil {
 		// For a single partition, recovery assumes that the broker has crashed and status doesn't, so each
@@ -47,7 +50,8 @@ func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 		return err
 	}
 	l := b.lines(statusName, "whether the data is safe and the broker may start, for kafsck status")
-	screen := report.Screen(b.names, false)
+	const withCommands = false // the advice is stored without the commands that carry it out
+	screen := report.Screen(b.names, withCommands)
 	// Leave out the ids of the log dirs, which may be damaged. The bundle's meta.properties has the plausible ones.
 	screen.LogDirs = screen.LogDirs[:0]
 	screen.Each(l.put)

@@ -42,7 +42,7 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 	}
 	forms := []string{real, absolute, filepath.Clean(t.Path)}
 	if t.Dir == nil {
-		// The name of the file or partition itself is kept.
+		// The target is a file or a partition, not a log dir. Its own name is kept, so the base is its parent.
 		n.base = filepath.Join(t.Path, "..")
 		if clean := filepath.Clean(t.Path); clean == "." || clean == ".." || clean == string(filepath.Separator) {
 			n.base = filepath.Dir(absolute)
@@ -51,6 +51,7 @@ func newNamer(t *logdir.Target, redact bool) *namer {
 			forms[i] = filepath.Dir(forms[i])
 		}
 	}
+	// The longest form comes first, because it may contain a shorter one.
 	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) })
 	for _, f := range slices.Compact(forms) {
 		if f == "." || f == string(filepath.Separator) {
@@ -107,20 +108,21 @@ func (n *namer) Path(path string) string {
 	return strings.Join(parts, "/")
 }
 
-// Partition returns one element of a path as shown in the bundle.
+// Partition returns one element of a path as shown in the bundle, whether or not it names a partition. The names
+// that Kafka gives to its own files are kept.
 func (n *namer) Partition(name string) string {
 	if !n.redact || name == "." || logdir.ParseName(name).Kind != logdir.KindUnknown || name == logdir.RemoteIndexCacheDir {
 		return name
 	}
-	if shown, ok := n.partition(name); ok {
+	if shown, ok := n.knownPartition(name); ok {
 		return shown
 	}
 	return hashed("name", name)
 }
 
-// partition returns a name of the form topic-partition, with any suffix, as shown
-// in the bundle. ok is false if the topic is unknown.
-func (n *namer) partition(name string) (string, bool) {
+// knownPartition returns a name of the form topic-partition, with any suffix, as shown
+// in the bundle. ok is false if the topic is neither internal nor registered.
+func (n *namer) knownPartition(name string) (string, bool) {
 	dir, ok := logdir.ParsePartitionDir(name)
 	if !ok || !strings.HasPrefix(name, dir.Topic) {
 		return "", false
@@ -137,7 +139,9 @@ func (n *namer) partition(name string) (string, bool) {
 
 // Text returns a message of kafsck or Kafka as shown in the bundle.
 func (n *namer) Text(s string) string {
+	// Remove what the message quotes from a file, which could be anything.
 	s = withoutQuotations(s)
+	// Make paths relative. If base is /data, then /data/orders-0 becomes orders-0, and /data alone becomes a dot.
 	for _, parent := range n.parentPaths {
 		s = parent.ReplaceAllStringFunc(s, func(match string) string {
 			before := parent.FindStringSubmatch(match)[1]
@@ -159,10 +163,11 @@ func (n *namer) Text(s string) string {
 			if shown, ok := n.words[w[:end]]; ok {
 				return shown + w[end:]
 			}
-			if shown, ok := n.partition(w[:end]); ok {
+			if shown, ok := n.knownPartition(w[:end]); ok {
 				return shown + w[end:]
 			}
-			if end == 0 || w[end-1] != '.' && w[end-1] != '-' {
+			endsInPunctuation := strings.HasSuffix(w[:end], ".") || strings.HasSuffix(w[:end], "-")
+			if !endsInPunctuation {
 				return w
 			}
 		}

@@ -34,14 +34,17 @@ func (o *Options) bindTemplate(p *logdir.Partition) (t boundTemplate, err error)
 	t.key = o.templateText(o.ValueFormat, o.KeyText)
 	t.value = o.templateText(o.ValueFormat, o.ValueText)
 	t.headerValue = o.templateText(o.ValueFormat, StringText)
-	t.cutsHeaders = !o.Terminal && o.ValueFormat == ValueDecoded
-	t.raw = t.cutsHeaders && o.KeyText.verbatim && o.ValueText.verbatim
+	// The output only imitates kcat if it needs no escaping for a terminal, and the user hasn't asked for another
+	// form of the values than the decoded one.
+	likeKcat := !o.Terminal && o.ValueFormat == ValueDecoded
+	t.cutsHeaders = likeKcat
+	t.raw = likeKcat && o.KeyText.verbatim && o.ValueText.verbatim
 	t.parts, err = o.Template.partsFor(p, t.plain)
 	return t, err
 }
 
-// templateText returns the decoder for a token. Where Kafka's tool would replace invalid
-// UTF-8, a format string keeps the bytes.
+// templateText returns the decoder for a token such as %k. class is the decoder from a flag such as
+// --key-decoder-class. Where Kafka's tool would replace invalid UTF-8, a format string keeps the bytes.
 func (o *Options) templateText(format ValueFormat, class Decoder) Decoder {
 	if class.verbatim {
 		class = rawText
@@ -68,18 +71,20 @@ func (t *boundTemplate) separator() (text string, onlyValues bool) {
 // appendedValues is a short cut for exporting all values, which should cost little more than
 // copying the log. It returns false if the records of b must be rendered one by one.
 func (w *renderer) appendedValues(b *recordbatch.Batch) (done bool) {
-	if w.Format != Formatted || b.Size > pieceSize {
+	if w.Format != Formatted || b.Size > pieceSize { // pieceSize is how much text is buffered before it is passed on
 		return false
 	}
 	separator, onlyValues := w.template.separator()
 	inRange := b.BaseOffset() >= w.FromOffset && b.LastOffset() <= w.ToOffset && !w.byTime()
-	if onlyValues && inRange && w.Limit < 0 && w.selectsOnlyByRanges() {
+	unlimited := w.Limit < 0 // the dump doesn't stop after a number of records
+	if onlyValues && inRange && unlimited && w.selectsOnlyByRanges() {
 		w.out.text, done = b.AppendValues(w.out.text, separator)
 	}
 	return done
 }
 
-// formatted appends a record in the shape of the format string.
+// formatted appends a record in the shape of the format string. Each part is a literal text followed by a token.
+// A raw key or value is appended directly, unless it is longer than longValue and must be written in parts.
 func (w *recordWriter) formatted(dst []byte, r *recordbatch.Record, d decoded) []byte {
 	t := &w.template
 	for i := range t.parts {

@@ -4,8 +4,8 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Summary describes one file that was dumped. Unless the format is Overview, its figures
-// have only Bytes and Findings.
+// Summary describes one file that was dumped. Its Figures are statistics about the intact batches. Only the output
+// format Overview collects all of them; the others set just Bytes and Findings.
 type Summary struct {
 	File string
 	// Partition is the directory of a segment. It is empty for any other file, such as a
@@ -54,8 +54,12 @@ func Groups(files []Summary) (groups []Group) {
 func (r *run) newSummary(e *logdir.Entry) Summary {
 	s := Summary{File: e.Path, Figures: noFigures()}
 	isSegment := e.File.Kind == logdir.KindLog && e.File.HasOffset
-	// r.listed has the logs that a broker serves in the directory. It is nil for a file that was named.
-	isServed := r.listed == nil && e.File.Suffix == logdir.NoSuffix || r.listed[e.Name]
+	// r.listed has the logs that a broker serves in the directory. It is nil if the user named the file itself, which
+	// then counts as served unless it has a suffix such as .deleted.
+	isServed := r.listed[e.Name]
+	if r.listed == nil {
+		isServed = e.File.Suffix == logdir.NoSuffix
+	}
 	if isSegment && isServed {
 		s.Partition = e.Partition().Path
 		s.BaseOffset = e.File.BaseOffset

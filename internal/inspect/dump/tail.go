@@ -22,8 +22,8 @@ type place struct {
 // tailStart is where the last records begin in a log.
 type tailStart struct {
 	first place
-	// scanFrom is 0, or a position that the index confirms. No checksum covers a base offset,
-	// so a scan that began at the first record would print a damaged one without noticing.
+	// scanFrom is the position at which the dump begins to read: 0, or one that the index confirms. It may be before
+	// first, because no checksum covers a base offset, and only the earlier batches can show that it is damaged.
 	scanFrom int64
 }
 
@@ -86,7 +86,9 @@ func (s *tailSearch) inLog(e *logdir.Entry) (start *tailStart, err error) {
 	}
 	segment := e.Partition().SegmentOf(e)
 	w := window{log: ratelimit.Until(s.ctx, f), from: size}
+	// ToOffset is the highest offset to dump. step is how many offsets the next window goes back.
 	for offset, step := s.ToOffset, s.missing; w.from > 0; step = min(step, math.MaxInt64/2) * 2 {
+		// The window ends where the previous one began. It begins where the index leads for offset, or at 0.
 		w.to = w.from
 		w.from = segment.Position(f, w.to, offset)
 		found := int64(0)
