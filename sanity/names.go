@@ -53,12 +53,14 @@ func (p *partitionCheck) names() {
 	// Other has the files whose names are unknown here, or have no offset. RemoteID marks a file of tiered storage.
 	for i := range p.p.Other {
 		e := &p.p.Other[i]
-		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || e.File.HasOffset && !e.File.Kind.IsSegment()
+		hasOffsetButIsNoSegment := e.File.HasOffset && !e.File.Kind.IsSegment()
+		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || hasOffsetButIsNoSegment
 		if harmless || p.misnamedSnapshot(e) { // snapshotNames has reported a misnamed snapshot
 			continue
 		}
 		f := finding.At(finding.FileName, e.Path)
 		switch {
+		// A kind of file is Numbered if its name normally begins with an offset.
 		case !e.File.Kind.Numbered(), e.File.Kind == logdir.KindKRaftCheckpoint:
 			f.Message, f.Broker = "the file doesn't belong in this directory", "the broker ignores it"
 		case !e.File.HasOffset:
@@ -95,8 +97,9 @@ func (p *partitionCheck) names() {
 // isIndexOfLog reports whether path has the name of an index of one of the logs.
 func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
-	// Next returns the base offset of the first .log after an offset.
-	return name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix && p.p.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
+	isIndexName := name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix
+	// NextBaseOffset returns the base offset of the first .log after an offset.
+	return isIndexName && p.p.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
 }
 
 // directoryName reports a directory that ends in -delete, -future or -stray, or whose name is invalid.
@@ -105,10 +108,10 @@ func (p *partitionCheck) directoryName() {
 		return
 	}
 	d := p.p.Dir
-	switch reads := p.c.release; {
-	// reads is the Kafka release that the user named, which may be too old to know the directory's suffix.
-	case reads.refusesMarker(d.Marker):
-		p.report.add(reads.refusedName(p.p.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
+	// The Kafka release that the user named may be too old to know the directory's suffix (its Marker).
+	switch release := p.c.release; {
+	case release.refusesMarker(d.Marker):
+		p.report.add(release.refusedName(p.p.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
 	case d.Marker != logdir.NoMarker:
 		f := finding.At(finding.FileLeftover, p.p.Path)
 		switch d.Marker {
@@ -155,7 +158,8 @@ func leftover(s logdir.Suffix) (message, broker string) {
 	return "a leftover", "the broker ignores it"
 }
 
-// issue reports a problem of a listing that can't be ignored.
+// issue reports a directory entry that can't be read or isn't a regular file. An entry that has vanished is no fault
+// while a broker is running (live).
 func (r *report) issue(issue logdir.Issue, live bool) {
 	switch issue.Kind {
 	case logdir.Vanished:

@@ -18,10 +18,14 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 	shortest := copies[0]
 	longest := copies[len(copies)-1]
 	step := advice.MoveAway(shortest.Path).WithInstruction("move the shorter of the two copies out of its log dir")
+	foundOnlyOne := len(copies) == 1
 	switch {
-	case shortest == longest && r.Listing.Dir.Marker != logdir.NoMarker: // it is in the same log dir as its partition
+	case foundOnlyOne && r.Listing.Dir.Marker != logdir.NoMarker:
+		// This is a -future directory in the same log dir as the partition itself. duplicatesOf doesn't list the
+		// partition, because its name has no suffix.
 		step.Instruction = "move this second copy out of the log dir"
-	case shortest == longest: // the other copy wasn't selected
+	case foundOnlyOne:
+		// The other directory isn't among the selected paths, so the two log ends can't be compared.
 	case shortest.State.End == longest.State.End:
 		step.Why = fmt.Sprintf("both copies of %s end at offset %d", r.Listing.Dir, shortest.State.End)
 		step.Instruction = "move one of the two copies out of its log dir"
@@ -31,8 +35,8 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 	return step
 }
 
-// duplicatesOf returns a broker's directories for r's partition, the shortest first. Of two equally long ones,
-// the later path counts as the shorter.
+// duplicatesOf returns r and its broker's other directories for the same partition that have the same suffix, the
+// shortest log first. Of two equally long ones, the path that sorts later counts as the shorter.
 func (plan *Plan) duplicatesOf(r *replica) []*replica {
 	copies := []*replica{r}
 	for _, p := range plan.partitions {

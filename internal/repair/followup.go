@@ -16,8 +16,8 @@ import (
 // A Plan lists steps, which are changes to files. Applied is the result of carrying out a plan, and has the steps
 // that were taken. The journal applies changes so that they can be undone.
 
-// mostFollowUps limits those further rounds. A round shows something new only if it changed a
-// file, so more than one is rare.
+// mostFollowUps limits the further rounds of reading and repairing. A round can only reveal new damage if it has
+// changed a file, so more than one is rare.
 const mostFollowUps = 3
 
 // followUp takes further steps until a new plan has none. If that last plan still contains a step that was already
@@ -42,7 +42,7 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 				return err
 			}
 		}
-		if len(changes) == 0 || len(after.Steps) == 0 {
+		if len(changes) == 0 || len(after.Steps) == 0 { // nothing more can be done, or the limit is reached
 			a.setAsideInVain(planned)
 			return nil
 		}
@@ -68,9 +68,9 @@ func (plan *Plan) keepFollowUps(done []*Step) {
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *Step) bool { return s.partition == nil })
 }
 
-// mayFollowUp reports whether the steps of a partition are new, and correct whichever broker leads. A
-// plan of only the changed partitions doesn't know enough to move a replica away, or to change a
-// controller.
+// mayFollowUp reports whether a further round may take the steps of a partition. At least one of them must be new.
+// They must neither move a replica away nor change the metadata log, because such a round has only read the changed
+// partitions, and doesn't know enough about the cluster for that.
 func (p *partition) mayFollowUp(done []*Step) bool {
 	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.replaced })
 	if movesAway || p.Name.IsMetadata() {

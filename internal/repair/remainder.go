@@ -11,9 +11,9 @@ import (
 
 // If a repair moves a replica away, or lets startup truncate it, the broker fetches the records from the
 // leader again. This file estimates how many bytes that is, and whether the disk has room for them.
-// Such a replica is marked as refetched, and also as replaced if its whole directory goes. Reached is the log end
-// that it is known to have had, and endAfterStart the one that it has after startup. "The steps" are the changes that
-// the repair makes. They move the old files to the directory that the operator gives with --keep-in.
+//
+// Such a replica is marked as refetched, and also as replaced if its whole directory goes. "The steps" are the changes
+// that the repair makes. They move the old files to the directory that the operator gives with --keep-in.
 
 // Refetch is what a broker fetches into one log dir after startup. Until it is done, each of the
 // partitions has one copy less.
@@ -57,7 +57,8 @@ func (f *Refetch) Fit() Fit {
 	return Fits
 }
 
-// measureRefetches sets plan.Refetches, with one entry for each disk of a log dir to which a broker must fetch.
+// measureRefetches sets plan.Refetches. A log dir with refetched replicas gets one entry, or several if those replicas
+// are on different disks.
 func (plan *Plan) measureRefetches() {
 	for _, d := range plan.report.Dirs {
 		disks := &place.Meter{Space: plan.store.FS().Space}
@@ -89,6 +90,8 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 		for _, s := range r.Segments {
 			size += s.Size
 		}
+		// The broker fetches from its log end after startup up to the end that the replica once had (Reached). If the
+		// directory is moved away, it fetches the whole log, which counts as at least the size of the present files.
 		from := r.endAfterStart()
 		if r.replaced {
 			from = r.firstOffsetHad()
@@ -117,7 +120,7 @@ func (r *replica) firstOffsetHad() int64 {
 	return first
 }
 
-// estimateBytes returns the size of so many offsets, by the average size of an offset in these
+// estimateBytes returns the size of a number of offsets, based on the average size of an offset in these
 // segments. known is false if they have no intact batch.
 func estimateBytes(segments []inventory.Segment, offsets int64) (bytes int64, known bool) {
 	// A damaged segment may have bytes after its last intact batch, or lack some before it.

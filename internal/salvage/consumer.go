@@ -21,11 +21,11 @@ import (
 // Whether a consumer sees a transactional record depends on a commit or abort marker later in the log.
 // This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
 // If a marker may have been lost in one, the outcome of its transaction may be unknown.
-
-// The reading is a pass, as in a salvage: p.walk calls one function for each hole and another for each usable
-// batch, and reports the batches that it leaves out as Left events. The embedded isolation.Outcomes follows the
-// transactions. Add gives it the next batch, Stable returns the offset before the first open transaction, and
-// Hides reports whether a batch is a marker or aborted.
+//
+// A pass is one reading of a partition (its job), which may merge several replicas. p.walk calls one function for
+// each hole and another for each usable batch, and reports the batches that it leaves out as Left events. The embedded
+// isolation.Outcomes follows the transactions. Add gives it the next batch, Stable returns the offset before the first
+// open transaction, and Hides reports whether a batch is a marker or aborted.
 
 // Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
 // dump command use it.
@@ -86,24 +86,24 @@ var errDecided = errors.New("all outcomes are known")
 // transaction stops a consumer, and reads past last until all earlier transactions have ended.
 func (p *pass) consume(last int64) (*Consumer, error) {
 	defer p.close()
-	n := &Consumer{files: map[string][]offsets.Span{}}
+	consumer := &Consumer{files: map[string][]offsets.Span{}}
 	kept := map[*intact.Log][]offsets.Span{} // the byte positions of the valid batches
 	expected := int64(-1)                    // the next offset; −1 before the first batch
-	resumed := n.resume(p.job.Replicas[0].partition)
+	resumed := consumer.resume(p.job.Replicas[0].partition)
 	if p.job.replicaCount() == 1 { // no snapshot describes a merged log
-		n.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
+		consumer.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
 	}
 	p.report.tell = func(e Event) error {
 		// These are batches with valid checksums whose offsets don't fit, or with which a broker wouldn't load
 		// the log.
 		if l, ok := e.(*Left); ok && (l.Reason == OutOfPlace || l.Reason == Overlap || l.Reason == Refused) {
-			n.Misplaced = append(n.Misplaced, l)
+			consumer.Misplaced = append(consumer.Misplaced, l)
 		}
 		return nil
 	}
 	err := p.walk(func(h hole) {
 		// Lose marks the outcome of an open transaction as unknown if the function returns true.
-		n.Lose(h.First, func(t isolation.Open) bool {
+		consumer.Lose(h.First, func(t isolation.Open) bool {
 			// A transaction without records so far is only known from the snapshot at offset resumed. It was
 			// still open there, so it can't have ended in an earlier hole.
 			openBeforeHole := t.Records > 0 || h.Last >= resumed
@@ -111,20 +111,20 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		})
 		expected = h.Last + 1
 	}, func(c *intact.Entry) error {
-		if c.First > last && n.IsFinal(last) {
+		if c.First > last && consumer.IsFinal(last) {
 			return errDecided
 		}
-		// In two more cases a marker may have been missed, so the outcomes of all open transactions become
-		// unknown. First, c may be a damaged batch whose records merely parse (Unproved). Second, the walk may
-		// have left out a batch before c, which shows as a gap in the offsets for which no hole was reported. A
-		// gap before a marker that kafsck has made in place of a lost one (markerOf) doesn't count.
+		// A gap for which no hole was reported means that the walk has left out a batch before c. That doesn't hold
+		// if c is a marker that kafsck has made in place of a lost one (markerOf).
 		afterGap := expected >= 0 && c.First > expected
-		afterRefused := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
-		if c.Reliability() == intact.Unproved || afterRefused {
-			n.Lose(c.First, nil)
+		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
+		// An Unproved batch is damaged, and its records merely parse.
+		if c.Reliability() == intact.Unproved || afterLeftOut {
+			consumer.Lose(c.First, nil) // a marker may have been missed, so the outcomes of all open transactions are unknown
 		}
-		n.Add(&c.Batch)
+		consumer.Add(&c.Batch)
 		expected = c.Last + 1
+		// Note the bytes of the batch as valid, and join them with the previous range if the two are adjacent.
 		if all := kept[c.Log]; len(all) > 0 && all[len(all)-1].Last+1 == c.From {
 			all[len(all)-1].Last = c.To - 1
 		} else {
@@ -137,15 +137,15 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	}
 	p.report.flush()
 	for log, all := range kept {
-		path := filepath.Clean(log.Path) // the parts of a carved file share it
-		n.files[path] = append(n.files[path], all...)
+		path := filepath.Clean(log.Path) // several logs have the same path if they were found in one disk image
+		consumer.files[path] = append(consumer.files[path], all...)
 	}
-	for _, all := range n.files {
+	for _, all := range consumer.files {
 		slices.SortFunc(all, func(a, b offsets.Span) int { return cmp.Compare(a.First, b.First) })
 	}
-	n.First = p.job.LogStart
-	n.Last = n.Stable()
-	return n, nil
+	consumer.First = p.job.LogStart
+	consumer.Last = consumer.Stable()
+	return consumer, nil
 }
 
 // mayHaveEndedIn reports whether the marker of a transaction may have been in a hole, and no file shows
@@ -157,12 +157,13 @@ func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// That list lacks two cases: a transaction of which no record was seen, and batches that vanished without
-	// visible damage from a topic that isn't compacted. h.lost means that there are damaged bytes in the hole,
-	// or that a file is missing or ends too early. The tail is the endless hole after the last batch.
+	// That search doesn't cover batches that vanished without visible damage from a topic that isn't compacted.
+	// h.lost means that the damage is visible: the hole has damaged bytes, or a file is missing or ends too early.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
+	// It doesn't cover a transaction of which no record was seen either.
 	if t.Records == 0 {
-		return vanished || h.lost && !h.isTail()
+		lostBeforeLastBatch := h.lost && !h.isTail()
+		return vanished || lostBeforeLastBatch
 	}
 	// The witnesses are the files that have evidence of lost markers.
 	if w := p.job.witnesses; vanished && w != nil {

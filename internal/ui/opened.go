@@ -6,8 +6,10 @@ import (
 	"github.com/kafsck/kafsck/internal/store"
 )
 
-// Opened reports the paths that could not be opened, and the store's notes about the others.
+// Opened reports the outcome of opening the command's paths, which s holds. It prints an error for each path that
+// could not be opened, and the notes about the others.
 func (p *Printer) Opened(s *store.Store) {
+	// From now on, the printer shows a fault as "unsupported" if it may only be a format of a newer Kafka.
 	p.unsupported = s.MarkUnsupported
 	p.Failed(errors.Join(s.Failed()...))
 	if !p.Quiet {

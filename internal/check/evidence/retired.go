@@ -31,14 +31,16 @@ func (a *stateBuilder) retirement() finding.Severity {
 	// No record shows a retirement. But there may have been one before a metadata snapshot, which has only the
 	// resulting state. So the other evidence decides.
 	switch {
-	case !newest.hidesChangesSince(own), !d.knowsOtherPartitions():
-		return finding.Error // no snapshot can hide a retirement, or the broker never ran with this metadata
+	case !newest.hidesChangesSince(own):
+		return finding.Error // every change since the broker stopped has a record, so there was no retirement
+	case !d.knowsOtherPartitions():
+		return finding.Error // the broker never ran with this metadata
 	case own != nil && own.assigns(replica):
 		return finding.Info // the broker had the replica when it stopped, so it was retired since
-	case own != nil, !a.line(logdir.KindHighWatermarks, "").listed:
-		// The broker's own metadata doesn't assign the replica to it either, or its high watermark checkpoint has
-		// no entry for it. So the broker has never served it.
-		return finding.Error
+	case own != nil:
+		return finding.Error // the broker's own metadata doesn't assign the replica to it either
+	case !a.line(logdir.KindHighWatermarks, "").listed:
+		return finding.Error // the high watermark checkpoint has no entry for it, so the broker has never served it
 	case a.Topic != nil:
 		return finding.Info // the topic still exists, so other brokers have the partition
 	}
@@ -57,9 +59,10 @@ func (d *Dir) brokersCopy() *Cluster {
 	return nil
 }
 
-// hidesChangesSince reports whether c knows some changes since an older copy only from a snapshot
-// (c.Checkpoint), without their records. The same holds if c is summarised: it then comes from a file in which
-// another machine has written only the resulting state. older may be nil.
+// hidesChangesSince reports whether c lacks the records of some changes since an older copy, which may be nil. For
+// example, if the older copy ends at offset 100 and c's snapshot (c.Checkpoint) covers the offsets up to 150, c has
+// only the result of the records 101 to 150. A summarised copy has no records at all, because it comes from a file in
+// which another machine has written only the resulting state.
 func (c *Cluster) hidesChangesSince(older *Cluster) bool {
 	seen := int64(-1)
 	if older != nil {

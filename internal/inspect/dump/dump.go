@@ -29,7 +29,12 @@ type Output interface {
 	Flush()
 }
 
-// run is the state of one dump, which goes through log dirs, partitions and files in turn.
+// run is the state of one dump, which goes through log dirs, partitions and files in turn. The sink writes its output,
+// and rows has one summary for each dumped file.
+//
+// The Options are the flags. Their method searches reports whether records are chosen by their contents, and
+// filtersByRange whether they are chosen by offset, time or producer. onlyLogs is true for those and for all other
+// flags that only apply to records: Committed, Tail, and a format string (Formatted). A Limit of −1 means none.
 type run struct {
 	*Options
 	ctx   context.Context
@@ -72,14 +77,15 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 	if n := r.sink.unverified; n > 0 {
 		out.Note("note: the output has %s that may have been aborted, because the transaction marker may be lost. To see which records, use --format json", text.Count(n, "record"))
 	}
-	if r.selectsRecords() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
+	if r.explainsEmptyOutput() && r.sink.matches == 0 && !r.sink.failed && r.ended() == nil {
 		out.Note("no record matches")
 	}
 	return r.rows, r.ended()
 }
 
-// selectsRecords reports whether the flags may leave no record to print, which the output alone wouldn't show.
-func (r *run) selectsRecords() bool {
+// explainsEmptyOutput reports whether the dump must say so if no record matches. That is the case if the flags filter
+// the records, and the output alone wouldn't show that they are the reason.
+func (r *run) explainsEmptyOutput() bool {
 	switch {
 	case r.searches():
 		return true
@@ -121,7 +127,7 @@ func (r *run) dumpNamedFile(e *logdir.Entry) error {
 	}
 	switch hasBatches := e.File.Kind.HasBatches(); {
 	case hasBatches && r.Tail > 0:
-		r.lastRecords([]logdir.Entry{*e})
+		r.lastRecords([]logdir.Entry{*e}) // stores where the dump begins in r.tailStarts
 	case !hasBatches && r.Format == Formatted:
 		r.sink.out.Note("note: %s is left out, because a format string only prints records, and this file has none", e.Path)
 		return nil
@@ -166,7 +172,7 @@ func (r *run) partition(p *logdir.Partition) error {
 			}
 		}
 		if r.onlyLogs() {
-			if b := r.store.Bounds(v.Partition); b.Remote(r.FromOffset, r.ToOffset) {
+			if b := r.store.Bounds(v.Partition); b.Remote(r.FromOffset, r.ToOffset) { // some are in tiered storage
 				r.sink.out.Note("note: %s: %s", v.Path, b.RemoteNote())
 			}
 		}
@@ -208,8 +214,12 @@ var errUnknownKind = errors.New("unknown kind of file: a broker writes no file w
 func (r *run) file(e *logdir.Entry) error {
 	kind, open := e.File.Kind, e.Open
 	r.rows = append(r.rows, r.newSummary(e))
-	mayBeSilent := r.searches() && kind.HasBatches() || r.OnlyDamaged && !kind.HasBatches()
-	r.sink.begin(e, &r.rows[len(r.rows)-1], mayBeSilent)
+	// Some flags print nothing for a file, not even its title, unless something in it matches.
+	silentUnlessMatch := r.OnlyDamaged
+	if kind.HasBatches() {
+		silentUnlessMatch = r.searches()
+	}
+	r.sink.begin(e, &r.rows[len(r.rows)-1], silentUnlessMatch)
 	if kind == logdir.KindProducerSnapshot {
 		open = func() (*logdir.File, int64, error) { return e.OpenSnapshot(r.ctx) }
 	}

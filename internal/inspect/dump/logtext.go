@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file formats batches and records in the text format of kafka-dump-log.sh. For speed, it uses the type numbers,
+// a cached line with fixed labels in which only the changed digits are rewritten. Its text is that line, and
+// values[i].last is the index in it of the last digit of number i.
+
 func appendBool(dst []byte, label string, v bool) []byte {
 	dst = append(dst, label...)
 	return strconv.AppendBool(dst, v)
@@ -30,6 +34,7 @@ type batchTraits struct {
 }
 
 func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
+	// Attribute bits without a known meaning don't change the words.
 	if traits := (batchTraits{b.Attributes &^ b.Attributes.Unknown(), b.Magic}); l.line == nil || l.traits != traits {
 		if l.earlier == nil {
 			l.earlier = make(map[batchTraits]*numbers)
@@ -58,6 +63,7 @@ func (l *batchLine) append(dst []byte, b *recordbatch.Batch) []byte {
 	return append(dst, " isvalid: false\n"...)
 }
 
+// batchLabels returns the text before each number of a batch's line.
 func batchLabels(b *recordbatch.Batch) []string {
 	labels := []string{"offset: ", " position: "}
 	if !b.IsLegacy() {
@@ -72,17 +78,20 @@ func batchLabels(b *recordbatch.Batch) []string {
 	return append(labels, " "+b.TimestampType().String()+": ", " size: ", fmt.Sprintf(" magic: %d compresscodec: %s crc: ", b.Magic, b.Codec()))
 }
 
-// text appends the line of a record.
+// text appends the line of a record. d has its decoded key and value, if it is a record of one of Kafka's internal
+// topics or was decoded with a schema.
 func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Record, d decoded) []byte {
 	prefix := " "
 	if w.SkipRecordMetadata {
 		prefix = "| "
 	} else {
-		line := w.line(b.TimestampType())
+		line := w.line(b.TimestampType()) // ends with "headerKeys: ["
 		dst = line.append(dst, r.Offset, r.Timestamp, int64(r.KeySize()), int64(r.ValueSize()), int64(r.Sequence))
 		if r.Legacy {
 			// A message from before Kafka 0.11 has no sequence or headers, so cut the line after valueSize.
-			dst = dst[:len(dst)-len(line.text)+line.values[3].last+1]
+			const valueSize = 3 // its index among the numbers
+			lineStart := len(dst) - len(line.text)
+			dst = dst[:lineStart+line.values[valueSize].last+1]
 			dst = appendBool(dst, " isValid: ", r.Valid())
 			dst = appendInt(dst, " crc: ", int64(r.CRC))
 		} else {

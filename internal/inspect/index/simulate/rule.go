@@ -7,7 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// MaxIndexBytes is segment.index.bytes: Kafka's default.
+// MaxIndexBytes is Kafka's default for segment.index.bytes.
 const MaxIndexBytes = 10 << 20
 
 // Batch has the fields of a batch that the rules need.
@@ -21,8 +21,8 @@ type Batch struct {
 // Rule holds the settings of a broker, in bytes.
 type Rule struct {
 	Interval int64 `json:"interval"` // index.interval.bytes
-	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never
-	// rolled.
+	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never rolled. It is no Kafka offset: the type
+	// only makes −1 null in JSON.
 	SegmentBytes jsonvalue.Offset `json:"segmentBytes"`
 }
 
@@ -96,7 +96,7 @@ func (a *Appender) shouldRoll(b Batch) Roll {
 	case a.size > int64(a.rule.SegmentBytes)-b.Size:
 		return RolledBySize
 	case a.entries >= MaxIndexBytes/indexfile.OffsetEntrySize,
-		a.timeEntries >= MaxIndexBytes/indexfile.TimeEntrySize-1:
+		a.timeEntries >= MaxIndexBytes/indexfile.TimeEntrySize-1: // the last slot is kept for the entry at the roll
 		return RolledByIndex
 	case b.LastOffset-a.base > math.MaxInt32:
 		return RolledByOffset
