@@ -6,9 +6,11 @@ import (
 	"github.com/kafsck/kafsck/internal/ui/page"
 )
 
-// page declares the flags of a command that draws a segment into a file.
+// page declares --html and --force for a command that draws a segment on a web page. what is the beginning of the
+// help text of --html, and says what the page shows.
 func (f *flagSet) page(to *page.File, what string) {
-	f.path(&to.Path, "html", what+" on a web page, and write it to this new `FILE`", "html")
+	const extension = "html" // shells complete the files that have it
+	f.path(&to.Path, "html", what+" on a web page, and write it to this new `FILE`", extension)
 	f.bool(&to.Replace, "force", "with --html: replace an existing FILE")
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/repair"
 )
 
-// retyped returns those of the named flags that the user gave, so that a suggested command can
-// repeat them.
+// retyped returns flags with their values as the user typed them, so that a suggested command can repeat them. It
+// looks only at the flags with these names, and skips any that the user didn't give.
 func (f *flagSet) retyped(names ...string) (words advice.Command) {
 	f.set.Visit(func(flag *pflag.Flag) {
 		v, ok := flag.Value.(*flagValue)

@@ -36,14 +36,16 @@ func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 		// Before 2.0, the last entry's offset must be above the base offset. So a slot of zeros at the end fails
 		// the check.
 		last, err := x.Entry(n - 1)
-		failed = failed || err == nil && last.Offset <= s.base
+		if err == nil && last.Offset <= s.base {
+			failed = true
+		}
 	}
 	if failed {
 		s.failingIndexes = append(s.failingIndexes, x.File)
 	}
 }
 
-// loadTimes applies the release's load-time check to a .timeindex.
+// loadTimes applies the release's load-time check to a .timeindex. Releases before 0.10.1 have no time index.
 func (r *release) loadTimes(s *segmentCheck, x *indexfile.TimeReader) {
 	if r.loadsIndexes() && !r.before(0, 10, 1) && failsLoad(x.KafkaSanity(x.File)) {
 		s.failingIndexes = append(s.failingIndexes, x.File)
@@ -68,20 +70,23 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		}
 	}
 	env := s.partition.env
-	// recovered means that the failing check has no effect of its own. The broker is already running (live), or
-	// it recovers the segment anyway, as it does with the newest one after an unclean shutdown, or the directory
-	// ends in -delete or -stray (SetAside) and is never served.
 	isNewest := s.next < 0
-	recovered := env.live || isNewest && !env.closedCleanly || env.marker.SetAside()
+	recoveredAnyway := isNewest && !env.closedCleanly
+	// The failing check has no effect of its own if the broker is already running (live), if it recovers the segment
+	// anyway, or if the directory ends in -delete or -stray (SetAside) and is never served.
+	checkMatters := !env.live && !recoveredAnyway && !env.marker.SetAside()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated
-		// Preallocated zeros only matter if they make this index fail in a segment that isn't recovered anyway.
-		// Other findings only matter if they are errors.
-		harmless := padding && (recovered || !fails) || !padding && f.Severity < finding.Error
+		harmless := f.Severity < finding.Error
+		if padding { // preallocated zeros only do harm if they make this index fail a check that matters
+			harmless = !fails || !checkMatters
+		}
 		// Releases before 0.9 don't rebuild a failing index. Before 0.8.1, an index of a wrong size stops the
 		// broker even in a segment that it would recover.
-		preventsStartup := r.before(0, 9) && (!recovered || f.Code == finding.IndexSize && r.before(0, 8, 1))
+		sizeIsFatal := f.Code == finding.IndexSize && r.before(0, 8, 1)
+		isFatal := checkMatters || sizeIsFatal
+		preventsStartup := r.before(0, 9) && isFatal
 		if harmless || !slices.Contains(files, f.File) {
 			continue
 		}

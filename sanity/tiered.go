@@ -32,16 +32,19 @@ func (p *partitionCheck) tiered() {
 	}
 	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
 	// offset may be older than the epochs.
-	_, listed := p.p.Checkpointed(logdir.KindLogStarts)
+	_, checkpointed := p.p.Checkpointed(logdir.KindLogStarts)
+	logStartIsCurrent := checkpointed && p.env.closedCleanly
+	epochsDamaged := !epochs.OK() && !epochs.Absent()
+	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {
-	// config is the broker's server.properties, if it is known. Remote is the topic's remote.storage.enable.
-	case config != nil && config.LacksTiering() && (bounds.Tiered() || s.Config(p.p).Remote.Value):
+	// Remote is the topic's remote.storage.enable.
+	case tieringIsOff && (bounds.Tiered() || s.Config(p.p).Remote.Value):
 		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
 		f.Broker = "the broker moves the log start past the remote offsets"
-	case !bounds.Tiered(), !epochs.OK() && !epochs.Absent(): // nothing is remote, or the damaged file has its own finding
+	case !bounds.Tiered(), epochsDamaged: // nothing is remote, or the damaged file has its own finding
 		return
 	// There are no leader epochs, or the first one begins after the log start.
-	case len(entries) == 0, listed && p.env.closedCleanly && entries[0].StartOffset > bounds.LogStart:
+	case len(entries) == 0, logStartIsCurrent && entries[0].StartOffset > bounds.LogStart:
 		if len(entries) > 0 {
 			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
 		}

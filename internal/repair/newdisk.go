@@ -35,7 +35,7 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 			d.Choices = []advice.Step{startUnlisted}
 		}
 		d.recommend(advice.Unclassified, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
-		d.next.More = d.Choices[1:]
+		d.next.More = d.Choices[1:] // startUnlisted, if it was added, is printed below the recommended step
 	default:
 		plan.askNewBroker(d, dir)
 	}
@@ -58,8 +58,8 @@ func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	d.recommend(advice.Unclassified, step)
 }
 
-// mayBeOnlyController reports whether a node's role is unknown, and the answers of the cluster
-// suggest a controller: it is a voter, or it has no partition.
+// mayBeOnlyController reports whether a node's role is unknown, and the saved output of Kafka's tools suggests a
+// controller: the --leaders file gives it no partition or, without that file, the --quorum file lists it as a voter.
 func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
 	node, broker := dir.Evidence.Node(), &dir.Evidence.Broker
 	if broker.Mode != evidence.KRaft || broker.Config != nil || broker.Role == evidence.RoleBroker || dir.HasRecords() {
@@ -72,8 +72,8 @@ func (plan *Plan) mayBeOnlyController(dir *facts.LogDir) bool {
 	return plan.options.Quorum != nil && slices.ContainsFunc(plan.options.Quorum.Voters, isNode)
 }
 
-// statusWithConfig asks for the configuration of a log dir. If one was given, it is for other log
-// dirs, and the same command would only get the same answer.
+// statusWithConfig returns the step that runs status again with --config. If the user has already given a
+// configuration, it is for other log dirs. The step then says so and has no command, which would only repeat this run.
 func (plan *Plan) statusWithConfig(reason string) advice.Step {
 	if plan.store.ConfigPath() != "" {
 		return advice.Do(reason + "; the log.dirs of the one that you gave don't include this log dir")
@@ -88,7 +88,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.brief = "find out which partitions depend on this broker"
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
-		// The same question would only get the same answer.
+		// The user has already given --leaders, so asking for it again would change nothing.
 		d.Choices = nil
 		d.recommend(advice.Unclassified, startUnlisted)
 		return

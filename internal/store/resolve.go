@@ -87,9 +87,11 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 		l[0].values, l[0].complete = metadata.Configs[cluster.Resource{Type: "topic", Name: topic.Name}], metadata.Current()
 	}
 	brokers := *cmp.Or(loading, &metadata.Configs)
+	ofThisBroker := brokers[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
+	ofAllBrokers := brokers[cluster.Resource{Type: "broker"}]
 	return append(l,
-		layer{FromBroker, brokers[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}], true, node >= 0},
-		layer{FromCluster, brokers[cluster.Resource{Type: "broker"}], true, true})
+		layer{source: FromBroker, values: ofThisBroker, brokerKeys: true, complete: node >= 0},
+		layer{source: FromCluster, values: ofAllBrokers, brokerKeys: true, complete: true})
 }
 
 // staticLayers returns the settings that the broker of a log dir is started with.
@@ -110,7 +112,8 @@ func (s *Store) staticLayers(d *logdir.Dir) layers {
 	if *retention < 0 {
 		ms = -1
 	}
-	return layers{{FromFlag, map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}, true, true}, file}
+	ofFlag := map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}
+	return layers{{source: FromFlag, values: ofFlag, brokerKeys: true, complete: true}, file}
 }
 
 // resolver looks up settings, and keeps the values that it can't parse.

@@ -13,6 +13,9 @@ import (
 
 // This file lists what broker startup would do to the files of a partition, for the text of kafsck recovery. A
 // startup.Decision is one action on one file. Its Reason is the code of a finding, or a key of recoveryReasons.
+//
+// A forecastView is the prediction for one partition, and a forecastSection is the text about it. The section is
+// quiet if no records are lost, and fails means that startup fails at this partition. all stands for the flag --all.
 
 // housekeeping are the reasons for changes that merely follow from the changes to the log.
 var housekeeping = []string{
@@ -93,7 +96,8 @@ func sameStep(d, next *startup.Decision, all bool) bool {
 }
 
 // decisionText describes what happens to a file, or to several files that begin with this one. With all, it
-// adds the broker's exception.
+// always adds the details in d.Text, such as the broker's exception. Otherwise it leaves them out if the reason is
+// shown as the code of a finding.
 func (f forecastView) decisionText(d *startup.Decision, files int, all bool) string {
 	line := filepath.Base(d.File)
 	switch {
@@ -115,7 +119,7 @@ func (f forecastView) decisionText(d *startup.Decision, files int, all bool) str
 	}
 	inHeadline := d.Lost == f.Lost && f.headlineHasLoss()
 	switch {
-	case inHeadline:
+	case inHeadline: // the first line of the section has already described this loss
 	case d.Lost.Batches > 0:
 		line += "; this loses " + text.Count(d.Lost.Records, "record") + lossOffsets(d.Lost.FirstOffset, d.Lost.LastOffset)
 	case d.Lost.Any():

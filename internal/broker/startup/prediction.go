@@ -45,7 +45,7 @@ type Options struct {
 // Action is what a broker does with a file.
 type Action string
 
-// The actions, in rising order of their effect on a segment.
+// The actions.
 const (
 	Keep         Action = "keep"          // left unchanged
 	Recover      Action = "recover"       // scanned to its end, and its indexes are rebuilt
@@ -59,6 +59,8 @@ const (
 	Rewrite      Action = "rewrite"       // a snapshot is written again, or a checkpoint loses entries
 )
 
+// rank orders the actions by their effect on a segment. If several apply to a log, the highest one is reported.
+// Rewrite never applies to a log.
 func (a Action) rank() int {
 	return slices.Index([]Action{Keep, Recover, RebuildIndex, Rename, Split, Truncate, Empty, Remove, Delete}, a)
 }
@@ -181,7 +183,7 @@ type Prediction struct {
 	Removed, Added []string
 }
 
-// The reasons that aren't codes of findings.
+// The reasons that this package gives for a Decision. A few of them, such as file-leftover, are also codes of findings.
 const (
 	reasonLeftover   = "file-leftover"
 	reasonOrphan     = "file-orphan"
@@ -251,7 +253,8 @@ func predict(ctx context.Context, v *logdir.View, o Options) (*Prediction, error
 	if o.replay {
 		l.dir.forgetSnapshots() // all producer snapshots above the first segment
 	}
-	err := l.at(l.run(), "", -1) // turns the broker's exception into a *Failure
+	// l.run is the simulated startup. l.at turns its exception into a *Failure, here without a file or a position.
+	err := l.at(l.run(), "", -1)
 	if err != nil && !errors.As(err, &l.prediction.Failure) {
 		return nil, err
 	}

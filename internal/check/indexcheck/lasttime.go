@@ -67,10 +67,10 @@ func MissingTimesSeverity(use Use, hasOffsetIndex bool) finding.Severity {
 
 // lastTimeSeverity returns the severity for a .timeindex that lacks the largest timestamp.
 //
-// For a copied segment, the .index shows whether the entry was due. A broker writes entries of
-// both kinds together, so indexedLater, an entry of the .index at or after the first batch whose
-// timestamp is missing, proves that the file was cut. looksClosed means that both files are
-// trimmed to their entries. That is no proof, because a copy may have dropped the zeros.
+// A Copied segment may have been active, so that the entry wasn't due yet. indexedLater means that the .index has an
+// entry at or after the first batch whose timestamp is missing. That proves that the .timeindex was cut, because a
+// broker writes entries of both kinds together. looksClosed means that both files are trimmed to their entries.
+// That is no proof, because a copy may have dropped the zeros.
 func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity {
 	switch {
 	case use == Trusted, use == Copied && indexedLater:
@@ -98,7 +98,8 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 		return nil
 	}
 	// Unindexed is one past the log position of the last .index entry. x.due is the position of the first batch
-	// with a larger timestamp than the .timeindex has.
+	// with a larger timestamp than the .timeindex has. An .index without entries gives 1, which must not count as an
+	// entry at position 0.
 	indexedLater := x.logEnd.Unindexed > max(x.due, 1)
 	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)

@@ -51,7 +51,9 @@ func (s *series) add(value, usualStep int64) {
 // credible reports whether a broker could have written the values: they never fall, and the last
 // step is either of a usual size or comparable to many earlier ones.
 func (s *series) credible() bool {
-	return !s.falls && (!s.endsWide || s.wide > habitSteps && s.step/4 <= s.widest)
+	wideByHabit := s.wide > habitSteps && s.step/4 <= s.widest
+	lastStepFits := !s.endsWide || wideByHabit
+	return !s.falls && lastStepFits
 }
 
 // offsetSeries follows the entries of an .index.
@@ -83,11 +85,12 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 	// The Screen compares single entries with the batch headers of the log.
 	screen := Screen{Log: log, LogSize: end, Next: -1}
 	// inLog means that some entry points into the remaining log, and matches means that such an entry fits its
-	// batch. The index is accepted if no entry points into the log, or if one of them fits.
+	// batch.
 	inLog, matches := false, false
 	for e, err := range r.Entries() {
 		// An entry contradicts itself if its position is past the end, but its offset is in the log.
-		if err != nil || int64(e.Position) >= end && e.Offset < next {
+		contradicts := int64(e.Position) >= end && e.Offset < next
+		if err != nil || contradicts {
 			return 0, false
 		}
 		all.add(e.RelativeOffset, e.Position)
@@ -104,7 +107,8 @@ func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (of
 			inLog, matches = true, screen.batchFits(int64(e.Position), next-1, func(*recordbatch.Batch) bool { return true })
 		}
 	}
-	return last.Offset, all.credible() && inLog == matches
+	mayBelongToLog := !inLog || matches
+	return last.Offset, all.credible() && mayBelongToLog
 }
 
 // LastTimedOffset returns the offset of the last entry of a trimmed .timeindex,

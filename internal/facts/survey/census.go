@@ -25,16 +25,16 @@ import (
 //
 // A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
 // of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
-// files show.
-// Its Node is the broker's id (−1 if unknown), Live means that the broker is running, and Broker.Has looks for a
-// partition in all available log dirs of that broker.
+// files show. Its Node is the broker's id (−1 if unknown), Live means that the broker is running, and Broker.Has
+// looks for a partition in all available log dirs of that broker.
 //
 // Store.IsTarget means that the user gave the log dir itself, and not just a partition in it. MayLead means that a
 // replica can be elected before it has caught up. Report.LeaveOpen records that a precondition of a safe startup
 // is unverified, and Report.Withdraw removes unverified findings that another source has ruled out.
 
-// isNewDisk reports whether a known, stopped broker has never run on a log dir, so that it has no
-// "history": no checkpoints that list its partitions.
+// isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
+// partitions. Usually the broker has never run on it. LogDir.New is stricter, and also requires that no other file
+// shows an earlier run.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
 	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
 	return ofStoppedBroker && !d.Evidence.HasHistory()
@@ -70,8 +70,8 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 		usable := !line.InSync(d.Evidence.Node()) && !g.lacksSettings(g.Leaders.Topics[dir.Topic], d)
 		electable := usable && g.MayLead(d, line)
 		mayLead := line.Leader == described.NoLeader || electable
-		// The argument false means that a -future directory doesn't count as having the partition.
-		if !mayLead || g.hasPartition(d, dir, false) || !g.Store.Filter().Match(dir) {
+		const countsFuture = false // a -future directory doesn't count as having the partition
+		if !mayLead || g.hasPartition(d, dir, countsFuture) || !g.Store.Filter().Match(dir) {
 			continue
 		}
 		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, State: new(evidence.PartitionState)})
@@ -122,7 +122,7 @@ func (c *Cluster) disksOf(d *facts.LogDir) []*facts.LogDir {
 	return slices.DeleteFunc(slices.Clone(c.Report.Dirs), ofOther)
 }
 
-// unusedDisk is what is known about a log dir on which no broker has left a list of its partitions.
+// unusedDisk is what is known about a new disk, as isNewDisk defines it.
 type unusedDisk struct {
 	// onlyMetadata means that the log dir is only for the KRaft metadata log. usedSibling means that the
 	// broker has run on another of its log dirs.
@@ -136,7 +136,7 @@ type unusedDisk struct {
 // census returns the source that shows which partitions belong in the log dir.
 func (u unusedDisk) census() facts.Census {
 	switch {
-	case u.onlyMetadata && u.usedSibling:
+	case u.onlyMetadata && u.usedSibling: // the partitions belong in the other log dirs, which have checkpoints
 		return facts.ByCheckpoints
 	case u.partitionsElsewhere, u.metadataSuffices: // checkBrokerPartitions asks for the other disks
 		return facts.ByMetadata
@@ -340,9 +340,9 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {
-		// The partition is offline, and this broker can be elected. The argument true assumes that the broker
-		// still knows its last broker epoch, as after a clean shutdown.
-		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, true)
+		const knowsBrokerEpoch = true // assume that the broker still knows its last one, as after a clean shutdown
+		// A partition waits for this broker if it is offline, and the broker can be elected.
+		waits := line.Leader == described.NoLeader && c.electionIn(line, d).MayLead(node, knowsBrokerEpoch)
 		if waits && !d.Evidence.Broker.Has(name.Topic, name.Partition) && !c.knowsEffectOfMissing(d, name) {
 			c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("%s waits for broker %d, but isn't among the partitions that were checked", name, node))
 			return

@@ -73,6 +73,7 @@ func lacksSummary(mode evidence.Mode, topicHasSummary, anyTopicHasSummary bool) 
 	return !topicHasSummary && !onlyRows
 }
 
+// lacksSettings applies lacksSummary to a topic of the output, for the cluster of a log dir.
 func (c *Cluster) lacksSettings(topic *described.Topic, d *facts.LogDir) bool {
 	return lacksSummary(d.Evidence.Broker.Mode, !topic.LacksSettings(), c.Leaders.HasSummaries)
 }
@@ -97,8 +98,10 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
-	// p.newest is the controller's state of the partition according to the newest source, or nil.
-	return p.unclean.isOn() || p.newest != nil && p.newest.Unclean
+	// p.newest is the controller's state of the partition according to the newest source, or nil. If that source is
+	// the output, its Unclean includes the result of mayBeOn.
+	mayBeOn := p.newest != nil && p.newest.Unclean
+	return p.unclean.isOn() || mayBeOn
 }
 
 // UncleanDespiteOutput reports whether unclean elections count as on because of a controller's

@@ -12,7 +12,12 @@ import (
 
 // A support bundle must not contain record data, but a damaged file may hold bytes of any other file. So
 // an index is only copied into the bundle if all its entries are plausible, and a producer snapshot only
-// if it is valid.
+// if it is valid. An item is a file to add, and it.shown is its name in the bundle. The spool collects the members
+// of the bundle.
+
+// leastText is a lower bound for four bytes of text that are read as a number. It is 0x20000000, because printable
+// characters begin at 0x20.
+const leastText = 1 << 29
 
 // errImplausible means that a file isn't copied, because it may contain data of another
 // file.
@@ -49,11 +54,13 @@ func (b *builder) usedBytes(it *item, r io.ReaderAt, size int64) (used int64, er
 	base := max(it.entry.File.BaseOffset, 0)
 	switch it.entry.File.Kind {
 	case logdir.KindOffsetIndex:
-		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], 1<<29)
+		limit := max(b.logSizes[logdir.SiblingPath(it.entry.Path, logdir.KindLog)], leastText)
 		x := indexfile.NewOffsetReader(r, size, base)
 		return plausibleBytes(&x.Reader, func(e *indexfile.OffsetEntry) bool {
 			relative := e.Offset - base
-			return e.Position >= 0 && int64(e.Position) <= limit && relative >= 0 && (relative < 1<<29 || e.Position < 1<<29)
+			// A large segment has real numbers above leastText, so an entry only counts as text if both are that large.
+			looksLikeText := relative >= leastText && e.Position >= leastText
+			return e.Position >= 0 && int64(e.Position) <= limit && relative >= 0 && !looksLikeText
 		})
 	case logdir.KindTimeIndex:
 		x := indexfile.NewTimeReader(r, size, base)

@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
+// A run is one execution of dump. It writes through r.sink, and r.rows has a summary for each file that it has begun
+// to dump. "Kafka's tool" is kafka-dump-log.sh, whose text output dump reproduces.
+
 // indexChecks compares the indexes of a partition with their logs. An .index is dumped before
 // its log, but its check waits until the log is dumped, so that the log is read only once.
 type indexChecks struct {
@@ -64,7 +67,8 @@ func (r *run) checkWaitingIndex(dumped *logdir.Entry) error {
 		return nil
 	}
 	r.indexChecks.waiting = nil
-	r.sink.begin(index, &r.rows[r.indexChecks.row], false)
+	const isSearch = false
+	r.sink.begin(index, &r.rows[r.indexChecks.row], isSearch) // so that the faults count in the summary of the index
 	return r.checkIndexNow(index)
 }
 
@@ -79,7 +83,7 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	if !alreadyChecked {
 		check := sanity.CheckSegment
 		if checks.view != nil && e.File.Suffix == logdir.NoSuffix {
-			check = sanity.CheckWholeSegment
+			check = sanity.CheckWholeSegment // it also reports the indexes that are missing
 		}
 		x, err := check(r.ctx, r.store, p, &segment, r.Workers)
 		if err != nil {
@@ -89,11 +93,16 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 		checks.log, checks.findings, checks.damage = segment.Log, x.Findings, x.Damage
 		checks.mixesConventions = x.Offsets != nil && x.Offsets.Convention.Reverts
 	}
-	// Notes are left out, except the one about untrimmed zeros, which Kafka's tool may take for an entry.
+	// Findings of severity Info are left out, except the one about untrimmed zeros, which Kafka's tool may take for
+	// an entry.
 	faults := slices.DeleteFunc(slices.Clone(checks.findings), func(f finding.Finding) bool {
-		return f.File != e.Path || f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
+		if f.File != e.Path {
+			return true
+		}
+		return f.Severity == finding.Info && !isUntrimmed(&f, p, &segment)
 	})
 	r.sink.faults(faults)
+	// The dump of a log reports its damage. If the log isn't dumped, --verify-index-only reports that damage here.
 	logIsDumped := checks.view != nil || r.store.IsNamed(segment.Log)
 	if r.VerifyIndexOnly && !logIsDumped {
 		for i := range checks.damage {
@@ -103,6 +112,8 @@ func (r *run) checkIndexNow(e *logdir.Entry) error {
 	}
 	logIsDamaged := slices.ContainsFunc(checks.damage, func(f finding.Finding) bool { return f.Severity == finding.Error })
 	hasOddEntry := checks.mixesConventions && e.File.Kind == logdir.KindOffsetIndex
+	// Text output also shows what Kafka's tool says about the index. sameDamage and falseAlarm are the notes that
+	// introduce its report.
 	switch {
 	case r.Format != Text:
 	case len(faults) > 0, logIsDamaged:

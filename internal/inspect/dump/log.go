@@ -28,11 +28,11 @@ type logDump struct {
 	plainJSON bool
 
 	decoding
-	consumer *consumer  // nil unless only its records are dumped
+	consumer *consumer  // with --committed, it knows what a read_committed consumer gets; otherwise nil
 	start    *tailStart // nil unless Tail begins within the log
 
-	left   int64 // what is left of Limit
-	damage *logDamage
+	left   int64      // what is left of Limit
+	damage *logDamage // finds the faults of the batches
 }
 
 // A log is dumped in a pipeline. One goroutine scans it in chunks of batches, and splits each chunk into
@@ -109,7 +109,7 @@ func (r *run) newLogDump(e *logdir.Entry) (d *logDump, err error) {
 	}
 	if e.File.Kind == logdir.KindLog {
 		d.base, d.consumer = e.File.BaseOffset, r.consumer
-		d.consumer.In(e.Path)
+		d.consumer.In(e.Path) // tells the consumer from which file the next batches come
 	}
 	d.plainJSON = r.PrintData && r.ValueFormat == ValueDecoded && d.consumer == nil
 	switch r.Format {
@@ -146,12 +146,13 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 	if r.Format == Text {
 		r.sink.title("%s\n", heading)
 	}
-	from, end := d.seek(e, f, size), size
+	from := d.seek(e, f, size) // skips the part of the log before the first wanted offset or time
+	end := size
 	if d.MaxBytes >= 0 {
 		end = min(end, d.MaxBytes)
 	}
 	if size == 0 {
-		r.noteGapsAround(e, d.base)
+		r.noteGapsAround(e, d.base) // remembers the offsets that are missing before and after this log
 	}
 	if from >= end {
 		return nil
@@ -178,7 +179,7 @@ func (r *run) log(e *logdir.Entry, f io.ReaderAt, size int64) error {
 // run dumps the chunks between two positions of a log of size bytes.
 func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error], from, end, size int64) error {
 	workers := max(d.Workers, 1)
-	if d.Limit >= 0 || end-from < smallLog {
+	if d.Limit >= 0 || end-from < smallLog { // with a limit, the batches must count d.left down in order
 		workers = 1
 	}
 	renderers := make([]renderer, workers)
@@ -202,7 +203,7 @@ func (d *logDump) run(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, 
 			return nil
 		}
 	}
-	return d.damage.writeKafkaReport(ctx)
+	return d.damage.writeKafkaReport(ctx) // what Kafka's tool says about the damage
 }
 
 func (d *logDump) reachedLimit() bool { return d.Limit >= 0 && d.left <= 0 }
@@ -254,7 +255,7 @@ func (s *sharedChunk) isAfter(offset int64) bool {
 // units splits a chunk into units of work.
 func (d *logDump) units(s *sharedChunk, yield func(work, error) bool) bool {
 	defer s.release()
-	s.users.Store(1)
+	s.users.Store(1) // this function is a user too, so that the chunk isn't released before its last unit exists
 	items := s.chunk.Items
 	for from := 0; from < len(items); {
 		to, size := from, int64(0)

@@ -10,6 +10,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file writes batches and records as JSON lines for dump. A recordWriter has the options of the dump, and
+// fileJSON is the path of the log as a JSON string. A decoded value has a record's content in the format of an
+// internal topic or of a schema, and is zero if the record wasn't decoded.
+//
+// w.content appends a key or a value. Its arguments are the JSON text before the field, the bytes, whether to show
+// them instead of null, their format, and the text before a second field that only appears with base64.
+
 // AppendBatch appends the object of a batch in file, with a newline. The first offset and
 // the count come from in, because the header of a legacy wrapper doesn't have them.
 func AppendBatch(dst []byte, file string, b *recordbatch.Batch, in recordbatch.Inspection) []byte {
@@ -64,7 +71,7 @@ func (w *recordWriter) json(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 			`,"offset":`, `,"timestamp":`, `,"sequence":`, `,"keySize":`, `,"valueSize":`, `,"key":`)
 	}
 	dst = w.object.append(dst, b.Position, r.Offset, r.Timestamp, int64(r.Sequence), int64(r.KeySize()), int64(r.ValueSize()))
-	if w.plainJSON && d == (decoded{}) {
+	if w.plainJSON && d == (decoded{}) { // keys and values are printed as they are, without further fields
 		if with, ok := appendTextContents(dst, r); ok {
 			return with
 		}

@@ -34,12 +34,16 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 	p := policy{config: c, limits: retention.Limits{Ms: -1, Bytes: -1}}
 	own := func(s store.Setting[int64]) bool { return s.Known && s.Source == store.FromTopic }
 	ownRetention := own(c.RetentionMs) || own(c.RetentionBytes)
+	policyIsConfigured := c.Cleanup.Known && c.Cleanup.Source != store.FromDefault
+	hasBrokerSettings := c.BrokerKnown || c.RetentionMs.Source == store.FromConfig
 	switch {
-	case name.IsMetadata(): // retention never applies: the metadata log is trimmed after a metadata snapshot
+	case name.IsMetadata():
+		// The metadata log is trimmed after a metadata snapshot, and not by retention. So it gets a limit that never
+		// expires. With −1, the report would say that its data is kept forever.
 		p.delete = true
 		p.limits.Ms = math.MaxInt64
 		return p
-	case c.Cleaned && !(c.Cleanup.Known && c.Cleanup.Source != store.FromDefault):
+	case c.Cleaned && !policyIsConfigured:
 		// No setting names the policy, but the log cleaner has processed the log, so the topic is compacted.
 		p.compact = true
 		return p
@@ -48,7 +52,7 @@ func policyOf(name logdir.PartitionDir, c store.TopicConfig, zooKeeper bool) pol
 		// The topic has its own retention and shows no sign of compaction, so take the policy to be delete.
 		// This doesn't apply if kafsck has seen the broker's settings and still doesn't know the policy,
 		// because a value that kafsck can't resolve may be compact.
-	case zooKeeper && (c.BrokerKnown || c.RetentionMs.Source == store.FromConfig) && !strings.HasPrefix(name.Topic, "_"):
+	case zooKeeper && hasBrokerSettings && !strings.HasPrefix(name.Topic, "_"):
 		// The topic's settings are in ZooKeeper, so assume the broker's. That would be wrong for internal
 		// topics, whose names begin with "_", because they always have their own settings.
 		p.assumed = true

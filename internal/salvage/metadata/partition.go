@@ -50,8 +50,8 @@ func (p *Partition) LeaderReplica() *Replica {
 	return nil
 }
 
-// Truncated returns the replicas with more records than the leader, under an older
-// epoch. As followers they truncate their logs.
+// Truncated returns the replicas whose logs end after the leader's. Their last records are from an older leader
+// epoch, so they truncate their logs when they become followers.
 func (p *Partition) Truncated() []*Replica {
 	leader := p.LeaderReplica()
 	if leader == nil {
@@ -128,23 +128,25 @@ func correctedState(known *cluster.Partition, held []*Replica) *cluster.Partitio
 		held = slices.DeleteFunc(slices.Clone(held), func(r *Replica) bool { return !slices.Contains(known.Replicas, r.Node) })
 	}
 	candidates := electable(known)
-	all := completeReplicas(held)
-	allCandidatesGiven := !slices.ContainsFunc(candidates, func(node int32) bool {
+	complete := completeReplicas(held)
+	notGiven := func(node int32) bool {
 		return !slices.ContainsFunc(held, func(r *Replica) bool { return r.Node == node })
-	})
-	candidateLacksRecords := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(all, node) })
+	}
+	allCandidatesGiven := !slices.ContainsFunc(candidates, notGiven)
+	candidateLacksRecords := slices.ContainsFunc(candidates, func(node int32) bool { return !slices.Contains(complete, node) })
 	p := *known
 	switch {
 	case len(held) == 0:
 		return known
-	case copyIsStale || allCandidatesGiven && candidateLacksRecords:
-		p.ISR = all
-	case relocated(known, held):
+	case copyIsStale, allCandidatesGiven && candidateLacksRecords:
+		p.ISR = complete
+	case relocated(known, held): // the same replicas can lead, but the state needs their new directory ids
 		p.ISR = candidates
 	default:
 		return known
 	}
 	p.Replicas, p.Directories = slices.Clone(known.Replicas), slices.Clone(known.Directories)
+	// Assign the partition to every broker that has it, and record the log dir in which it was found.
 	for _, r := range held {
 		at := slices.Index(p.Replicas, r.Node)
 		switch {

@@ -17,15 +17,20 @@ const (
 // reading that much takes as long as a seek of a disk.
 const sparseScan = 1 << 20
 
+// fewBatches is the number of batches up to which a log is never rated EveryBatch.
+const fewBatches = 8
+
 func (s *Simulation) advice() Advice {
 	switch {
+	// EarlyRolls counts the segments that rolled because an index was full. MaxIndexBytes is Kafka's default for
+	// segment.index.bytes.
 	case s.EarlyRolls > 0 || s.LargestIndexBytes > MaxIndexBytes:
 		return IndexTooBig
 	case s.ScanBytesMean > sparseScan:
 		return TooSparse
 	case s.Entries == 0:
 		return NoEntries
-	case s.Batches > 8 && s.Entries*10 > s.Batches*9: // more than 90 % of the batches have an entry
+	case s.Batches > fewBatches && s.Entries*10 > s.Batches*9: // more than 90 % of the batches have an entry
 		return EveryBatch
 	}
 	return Balanced
