@@ -56,13 +56,17 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	// replay of the producers would differ from the check's, and there weren't too many producers to follow
 	// (crowded).
 	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
-	// The shortcut is also not taken for releases before 3.8, or for a metadata log without its fixed topic id.
-	if !sawEveryBatch || !plain || p.report.hasProblems() || o.Version.Before(3, 8) || p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID {
+	// Two more cases are left to the model. Releases before 3.8 have further ways to fail, such as a first unstable
+	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
+	oldRelease := o.Version.Before(3, 8)
+	lacksMetadataID := p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID
+	if !sawEveryBatch || !plain || p.report.hasProblems() || oldRelease || lacksMetadataID {
 		return false
 	}
 	// Recovery also fails if a log needs more entries than an index can hold. The .timeindex has the larger
 	// entries, so it holds fewer. A log needs at most one for each index interval, and for each batch.
-	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - 2
+	const margin = 2 // a .timeindex already counts as full while its last slot is free, so stay below that
+	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - margin
 	return !slices.ContainsFunc(p.p.Logs(), func(log logdir.Entry) bool { return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots })
 }
 

@@ -16,6 +16,10 @@ type Tools struct {
 	Local bool
 }
 
+// A Command is a list of shell words. Run begins one, Args adds plain arguments, Flag adds a flag with its value,
+// and With adds special words: a Placeholder that the operator fills in, or the operators Into (>), Pipe (|) and
+// "and" (&&).
+
 // LeadersFile is the name that advice gives to the saved output of DescribeTopics.
 const LeadersFile = "topics.txt"
 
@@ -55,10 +59,10 @@ func (t Tools) DescribeQuorum() Command {
 // RemoveController takes a voter out of a dynamic quorum.
 func (t Tools) RemoveController(node int32, directoryID Word) Command {
 	command := t.viaBroker("kafka-metadata-quorum.sh").Args("remove-controller").Flag("--controller-id", text.Int(node))
-	if directoryID.text == "" {
+	if isPlaceholder := directoryID.text == ""; isPlaceholder {
 		return command.Args("--controller-directory-id").With(directoryID)
 	}
-	return command.Flag("--controller-directory-id", directoryID.text) // an id may begin with a dash
+	return command.Flag("--controller-directory-id", directoryID.text) // unlike With, Flag allows for a leading dash
 }
 
 // AddController makes a running controller a voter. It must be run on that controller's machine,
@@ -90,8 +94,8 @@ func (t Tools) Configure(topic, setting string) Command {
 	return t.topicConfigs(topic).Args("--alter", "--add-config", setting)
 }
 
-// ElectUncleanly lets a replica lead that isn't in sync. caution is "", or a clause for the
-// reason of the step.
+// ElectUncleanly lets a replica lead that isn't in sync. caution is a warning to append to the instruction
+// for this command, or "" if there is none.
 func (t Tools) ElectUncleanly(topic string, partition int32) (command Command, caution string) {
 	if t.mayBeBefore(2, 4) {
 		caution = "; this release has unclean elections only as a setting of the topic, so turn it off again once there is a leader"

@@ -29,6 +29,7 @@ func (p *partition) planGhosts(r *replica) {
 	if first < 0 || r.rewrites || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
 		return
 	}
+	// A finding about a ghost names the snapshot that the broker would load.
 	name := filepath.Base(r.Findings[first].File)
 	i := slices.IndexFunc(r.Listing.Snapshots, func(e logdir.Entry) bool { return e.Name == name })
 	if i < 0 {
@@ -51,7 +52,7 @@ func (p *partition) planGhosts(r *replica) {
 			entries[i].CurrentTxnFirstOffset = -1
 		}
 	}
-	what := "close " + text.Count(len(ended), "finished transaction") + " in " + name
-	// This only adds a step to the plan, with the file's new content and with what as its description.
-	p.setFile(r, name, statefile.AppendProducerSnapshot(nil, entries), Rebuild, what)
+	description := "close " + text.Count(len(ended), "finished transaction") + " in " + name
+	// setFile writes nothing yet. It adds a step with the file's new content to the plan.
+	p.setFile(r, name, statefile.AppendProducerSnapshot(nil, entries), Rebuild, description)
 }

@@ -35,8 +35,8 @@ type audit struct {
 	coverage  Coverage
 }
 
-// audited returns the coverage of the files that list passes to an audit. A run without a scope
-// leaves nothing out.
+// audited creates an audit, lets the function list add files to it, and returns the resulting coverage. If the
+// command doesn't intend to read any segments, the coverage is empty.
 func (s *Store) audited(list func(*audit)) Coverage {
 	a := &audit{store: s, scope: &s.options.Scope, inventory: &s.inventory}
 	if a.scope.readsSegments() {
@@ -52,8 +52,8 @@ func (a *audit) addWithCause(path string, r Reading, cause string) {
 	if r.Weight() == Harmless || interrupted {
 		return
 	}
-	// Of the weights, only Unproven can fail the run. A command that writes a file for each log has nothing to do
-	// without one, and the user can accept a file with a baseline or --ignore.
+	// A file with the weight Unproven fails the run, with two exceptions. A missing log doesn't fail a command that
+	// writes a file for each log (scope.Writes). And the user can accept a file with a baseline or --ignore.
 	nothingToWrite := a.scope.Writes && (r == LogAbsent || r == NoLog)
 	fails := r.Weight() == Unproven && !nothingToWrite && !a.inventory.isAccepted(path)
 	a.coverage.tallies[r].add(Tally{Reading: r, Count: 1, First: path, Cause: cause, Fails: fails})
@@ -187,7 +187,8 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 // segment one by one (MayOutliveLog). Interrupted means that a .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
-	olderThanAllLogs := !named && base < p.NextBaseOffset(-1) // Next(-1) is the base offset of the first log
+	firstLogBase := p.NextBaseOffset(-1)
+	olderThanAllLogs := !named && base < firstLogBase
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.File.Kind,
 		offsets:       OffsetsOf(p, base),
@@ -218,10 +219,11 @@ func OffsetsOf(p *logdir.Partition, base int64) offsets.Span {
 	return offsets.Span{First: base, Last: offsets.All.Last}
 }
 
-// lacksIndex reports whether a log with batches has no .index, or no .timeindex although a
-// broker with such indexes has closed it.
+// lacksIndex reports whether a log with batches misses an index that it should have. It always needs a .index. It
+// only needs a .timeindex if its broker writes time indexes, and has closed the segment.
 func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
-	if segment.Index != nil && segment.TimeIndex != nil || segment.Log.File.Suffix == logdir.Swap {
+	hasBoth := segment.Index != nil && segment.TimeIndex != nil
+	if hasBoth || segment.Log.File.Suffix == logdir.Swap {
 		return false
 	}
 	if info, err := p.FS().Stat(segment.Log.Path); err != nil || info.Size() == 0 {

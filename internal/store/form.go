@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
-// form classifies a file outside the regular files of a partition, to decide whether kafsck should
+// form says what a file is that kafsck found outside the usual files of a partition, and so whether kafsck should
 // read it. People rename, copy and compress segment files, and other programs write files named *.log too, so
 // the name alone is often not enough.
 type form uint8
@@ -49,7 +49,7 @@ func (c clues) form() form {
 		return notKafkas // a broker's file, but not a segment in use
 	case c.name.Canonical && !c.compressed && c.name.RemoteID == "":
 		return plainSegment
-	case c.numbered != logdir.KindUnknown && kind == c.numbered:
+	case c.numbered != logdir.KindUnknown && kind == c.numbered: // such as "00000000000000000450 (1).log"
 		return formOfKind(kind) // the name is enough: if such a file holds text, it is a damaged segment
 	}
 	content := c.content()
@@ -63,7 +63,7 @@ func (c clues) form() form {
 		if kind.IsIndex() && c.besideLog() { // an empty index looks like text
 			return otherIndex
 		}
-	case c.numbered != logdir.KindUnknown:
+	case c.numbered != logdir.KindUnknown: // binary content under a name such as "00000000000000000450.index.old"
 		return formOfKind(c.numbered)
 	case namedByPerson, kind.IsIndex() && c.besideLog():
 		return formOfKind(kind)
@@ -111,7 +111,8 @@ func isBackupName(name string, names []string) bool {
 	if at == nil {
 		return false
 	}
-	original := name[:at[3]]
+	extensionEnd := at[3] // the end of the pattern's only group
+	original := name[:extensionEnd]
 	_, hasLog := slices.BinarySearch(names, logdir.Sibling(original, logdir.KindLog))
 	return hasLog && original != name && logdir.ParseName(original).Canonical
 }

@@ -3,7 +3,8 @@ package store
 // Reading says whether a run has read a file completely, and if not, why.
 type Reading uint8
 
-// The readings. Their rows in the table below describe them.
+// The readings. Their rows in the table below describe them. LogAbsent and IndexAlone both mean an index without
+// its .log. It is IndexAlone if a broker may have deleted the log, or if the command only lists a named index.
 const (
 	Whole Reading = iota
 	NotNeeded

@@ -39,19 +39,19 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 // with that controller's layer in place of the broker's. An "on" that comes from a controller's own layer is
 // preferred as the result, so that its Source shows this.
 func uncleanElection(ofBroker Setting[bool], brokerLayers, controllers layers) Setting[bool] {
-	at := slices.IndexFunc(brokerLayers, func(l layer) bool { return l.source == FromBroker })
+	brokersOwn := slices.IndexFunc(brokerLayers, func(l layer) bool { return l.source == FromBroker })
 	setting := ofBroker
 	for _, controller := range controllers {
-		asked := slices.Clone(brokerLayers)
-		asked[at] = controller
+		withController := slices.Clone(brokerLayers)
+		withController[brokersOwn] = controller
 		// The default is false, and the topic's key is the same as the node's.
-		theirs := resolve(&resolver{layers: asked}, false, boolean, uncleanKey, uncleanKey)
+		ofController := resolve(&resolver{layers: withController}, false, boolean, uncleanKey, uncleanKey)
 		switch {
-		case !theirs.Value:
-		case theirs.Source == FromController:
-			return theirs
-		default:
-			setting = theirs
+		case !ofController.Value: // off for this controller, which can't cancel an "on" from elsewhere
+		case ofController.Source == FromController:
+			return ofController
+		default: // on because of another layer, such as the topic's
+			setting = ofController
 		}
 	}
 	return setting

@@ -51,7 +51,9 @@ func (s *forecastSection) line(format string, args ...any) {
 // forecastView describes what broker startup would do to one partition. Lost is what startup removes, and
 // Missing counts the offsets that are lost already. PastEnd are batches that stay in the file after the log end
 // offset. After is what the broker does to the partition once it has loaded it, and Findings are further
-// reasons against startup.
+// reasons against startup. Forgotten are the producers that the broker forgets for lack of a snapshot, and
+// ExpiredEarly counts the records that retention has deleted too early. Decisions are the broker's actions on single
+// files, such as a truncation. Damage reports whether the partition is unavailable or lacks records after startup.
 type forecastView struct{ *facts.PartitionForecast }
 
 // harmless reports whether no records are lost, now or at startup.
@@ -66,6 +68,7 @@ func (f forecastView) fails() bool {
 	return stops || !f.Loads
 }
 
+// describe returns the text about one partition: a headline with the outcome, and then a row for each detail.
 func (r recoveryView) describe(f forecastView) forecastSection {
 	p := f.Prediction
 	s := forecastSection{quiet: f.harmless(), fails: f.fails(), stake: f.atStake()}
@@ -74,7 +77,8 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		name = p.Path // several brokers have the partition
 	}
 	s.name = text.Quote(name)
-	// The advice is about the cause, so the forecast must show it even if startup takes no notice of it.
+	// r.Cause is the problem on which the final advice is based. Its partition must show it, even if startup takes
+	// no notice of it.
 	if cause := r.Cause(); cause != nil && cause.Replica == f.Replica {
 		s.quiet = false
 		if !f.shows(cause.Finding) {
@@ -130,8 +134,10 @@ func (f forecastView) shows(x *finding.Finding) bool {
 	case x.Code == finding.PartitionDelete, x.Code == finding.PartitionStray:
 		return len(f.After) > 0
 	}
-	// A finding that only the simulation has made describes the loss that is shown anyway.
-	return f.Lost.Any() && !slices.Contains(f.Replica.Findings, x)
+	// If x comes from the simulated startup, and not from the check of the files, it describes the loss that is
+	// shown anyway.
+	fromSimulation := !slices.Contains(f.Replica.Findings, x)
+	return f.Lost.Any() && fromSimulation
 }
 
 // with returns a copy of the forecast that has one more finding.
@@ -148,6 +154,7 @@ func (f forecastView) failureText() string {
 		where += fmt.Sprintf(" at position %d", f.Failure.Position)
 	}
 	code := startup.Code(f.Failure.Reason)
+	// LoadFails is the generic code. Use a more specific one if the check has found a problem at the same place.
 	if problem := f.Replica.Problem(); code == finding.LoadFails && problem != nil && f.FailsAt(problem.Finding) {
 		code = problem.Code
 	}

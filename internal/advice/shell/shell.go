@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 )
 
+// plain has the characters that need no quotes.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=@%+,"
 
 // Word quotes s as one word of a command. On Windows the result is for cmd.exe and
@@ -21,6 +22,9 @@ func Word(s string) string {
 	return posixWord(s)
 }
 
+// posixWord leaves a plain word as it is, and puts printable text in single quotes. Anything else is written with
+// octal escapes that printf expands, so a<TAB>b becomes "$(printf 'a\011b')". A % is escaped too, because printf
+// would take it for a conversion.
 func posixWord(s string) string {
 	switch {
 	case s != "" && strings.Trim(s, plain) == "":
@@ -36,7 +40,8 @@ func posixWord(s string) string {
 			fmt.Fprintf(&b, `\%03o`, c)
 		}
 	}
-	if strings.HasSuffix(s, "\n") { // $(…) would remove the newline; not every shell supports the other form
+	// $(…) would remove a final newline. $'…' keeps it, but is only used here, because not every shell supports it.
+	if strings.HasSuffix(s, "\n") {
 		return "$'" + b.String() + "'"
 	}
 	return `"$(printf '` + b.String() + `')"`
@@ -67,8 +72,8 @@ func RemotePath(path string) string {
 	return b.String()
 }
 
-// PowerShellList quotes texts as one list for PowerShell, which also takes typographic single
-// quotes for quotes.
+// PowerShellList quotes texts as one list for PowerShell, which escapes a single quote by doubling it.
+// PowerShell treats typographic single quotes like ordinary ones, so they are doubled too.
 func PowerShellList(texts []string) string {
 	doubled := strings.NewReplacer("'", "''", "‘", "‘‘", "’", "’’", "‚", "‚‚", "‛", "‛‛")
 	quoted := make([]string, len(texts))

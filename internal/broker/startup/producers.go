@@ -32,9 +32,9 @@ type producers struct {
 	state     *producerstate.State
 	snapshots *snapshots
 	lastSnap  int64 // offset of the last snapshot loaded or taken
-	// unreplicated is the smallest first offset of the transactions whose
-	// markers are at or past the log end, which the high watermark never
-	// reaches.
+	// unreplicated is the smallest first offset of the transactions whose markers are at or past the log end, or
+	// math.MaxInt64. The high watermark never reaches such a marker, so the transaction still holds back the last
+	// stable offset.
 	unreplicated int64
 }
 
@@ -142,6 +142,7 @@ func (p *producers) truncateAndReload(logStart, logEnd int64) error {
 	if logEnd != p.state.EndOffset() {
 		return p.loadSnapshot(logStart)
 	}
+	// The state already ends where the log does, so nothing is loaded.
 	if p.state.EndOffset() < logStart {
 		p.state.SetEndOffset(logStart)
 	}
@@ -225,7 +226,8 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 			}
 			// Replay to the end of the file, or only up to the batch with the offset end.
 			to := s.log.size
-			if p.l.options.Version.Before(2, 8) || floor(segments, end) == s {
+			containsEnd := floor(segments, end) == s
+			if p.l.options.Version.Before(2, 8) || containsEnd { // older releases search every segment for end
 				position, found, err := s.translate(end)
 				if err != nil {
 					return err
@@ -247,8 +249,8 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 }
 
 // rebuildOld updates the state to the start of a segment that is going to be
-// recovered, in releases before 2.0 (Log.recoverSegment). That fails for a log
-// that starts after the segment.
+// recovered, in releases before 2.0 (Log.recoverSegment). base is the base offset of that segment. If the state
+// begins in a later segment, as it does when the log start offset is there, Kafka throws "inconsistent range".
 func (p *producers) rebuildOld(segments []*segment, logStart, base int64) error {
 	if err := p.truncateAndReload(logStart, base); err != nil {
 		return err
@@ -283,9 +285,9 @@ func (p *producers) replay(s *segment, offset, to, end int64) error {
 	before := p.state.EndOffset()
 	err = s.walk(from, to, func(h *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
 		if b.IsLegacy() || b.ProducerID < 0 {
-			return true, nil
+			return true, nil // the batch has no producer; true continues the walk
 		}
-		if b.IsControl() {
+		if b.IsControl() { // walk only reads headers, but the type of a marker is in its record
 			if err := h.Load(); err != nil {
 				return false, err
 			}

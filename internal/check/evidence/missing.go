@@ -90,7 +90,8 @@ func (a *stateBuilder) withoutLog(s *logdir.Segment, open *Missing, next int64, 
 	return open
 }
 
-// between adds the evidence of a gap between two logs to open, the missing range so far, which may be nil.
+// between adds the evidence of a gap between two logs to open, the missing range so far, which may be nil. g has
+// the segments before and after the gap, and the first offset that is absent.
 func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 	// There is no evidence if compaction explains the gap. A caveat says why the evidence doesn't prove a loss.
 	first, evidence, caveat := a.weigh(g, c)
@@ -110,8 +111,8 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 	return open
 }
 
-// gapAt returns a new gap that begins at offset next: in the log that ends
-// there too early, or in the one that should begin there.
+// gapAt returns a new missing range that begins at the offset next. If a log ends at next, and no segment was
+// rolled there, the range names the end of that log. Otherwise it names the log that should begin at next.
 func (a *stateBuilder) gapAt(next int64) *Missing {
 	m := &Missing{First: next, File: a.logAt(next), Position: -1}
 	if i := a.segmentFrom(next) - 1; i >= 0 && !a.rolledAt(next) {
@@ -161,19 +162,19 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 			m.File, m.Position = newest.Log.Path, a.Ends[newest.BaseOffset].Position
 		}
 	}
-	// later adds a file to the evidence if the log end offset that it implies is past the actual end.
-	later := func(file, says string, offset int64) {
+	// addIfPastEnd adds a file to the evidence if the log end offset that it implies is past the actual end.
+	addIfPastEnd := func(file, says string, offset int64) {
 		if offset > max(next, m.First) {
 			m.Evidence = append(m.Evidence, finding.Claim{File: file, Says: fmt.Sprintf(says, offset), LastOffset: offset - 1})
 		}
 	}
 	for i := range a.p.Snapshots {
 		s := &a.p.Snapshots[i]
-		later(s.Path, "it was written when the log had reached offset %d", s.File.BaseOffset)
+		addIfPastEnd(s.Path, "it was written when the log had reached offset %d", s.File.BaseOffset)
 	}
 	provedWithoutEpochs := m.Evidence != nil
 	for _, e := range a.Epochs {
-		later(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
+		addIfPastEnd(a.p.LeaderEpochs.Path, fmt.Sprintf("leader epoch %d begins at offset %%d", e.Epoch), e.StartOffset)
 	}
 	// checkpointed returns the checkpoint entries, such as the high watermark, that are past the end. caveat says
 	// why they don't prove a loss, for example because a follower may have truncated its log since.
@@ -195,10 +196,10 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 // batches that were never appended. A follower records the epochs of a fetch first. If its log
 // ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
-	watermark := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
+	watermarkEntry := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
 	// This needs a crash (no clean-shutdown marker), a log whose end is undamaged, an entry for the partition in
 	// the checkpoint of the high watermarks, and a topic that may be compacted.
-	crashed := !a.dir.Clean && !a.endsInDamage() && watermark.listed
+	crashed := !a.dir.Clean && !a.endsInDamage() && watermarkEntry.listed
 	return crashed && a.newest() != nil && a.dir.setup.Compaction(a.p).Policy != PolicyDelete
 }
 
@@ -228,20 +229,20 @@ func (a *stateBuilder) logStart() int64 {
 	return max(0, start)
 }
 
-// limitToEvidence limits m to the offsets that its evidence names, up to most, and reports whether
-// any remain.
-func (a *stateBuilder) limitToEvidence(m *Missing, most int64) bool {
+// limitToEvidence limits m to the offsets from the log start to the last one that its evidence names, but not past
+// maxOffset. It reports whether any remain.
+func (a *stateBuilder) limitToEvidence(m *Missing, maxOffset int64) bool {
 	m.First, m.Last = max(m.First, a.logStart()), -1
 	for _, c := range m.Evidence {
-		m.Last = max(m.Last, min(most, c.LastOffset))
+		m.Last = max(m.Last, min(maxOffset, c.LastOffset))
 	}
 	return m.First <= m.Last
 }
 
-// reportMissing ends a range at the last offset that its evidence names, but not after the offset most,
-// and reports the range unless it is empty. most is math.MaxInt64 at the end of the partition.
-func (a *stateBuilder) reportMissing(m *Missing, most int64) {
-	if !a.limitToEvidence(m, most) {
+// reportMissing ends a range at the last offset that its evidence names, and reports the range unless it is
+// empty. maxOffset is the offset before the next log, or math.MaxInt64 at the end of the partition.
+func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
+	if !a.limitToEvidence(m, maxOffset) {
 		return
 	}
 	a.Missing = append(a.Missing, *m)
@@ -267,7 +268,7 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
 	}
 	// Only the recovery point of a clean shutdown shows exactly where the log ended.
-	if most == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
+	if maxOffset == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
 	f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())
@@ -279,9 +280,9 @@ func (a *stateBuilder) reportMissing(m *Missing, most int64) {
 	case unreadable != "":
 		f.Message += fmt.Sprintf("; they may be in %s, which kafsck can't read", unreadable)
 		f.Broker = "kafsck can't tell whether they are lost"
-	case most < a.Start: // before the first log
+	case maxOffset < a.Start: // before the first log
 		f.Broker = followersDeleteToo
-	case most < math.MaxInt64: // between two logs
+	case maxOffset < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	}
 	a.Findings = append(a.Findings, f)

@@ -30,24 +30,32 @@ func (a *stateBuilder) findStartupAction() {
 	switch a.p.Dir.Marker {
 	case logdir.Stray:
 		a.reportStrayDir()
-		return
 	case logdir.Delete:
-		a.StartupAction = Delete
-		f := a.at(finding.PartitionDelete)
-		f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
-		a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere()
-		if a.Retired {
-			f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
+		a.reportDeleteDir()
+	default:
+		if why := a.strayReason(); why != "" {
+			a.reportBecomesStray(why)
+		} else {
+			a.reportMisnamed()
 		}
-		f.Broker = "the broker deletes the directory about a minute after the next startup"
-		a.Findings = append(a.Findings, f)
-		return
 	}
-	why := a.strayReason()
-	if why == "" {
-		a.misnamed()
-		return
+}
+
+// reportDeleteDir reports the records in a -delete directory, which the next startup removes.
+func (a *stateBuilder) reportDeleteDir() {
+	a.StartupAction = Delete
+	f := a.at(finding.PartitionDelete)
+	f.Message = fmt.Sprintf("the partition was deleted, but still holds the offsets %d to %d", a.Start, a.End-1)
+	a.Retired = a.Topic != nil && a.ID != statefile.ZeroUUID && a.servedElsewhere()
+	if a.Retired {
+		f.Severity, f.Message = finding.Info, fmt.Sprintf("the partition was moved, but still holds the offsets %d to %d", a.Start, a.End-1)
 	}
+	f.Broker = "the broker deletes the directory about a minute after the next startup"
+	a.Findings = append(a.Findings, f)
+}
+
+// reportBecomesStray reports a directory that the next startup will treat as a stray, for the reason why.
+func (a *stateBuilder) reportBecomesStray(why string) {
 	a.StartupAction = Stray
 	f := a.at(finding.PartitionStray)
 	f.Message = fmt.Sprintf("%s; it holds the offsets %d to %d", why, a.Start, a.End-1)
@@ -84,10 +92,12 @@ func (a *stateBuilder) servedElsewhere() bool {
 	return a.dir.Broker.Has(name.Topic, name.Partition) || len(a.dir.Copies(name.Topic, a.ID, name.Partition).Others) > 0
 }
 
-// misnamed reports a directory that has the id of another topic, such as a copy under
+// reportMisnamed reports a directory that has the id of another topic, such as a copy under
 // a wrong name (InconsistentTopicIdException in ReplicaManager.applyDelta).
-func (a *stateBuilder) misnamed() {
-	if a.Topic == nil || a.Topic.Name == a.p.Dir.Topic || a.dir.Live || a.dir.Meta == nil || a.p.Dir.Marker != logdir.NoMarker {
+func (a *stateBuilder) reportMisnamed() {
+	hasOtherTopicsID := a.Topic != nil && a.Topic.Name != a.p.Dir.Topic
+	hasMetaProperties := a.dir.Meta != nil
+	if !hasOtherTopicsID || a.dir.Live || !hasMetaProperties || a.p.Dir.Marker != logdir.NoMarker {
 		return
 	}
 	f := finding.At(finding.TopicIDMismatch, a.p.Metadata.Path)
@@ -140,9 +150,9 @@ func (d *Dir) knowsTopics() bool {
 		// leaves at the end of a .log, with no record after it (IntactOffset == LastOffset). That controller
 		// truncates the end and continues with what is before it, so this is the metadata that the cluster will
 		// have.
-		only := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
-		return only && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset && filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() &&
-			c.Damage[0].Code.IsTail()
+		ofOnlyController := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
+		return ofOnlyController && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset &&
+			filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() && c.Damage[0].Code.IsTail()
 	}
 	if d.emptiedVoter() {
 		return false
@@ -162,7 +172,8 @@ func (d *Dir) emptiedVoter() bool {
 	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
 	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
-	return mayHavePeers && c.Whole && !c.HasRun() && d.onlyOwnCopy()
+	isEmpty := c.Whole && !c.HasRun()
+	return mayHavePeers && isEmpty && d.onlyOwnCopy()
 }
 
 // onlyOwnCopy reports whether the newest metadata is the broker's own, and no other node has
@@ -170,7 +181,8 @@ func (d *Dir) emptiedVoter() bool {
 func (d *Dir) onlyOwnCopy() bool {
 	own := func(c *Cluster) bool { return c.NodeID != nil && *c.NodeID == d.Node() }
 	confirms := func(c *Cluster) bool {
-		return !own(c) && c.Whole && c.isAbout(d.Path, d.Meta) && !d.Cluster.NewerThan(c)
+		ofSameCluster := c.isAbout(d.Path, d.Meta)
+		return !own(c) && c.Whole && ofSameCluster && !d.Cluster.NewerThan(c)
 	}
 	return own(d.Cluster) && !slices.ContainsFunc(d.setup.Clusters, confirms)
 }

@@ -21,6 +21,9 @@ import (
 // summarises the segments. Future means a -future directory, the unfinished target of a move between log dirs.
 // Dir.Evidence is what the files of a log dir show, and Live means that its broker is running. p.unclean combines
 // what all sources say about unclean.leader.election.enable.
+//
+// Each node has its own copy of the metadata log. hasMetadataOf only asks whether that copy, or a digest's summary
+// of it, was given. knowsMetadataOf is stricter: it needs the copy itself, which must have lost nothing.
 
 // Leadership is what is known about who has a partition, and who may lead it.
 type Leadership struct {
@@ -39,13 +42,16 @@ type Leadership struct {
 	// Superseded means that the --leaders file has a later topic of this name.
 	Superseded bool
 
-	// assignedAt is the epoch and the offset at which the newest metadata ends.
+	// assignedAt is the epoch and the offset at which the newest copy of the metadata log ends. Assigned and
+	// Eligible come from that copy.
 	assignedAt  [2]int64
 	leaderEpoch int32 // −1 if unknown
-	// lastLeader is the broker that led last by that metadata, −1 if unknown, and ledEpoch its epoch.
+	// lastLeader is the partition's most recent leader in that copy, or −1 if unknown. ledEpoch is the leader epoch
+	// in which it led.
 	lastLeader, ledEpoch int32
 	unclean              uncleanSources
-	// newest is the controller's state by the newest source, which may still be stale; nil if unknown.
+	// newest is the partition's leader and ISR according to the newest source, which may still be stale. It is nil
+	// if they are unknown.
 	newest *election.State
 }
 
@@ -185,7 +191,9 @@ func (p *Partition) endOf(r *Replica) logEnd {
 }
 
 // mayBeUncleanLeader reports whether a replica may be in sync only because it was elected uncleanly,
-// and stopped before it began that epoch. It then never had the records that it lacks.
+// and stopped before it began that epoch. It then never had the records that it lacks. For example, the controller
+// has it as the only ISR member in epoch 5, but its undamaged log ends in epoch 4, at its high watermark of 80,
+// while another replica reached offset 100.
 func (e logEnd) mayBeUncleanLeader() bool {
 	yetToLead := e.eligibleReplicas == 1 && e.leaderEpoch > e.latestEpoch
 	showsNoLoss := !e.endLost && e.end > 0 && e.highWatermark == e.end

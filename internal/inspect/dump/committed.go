@@ -8,13 +8,14 @@ import (
 // consumer knows which batches of a partition a read_committed consumer receives.
 type consumer = salvage.Consumer
 
-// loadConsumer finds out what a read_committed consumer gets from a partition.
+// loadConsumer works out which batches a read_committed consumer gets from the partition v, and stores that in r,
+// so that dump --committed prints only those batches. It notes where the consumer skips batches or stops early.
 func (r *run) loadConsumer(v *logdir.View) error {
 	c, err := salvage.Consume(r.ctx, r.store, v, r.ToOffset)
 	if c == nil {
 		return err
 	}
-	r.reportError(err)
+	r.reportError(err)              // there is a result despite any error, so the dump continues
 	for _, l := range c.Misplaced { // intact batches that contradict the other batches
 		r.sink.out.Note("note: %s: positions %d to %d are left out: %s", l.File, l.Position, l.EndPosition, l.Message)
 	}
@@ -23,6 +24,6 @@ func (r *run) loadConsumer(v *logdir.View) error {
 	}
 	r.consumer = c
 	r.consumerPath = v.Path
-	r.served = servedNames(v)
-	return v.Unread()
+	r.served = servedNames(v) // the logs that a broker serves after its next startup
+	return v.Unread()         // the errors for files that couldn't be read
 }

@@ -19,7 +19,7 @@ type numbers struct {
 
 // number describes one number in the text.
 type number struct {
-	value int64
+	value int64 // the number that the cached text has
 	// The cached digits are right for count values from first on, except for the last digit. For
 	// 1234, first is 1230, count is 10 and lastDigit is '0'. For a negative number, count is 1.
 	first     int64
@@ -43,7 +43,8 @@ func (n *numbers) append(dst []byte, values ...int64) []byte {
 	line := dst[start:]
 	for i := n.writeLastDigits(line, values, 0); i < len(values); i = n.writeLastDigits(line, values, i+1) {
 		if v := &n.values[i]; values[i] < v.from || values[i] >= v.to {
-			// The numbers before this one are complete in the copy, but not in the text.
+			// The number's length changes, so the rest of the text is formatted again. The part before it is kept
+			// from dst, because only there are the last digits up to date.
 			kept := n.rewrite(i, values)
 			return append(dst[:start+kept], n.text[kept:]...)
 		}
@@ -66,7 +67,9 @@ func (n *numbers) writeLastDigits(line []byte, values []int64, i int) int {
 	return i
 }
 
-// change replaces a number by one of the same length, in the text and in its copy.
+// change replaces a number by one of the same length, both in the cached text and in line, its copy in the output.
+// It writes two digits at a time from the right, and stops when the remaining digits are equal: from 51239 to 51240,
+// it only writes "40".
 func (n *numbers) change(v *number, value int64, line []byte) {
 	text := n.text
 	for now, before, at := uint64(value), uint64(v.value), v.last; now != before; now, before, at = now/100, before/100, at-2 {
@@ -119,6 +122,7 @@ const lastGroup = math.MaxInt64 / 10 * 10
 // smallestOf has the smallest number of one digit, of two, and so on.
 var smallestOf = [...]int64{0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, lastGroup}
 
+// twoDigits has the texts "00" to "99", each with its first character in the low byte.
 var twoDigits = func() (all [100]uint16) {
 	for i := range uint16(len(all)) {
 		all[i] = '0' + i/10 | ('0'+i%10)<<8
@@ -126,21 +130,23 @@ var twoDigits = func() (all [100]uint16) {
 	return all
 }()
 
-// appendInt appends a label and a number. A line of a batch has a dozen, which take most
-// of its time with strconv.
+// appendInt appends a label and a number. The line for a batch has a dozen numbers, and with strconv they would take
+// most of the time for that line.
 func appendInt(dst []byte, label string, n int64) []byte {
 	return appendNumber(append(dst, label...), n)
 }
 
+// asciiZeros is eight times '0'. ORing it with the result of eightDigits turns the digits into characters.
 const asciiZeros = 0x3030303030303030
 
+// appendNumber appends n in decimal, eight digits at a time.
 func appendNumber(dst []byte, n int64) []byte {
 	switch u := uint64(n); {
 	case u < 10:
 		return append(dst, '0'+byte(u))
 	case u < 1e8:
 		digits := eightDigits(u)
-		zeros := bits.TrailingZeros64(digits) / 8
+		zeros := bits.TrailingZeros64(digits) / 8 // the number's leading zeros, which are the low bytes
 		return binary.LittleEndian.AppendUint64(dst, (digits|asciiZeros)>>(8*zeros))[:len(dst)+8-zeros]
 	case n > 0:
 		return binary.LittleEndian.AppendUint64(appendNumber(dst, int64(u/1e8)), eightDigits(u%1e8)|asciiZeros)
@@ -150,8 +156,9 @@ func appendNumber(dst []byte, n int64) []byte {
 	return strconv.AppendInt(dst, n, 10)
 }
 
-// eightDigits returns one digit of n < 1e8 in each byte, the first in the lowest. It
-// divides all parts of the word at once: by 10,000, by 100, by 10.
+// eightDigits returns one digit of n < 1e8 in each byte, the first in the lowest. It divides all parts of
+// the word at once, so 12345678 becomes 1234|5678, then 12|34|56|78, and then single digits. x*10486>>20 is x/100 for
+// x < 10,000, and x*103>>10 is x/10 for x < 100. The masks drop the bits that a shift moves in from the next part.
 func eightDigits(n uint64) uint64 {
 	fours := n/1e4 | n%1e4<<32
 	hundreds := fours * 10486 >> 20 & 0x7f_0000007f

@@ -12,14 +12,17 @@ import (
 // smallLog is the size up to which a search by time reads the whole log.
 const smallLog = 256 << 10
 
-// seek returns the position from which to scan a log. Indexes are only believed where
-// the log confirms them.
+// seek returns the byte position from which to scan a log, so that the dump skips the batches before FromOffset
+// and FromTime. An index may be damaged, so an entry is only used if the log confirms it. Segment.Position does
+// that for an offset and the .index, and returns 0 if it has no confirmed entry.
 func (d *logDump) seek(e *logdir.Entry, log io.ReaderAt, size int64) (position int64) {
 	if d.start != nil { // --tail has already found where the last records begin
 		return d.start.scanFrom
 	}
 	byTime := d.FromTime > 0 && size > smallLog
-	if e.File.Kind != logdir.KindLog || !byTime && d.FromOffset <= e.File.BaseOffset {
+	byOffset := d.FromOffset > e.File.BaseOffset
+	canSkip := byTime || byOffset
+	if e.File.Kind != logdir.KindLog || !canSkip {
 		return 0
 	}
 	segment := e.Partition().SegmentOf(e)
@@ -36,7 +39,8 @@ func seekTime(s *logdir.Segment, log io.ReaderAt, size, time int64) int64 {
 	entry := logdir.Parse(s.TimeIndex, func(r io.ReaderAt, size int64) (last indexfile.TimeEntry, _ error) {
 		index := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		for e, err := range index.EntriesBetween(0, index.Slots()) {
-			if err != nil || e.Timestamp >= time || e.Timestamp <= last.Timestamp || e.Offset < last.Offset {
+			outOfOrder := e.Timestamp <= last.Timestamp || e.Offset < last.Offset // damage, or preallocated zeros
+			if err != nil || e.Timestamp >= time || outOfOrder {
 				break
 			}
 			last = e

@@ -16,24 +16,27 @@ import (
 // stateFile dumps one of the small files that hold neither batches nor index entries.
 // Of these, Kafka's tool can only read .snapshot files.
 func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
-	content, sink := e.File.Kind.About().Content, &r.sink
-	err := content.Scan(f, size, func(entry any) error {
+	// parser reads this kind of file. Its field Entry is the "type" that the entries get in JSON.
+	parser := e.File.Kind.About().Content
+	sink := &r.sink
+	err := parser.Scan(f, size, func(entry any) error {
 		switch {
-		case r.Format == Overview, r.OnlyDamaged:
+		case r.Format == Overview, r.OnlyDamaged: // print no entries, but still scan the file for damage
 			return nil
 		case r.Format == JSON:
-			return sink.write(appendObject(nil, content.Entry, e.Path, entry))
+			return sink.write(appendObject(nil, parser.Entry, e.Path, entry))
 		}
 		if producer, ok := entry.(*statefile.ProducerEntry); ok {
 			return sink.write(appendProducer(nil, producer))
 		}
 		return sink.write(appendFields(nil, entry))
 	})
+	// Malformed content is printed as a finding, with the code that Fault chooses. A failed read is an error.
 	fault, ok := errors.AsType[*statefile.Error](err)
 	if !ok || errors.Is(err, statefile.ErrRead) {
 		return err
 	}
-	found := finding.At(content.Fault(err), e.Path)
+	found := finding.At(parser.Fault(err), e.Path)
 	found.Position, found.Message = fault.Position, err.Error()
 	return sink.finding(&found)
 }
@@ -93,7 +96,7 @@ func appendObject(dst []byte, kind, file string, value any) []byte {
 	dst = append(dst, `","file":`...)
 	dst = appendText(dst, file)
 	encoded, err := json.Marshal(value)
-	if err == nil && len(encoded) > 2 {
+	if hasFields := len(encoded) > len("{}"); err == nil && hasFields {
 		dst = append(dst, ',')
 		dst = append(dst, encoded[1:len(encoded)-1]...)
 	}

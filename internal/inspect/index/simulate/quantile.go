@@ -5,13 +5,15 @@ import (
 	"math/bits"
 )
 
-// quantiles counts values in buckets: one for each value below 2^17, and 65536 for
-// each further power of two. A bucket represents its largest value.
+// quantiles is a histogram that gives percentiles of many values without storing them all. Values below 2^17 are
+// counted exactly. Each further range between two powers of two (an octave) has 65536 buckets, and a bucket represents
+// its largest value. For example, 131072 and 131073 share a bucket, and both are reported as 131073.
 type quantiles struct {
-	small  []int64
+	small  []int64     // the count of each value below 2^17; negative values count as 0
 	octave [64][]int64 // the buckets for larger values, by the bit length of the value
 }
 
+// quantileBits is how many bits after a value's highest 1 bit select its bucket within the octave.
 const quantileBits = 16
 
 // add counts the value v, n times.
@@ -42,6 +44,7 @@ func (q *quantiles) at(p float64, total int64) int64 {
 		for i, n := range buckets {
 			if rank -= n; rank <= 0 {
 				shift := length - 1 - quantileBits
+				// The bucket's largest value has the leading 1 bit, then the bits of i, and then only 1 bits.
 				return (1<<quantileBits|int64(i))<<shift | (1<<shift - 1)
 			}
 		}
