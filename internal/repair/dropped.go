@@ -14,8 +14,9 @@ import (
 // a step first among its Choices, and makes it d.next, which kafsck status prints. Live means that the broker is
 // running.
 
-// offerToSave adds the choices to the decision about such a directory. If a stopped broker has already set it
-// aside, moving it away is always safe: that keeps the records, and the broker can start.
+// offerToSave adds the choices to the decision about such a directory. If the directory is already named -delete
+// or -stray and the broker is stopped, moving it away is always safe: that keeps the records, and the broker can
+// start. Otherwise the recommended first step is to copy the records out, which changes nothing in the log dir.
 func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	move := advice.MoveAway(path)
 	copyOut := advice.Salvage([]string{path})
@@ -26,7 +27,8 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	case d.Code == finding.PartitionStray && slices.ContainsFunc(plan.Decisions, metadataIsDamaged):
 		d.Advice = "deal with the metadata log first, because its damage may be the cause"
 	}
-	if d.Code != finding.PartitionStray && !dir.Evidence.Live {
+	alreadyRenamed := d.Code != finding.PartitionStray
+	if alreadyRenamed && !dir.Evidence.Live {
 		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
 		d.recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
 		return
@@ -36,7 +38,8 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir"
 }
 
-// movesDeleted reports whether the recommended choice moves a -delete directory away.
+// movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two
+// steps that offerToSave can recommend, only the move requires a stopped broker (Stopped).
 func (d *Decision) movesDeleted() bool {
 	return d.Code == finding.PartitionDelete && d.next.Stopped
 }
@@ -44,7 +47,8 @@ func (d *Decision) movesDeleted() bool {
 // mostMoved is the number of directories that one command moves.
 const mostMoved = 20
 
-// moveDeleted returns the recommended choice of a decision about a -delete directory, made for all of them.
+// moveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the
+// decision about one of them, whose own step is used if there are no others.
 func (plan *Plan) moveDeleted(like *Decision) advice.Step {
 	deleted := slices.DeleteFunc(slices.Clone(plan.Decisions), func(d *Decision) bool { return !d.movesDeleted() })
 	if len(deleted) < 2 {

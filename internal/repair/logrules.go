@@ -94,11 +94,12 @@ func (f fill) isEnough() bool {
 	return !f.needsFetch && complete && agreed && !staysMalformed && writable
 }
 
-// fetchSource is a stopped replica from which another one would fetch after it was moved away.
+// fetchSource is a stopped replica that would have to supply the records again if a damaged replica were moved away.
 type fetchSource struct {
 	// complete means that it is intact, and has all committed records.
 	inSync, complete bool
-	// leftToStartup means that startup removes its damage, and refetched that this costs records.
+	// leftToStartup means that startup removes its damage. refetched means that it then starts without some of
+	// its records, and has to fetch them again itself.
 	leftToStartup, refetched bool
 	findings                 []*finding.Finding
 	// unloadable means that the group coordinator can't load it.

@@ -42,21 +42,21 @@ type interrupted struct {
 	outcome   Outcome // of its marker; "" if it has none
 	marker    int64   // the offset of that marker
 
-	current stretch
-	seen    int // how many holes come before its last batch
+	current   stretch // the batches since the last hole
+	holesSeen int     // how many of the log's holes come before the transaction's last batch
 }
 
 // interruptions collects the transactions of a log that are open at a hole.
 type interruptions struct {
-	found       []*interrupted
-	holes       []hole
-	open        map[int64]*interrupted // by producer
-	coordinator map[int64]int32        // epochs above 0, by producer
-	decoder     recordbatch.Decoder
+	found             []*interrupted
+	holes             []hole
+	open              map[int64]*interrupted // by producer
+	coordinatorEpochs map[int64]int32        // from each producer's last marker with a coordinator epoch above 0
+	decoder           recordbatch.Decoder
 }
 
 func newInterruptions() *interruptions {
-	return &interruptions{open: map[int64]*interrupted{}, coordinator: map[int64]int32{}}
+	return &interruptions{open: map[int64]*interrupted{}, coordinatorEpochs: map[int64]int32{}}
 }
 
 // hole notes a lost range, if any transaction is open there.
@@ -75,16 +75,16 @@ func (n *interruptions) add(k *intact.Entry) {
 	t := n.open[b.ProducerID]
 	if !b.IsControl() {
 		if t == nil {
-			t = &interrupted{seen: len(n.holes)}
+			t = &interrupted{holesSeen: len(n.holes)}
 			n.open[b.ProducerID] = t
 		}
 		t.add(k, n.holes)
-		t.current.coordinatorEpoch = n.coordinator[b.ProducerID]
+		t.current.coordinatorEpoch = n.coordinatorEpochs[b.ProducerID]
 		return
 	}
 	outcome, epoch, ok := endMarker(b, &n.decoder)
 	if ok && epoch > 0 {
-		n.coordinator[b.ProducerID] = epoch
+		n.coordinatorEpochs[b.ProducerID] = epoch
 	}
 	if ok && t != nil {
 		delete(n.open, b.ProducerID)
@@ -100,7 +100,7 @@ func (n *interruptions) add(k *intact.Entry) {
 // end returns the interrupted transactions, given the log end offset.
 func (n *interruptions) end(offset int64) []*interrupted {
 	// The offsets after the end count as one more hole, because the marker of an open transaction may be lost
-	// there.
+	// there. The field lost marks a hole that is due to damage, or to a file that is missing or ends too early.
 	n.hole(hole{Span: offsets.Span{First: offset, Last: math.MaxInt64}, lost: true})
 	for _, producer := range slices.Sorted(maps.Keys(n.open)) {
 		n.open[producer].endStretch(n.holes, math.MaxInt64)
@@ -110,17 +110,17 @@ func (n *interruptions) end(offset int64) []*interrupted {
 }
 
 // endStretch ends and returns the current stretch if there were holes after its last batch. Otherwise it
-// returns nil.
+// returns nil. holes are all holes so far, and next is the offset of the producer's next batch.
 func (t *interrupted) endStretch(holes []hole, next int64) *stretch {
-	if t.seen == len(holes) {
+	if t.holesSeen == len(holes) {
 		return nil
 	}
-	t.current.holes = holes[t.seen:]
-	t.current.holesBefore = t.seen
+	t.current.holes = holes[t.holesSeen:]
+	t.current.holesBefore = t.holesSeen
 	t.current.next = next
 	t.stretches = append(t.stretches, t.current)
 	t.current = stretch{}
-	t.seen = len(holes)
+	t.holesSeen = len(holes)
 	return &t.stretches[len(t.stretches)-1]
 }
 

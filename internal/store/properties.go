@@ -50,12 +50,12 @@ func (s *Store) readProperties() error {
 	defer f.Close()
 	in := bufio.NewReader(f)
 	head, _ := in.Peek(len(byteOrderMark))
-	marked := string(head) == byteOrderMark
+	hasByteOrderMark := string(head) == byteOrderMark
 	data, err := io.ReadAll(text.Decode(in))
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if marked {
+	if hasByteOrderMark {
 		s.ignoredKey = firstLogSetting(data)
 	}
 	properties, err := statefile.ReadServerProperties(bytes.NewReader(data), int64(len(data)))
@@ -112,6 +112,7 @@ func (s *Store) fit(d *logdir.Dir) fit {
 	if s.properties == nil {
 		return fit{}
 	}
+	// Compute the result once for each log dir.
 	k := s.cache.Load()
 	return loadOrStore(k, k.fits, d, sync.OnceValue(func() fit {
 		f := s.matchProperties(d)
@@ -128,20 +129,20 @@ func (s *Store) fit(d *logdir.Dir) fit {
 func (s *Store) matchProperties(d *logdir.Dir) fit {
 	p := s.properties
 	if d == nil {
-		return fit{true, "the partition is in no log dir"}
+		return fit{used: true, mismatch: "the partition is in no log dir"}
 	}
 	node := d.Node()
 	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
-		return fit{false, fmt.Sprintf("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)}
+		return fit{used: false, mismatch: fmt.Sprintf("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)}
 	}
 	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
-		return fit{false, fmt.Sprintf("it is a controller's, and %s has a broker's partitions", d.Path)}
+		return fit{used: false, mismatch: fmt.Sprintf("it is a controller's, and %s has a broker's partitions", d.Path)}
 	}
 	if s.isConfigured(d) {
 		return fit{used: true}
 	}
 	if p.Dirs() == nil {
-		return fit{true, "its log.dirs depends on a variable or another file, so kafsck can't compare it with the given paths"}
+		return fit{used: true, mismatch: "its log.dirs depends on a variable or another file, so kafsck can't compare it with the given paths"}
 	}
 	sameNode := node >= 0 && node == p.NodeID
 	// The file names no log dir, so the node id is all that can be compared.
@@ -149,7 +150,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		if sameNode {
 			return fit{used: true}
 		}
-		return fit{true, "neither its node id nor its log.dirs show that it is for " + d.Path}
+		return fit{used: true, mismatch: "neither its node id nor its log.dirs show that it is for " + d.Path}
 	}
 	// The file names other paths than d. If they exist on this machine, compare their meta.properties with the one in
 	// d.
@@ -159,7 +160,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		switch {
 		case own.ClusterID == nil || other.ClusterID == nil:
 		case *own.ClusterID != *other.ClusterID || own.ID() != other.ID():
-			return fit{false, fmt.Sprintf("it is for %s, and %s belongs to another broker", path, d.Path)}
+			return fit{used: false, mismatch: fmt.Sprintf("it is for %s, and %s belongs to another broker", path, d.Path)}
 		default:
 			return fit{used: true} // d has the same ids as a configured log dir, so it is a copy
 		}
@@ -172,7 +173,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 	}) {
 		return fit{used: true}
 	}
-	return fit{true, "its log.dirs don't name " + d.Path}
+	return fit{used: true, mismatch: "its log.dirs don't name " + d.Path}
 }
 
 // isConfigured reports whether the properties name the log dir.

@@ -13,6 +13,10 @@ import (
 // This file has the next steps for the findings that "kafsck repair" doesn't answer: data that couldn't be
 // checked, warnings, and errors in copied partitions, which are in no broker's log dir. The store gives access
 // to the files, and its SettingFlags make a suggested command see the same settings as this run.
+//
+// A step has an instruction, commands, and a reason (Why). A partition HasName if its directory is named like
+// orders-0. partitionsOf(findings, f) returns the directories that have findings in the same kind of file as f: in
+// logs, or in other files. IsTail means an incomplete batch or zeros at the end of a log.
 
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
@@ -69,7 +73,8 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 }
 
 // renameSegments returns the step that gives a partition's segment files the names that a broker opens. It
-// leaves out the files with a further suffix, such as .swap or .gz.
+// leaves out the files whose names are already right (Canonical), and those with a further suffix, such as .swap or
+// .gz.
 func renameSegments(s *store.Store, p *logdir.Partition) advice.Step {
 	step := advice.Change("rename the segment, so that the broker loads it")
 	for _, segment := range p.Segments {
@@ -106,6 +111,7 @@ func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *fi
 	return step
 }
 
+// remedyForCopy returns the main step of forCopy.
 func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	name := logdir.ParseName(filepath.Base(f.File))
 	inLogBytes := name.Kind == logdir.KindLog && f.Position >= 0
@@ -114,9 +120,10 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		step := advice.Do("don't start that release on these files; use the release that wrote them")
 		step.Why = "these batches are intact, but their format is too new for the release in --kafka-version"
 		return step
-	case p == nil:
+	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
 		return advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
+	// IgnoredLogs are compressed or renamed segments that may still have the records.
 	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
 		step := advice.Salvage([]string{p.Path}, advice.Literal("--from"), advice.Placeholder("OTHER-DIR"))
 		step.Why = "only another replica or a backup of this partition can have the lost records"
@@ -140,6 +147,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 			continue
 		}
 		p, d := placeOf(s, t.First)
+		// t counts the files that were left out for one reason (Reading), and First is the path of one of them.
 		// Fails is false if the user has accepted the omission, or if the missing log may be normal.
 		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
 		needsLog := lacksLog && t.Fails

@@ -7,6 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/triage"
 )
 
+// A run's Coverage says which files it has read, and which it has left out. A Tally counts the files that were left
+// out for one reason (its Reading), and the Weight of that reason says how serious the omission is.
+
 // Conclude ends the output of a command that prints data. It reports the files that weren't
 // checked, and suggests the same next step as sanity-check.
 func (p *Printer) Conclude(s *store.Store) {
@@ -48,9 +51,10 @@ func (p *Printer) LeftOut(s *store.Store) {
 }
 
 // exitByCoverage fails the run if it left out files that it should have read. It must be called
-// after all findings were counted.
+// after all findings were counted, because an omission such as a missing log is usually part of the damage, if
+// there is any.
 func (p *Printer) exitByCoverage(c store.Coverage) {
-	if c.Fails(p.code == ExitDamage) {
+	if foundDamage := p.code == ExitDamage; c.Fails(foundDamage) {
 		p.Exit(ExitFailed)
 	}
 }

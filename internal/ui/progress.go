@@ -33,14 +33,15 @@ func (p *Printer) StartProgress(total, read func() int64) {
 	p.StopProgress()
 	p.bar.update(func(b *progress) {
 		b.total = total()
-		began, before := time.Now(), read()
+		began := time.Now()
+		readBefore := read()
 		var timer *time.Timer
 		timer = time.AfterFunc(progressInterval, func() {
 			b.update(func(b *progress) {
-				if b.timer != timer {
+				if b.timer != timer { // this bar was stopped or replaced meanwhile
 					return
 				}
-				if bytes := read() - before; bytes > 0 && !b.unended {
+				if bytes := read() - readBefore; bytes > 0 && !b.unended {
 					b.draw(text.Cut(b.line(bytes, time.Since(began)), TerminalWidth(b.w)-1))
 				}
 				timer.Reset(progressInterval)
@@ -79,13 +80,16 @@ func (b *progress) update(change func(*progress)) {
 }
 
 func (b *progress) line(bytes int64, elapsed time.Duration) string {
-	const cells = 16
+	const (
+		cells       = 16  // the width of the bar in columns
+		mostSeconds = 1e9 // keeps the estimate from overflowing a time.Duration
+	)
 	rate := float64(bytes) / elapsed.Seconds()
 	line := fmt.Sprintf("%s, %s/s", text.Size(bytes), text.Size(int64(rate)))
 	if b.total > 0 {
 		// The total is an estimate, so the work may go on beyond it.
 		share := min(float64(bytes)/float64(b.total), 0.99)
-		left := time.Duration(min(float64(max(b.total-bytes, 0))/rate, 1e9)) * time.Second
+		left := time.Duration(min(float64(max(b.total-bytes, 0))/rate, mostSeconds)) * time.Second
 		line = fmt.Sprintf("%2.0f%% [%-*s] %s, %s left", 100*share, cells, strings.Repeat("█", int(share*cells)), line, text.Period(left))
 	}
 	if b.findings > 0 {

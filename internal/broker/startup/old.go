@@ -105,26 +105,11 @@ func (l *load) completeSwapOld(name string) error {
 	if err != nil {
 		return err
 	}
-	// The broker looks for the segments to replace from the last one that begins at or before base (floor) up to
-	// next, the offset after the .swap file's last batch. Before 2.0, it throws if that range ends before it begins.
-	if s := floor(l.segments, base); s != nil && s.base > next && l.options.Version.Before(2) {
-		return throw(classIllegalArg, "inconsistent range")
+	old, err := l.segmentsReplacedOld(base, next)
+	if err != nil {
+		return err
 	}
-	var old []*segment                              // the segments that the .swap file replaces
-	if next > base || l.options.Version.Before(2) { // otherwise the range is empty
-		for _, o := range between(l.segments, base, next) {
-			// Since 2.0, a segment stays if it ends before the .swap file begins.
-			if !l.options.Version.Before(2) {
-				if end, err := o.nextOffset(); err != nil {
-					return err
-				} else if end <= base {
-					continue
-				}
-			}
-			old = append(old, o)
-		}
-	}
-	for _, o := range slices.Clone(old) {
+	for _, o := range old {
 		// drop removes a segment from l.segments. The one at base is overwritten by l.add below.
 		if o.base != base {
 			l.drop(o.base)
@@ -146,13 +131,41 @@ func (l *load) completeSwapOld(name string) error {
 	return nil
 }
 
+// segmentsReplacedOld returns the segments that a .log.swap replaces. base is its base offset, and next the offset
+// after its last batch. The broker looks for them from the last segment that begins at or before base (floor) up to
+// next.
+func (l *load) segmentsReplacedOld(base, next int64) (old []*segment, err error) {
+	if l.options.Version.Before(2) {
+		// These releases throw if that range ends before it begins.
+		if first := floor(l.segments, base); first != nil && first.base > next {
+			return nil, throw(classIllegalArg, "inconsistent range")
+		}
+		return slices.Clone(between(l.segments, base, next)), nil
+	}
+	if next <= base { // the range is empty
+		return nil, nil
+	}
+	for _, o := range between(l.segments, base, next) {
+		end, err := o.nextOffset()
+		if err != nil {
+			return nil, err
+		}
+		// Since 2.0, a segment stays if it ends before the .swap file begins.
+		if end > base {
+			old = append(old, o)
+		}
+	}
+	return old, nil
+}
+
 // checkIndexesOld checks the indexes like releases up to 2.2. Some releases
 // create a missing index before they look for it, so they never notice that it
 // was missing: 0.9 to 0.10.0, and 1.1 to 2.2. It returns why the broker recovers the segment, or "".
 // hadIndex and hadTimes say whether the .index and the .timeindex existed before the segment was opened.
 func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	v := l.options.Version
-	noticesMissingIndex := v.Before(0, 9) || !v.Before(0, 10, 1) && v.Before(1, 1)
+	betweenThoseRanges := !v.Before(0, 10, 1) && v.Before(1, 1)
+	noticesMissingIndex := v.Before(0, 9) || betweenThoseRanges
 	switch {
 	case !hadIndex && v.Before(0, 8, 1):
 		return "", throw(classIllegalState, "Found log file with no corresponding index file.")
@@ -205,7 +218,8 @@ func (l *load) checkIndexes08() error {
 	return nil
 }
 
-// checkOffsetsOld returns why a segment's .index fails the check of releases up to 2.2, or "".
+// checkOffsetsOld returns why a segment's .index fails the check of releases up to 2.2, or "". KafkaSanity is
+// Kafka's own sanity check. Before 2.0, the last entry's offset must also be above the base offset.
 func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
 	if f.source == "" { // just created, by a recovery or without entries

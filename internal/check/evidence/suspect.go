@@ -17,7 +17,7 @@ import (
 // offset after its last batch. The gap between two logs is returned for the earlier one, so only the first log
 // can have a gap before it. A gap after the last log has no known end, and reaches to offsets.All.Last.
 func GapsAround(p *logdir.Partition, base, end int64) (gaps []offsets.Span) {
-	// p.Next returns the base offset of the first log after an offset, or −1.
+	// NextBaseOffset returns the base offset of the first log that begins after an offset, or −1 if there is none.
 	if isFirstLog := base == p.NextBaseOffset(-1); isFirstLog && beganBefore(p, base) {
 		gaps = append(gaps, offsets.Span{First: 0, Last: base - 1})
 	}

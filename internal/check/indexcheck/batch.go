@@ -28,10 +28,14 @@ type Batch struct {
 type Abort struct {
 	ProducerID  int64
 	FirstOffset int64 // of the transaction; −1 if consumers can get no record of it
-	Stable      int64 // last stable offset after the marker; −1 if a recovery may find another
-	Since       int64 // the first offset that was read and isn't below the log start offset
-	After       int64 // offset of the producer's previous marker, −1 if there is none
-	Emptied     bool  // the cleaner has removed all of its records
+	// Stable is the last stable offset after the marker. It is −1 if the oldest open transaction began below the
+	// log start offset, because a broker's recovery doesn't see that transaction, and may compute another value.
+	Stable int64
+	// Since is the offset from which on the log was seen: the first one that was read, but at least the log start
+	// offset. Only the start of a transaction at or after it can be confirmed, unless Known is set.
+	Since   int64
+	After   int64 // offset of the producer's previous marker, −1 if there is none
+	Emptied bool  // the cleaner has removed all of its records
 	// OfLater means that this marker doesn't belong to the transaction that began at FirstOffset, because its
 	// producer epoch is too high. That transaction's own marker was lost to compaction or damage.
 	OfLater bool

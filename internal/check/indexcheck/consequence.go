@@ -31,32 +31,33 @@ import (
 // range. For example, with the keys 10, 20 and 30, the lookups of 20 to 29 end at slot 1.
 func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int64) {
 	high = math.MaxInt64
-	lo, hi := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
-	hit := false // the search for the slot's own key ends there
+	// The search narrows the slots from leftSlot to rightSlot, while low and high are keys.
+	leftSlot, rightSlot := s.Kind.WarmFirstSlot(s.searched()), s.searched()-1
+	findsOwnKey := false // whether a lookup of the slot's own key ends at the slot
 	switch {
-	case slot > lo:
-		low = key(lo) + 1
-	case slot < lo:
-		high = key(lo)
-		lo, hi = 0, lo
+	case slot > leftSlot:
+		low = key(leftSlot) + 1
+	case slot < leftSlot:
+		high = key(leftSlot)
+		leftSlot, rightSlot = 0, leftSlot
 		low = key(0)
 	default: // the first warm slot: a search can end there whether or not it takes the warm entries
-		low, hit = key(lo), true
+		low, findsOwnKey = key(leftSlot), true
 	}
-	for lo < hi {
-		middle := (lo + hi + 1) / 2
+	for leftSlot < rightSlot {
+		middle := (leftSlot + rightSlot + 1) / 2
 		switch k := key(middle); {
 		case middle > slot:
-			high, hi = min(high, k-1), middle-1
+			high, rightSlot = min(high, k-1), middle-1
 		case middle < slot:
-			low, lo = max(low, k+1), middle
+			low, leftSlot = max(low, k+1), middle
 		default:
-			hit = low <= k && k <= high
-			low, lo = max(low, k), middle
+			findsOwnKey = low <= k && k <= high
+			low, leftSlot = max(low, k), middle
 		}
 	}
 	// Keys that are out of order can leave no range. The search for the slot's own key still stops there.
-	if hit && low > high {
+	if findsOwnKey && low > high {
 		return key(slot), key(slot)
 	}
 	return low, high
@@ -98,16 +99,16 @@ func (s *slots) worstHarm(first, last int, misdirected func(slot int) (low, high
 // for the whole file. Otherwise their finding describes the worst harm in the file.
 // misdirected returns the keys whose lookups a slot breaks, and explain writes the text.
 func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (low, high int64), explain func(f *finding.Finding, h harm, harmful bool)) {
-	ofFile, harmful := s.worstHarm(0, len(s.states)-1, misdirected)
+	worstInFile, harmful := s.worstHarm(0, len(s.states)-1, misdirected)
 	for i := range all {
 		switch f := &all[i]; {
-		case f.Broker != "":
+		case f.Broker != "": // it already has a consequence
 		case s.logEnd.Size < 0:
 			f.Broker = "without the log, kafsck can't tell how this affects consumers"
 		default:
 			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), misdirected)
 			if !own {
-				h = ofFile
+				h = worstInFile
 			}
 			explain(f, h, harmful)
 		}
@@ -137,7 +138,7 @@ func (x *Offsets) misdirected(slot int) (low, high int64) {
 }
 
 // beforeLog returns the offsets whose lookup ends at an entry with a negative
-// position. LogSegment.findOffsetByTimestamp takes that as it is.
+// position. Unlike a fetch, LogSegment.findOffsetByTimestamp doesn't raise such a position to 0.
 func (x *Offsets) beforeLog(slot int) (low, high int64) {
 	if x.entries[slot].position >= 0 {
 		return 0, -1
@@ -168,10 +169,12 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 			}
 		}
 	}
+	// A negative position doesn't break a fetch, but it does break a lookup by time.
 	if _, negative := x.worstHarm(int(f.Slot), int(f.LastSlot()), x.beforeLog); negative && !harmful {
 		f.Broker, harmful = "fetches find the right records; a lookup by time that uses this entry throws IllegalArgumentException", true
 	}
-	if f.LastSlot() == int64(len(x.states)-1) && x.losesLogEnd() {
+	coversLastEntry := f.LastSlot() == int64(len(x.states)-1)
+	if coversLastEntry && x.losesLogEnd() {
 		lost := fmt.Sprintf("after a clean shutdown, the broker assumes that the log ends at offset %d", x.base)
 		f.Detail.AtStartup = lost
 		if harmful {

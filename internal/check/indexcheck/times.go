@@ -31,12 +31,14 @@ type Times struct {
 
 	last          int64 // last offset so far, −1 if there is none
 	largest       int64 // largest timestamp so far
-	v2            bool  // the last batch has that format
+	v2            bool  // the last batch has the format v2
 	gap           bool  // something after the last batch can't be trusted
 	end           int64 // position after the last batch
-	largestBatch  int64 // bytes
-	due           int64 // position of the first batch with a larger timestamp than the last right entry, −1 if there is none
+	largestBatch  int64 // size of the largest batch so far, in bytes
 	lastRightTime int64 // timestamp of the last right entry
+	// due is the position from which on another entry is expected. The first batch with a timestamp above
+	// lastRightTime begins there. It is −1 if there is no such batch.
+	due int64
 }
 
 // timeEntry is an entry, with the batch that has its offset. Offsets are relative to the segment's base offset.
@@ -81,8 +83,12 @@ func (x *Times) Batch(b *Batch) {
 	if x.due < 0 && b.MaxTimestamp > x.lastRightTime {
 		x.due = b.Position
 	}
-	x.last, x.gap, x.v2 = b.Last, b.Unreliable, b.Magic == 2
-	x.largest, x.end, x.largestBatch = max(x.largest, b.MaxTimestamp), b.End, max(x.largestBatch, b.End-b.Position)
+	x.last = b.Last
+	x.gap = b.Unreliable
+	x.v2 = b.Magic == 2
+	x.largest = max(x.largest, b.MaxTimestamp)
+	x.end = b.End
+	x.largestBatch = max(x.largestBatch, b.End-b.Position)
 }
 
 // acceptZeroEntry treats a file of twelve zeros as an entry, and not as preallocated space. A
@@ -129,6 +135,7 @@ func (x *Times) End(end *End) []finding.Finding {
 	if withoutLog {
 		x.acceptZeroEntry()
 	}
+	// The remaining entries point past the last trusted batch. That is a fault, unless damage may hide their batch.
 	for slot, ok := x.nextSlot(); ok; slot, ok = x.nextSlot() {
 		x.next++
 		e := &x.entries[slot]
@@ -149,17 +156,18 @@ func (x *Times) End(end *End) []finding.Finding {
 			x.states[i] = unchecked
 		}
 	}
-	falls := func(a, b int) bool {
+	outOfOrder := func(a, b int) bool {
 		return x.entries[b].timestamp <= x.entries[a].timestamp || x.entries[b].offset < x.entries[a].offset
 	}
-	x.compareNeighbours(withoutLog, falls)
+	// Mark the entries that match the log, but are out of order, as notRising.
+	x.compareNeighbours(withoutLog, outOfOrder)
 	// A wrong entry that is also out of order is reported as that, because it misleads the binary search.
-	before := -1
+	lastRight := -1
 	for i, s := range x.states {
 		switch {
 		case s == right:
-			before = i
-		case s == mismatch && before >= 0 && falls(before, i):
+			lastRight = i
+		case s == mismatch && lastRight >= 0 && outOfOrder(lastRight, i):
 			x.states[i] = notRising
 		}
 	}
@@ -193,6 +201,7 @@ func (x *Times) Last() int64 {
 	return -1
 }
 
+// batchOf returns the offsets of the batch that an entry was compared with, if there is one.
 func (x *Times) batchOf(slot int) (first, last int64, ok bool) {
 	if x.entries[slot].last < x.entries[slot].first {
 		return 0, 0, false
@@ -214,7 +223,7 @@ func (x *Times) why(slot int) string {
 	end := &x.logEnd
 	e := &x.entries[slot]
 	offset := x.base + int64(e.offset)
-	held := e.last >= e.first
+	hasBatch := e.last >= e.first
 	switch s := x.states[slot]; {
 	case s == zero:
 		return "the entry is all zeros, but more entries follow it"
@@ -228,9 +237,9 @@ func (x *Times) why(slot int) string {
 			return fmt.Sprintf("timestamp %d of offset %d follows timestamp %d of offset %d", e.timestamp, offset, b.timestamp, x.base+int64(b.offset))
 		}
 		return fmt.Sprintf("timestamp %d of offset %d is out of order", e.timestamp, offset)
-	case held && e.timestamp != e.largest:
+	case hasBatch && e.timestamp != e.largest:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but its batch has %d", e.timestamp, offset, e.largest)
-	case held && e.before >= e.timestamp:
+	case hasBatch && e.before >= e.timestamp:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but an earlier batch has %d", e.timestamp, offset, e.before)
 	}
 	return fmt.Sprintf("no batch holds offset %d", offset)

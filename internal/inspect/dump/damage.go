@@ -14,7 +14,8 @@ import (
 )
 
 // logDamage finds the damage in one log while it is dumped, and afterwards repeats it in the
-// words of Kafka's tool.
+// words of Kafka's tool, kafka-dump-log.sh. Package kafkatool is a model of that tool. A run is one dump with its
+// options, and r.deep() means that it decodes the records.
 type logDamage struct {
 	run *run
 	log *logdir.Entry
@@ -24,11 +25,11 @@ type logDamage struct {
 	// The goroutine that scans the log writes these fields.
 	walk         *logcheck.Walk
 	lastIntact   int64 // position of the last batch without a fault
-	before       int64 // position of the batch before the first fault, or −1 if there is no fault
+	beforeFault  int64 // position of the batch before the first fault, or −1 if there is no fault
 	invalidShown bool  // a batch with a wrong checksum was printed
 
-	// first is the position of the first damage that was reported, or −1.
-	first int64
+	// firstReported is the position of the first damage that the dump has reported, or −1.
+	firstReported int64
 }
 
 func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *logDamage {
@@ -37,11 +38,12 @@ func (r *run) newLogDamage(e *logdir.Entry, f io.ReaderAt, size, from int64) *lo
 	return &logDamage{
 		run: r, log: e, file: kafkatool.File{ReaderAt: f, Size: size, Path: e.Path},
 		walk:       logcheck.NewWalk(logcheck.SegmentOf(e, p), f, size, from, mayBeCompacted),
-		lastIntact: from, before: -1, first: -1,
+		lastIntact: from, beforeFault: -1, firstReported: -1,
 	}
 }
 
-// inChunk returns the faults in the next chunk of the log, by the number of their item.
+// inChunk returns the faults in the next chunk of the log, by the index of their item. An item is a batch
+// or a damaged range.
 func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.Finding) {
 	for i := range chunk.Items {
 		item := &chunk.Items[i]
@@ -49,7 +51,9 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 		switch {
 		case item.Err != nil:
 			f = new(d.walk.Damage(item.Err))
-			d.invalidShown = d.invalidShown || item.IsBatch() && !item.Batch.Valid()
+			if item.IsBatch() && !item.Batch.Valid() {
+				d.invalidShown = true
+			}
 		case i+1 < len(chunk.Items):
 			f = d.walk.Batch(&item.Batch, &chunk.Items[i+1])
 		default:
@@ -59,8 +63,8 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 			d.lastIntact = item.Batch.Position
 			continue
 		}
-		if d.before < 0 {
-			d.before = d.lastIntact
+		if d.beforeFault < 0 {
+			d.beforeFault = d.lastIntact
 		}
 		if faults == nil {
 			faults = map[int]*finding.Finding{}
@@ -74,8 +78,8 @@ func (d *logDamage) inChunk(chunk *recordbatch.Chunk) (faults map[int]*finding.F
 // batch counts even if a running broker is still writing it, because Kafka's tool mentions it too.
 func (d *logDamage) reported(f *finding.Finding) {
 	isDamage := f.Severity == finding.Error && !f.Code.Unchecked()
-	if d.first < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
-		d.first = f.Position
+	if d.firstReported < 0 && f.Position >= 0 && (isDamage || f.Code == finding.LogTornTail) {
+		d.firstReported = f.Position
 	}
 }
 
@@ -83,13 +87,13 @@ func (d *logDamage) reported(f *finding.Finding) {
 // scan has ended.
 func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	r := d.run
-	if r.Format != Text || r.OnlyDamaged || r.searches() {
+	if r.Format != Text || r.OnlyDamaged || r.searches() { // a search selects records by their content
 		return nil
 	}
 	// Run the model of Kafka's tool only from the earliest place at which that tool would complain.
-	from := d.first
-	if from >= 0 && d.before >= 0 {
-		from = min(from, d.before)
+	from := d.firstReported
+	if from >= 0 && d.beforeFault >= 0 {
+		from = min(from, d.beforeFault)
 	}
 	if gap, ok := d.suspiciousGap(); ok && (from < 0 || gap < from) {
 		from = gap
@@ -149,6 +153,8 @@ const (
 // writeKafkaIndexReport writes what Kafka's tool says about an index, after an introduction.
 func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error {
 	kind, segment := e.File.Kind, e.Segment()
+	// The files are opened in this order, as far as this kind of index needs them.
+	const thisIndex, log, offsetIndex = 0, 1, 2
 	needed := []*logdir.Entry{e}
 	if kind != logdir.KindTxnIndex {
 		needed = append(needed, segment.Log)
@@ -172,11 +178,11 @@ func (r *run) writeKafkaIndexReport(e *logdir.Entry, introduction string) error 
 	var err error
 	switch kind {
 	case logdir.KindOffsetIndex:
-		report, err = kafkatool.OffsetIndex(r.ctx, files[0], files[1], segment.BaseOffset)
+		report, err = kafkatool.OffsetIndex(r.ctx, files[thisIndex], files[log], segment.BaseOffset)
 	case logdir.KindTimeIndex:
-		report, err = kafkatool.TimeIndex(r.ctx, files[0], files[2], files[1], segment.BaseOffset)
+		report, err = kafkatool.TimeIndex(r.ctx, files[thisIndex], files[offsetIndex], files[log], segment.BaseOffset)
 	default:
-		report, err = kafkatool.TxnIndex(files[0], segment.BaseOffset)
+		report, err = kafkatool.TxnIndex(files[thisIndex], segment.BaseOffset)
 	}
 	if err == nil && len(report.Stderr) > 0 {
 		r.sink.out.Note("note: %s", introduction)

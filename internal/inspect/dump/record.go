@@ -11,6 +11,9 @@ import (
 
 // recordWriter renders records. Each worker has one. The text of a record may be
 // larger than memory, so it is passed on in pieces.
+//
+// A Decoder converts a key or value to text with its function append. Its function cut returns a place at or before
+// a limit at which a long value can be split without changing the text. cut is nil if the value can't be split.
 type recordWriter struct {
 	*logDump
 	// full takes a full piece of text, and returns an empty buffer.
@@ -44,14 +47,14 @@ func (w *recordWriter) flushIfFull(dst []byte) []byte {
 // longValue is the size of the parts in which longer values are rendered.
 const longValue = 64 << 10
 
-// value appends the text of a key or value. A long one is rendered in parts, if t.cut can say where to split it.
-func (w *recordWriter) value(dst, b []byte, t *Decoder) []byte {
-	for len(b) > longValue && t.cut != nil {
-		n := t.cut(b, longValue)
-		dst = w.flushIfFull(t.append(dst, b[:n]))
+// value appends the text of a key or value. A long one is rendered in parts, if it can be split.
+func (w *recordWriter) value(dst, b []byte, decoder *Decoder) []byte {
+	for len(b) > longValue && decoder.cut != nil {
+		n := decoder.cut(b, longValue)
+		dst = w.flushIfFull(decoder.append(dst, b[:n]))
 		b = b[n:]
 	}
-	return t.append(dst, b)
+	return decoder.append(dst, b)
 }
 
 // content appends the fields for a key or a value: a string if it is UTF-8,
@@ -63,17 +66,17 @@ func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, 
 	case !present:
 		return append(dst, "null"...)
 	case format == ValueHex, format == ValueRedacted, format == ValueUTF8:
-		t := format.text(StringText)
-		return w.quoted(dst, b, &t)
+		decoder := format.text(StringText)
+		return w.quoted(dst, b, &decoder)
 	case format == ValueBase64: // handled below, like bytes that are not UTF-8
 	case len(b) > longValue:
 		if utf8.Valid(b) {
 			return w.quoted(dst, b, nil)
 		}
-	default:
-		with, ascii := jsonvalue.AppendEscaped(append(dst, '"'), b)
+	default: // if b turns out not to be UTF-8, the escaped text is dropped
+		escaped, ascii := jsonvalue.AppendEscaped(append(dst, '"'), b)
 		if ascii || utf8.Valid(b) {
-			return append(with, '"')
+			return append(escaped, '"')
 		}
 	}
 	dst = append(dst, '"')
@@ -83,20 +86,20 @@ func (w *recordWriter) content(dst []byte, name string, b []byte, present bool, 
 	return append(dst, `"base64"`...)
 }
 
-// quoted appends the text of b as a JSON string; if t is nil, it is b itself.
-func (w *recordWriter) quoted(dst, b []byte, t *Decoder) []byte {
+// quoted appends the text of b as a JSON string. If decoder is nil, the text is b itself.
+func (w *recordWriter) quoted(dst, b []byte, decoder *Decoder) []byte {
 	dst = append(dst, '"')
 	for {
 		n := len(b)
-		if n > longValue && (t == nil || t.cut != nil) {
+		if n > longValue && (decoder == nil || decoder.cut != nil) {
 			n = longValue
-			if t != nil {
-				n = t.cut(b, n)
+			if decoder != nil {
+				n = decoder.cut(b, n)
 			}
 		}
 		part := b[:n]
-		if t != nil {
-			w.part = t.append(w.part[:0], part)
+		if decoder != nil {
+			w.part = decoder.append(w.part[:0], part)
 			part = w.part
 		}
 		dst, _ = jsonvalue.AppendEscaped(dst, part)
@@ -137,7 +140,9 @@ func NewRecordJSON(out io.Writer, o *Options) *RecordJSON {
 // it.
 func (r *RecordJSON) Write(file string, b *recordbatch.Batch, record *recordbatch.Record, more string) error {
 	if d := r.writer.logDump; d.file != file || d.fileJSON == nil {
-		d.file, d.fileJSON, r.writer.object = file, appendText(nil, file), nil
+		d.file = file
+		d.fileJSON = appendText(nil, file)
+		r.writer.object = nil // it contains the name of the previous file
 	}
 	line := bytes.TrimSuffix(r.writer.json(r.line, b, record, decoded{}), []byte("}\n"))
 	r.line = r.writer.full(append(append(line, more...), "}\n"...))
