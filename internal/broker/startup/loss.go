@@ -27,8 +27,9 @@ import (
 // logDecision is what happens to a .log.
 type logDecision struct {
 	Decision
-	// above is nonzero if another file, normally a .swap file, replaces this log. The new file covers the
-	// offsets below it, so only the records from this offset on are lost.
+	// above is nonzero if another file, normally a .swap file, replaces this log. It is the first offset that the new
+	// file doesn't cover. For example, if a .swap file with offsets 0-79 replaces a log with 0-99, above is 80, and
+	// only offsets 80-99 are lost.
 	above int64
 	kept  int64 // bytes of it that remain
 	next  int64 // the offset after the remaining records, if it was truncated
@@ -50,14 +51,7 @@ func (l *load) listChanges() error {
 	if l.epochs != nil && l.epochs.Written {
 		l.removeFile(epochsName+".tmp", reasonLeftover) // the broker writes the checkpoint under this name first
 	}
-	// Work out how many bytes of each original log remain. A file in the model has f.size bytes from position
-	// f.from of the real file f.source, whose name was f.origin. A split makes several such files from one log.
-	// f.source is empty for a file that the broker creates.
-	for name, f := range l.dir.files {
-		if p := l.logs[f.origin]; p != nil && f.source != "" && !strings.HasSuffix(name, sufDeleted) {
-			p.kept = max(p.kept, f.from+f.size)
-		}
-	}
+	l.countKeptBytes()
 	others := plan.Decisions // so far it only has the decisions about files other than logs
 	plan.Decisions = nil
 	for _, p := range slices.SortedFunc(maps.Values(l.logs), func(a, b *logDecision) int {
@@ -71,19 +65,7 @@ func (l *load) listChanges() error {
 		plan.Decisions = append(plan.Decisions, p.Decision)
 	}
 	for _, d := range others {
-		name := filepath.Base(d.File)
-		snapshotWrittenAgain := d.Action == Remove && strings.HasSuffix(name, extSnapshot) && l.dir.has(name)
-		if snapshotWrittenAgain {
-			d.Action = Rewrite
-			d.Reason = reasonRebuilt
-			d.SizeAfter = l.dir.files[name].size
-		}
-		// A snapshot was removed during the recovery of an earlier segment. If it is also past the final log
-		// end, report that as the reason.
-		if d.Reason == reasonRecovered && plan.Loads && d.BaseOffset > plan.LogEnd {
-			d.Reason = reasonAboveEnd
-		}
-		plan.Decisions = append(plan.Decisions, d)
+		plan.Decisions = append(plan.Decisions, l.withFinalOutcome(d))
 	}
 	for _, s := range l.segments {
 		plan.Segments = append(plan.Segments, Segment{s.base, s.log.size})
@@ -96,6 +78,41 @@ func (l *load) listChanges() error {
 		plan.Decisions = append(plan.Decisions, Decision{File: l.dir.abs(epochsName), BaseOffset: -1, Action: Rewrite, Position: -1, Lost: NoLoss(),
 			SizeBefore: l.dir.before[epochsName], SizeAfter: l.dir.before[epochsName], Reason: "epochs-outside-log", Text: fmt.Sprintf("%d of %d entries are removed", gone, plan.EpochsBefore)})
 	}
+	l.listRemovedAndAdded()
+	return nil
+}
+
+// countKeptBytes works out how many bytes of each original log remain. A file in the model has f.size bytes from
+// position f.from of the real file f.source, whose name was f.origin. A split makes several such files from one log.
+// f.source is empty for a file that the broker creates.
+func (l *load) countKeptBytes() {
+	for name, f := range l.dir.files {
+		if p := l.logs[f.origin]; p != nil && f.source != "" && !strings.HasSuffix(name, sufDeleted) {
+			p.kept = max(p.kept, f.from+f.size)
+		}
+	}
+}
+
+// withFinalOutcome corrects the decision about a file other than a log by what happened later during startup.
+func (l *load) withFinalOutcome(d Decision) Decision {
+	name := filepath.Base(d.File)
+	snapshotWrittenAgain := d.Action == Remove && strings.HasSuffix(name, extSnapshot) && l.dir.has(name)
+	if snapshotWrittenAgain {
+		d.Action = Rewrite
+		d.Reason = reasonRebuilt
+		d.SizeAfter = l.dir.files[name].size
+	}
+	// A snapshot was removed during the recovery of an earlier segment. If it is also past the final log
+	// end, report that as the reason.
+	if d.Reason == reasonRecovered && l.prediction.Loads && d.BaseOffset > l.prediction.LogEnd {
+		d.Reason = reasonAboveEnd
+	}
+	return d
+}
+
+// listRemovedAndAdded lists the file names that disappear during startup, and the new ones.
+func (l *load) listRemovedAndAdded() {
+	plan := l.prediction
 	for name := range l.dir.before {
 		if !l.dir.has(name) {
 			plan.Removed = append(plan.Removed, name)
@@ -108,7 +125,6 @@ func (l *load) listChanges() error {
 	}
 	slices.Sort(plan.Removed)
 	slices.Sort(plan.Added)
-	return nil
 }
 
 // filesAsSegments lists every .log in the model as a segment. It is for a log that fails to load, whose list of
@@ -151,11 +167,11 @@ func (l *load) countLoss(p *logDecision) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.reading(r), size, recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}), size); err != nil {
 		return err
 	}
-	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.first == ""
+	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.firstDamage == ""
 	if brokerRuns := l.view.Live; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
 		// The running broker has since written over the preallocated zeros at which the recovery ended.
 		c.lost = NoLoss()
-		c.first = finding.LogZeroTail
+		c.firstDamage = finding.LogZeroTail
 	}
 	if p.Action == Truncate && c.lost.Any() {
 		// Extend the lost range down to the new end of the segment, even if the first lost header is unreadable.
@@ -169,7 +185,7 @@ func (l *load) countLoss(p *logDecision) error {
 			unknown = finding.BatchBadMagic // intact, but in a later format
 			p.FormatTooNew = c.firstMagic > newestMagic(l.options.Version)
 		}
-		p.Reason = string(cmp.Or(c.first, unknown))
+		p.Reason = string(cmp.Or(c.firstDamage, unknown))
 	}
 	return nil
 }
@@ -182,13 +198,13 @@ func newestMagic(v kafkaversion.Version) int8 {
 	return 1
 }
 
-// lossCounter counts the records that a log has from the byte position from on, and
-// that have at least the offset above.
+// lossCounter counts the lost records of a log.
 type lossCounter struct {
-	from, above int64
+	from        int64 // the position at which the lost part begins
+	above       int64 // batches that end below this offset aren't counted; math.MinInt64 counts all
 	next        int64 // the offset that the next batch should have
 	lost        Loss
-	first       finding.Code // the kind of damage at the position from, if there is any
+	firstDamage finding.Code // the kind of damage at the position from, if there is any
 	firstMagic  int8         // the format of the batch at that position, if it is intact
 	decoder     recordbatch.Decoder
 }
@@ -207,7 +223,7 @@ func (c *lossCounter) scan(ctx context.Context, s *recordbatch.Scanner, size int
 		case err != nil && !damaged:
 			return err
 		case damaged && damage.Position == c.from:
-			c.first = finding.FromCorrupt(damage).Code
+			c.firstDamage = finding.FromCorrupt(damage).Code
 		case !damaged && b.Position == c.from:
 			c.firstMagic = b.Magic
 		}

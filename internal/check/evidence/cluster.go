@@ -56,15 +56,20 @@ func (c *Cluster) isAbout(logDir string, m *statefile.MetaProperties) bool {
 	if c.Named || c.Path == filepath.Join(logDir, MetadataDir) || c.ClusterID == nil || m == nil || m.ClusterID == nil {
 		return true // the user chose the copy, it is the log dir's own, or there are no ids to compare
 	}
+	if *c.ClusterID != *m.ClusterID {
+		return false
+	}
 	// With equal cluster ids, the copy is only ruled out if it has registered this broker with directory ids,
 	// and the id of this log dir isn't among them.
 	b := c.Brokers[m.ID()]
-	return *c.ClusterID == *m.ClusterID && (b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID))
+	return b == nil || m.DirectoryID == nil || len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, *m.DirectoryID)
 }
 
-// NewerThan reports whether a copy reaches further than another one.
+// NewerThan reports whether a copy reaches further than another one. If exactly one of them is damaged, that copy
+// counts only up to its first gap, and the undamaged one wins a tie. For example, an undamaged copy that ends at
+// offset 80 is newer than one that ends at 100, but is only intact up to 80.
 func (c *Cluster) NewerThan(o *Cluster) bool {
-	switch { // a damaged copy counts only up to its damage
+	switch {
 	case c.Whole && !o.Whole:
 		return c.LastOffset >= o.IntactOffset
 	case o.Whole && !c.Whole:
@@ -100,16 +105,20 @@ func Replay(ctx context.Context, p *logdir.Partition) (*Cluster, error) {
 	if m := p.LogDir().Meta(); m.OK() {
 		c.ClusterID, c.NodeID = m.Value.ClusterID, new(m.Value.ID())
 	}
-	// Check whether other files, such as the leader epochs, name offsets after the last record that was
-	// replayed. This reuses the search for lost offsets in ordinary partitions: a.missing puts them into
-	// a.Missing.
-	a := &stateBuilder{PartitionState: &PartitionState{End: c.LastOffset + 1, Epochs: p.ValidEpochs()}, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
-	a.missing()
-	c.lostEnd = len(a.Missing) > 0
+	c.lostEnd = hasLostEnd(p, c.LastOffset)
 	for _, t := range c.Topics {
 		c.topicsByName[t.Name] = t
 	}
 	return c, err
+}
+
+// hasLostEnd reports whether other files of a metadata log, such as the leader epochs, prove that it had offsets
+// after lastOffset. It reuses the search for missing offsets in ordinary partitions.
+func hasLostEnd(p *logdir.Partition, lastOffset int64) bool {
+	state := &PartitionState{End: lastOffset + 1, Epochs: p.ValidEpochs()}
+	builder := &stateBuilder{PartitionState: state, dir: &Dir{Listing: p.LogDir(), Live: p.Running()}, p: p}
+	builder.missing() // sets state.Missing
+	return len(state.Missing) > 0
 }
 
 // Current reports whether the copy has no damage, and no other file shows that it was

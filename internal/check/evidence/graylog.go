@@ -24,19 +24,19 @@ func (f *fit) journal() {
 }
 
 // readOffset compares the offset that Graylog has processed, which it keeps in a small file, with the end of its
-// log. The arguments of report are: true for an error rather than an unverified warning, the code, the file, the
-// effect on Graylog, and the message.
+// log. Each report has two texts: the effect on Graylog, and then the message.
 func (f *fit) readOffset() {
+	const asError = true // rather than as an unverified warning
 	file := f.Listing.ReadOffset()
 	switch {
-	case file.Absent():
+	case file.Absent(): // there is nothing to compare
 	case file.Damaged():
-		f.report(true, finding.JournalReadOffset, file.Path, "Graylog does not start: NumberFormatException", "%s: %v", logdir.GraylogReadOffset, statefile.Damage(file.Err).Cause)
-	case !file.OK():
-		f.report(true, finding.IOError, file.Path, "not checked", "%v", file.Err)
+		f.report(asError, finding.JournalReadOffset, file.Path, "Graylog does not start: NumberFormatException", "%s: %v", logdir.GraylogReadOffset, statefile.Damage(file.Err).Cause)
+	case !file.OK(): // the file can't be read
+		f.report(asError, finding.IOError, file.Path, "not checked", "%v", file.Err)
 	default:
 		if end, known := f.journalEnd(); known && file.Value >= end {
-			f.report(true, finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
+			f.report(asError, finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
 				"Graylog's read offset is %d, but its next message gets offset %d", file.Value, end)
 		}
 	}

@@ -10,6 +10,9 @@ import (
 
 // An error message about a damaged file can quote its bytes, as text or as a huge number, and those bytes
 // may be record data. This file removes such quotations before a message goes into a support bundle.
+//
+// A namer converts values for the bundle. Its Path makes a path relative, and its Text applies withoutQuotations to a
+// message. If the bundle is redacted, both also replace topic names with hashes.
 
 const leftOut = "<left out>"
 
@@ -43,8 +46,8 @@ func withoutQuotations(s string) string {
 var bigNumber = regexp.MustCompile(`-?[0-9]{10,}`)
 
 // plausible reports whether n is plausible as an offset, time or id. Other values may
-// be foreign data in place of a number: eight letters make a very large number, or
-// a negative one.
+// be record data in place of a number: eight bytes of text, read as an int64, are above 2^56 or
+// negative.
 func plausible(n int64) bool { return n > -1<<31 && n < 1<<56 }
 
 // Number returns x if it is plausible, or −1 for "unknown".

@@ -36,17 +36,17 @@ func (r *run) index(e *logdir.Entry, shown string, f io.ReaderAt, size int64) (e
 		return err
 	}
 	if r.IndexSanityCheck && e.File.Kind != logdir.KindTxnIndex {
-		return nil
+		return nil // --index-sanity-check asks only for Kafka's own check, which dumpIndex has run
 	}
-	return r.checkIndexSoon(e)
+	return r.checkIndexSoon(e) // kafsck's own check of the index, now or after the dump of its log
 }
 
 // indexKind describes the differences between the three kinds of index.
 type indexKind[E comparable] struct {
-	reader  *indexfile.Reader[E]
-	size    finding.Code // for a file whose size isn't a whole number of entries
-	padding E            // a zero slot after decoding
-	// check runs Kafka's own sanity check on the first bytes of the file.
+	reader   *indexfile.Reader[E]
+	sizeCode finding.Code // for a file whose size isn't a whole number of entries
+	padding  E            // a zero slot after decoding
+	// check runs Kafka's own sanity check as if the file ended after used bytes.
 	check func(used int64) error
 	// fault returns the finding code for a failed check, given the last entry. It is nil for a
 	// .txnindex, to which --index-sanity-check doesn't apply.
@@ -57,9 +57,9 @@ type indexKind[E comparable] struct {
 
 func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.OffsetEntry]{
-		reader:  &indexfile.NewOffsetReader(r, size, d.base).Reader,
-		size:    finding.IndexSize,
-		padding: indexfile.OffsetEntry{Offset: d.base},
+		reader:   &indexfile.NewOffsetReader(r, size, d.base).Reader,
+		sizeCode: finding.IndexSize,
+		padding:  indexfile.OffsetEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewOffsetReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -78,9 +78,9 @@ func (d *indexDump) offsets(r io.ReaderAt, size int64) error {
 
 func (d *indexDump) times(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TimeEntry]{
-		reader:  &indexfile.NewTimeReader(r, size, d.base).Reader,
-		size:    finding.TimeIndexSize,
-		padding: indexfile.TimeEntry{Offset: d.base},
+		reader:   &indexfile.NewTimeReader(r, size, d.base).Reader,
+		sizeCode: finding.TimeIndexSize,
+		padding:  indexfile.TimeEntry{Offset: d.base},
 		check: func(used int64) error {
 			return indexfile.NewTimeReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -104,8 +104,8 @@ func (d *indexDump) times(r io.ReaderAt, size int64) error {
 
 func (d *indexDump) transactions(r io.ReaderAt, size int64) error {
 	return dumpIndex(d, indexKind[indexfile.TxnEntry]{
-		reader: &indexfile.NewTxnReader(r, size, d.base).Reader,
-		size:   finding.TxnIndexSize,
+		reader:   &indexfile.NewTxnReader(r, size, d.base).Reader,
+		sizeCode: finding.TxnIndexSize,
 		check: func(used int64) error {
 			return indexfile.NewTxnReader(r, used, d.base).KafkaSanity(d.file)
 		},
@@ -133,6 +133,7 @@ var objectTypes = map[indexfile.Kind]string{
 	indexfile.Txn:    "txn-entry",
 }
 
+// dumpIndex prints the entries of an index or, with --index-sanity-check, the result of Kafka's check.
 func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	kind.reader.File = d.file
 	layout, err := kind.reader.Layout()
@@ -161,7 +162,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 		if err != nil {
 			return err
 		}
-		hole := slot > 0 && e == kind.padding && layout.Kind != indexfile.Txn
+		laterZeroSlot := slot > 0 && e == kind.padding && layout.Kind != indexfile.Txn
 		line = line[:0]
 		switch {
 		case d.VerifyIndexOnly && layout.Kind != indexfile.Txn: // like Kafka's tool, print no entries
@@ -170,7 +171,7 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 			line = append(append(line, `","file":`...), d.fileJSON...)
 			line = appendInt(line, `,"slot":`, int64(slot))
 			line = append(kind.json(line, e), "}\n"...)
-		case d.Format == Text && !hole:
+		case d.Format == Text && !laterZeroSlot:
 			line = append(kind.text(line, e), '\n')
 		}
 		if err := d.sink.write(line); err != nil {
@@ -193,14 +194,18 @@ func (d *indexDump) reportBadEnd(layout *indexfile.Layout, sizeCode finding.Code
 	return d.sink.finding(&f)
 }
 
-// checkEnds reports the result of Kafka's own check. In an active segment the check is applied only to
-// the entries, because zeros after them are normal there. JSON output has no line for a passed check.
+// checkEnds reports the result of Kafka's own check. It first checks only the entries. If they pass and unexpected
+// bytes follow them, it checks the whole file too. Zeros after the entries are expected in an active segment. JSON
+// output has no line for a passed check.
 func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.Layout) error {
 	failure := kind.check(layout.UsedBytes())
-	if failure == nil && (layout.Remainder > 0 || d.trimmed && layout.Preallocated()) {
+	endsInPartialEntry := layout.Remainder > 0
+	endsInUnexpectedZeros := d.trimmed && layout.Preallocated()
+	hasUnexpectedEnd := endsInPartialEntry || endsInUnexpectedZeros
+	if failure == nil && hasUnexpectedEnd {
 		failure = kind.check(layout.FileBytes)
 		if errors.As(failure, new(*indexfile.KafkaError)) {
-			return d.reportBadEnd(layout, kind.size, failure)
+			return d.reportBadEnd(layout, kind.sizeCode, failure)
 		}
 	}
 	switch {
@@ -211,7 +216,7 @@ func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.
 	case errors.As(failure, new(*indexfile.ReadError)):
 		return failure // the state of the index is unknown
 	}
-	code := kind.size
+	code := kind.sizeCode
 	// A file that is too large for Java to map fails for its size. Any other fails because of its last entry.
 	if used := layout.UsedBytes(); used <= math.MaxInt32 {
 		last, err := kind.reader.Entry(int(used)/layout.Kind.EntrySize() - 1)

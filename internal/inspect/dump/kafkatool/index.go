@@ -10,6 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file predicts the complaints of Kafka's DumpLogSegments ("the tool") about index files. A *KafkaError, usually
+// named thrown, is a Java exception at which the tool would stop, whereas an ordinary error means that kafsck itself
+// couldn't read a file. A summary is a list of number pairs that the tool prints at the end.
+
 // maxMessageSize is the default of --max-message-size: how far the tool reads for an entry.
 const maxMessageSize = 5 << 20
 
@@ -118,9 +122,10 @@ func (c *timeCheck) entry(e indexfile.TimeEntry) (*indexfile.KafkaError, error) 
 		c.notFound.add(e.Offset, b.LastOffset())
 		return nil, nil
 	}
-	if _, err := c.headers.Verify(); err != nil {
+	if _, err := c.headers.Verify(); err != nil { // so far only the header of b was read
 		return nil, err
 	}
+	// The largest timestamp comes from the records, and only from the header if their bytes aren't available.
 	largest := b.MaxTimestamp
 	if b.HasContent() {
 		largest = indexfile.NoTimestamp
@@ -165,7 +170,8 @@ func TxnIndex(index File, base int64) (report Report, err error) {
 	if !ok {
 		return Report{}, err
 	}
-	if thrown.Class == classKafka {
+	// KafkaSanity also rejects an entry below the base offset, with another class. The tool doesn't check that.
+	if unknownVersion := thrown.Class == classKafka; unknownVersion {
 		report.addException(thrown)
 	}
 	return report, nil
