@@ -27,7 +27,7 @@ func (g *globalOptions) declare(f *flagSet) {
 	o := &g.printing
 	o.Format, o.Color, o.Progress, g.workers = ui.Text, ui.Auto, ui.Auto, int64(min(runtime.GOMAXPROCS(0), maxWorkers))
 	oneFlag(f, &o.Format, "format,f", "output `FORMAT`: text, table or json (one object per line); some commands have more", "choice",
-		certain(parseFormat)).
+		withoutNote(parseFormat)).
 		shows(string(o.Format)).completes(g.completeFormat)
 	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
 	choice(f, &o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)

@@ -80,7 +80,7 @@ of its records.
 			f.path(&o.OutDir, "out-dir", "write into this new or empty `DIR`")
 			f.path(&o.For, "for", "make partition directories that can be moved into the existing log dir `LOGDIR`")
 			f.paths(&o.From, "from", "take missing batches from the replica at `PATH`; may be repeated", logExtensions...)
-			listFlag(f, &o.Carve, "carve", "find partitions in any `FILE`, such as a disk or its image, or in all files of a directory; may be repeated", "paths", unsplit, certain(expandHome)).
+			listFlag(f, &o.Carve, "carve", "find partitions in any `FILE`, such as a disk or its image, or in all files of a directory; may be repeated", "paths", unsplit, withoutNote(expandHome)).
 				completes(cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault))
 			f.name(&o.As, "as", "the `NAME` of the resulting partition, such as orders-3")
 			f.setting(&segmentBytes, "segment-bytes", "segment.bytes: roll segments at `N` bytes (default: the topic's)").between(1, math.MaxInt32)

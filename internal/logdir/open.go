@@ -111,7 +111,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if baseName(path) == RemoteIndexCacheDir {
 		return nil, fmt.Errorf("%s: %w: indexes of remote segments belong to no partition here; give the files one by one", path, ErrNotKafka)
 	}
-	// If there are log directories further down, the error from Above names them.
+	// If there are log directories further down, the error names them.
 	if found, err := fsys.Find(path); err != nil || found[0] != path {
 		return nil, cmp.Or(err, ParentDirError(path, found))
 	}

@@ -25,7 +25,7 @@ func TestWhichRefusedBaseGivesWay(t *testing.T) {
 		{"its own part has a key that others lack", refusedBase{own: true}, replay.KeyBack, 0, false},
 	} {
 		c.base.cleanedEnd = cleanedEnd
-		if got := c.base.givesWay(&replay.Refusal{Kind: c.kind, Offset: c.offset}); got != c.want {
+		if got := c.base.shouldTryOtherCopy(&replay.Refusal{Kind: c.kind, Offset: c.offset}); got != c.want {
 			t.Errorf("%s: got %v", c.name, got)
 		}
 	}

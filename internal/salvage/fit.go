@@ -28,7 +28,7 @@ type Fit struct {
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
 func (n *session) fit() error {
 	// Also opens the path of --for like an argument of the command.
-	targets, err := n.store.Also(n.For)
+	targets, err := n.store.OpenFlagPath(n.For)
 	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
 		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))
 	}
