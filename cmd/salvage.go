@@ -21,7 +21,7 @@ func newSalvageCommand(global *globalOptions) *cobra.Command {
 	var records typed.Range
 	var committed bool
 	var segmentBytes *int64
-	var again advice.Command
+	var again advice.Command // this command without --out-dir, for the advice to repeat it
 	return command{
 		use:        "salvage [flags] PATH... --out-dir DIR",
 		short:      "Copy every intact batch into new segments, even after damage",
@@ -94,29 +94,14 @@ of its records.
 		check: func(r *request) error {
 			r.Typed.SegmentBytes = segmentBytes
 			again = retypedSalvage(r)
-			switch printsRecords := r.changed("records"); {
-			case len(r.paths)+len(o.Carve) == 0 && r.Config == "":
-				return fmt.Errorf("salvage needs at least one PATH (or --carve)%s", helpHint(r.command))
-			case printsRecords && r.format == ui.Table:
-				return fmt.Errorf("--format %q: records are printed as json", r.format)
-			case printsRecords && o.OutDir != "":
-				return errors.New("--records prints to standard output, so it can't be combined with --out-dir")
-			case printsRecords && r.changed("undecided"):
-				return errors.New(`--records takes no --undecided: it prints such records with "aborted":null`)
-			case printsRecords && o.Decode:
-				return errors.New("--records takes no --decode: it decodes every batch that it prints")
-			case !printsRecords && committed:
-				return errors.New("--committed needs --records; without it, salvage writes all records, and consumers with isolation.level=read_committed get the committed ones")
-			case !printsRecords && o.OutDir == "":
-				return errors.New("salvage needs --out-dir DIR (or --records)")
-			case r.format == "ndjson":
+			if r.format == "ndjson" {
 				r.format = ui.JSON
 			}
-			return o.Validate()
+			return checkSalvageFlags(r, &o, committed)
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) (err error) {
 			view := p.Salvage(&o, again)
-			if o.OutDir == "" { // --records
+			if printsRecords := o.OutDir == ""; printsRecords {
 				query := salvage.Query{First: records.First, Last: records.Last, Committed: committed, Visit: view.Records()}
 				err = salvage.Records(ctx, s, o, query, p)
 			} else {
@@ -134,11 +119,33 @@ of its records.
 	}.build(global)
 }
 
+// checkSalvageFlags rejects flags that don't fit together. r is the parsed command line.
+func checkSalvageFlags(r *request, o *salvage.Request, committed bool) error {
+	hasSource := len(r.paths)+len(o.Carve) > 0 || r.Config != "" // a broker's configuration names its log dirs
+	switch printsRecords := r.changed("records"); {
+	case !hasSource:
+		return fmt.Errorf("salvage needs at least one PATH (or --carve)%s", helpHint(r.command))
+	case printsRecords && r.format == ui.Table:
+		return fmt.Errorf("--format %q: records are printed as json", r.format)
+	case printsRecords && o.OutDir != "":
+		return errors.New("--records prints to standard output, so it can't be combined with --out-dir")
+	case printsRecords && r.changed("undecided"):
+		return errors.New(`--records takes no --undecided: it prints such records with "aborted":null`)
+	case printsRecords && o.Decode:
+		return errors.New("--records takes no --decode: it decodes every batch that it prints")
+	case !printsRecords && committed:
+		return errors.New("--committed needs --records; without it, salvage writes all records, and consumers with isolation.level=read_committed get the committed ones")
+	case !printsRecords && o.OutDir == "":
+		return errors.New("salvage needs --out-dir DIR (or --records)")
+	}
+	return o.Validate()
+}
+
 // retypedSalvage returns the user's command, without the flags that only apply to this run's output directory.
 func retypedSalvage(r *request) advice.Command {
 	command := advice.Kafsck("salvage").Paths(r.paths...)
 	r.set.Visit(func(flag *pflag.Flag) {
-		_, hasValue := flag.Value.(*flagValue)
+		_, hasValue := flag.Value.(*flagValue) // all flags but the boolean ones have this type
 		switch {
 		case flag.Name == "out-dir" || flag.Name == "resume":
 		case hasValue:

@@ -74,9 +74,10 @@ func (v *SalvageView) retry() advice.Step {
 	step := v.shortfall.Retry(v.again, v.FromArchive)
 	switch {
 	case step.IsZero() && v.hasFailed():
-		step = advice.Step{
-			Why:         "salvage could not read or copy everything, because of the errors above",
-			Instruction: "fix those errors, and run salvage again with a new --out-dir",
+		step = advice.Do("fix those errors, and run salvage again with a new --out-dir")
+		step.Why = "salvage could not read or copy everything, because of the errors above"
+		if len(v.rows) == 0 {
+			step.Why = "this run saved nothing, because of the errors above"
 		}
 	case step.IsZero() && v.shortfall.NeedsReplica():
 		return advice.Do(fromReplica)
@@ -87,17 +88,20 @@ func (v *SalvageView) retry() advice.Step {
 	return step
 }
 
-// install prints the commands that move the result into the log dir of --for.
+// install prints the commands that move the result into the log dir of --for. If another run can recover more records, that comes first.
 func (v *SalvageView) install(steps []advice.Step) {
+	label := nextLabel + "while"
 	if retry := v.shortfall.Retry(v.again, v.FromArchive); !retry.IsZero() {
-		v.Lines(v.stepLines("  ", retry.WithInstruction("to get a more complete result before you install it, run"))...)
+		v.Next(retry)
+		v.Line("\nThe rest only applies if you want to install this result as it is.")
+		label = "While"
 	} else if v.shortfall.NeedsReplica() {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
-	v.Fit("The partitions are ready for the log dir %s, which is still unchanged.", text.Quote(v.request.For))
-	v.Fit("Followers truncate their logs to match the leader. So if other brokers have replicas, first repeat this salvage for each, with its log dir as --for.")
-	v.Fit("Each command below installs one partition, and keeps its old directory in %s.", text.Quote(v.request.OutDir))
-	v.Fit("next: while all brokers with a replica are stopped, put the new directories in place:")
+	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", text.Quote(v.request.For))
+	v.Fit("If other brokers have replicas, first repeat this salvage with --for each of their log dirs, because a follower truncates its log to match the leader.")
+	v.Fit("Each command below installs one partition through a temporary -delete name, and keeps the old one in the directory %s.", text.Quote(v.request.OutDir))
+	v.Fit("%s all brokers with a replica are stopped, put the new directories in place:", label)
 	for _, step := range steps {
 		v.Lines(v.CommandLines("  ", step)...)
 	}

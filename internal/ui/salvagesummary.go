@@ -11,7 +11,7 @@ import (
 
 // This file prints what kafsck salvage saved of one partition, and what that copy lacks.
 
-func (v *SalvageView) summary(s *salvage.Summary) {
+func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 	if s.Batches == 0 {
 		v.Fit("%s: kept no records", text.Quote(s.Partition))
 	} else {
@@ -22,10 +22,14 @@ func (v *SalvageView) summary(s *salvage.Summary) {
 		v.Fit("  written to %s", text.Quote(s.Directory))
 	}
 	v.sources(s)
-	v.losses(s)
+	v.losses(s, details.gaps)
 	v.caveats(s)
-	if s.IntervalSource != store.FromDefault {
+	// The interval is only worth a line if it is unusual, and there is something to index.
+	if s.Interval != store.DefaultIndexInterval && s.Batches > 0 {
 		v.Fit("  the new indexes use index.interval.bytes=%d, from %s", s.Interval, s.IntervalSource.Phrase())
+	}
+	for _, record := range details.samples {
+		v.Fit("  sample record at offset %d (%s): key %s, value %s", record.Offset, text.Time(record.Timestamp), quotedOrNone(record.Key), quotedOrNone(record.Value))
 	}
 }
 
@@ -46,11 +50,15 @@ func (v *SalvageView) sources(s *salvage.Summary) {
 	if len(s.Unused) > mostNamed {
 		names = ", such as " + s.Unused[0]
 	}
-	v.Fit("  skipped %s (to salvage one, add it with --from)%s", text.Count(len(s.Unused), "unused file"), text.Quote(names))
+	hint := ""
+	if s.LacksRecords() {
+		hint = " (to salvage one, add it with --from)"
+	}
+	v.Fit("  skipped %s%s%s", text.Count(len(s.Unused), "extra file"), hint, text.Quote(names))
 }
 
 // losses says what the result lacks.
-func (v *SalvageView) losses(s *salvage.Summary) {
+func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	offsets := int64(s.LogEndOffset - s.FirstOffset)
 	complete := s.Conflicts+s.LostOffsets+s.Left.Records == 0 && !s.TailDamaged && offsets == s.Records
 	mayLookIncomplete := s.Left.Ranges+s.Healed > 0 || len(s.Supplied)+len(s.Unused) > 0
@@ -58,7 +66,7 @@ func (v *SalvageView) losses(s *salvage.Summary) {
 		v.Fit("  no offset is missing between %d and %d", s.FirstOffset, s.LogEndOffset-1)
 	}
 	if s.LostOffsets > 0 {
-		v.Fit("  missing from the result: %s%s", text.Count(s.LostOffsets, "offset"), gapList(v.gaps, s.LostOffsets))
+		v.Fit("  missing from the result: %s%s", text.Count(s.LostOffsets, "offset"), gapList(gaps, s.LostOffsets))
 	}
 	if unexplained := offsets - s.Records - s.LostOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
 		noun := "offset"
@@ -68,6 +76,7 @@ func (v *SalvageView) losses(s *salvage.Summary) {
 		v.Fit("  there is no record at %s%s", text.Count(unexplained, noun), causeOfEmptyOffsets(s))
 	}
 	switch {
+	case s.Batches == 0 && len(s.OutOfPlaceLogs) > 0: // the log has intact batches, and the text has said how to save them
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:
@@ -127,11 +136,11 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 		v.Fit("  the topic is tiered: the offsets below %d are in its remote storage, not in this result", s.RemoteBelow)
 	}
 	if open := s.Undecided - s.Assumed; open > 0 {
-		v.Fit("  neither committed nor aborted yet: %s; to list the open transactions, run %s", text.Count(open, "record"),
+		v.Fit("  transactions that are still open hold %s; to list them, run %s", text.Count(open, "record"),
 			text.Quote(advice.Kafsck("transactions").Paths(s.Directory).Line(s.Directory)))
 	}
 	if s.LogStartOffset > 0 && s.FirstOffset >= 0 && s.FirstOffset < s.LogStartOffset {
-		v.Fit("  as in the source, the segments still contain deleted records below the log start offset %d; "+
-			"consumers only see them if you move the partition to a broker that doesn't know this offset", s.LogStartOffset)
+		v.Fit("  the result includes deleted records below the log start offset %d; "+
+			"they stay hidden, unless you move it to a broker that doesn't know this offset", s.LogStartOffset)
 	}
 }

@@ -111,7 +111,8 @@ func (r *reporter) flushSalvaged() {
 // Left records a range that was left out of the result.
 func (r *reporter) Left(replica int, l *intact.Left) {
 	if n := r.openLeft[replica]; n != nil {
-		if n.File == l.File && n.EndPosition == l.Position && n.Reason == l.Reason {
+		directlyFollows := n.File == l.File && n.EndPosition == l.Position
+		if directlyFollows && n.Reason == l.Reason {
 			n.EndPosition = l.EndPosition
 			n.Batches += l.Batches
 			n.Records += l.Records
@@ -153,15 +154,20 @@ func (r *reporter) flushLeft(replica int) {
 // Decided records how a difference between replicas was resolved.
 func (r *reporter) Decided(d *align.Decision) {
 	r.summary.Conflicts++
-	// Extend the previous decision if this one follows directly, keeps and drops (Left) the same copies, and was
-	// made by the same rule.
-	if n := r.openDecision; n != nil && n.LastOffset+1 == d.FirstOffset && n.Kept == d.Kept && n.Left == d.Left &&
-		n.KeptEpoch == d.KeptEpoch && n.LeftEpoch == d.LeftEpoch && n.DecidedBy == d.DecidedBy {
-		n.LastOffset = d.LastOffset
+	if open := r.openDecision; open != nil && open.continuesWith(d) {
+		open.LastOffset = d.LastOffset
 		return
 	}
 	r.flushDecision()
 	r.openDecision = &Decision{"conflict", r.name, *d}
+}
+
+// continuesWith reports whether the next decision directly follows d, and chose between the replicas in the same way.
+func (d *Decision) continuesWith(next *align.Decision) bool {
+	follows := d.LastOffset+1 == next.FirstOffset
+	keepsSame := d.Kept == next.Kept && d.KeptEpoch == next.KeptEpoch
+	leavesOutSame := d.Left == next.Left && d.LeftEpoch == next.LeftEpoch
+	return follows && keepsSame && leavesOutSame && d.DecidedBy == next.DecidedBy
 }
 
 func (r *reporter) flushDecision() {

@@ -23,7 +23,7 @@ import (
 //
 // A run is the salvage of one partition, from one or more source replicas. A replica's partition is the listing
 // of its directory, or nil if the user gave single files. Each file that isn't read as a log is reported as a
-// Left (left out) with a reason. Rebuilt means that the result has a replacement or a copy. r.failed records
+// Left (left out) with a reason. Rebuilt means that the result has a replacement or a copy. r.hasUnreadFile records
 // that a file couldn't be read, which changes the exit code.
 
 // writeEpochsAndTopicID writes leader-epoch-checkpoint and partition.metadata. If the topic id is unknown,
@@ -40,15 +40,15 @@ func (r *run) writeEpochsAndTopicID() error {
 	if p := r.job.Replicas[0].partition; p != nil && len(r.job.Replicas) == 1 && !r.resetsEpochs() {
 		r.reportIfUnusable(0, p.LeaderEpochs, p.Epochs().Err)
 	}
-	known := r.job.aligned.Lineage.Epochs // the epoch history of the source replicas
-	batches := r.batches.History()        // the epoch history that the copied batches show
+	sourceEpochs := r.job.aligned.Lineage.Epochs
+	copiedEpochs := r.copiedEpochs.History()
 	if r.resetsEpochs() {
-		known = nil
+		sourceEpochs = nil
 	}
-	if len(batches) > 0 || len(known) > 0 {
-		// checkpointFor prefers known, unless the batches contradict it, and cuts it to the offsets that were
+	if len(copiedEpochs) > 0 || len(sourceEpochs) > 0 {
+		// checkpointFor prefers sourceEpochs, unless the batches contradict them, and cuts them to the offsets that were
 		// written.
-		entries := checkpointFor(known, batches, max(r.writer.start, 0), r.writer.end)
+		entries := checkpointFor(sourceEpochs, copiedEpochs, max(r.writer.start, 0), r.writer.end)
 		if err := r.writer.file(logdir.KindLeaderEpochCheckpoint.String(), statefile.AppendLeaderEpochs(nil, entries)); err != nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func (r *run) reportIfUnusable(replica int, e *logdir.Entry, err error) {
 	case fault != nil:
 		r.reportFile(replica, e, Malformed, cmp.Or(fault.Cause, fault.Kind).Error())
 	default:
-		r.failed = true
+		r.hasUnreadFile = true
 		r.reportFile(replica, e, Unreadable, err.Error())
 	}
 }
@@ -112,7 +112,7 @@ func (r *run) copyControllerFiles() error {
 			}
 			r.reportFile(0, e, Rebuilt, "copied unchanged")
 		case fault.Code.Unchecked(): // the file couldn't be checked, so it isn't known to be damaged
-			r.failed = true
+			r.hasUnreadFile = true
 			r.reportFile(0, e, Unreadable, fault.Message)
 		default:
 			r.reportFile(0, e, Malformed, fault.Message)
@@ -143,11 +143,11 @@ func (r *run) copyFile(e *logdir.Entry) error {
 
 // reportOtherFiles reports each file of the replicas that wasn't read as a log, and the reason.
 func (r *run) reportOtherFiles() {
-	read := map[string]bool{} // logs, and their directories
+	readAsLog := map[string]bool{} // logs, and their directories
 	for _, replica := range r.job.aligned.Replicas {
 		for _, log := range replica.Logs {
-			read[log.Path] = true
-			read[filepath.Dir(log.Path)] = true
+			readAsLog[log.Path] = true
+			readAsLog[filepath.Dir(log.Path)] = true
 		}
 	}
 	for i := range r.job.Replicas {
@@ -157,10 +157,11 @@ func (r *run) reportOtherFiles() {
 		}
 		chosen := cmp.Or(r.job.Replicas[i].filter, new(logdir.Filter)).Chosen(p)
 		for _, e := range p.Files() {
+			isControllerFile := e.File.Kind == logdir.KindKRaftCheckpoint || e.File.Kind == logdir.KindQuorumState
 			switch {
 			case !chosen(e):
 				// The user selected only other segments.
-			case read[e.Path]:
+			case readAsLog[e.Path]:
 				// Its batches are reported elsewhere.
 			case e.File.Suffix != logdir.NoSuffix: // such as .deleted or .cleaned
 				r.reportFile(i, &e, NotInUse, "the broker doesn't use this file as part of the log")
@@ -172,19 +173,19 @@ func (r *run) reportOtherFiles() {
 				r.reportFile(i, &e, Rebuilt, "rebuilt from the kept batches")
 			case e.File.Kind == logdir.KindLog:
 				r.reportFile(i, &e, NotInUse, "the broker doesn't read a file with this name")
-			case (e.File.Kind == logdir.KindKRaftCheckpoint || e.File.Kind == logdir.KindQuorumState) && i > 0:
+			case isControllerFile && i > 0:
 				r.reportFile(i, &e, NotInUse, "a controller's file is taken from the first replica only")
 			case e.File.Kind == logdir.KindUnknown:
 				r.reportFile(i, &e, Unknown, "not a file that a broker writes")
 			}
 		}
 		for _, issue := range p.Issues {
-			if issue.Kind == logdir.NotAFile && !read[issue.Path] {
+			if issue.Kind == logdir.NotAFile && !readAsLog[issue.Path] {
 				r.reportFile(i, &logdir.Entry{Path: issue.Path}, Unknown, fmt.Sprint(issue.Err))
 			}
 		}
 		for _, issue := range p.UnreadIssues() {
-			r.failed = true
+			r.hasUnreadFile = true
 			r.report.Left(i, &intact.Left{File: issue.Path, FirstOffset: -1, LastOffset: -1, Reason: Unreadable, Message: fmt.Sprint(issue.Err)})
 		}
 	}
