@@ -133,7 +133,7 @@ func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := func(yield func(*group, error) bool) {
+	eachGroup := func(yield func(*group, error) bool) {
 		for i := range groups {
 			if !yield(&groups[i], nil) {
 				return
@@ -150,7 +150,7 @@ func Sets(ctx context.Context, s *store.Store, o SetOptions) (*Totals, error) {
 		p, err := g.compareInUse(ctx, s)
 		return result{p, err}
 	}
-	for r, err := range ordered.Map(ctx, s.Workers(), iter.Seq2[*group, error](in), work, nil) {
+	for r, err := range ordered.Map(ctx, s.Workers(), iter.Seq2[*group, error](eachGroup), work, nil) {
 		if err != nil {
 			return totals, err
 		}
@@ -255,26 +255,33 @@ func (g *group) files() []*logdir.Partition {
 // other have files. It narrows the offsets down to the batches that differ, and
 // returns the first one with a different record, or −1.
 func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partition) (Offset, error) {
-	var pair [2]*logdir.Partition // a copy of the minority, and one of the majority
+	const (
+		minority = iota
+		majority
+	)
+	var pair [2]*logdir.Partition // one copy of each
 	// result.odd has the indexes of the minority. It is empty if there is no majority.
 	for i, p := range files {
-		side := 0
+		side := minority
 		if !slices.Contains(result.odd, i) {
-			side = 1
+			side = majority
 		}
 		if pair[side] != nil && len(result.odd) == 0 {
-			side = 0 // without a majority, take any two copies
+			side = minority // without a majority, take any two copies
 		}
 		if pair[side] == nil {
 			pair[side] = p
 		}
 	}
-	if pair[0] == nil || pair[1] == nil {
+	if pair[minority] == nil || pair[majority] == nil {
 		return -1, nil
 	}
-	first, last := Offset(-1), Offset(-1)
+	first := Offset(-1)
+	last := Offset(-1)
 	o := Options{From: result.first, To: result.last, Tell: func(r *Range) error {
-		if r.Kind == Identical || r.Kind == SameRecords || int64(r.LastOffset) < result.first || int64(r.FirstOffset) > result.last {
+		matches := r.Kind == Identical || r.Kind == SameRecords
+		elsewhere := int64(r.LastOffset) < result.first || int64(r.FirstOffset) > result.last
+		if matches || elsewhere {
 			return nil
 		}
 		if first < 0 {
@@ -283,12 +290,13 @@ func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partiti
 		last = r.LastOffset
 		return nil
 	}}
-	s, err := Replicas(ctx, &logdir.Target{Partition: pair[0]}, &logdir.Target{Partition: pair[1]}, o)
+	s, err := Replicas(ctx, &logdir.Target{Partition: pair[minority]}, &logdir.Target{Partition: pair[majority]}, o)
 	if err != nil || first < 0 {
 		return -1, err
 	}
 	if !result.exact { // otherwise the digests have already identified a single batch
-		result.first, result.last = int64(first), int64(last)
+		result.first = int64(first)
+		result.last = int64(last)
 	}
 	return s.FirstDifference, nil
 }

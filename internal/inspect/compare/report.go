@@ -16,8 +16,8 @@ const (
 	Identical   Kind = "identical"    // the same bytes
 	SameRecords Kind = "same-records" // the same records, in other batches or under other headers
 	Different   Kind = "different"    // not the same records
-	OnlyA       Kind = "only-a"       // b has nothing at these offsets
-	OnlyB       Kind = "only-b"
+	OnlyA       Kind = "only-a"       // b has no records at these offsets
+	OnlyB       Kind = "only-b"       // a has no records at these offsets
 )
 
 // Reasons why one replica has no records at offsets that the other has.
