@@ -26,7 +26,7 @@ type (
 
 // Coordinator prints the state of each transactional id, for kafsck transactions --coordinator.
 func (p *Printer) Coordinator(result *txnstate.Result) {
-	defer p.noteSkipped(result.Skipped)
+	defer p.noteSkipped(result.Skipped) // the records that couldn't be decoded
 	if p.JSON() {
 		p.coordinatorJSON(result)
 		return
@@ -48,24 +48,29 @@ func (p *Printer) Coordinator(result *txnstate.Result) {
 func coordinatorSummary(result *txnstate.Result) string {
 	found := "Found " + text.Count(len(result.States), "transactional id") + " in " +
 		text.Count(len(result.Partitions), "partition") + " of __transaction_state"
-	var unfinished, expired int
-	for i := range result.States {
-		if result.States[i].Pending() {
-			unfinished++
-		}
-		if result.States[i].Expired {
-			expired++
-		}
-	}
+	unfinished, expired := countUnfinished(result.States)
 	if unfinished == 0 {
 		return found + ", with no unfinished transaction."
 	}
-	verdict := "No transaction had exceeded its timeout by then."
+	verdict := "No transaction was past its timeout, so none looks stuck."
 	if expired > 0 {
-		verdict = text.Count(expired, "transaction") + " had exceeded the timeout by then, so check that the coordinator is running."
+		verdict = "The coordinator should have ended " + text.Count(expired, "transaction") + " after the timeout, so check that it is running."
 	}
 	return found + ", with " + text.Count(unfinished, "unfinished transaction") +
-		`. "pendingMs" is how long a transaction had been open when the newest record of that log was written. ` + verdict
+		`. "pendingMs" is a transaction's age at the time of the log's newest record. ` + verdict
+}
+
+// countUnfinished counts the transactions that haven't ended, and how many of them are older than their timeout.
+func countUnfinished(states []txnstate.State) (unfinished, expired int) {
+	for i := range states {
+		if states[i].Pending() {
+			unfinished++
+		}
+		if states[i].Expired {
+			expired++
+		}
+	}
+	return unfinished, expired
 }
 
 var coordinatorColumns = []string{"transactionalId", "state", "producerId", "epoch", "lastUpdate", "pendingMs", "partitions"}
@@ -92,15 +97,9 @@ func (p *Printer) coordinatorJSON(result *txnstate.Result) {
 	summary := coordinatorSummaryObject{
 		Type: "transactional-ids-summary", IDs: len(result.States), Skipped: result.Skipped, Partitions: result.Partitions,
 	}
+	summary.Pending, summary.Expired = countUnfinished(result.States)
 	for i := range result.States {
-		s := &result.States[i]
-		if s.Pending() {
-			summary.Pending++
-		}
-		if s.Expired {
-			summary.Expired++
-		}
-		p.Object(transactionalIDObject{"transactional-id", s})
+		p.Object(transactionalIDObject{Type: "transactional-id", State: &result.States[i]})
 	}
 	p.Object(summary)
 }

@@ -12,17 +12,21 @@ import (
 // come first: they are transactions that a producer snapshot wrongly lists as open. Forgotten transactions are
 // the opposite. archived means that the files are in an archive, where they can't be repaired.
 func (r *Report) NextStep(archived bool) advice.Step {
+	var oldestOpen *Transaction
+	if r.Open > 0 {
+		oldestOpen = r.OpenList[0]
+	}
+	// Decided is the outcome according to the coordinator's log.
+	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
 	switch {
 	case r.Ghosts+r.Forgotten > 0 && !archived:
 		return r.stepToRebuildSnapshots()
-	// OpenList[0] is the oldest open transaction. Decided is its outcome according to the coordinator's log, or
-	// nil if that is unknown. Without it, damage in the log may hide the marker.
-	case r.Open > 0 && r.Damaged && r.OpenList[0].Decided == nil:
+	case outcomeUnknown && r.Damaged:
 		return r.stepToCheckDamage()
 	case r.HasWrongIndex() && !r.Damaged && !archived:
 		return r.stepToRebuildIndex()
-	case r.Open > 0:
-		return r.stepToEnd(r.OpenList[0])
+	case oldestOpen != nil:
+		return r.stepToEnd(oldestOpen)
 	case r.Damaged && !archived:
 		return advice.Do("find out how to repair the log of "+r.Partition, advice.Kafsck("status", "--full").Paths(r.scan.partition.Path))
 	}

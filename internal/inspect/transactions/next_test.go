@@ -1,11 +1,62 @@
 package transactions
 
 import (
+	"os"
+	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
+
+var wrongIndex = []finding.Finding{{Code: finding.TxnIndexEntryMissing, Severity: finding.Error}}
+
+// Files in an archive can't be repaired, but a transaction can still be ended in the running cluster.
+func TestNextStepForAnArchive(t *testing.T) {
+	partition := &logdir.Partition{Path: "data.tar/orders-0", Dir: logdir.PartitionDir{Topic: "orders"}}
+	committed := []*Transaction{{Decided: new(Committed)}}
+	for _, c := range []struct {
+		name   string
+		report Report
+		want   string
+	}{
+		{name: "a ghost", report: Report{Summary: Summary{Ghosts: 1}}},
+		{name: "a forgotten transaction", report: Report{Summary: Summary{Forgotten: 1}}},
+		{name: "a damaged log", report: Report{Summary: Summary{Damaged: true}}},
+		{name: "a wrong index", report: Report{Findings: wrongIndex}},
+		{
+			name:   "a wrong index and an open transaction",
+			report: Report{Summary: Summary{Partition: "orders-0", Open: 1}, OpenList: committed, Findings: wrongIndex},
+			want:   "move the leadership of orders-0 to a replica that has the commit marker",
+		},
+	} {
+		c.report.scan = &scan{source: source{partition: partition}}
+		if step := c.report.NextStep(true); step.Instruction != c.want || len(step.Commands) > 0 {
+			t.Errorf("%s: got %q with the command %q", c.name, step.Instruction, step.Line())
+		}
+	}
+}
+
+func TestNextStepForReadOnlyFiles(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows has no read-only directories")
+	}
+	partition := &logdir.Partition{Path: t.TempDir(), Dir: logdir.PartitionDir{Topic: "orders"}}
+	if err := os.Chmod(partition.Path, 0o500); err != nil {
+		t.Fatal(err)
+	}
+	for why, report := range map[string]Report{
+		"trusts the wrong producer snapshot": {Summary: Summary{Ghosts: 1}},
+		"a transaction index is wrong":       {Findings: wrongIndex},
+	} {
+		report.scan = &scan{source: source{partition: partition}}
+		step := report.NextStep(false)
+		if !step.ReadOnly || len(step.Commands) > 0 || !strings.Contains(step.Why, why) {
+			t.Errorf("%s: got %+v", why, step)
+		}
+	}
+}
 
 // Damage may hide a commit marker, so it must be repaired first, unless the coordinator already knows the outcome.
 func TestNextStepForADamagedLog(t *testing.T) {
