@@ -126,7 +126,7 @@ func (d *Dir) checkExistingFiles() error {
 	for _, name := range names {
 		switch {
 		case !d.own(finalName(name)):
-			return refuse(d.path, "it is not empty, and holds %q", name)
+			return refuse(d.path, "it is not empty, and holds %q; name a new or empty directory", name)
 		case !d.resumed:
 			return refuse(d.path, "it is not empty, and holds %q from an earlier run; continue that run with --resume, or name a new directory", name)
 		}

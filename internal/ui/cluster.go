@@ -12,6 +12,8 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
+// This file prints the result of kafsck cluster: the KRaft metadata, as replayed from __cluster_metadata.
+
 // Cluster prints the metadata of a cluster as far as it could be read. result may be nil.
 func (p *Printer) Cluster(result *cluster.Result, err error) {
 	if errors.Is(err, cluster.ErrTooEarly) {

@@ -112,7 +112,8 @@ func (r *Result) choose(im *image, all []Group, o *Options) {
 	names = slices.Compact(names)
 	chosen, unmatched := typed.Choose(o.Groups, names, func(name string) string { return name })
 	if o.History != "" {
-		r.History, chosen = im.history, nil
+		r.History = im.history
+		chosen = nil
 		slices.SortStableFunc(r.History, func(a, b Offset) int {
 			return cmp.Or(cmp.Compare(a.CommitTimestamp, b.CommitTimestamp), cmp.Compare(a.RecordOffset, b.RecordOffset))
 		})
@@ -129,7 +130,8 @@ func (r *Result) choose(im *image, all []Group, o *Options) {
 	for _, name := range chosen {
 		onlyLaterCommits := im.groups[name] == nil
 		nothingToShow := len(o.Groups) > 0 && len(r.Groups) == 0
-		if onlyLaterCommits && (nothingToShow || slices.Contains(o.Groups, name)) {
+		expected := nothingToShow || slices.Contains(o.Groups, name)
+		if onlyLaterCommits && expected {
 			unmatched = append(unmatched, name)
 		}
 	}

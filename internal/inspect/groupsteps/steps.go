@@ -13,12 +13,14 @@ import (
 // SetBack returns the step that gives a group the offsets of an earlier moment.
 func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 	moment := text.Int(at.Offset)
-	if at.Time != typed.Newest.Time { // the moment was given as a time, and not as an offset
+	if givenAsTime := at.Time != typed.Newest.Time; givenAsTime {
 		moment = time.UnixMilli(at.Time).UTC().Format(time.RFC3339Nano)
 	}
 	export := advice.Kafsck("groups").Flag("--group", g.Name).Flag("--at", moment).Flag("--format", "csv").Paths(paths...)
+	export = export.With(advice.Into).Args("offsets.csv") // Into is the shell's ">"
+	reset := advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute")
 	return advice.Do("if you want to reset the group to these offsets, stop its consumers, and then run",
-		export.With(advice.Into).Args("offsets.csv"), advice.Tools{}.ResetOffsets(g.Name).Args("--from-file", "offsets.csv", "--execute"))
+		export, reset)
 }
 
 // IntoRange returns the step that moves a group's out-of-range offsets back into the log, or the zero
@@ -45,7 +47,7 @@ func IntoRange(g *groups.Group) advice.Step {
 	for _, topic := range chosen {
 		reset = reset.Flag("--topic", topic)
 	}
-	step := advice.Do("to avoid that, stop the consumers, and move those offsets to the nearest valid offset",
+	step := advice.Do("to avoid that, stop the consumers, and move those offsets to the nearest valid offset (--shift-by 0 does that)",
 		reset.Args("--shift-by", "0", "--execute"))
 	step.Why = "group " + g.Name + " has committed offsets that are outside of the log, so auto.offset.reset " +
 		"would decide where its consumers continue"
