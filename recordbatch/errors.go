@@ -51,7 +51,11 @@ type CorruptError struct {
 // Error returns the file, position, cause and detail.
 func (e *CorruptError) Error() string {
 	text := e.Err.Error()
-	if e.Detail != "" {
+	switch {
+	case e.Detail == "":
+	case errors.Is(e.Err, ErrGarbage): // the detail already says that the bytes are not a batch
+		text = e.Detail
+	default:
 		text += ": " + e.Detail
 	}
 	where := fmt.Sprintf("position %d", e.Position)
