@@ -62,7 +62,7 @@ func TestFullIndex(t *testing.T) {
 	o.InPlace, o.Interval, o.MaxIndexSize = true, 0, 24
 	plans, err := run(t, dir, o)
 	err = errorsOf(plans, err)
-	if !errors.Is(err, rebuild.ErrFull) || !strings.Contains(err.Error(), "because segment.index.bytes is only 24") {
+	if !errors.Is(err, rebuild.ErrFull) || !strings.Contains(err.Error(), "more than the 24 bytes that segment.index.bytes allows") {
 		t.Errorf("got %v", err)
 	}
 	if thrown, ok := errors.AsType[*indexfile.KafkaError](err); !ok || thrown.Message != "Attempt to append to a full time index (size = 1)." {

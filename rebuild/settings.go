@@ -52,12 +52,13 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 
 // whySettingsMayBeMissing returns why the available metadata may lack the settings of a topic, or "".
 func (run *partitionRun) whySettingsMayBeMissing() string {
+	const anyIntervalWorks = ". The rebuild can go ahead, because an index with another interval is valid too"
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
 	case c != nil && !c.Whole: // c is the replayed metadata log, and Whole means that it has no damage
-		return "the topic's own settings are unknown: " + c.Path + " is damaged"
+		return "the topic's own settings are unknown: " + c.Path + " is damaged" + anyIntervalWorks
 	case c != nil && run.store.Config(run.partition).Topic == nil:
-		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
+		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic" + anyIntervalWorks
 	}
 	return ""
 }

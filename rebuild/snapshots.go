@@ -15,6 +15,7 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/statefile"
 	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file rebuilds the producer snapshots (.snapshot) of a partition. A partitionRun is the state of
@@ -51,9 +52,9 @@ func (run *partitionRun) replay(w *pendingSegment, newest *logdir.Entry) (err er
 	case err != nil:
 		return err
 	case !start.Loads:
-		return fmt.Errorf("%s: %w: a broker does not load it: %w", start.Failure.File, ErrDamaged, start.Failure)
+		return &loadError{start.Failure}
 	case start.Lost.Any():
-		return fmt.Errorf("%s: %w: a broker's recovery would cut off %d batches", run.partition.Path, ErrDamaged, start.Lost.Batches)
+		return fmt.Errorf("%s: %w: a broker's recovery would cut off %s", run.partition.Path, ErrDamaged, text.Count(start.Lost.Batches, "batch"))
 	}
 	state := start.Producers
 	w.plan.Files = make([]Index, len(start.Snapshots))

@@ -57,6 +57,9 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		const foundDamage = false
 		if v.failed == 0 && v.coverage.Fails(foundDamage) { // the run only fails because of the files that it left out
 			p.Note("nothing was rebuilt: an index is built from its .log, and kafsck found none that it can use")
+			if !p.Quiet {
+				p.closeWith(triage.ForLeftOut(s, v.coverage))
+			}
 		}
 		return
 	}
@@ -98,6 +101,7 @@ type rebuildView struct {
 	compared int // segments whose files were compared with rebuilt ones
 	unread   int // segments that passed the check of --quick
 	refused  int // segments that could not be rebuilt
+	skipped  int // refused segments whose files were not compared either
 	failed   int // errors that came without a plan for a segment
 
 	// Why segments were refused.
@@ -114,10 +118,12 @@ type rebuildView struct {
 
 	written    int
 	unneeded   int // files that were written although the old ones were not damaged
+	replaced   int // the unneeded files that took the place of an old one
 	backups    bool
 	damagedLog string // the first partition with a damaged log
 
 	neededFiles   []string
+	neededExist   bool     // some of the needed files exist; otherwise all are missing
 	sparse        []string // the partitions with an .index that is intact, but sparse
 	partlyChecked bool     // a segment kept its indexes, although its log could not be read to the end
 
@@ -175,7 +181,7 @@ func (v *rebuildView) printSuggestedInterval() {
 		return
 	}
 	v.printSettings()
-	v.Wrap("  ", "  ", fmt.Sprintf("(the intact indexes seem to use --interval %d, but a broker works with either)", *v.settings.Suggested))
+	v.Wrap("  ", "  ", fmt.Sprintf("(the intact indexes seem to use --interval %d, but an index is valid with either interval)", *v.settings.Suggested))
 	v.intervalPrinted = true
 }
 
@@ -201,6 +207,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	case needed:
 		v.countNeeded()
 		v.neededFiles = append(v.neededFiles, x.File)
+		v.neededExist = v.neededExist || x.Before != nil
 	case x.Before == nil:
 		v.optional++
 	case plan.Damage != nil && !plan.Damage.InUse && !plan.Damage.Tail:
@@ -216,6 +223,9 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 	if x.Written != "" && !needed {
 		v.unneeded++
+		if x.Before != nil {
+			v.replaced++
+		}
 		v.printSuggestedInterval()
 	}
 	if x.Written != "" && needed && v.options.OutDir != "" {
@@ -236,6 +246,8 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	}
 }
 
+func (v *rebuildView) onlySnapshots() bool { return v.options.Snapshots && len(v.options.Kinds) == 0 }
+
 // printSettings names the partition and its settings, once.
 func (v *rebuildView) printSettings() {
 	if v.settingsPrinted {
@@ -246,7 +258,7 @@ func (v *rebuildView) printSettings() {
 	size := fmt.Sprintf("segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
 	line := interval + " from " + s.IntervalSource.Phrase()
 	switch {
-	case v.options.Snapshots && len(v.options.Kinds) == 0: // the settings don't affect the content of snapshots
+	case v.onlySnapshots(): // the settings don't affect the content of snapshots
 		line = v.partition + ":"
 	case s.MaxIndexSizeSource == store.FromDefault:
 	case s.MaxIndexSizeSource == s.IntervalSource:
@@ -263,8 +275,13 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	if x.Written != "" && v.options.InPlace {
 		verb = "was "
 	}
+	fault := plan.Fault(x)
+	hasOldIndex := x.Before != nil && !x.Snapshot
+	tooLarge := fault == nil && hasOldIndex && x.Before.Bytes > int64(plan.Settings.MaxIndexSize)
 	state := "damaged"
 	switch {
+	case tooLarge:
+		state = "too large"
 	case x.Before == nil:
 		state = "missing"
 	case !x.Damaged:
@@ -274,18 +291,22 @@ func (v *rebuildView) printFault(plan *rebuild.Plan, x *rebuild.Index) {
 	if x.Written != "" {
 		action = v.paint(green, "rebuilt")
 	}
-	if x.Entries > 0 { // an empty index is normal for a short log, but "0 entries" looks like a failure
+	switch {
+	case x.Entries == 0: // an empty index is normal for a short log, but "0 entries" looks like a failure
+	case x.Snapshot:
+		action += " with " + text.Count(x.Entries, "producer")
+	default:
 		action += " with " + text.Count(x.Entries, "entry")
 	}
 	v.printSettings()
 	v.Line("  %s %s: %s", text.Quote(filepath.Base(x.File)), v.paint(red, verb+state), action)
-	switch f := plan.Fault(x); {
-	case f != nil:
-		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", f.Code, f.Message))
-		if x.Written == "" {
-			v.Wrap("    → ", "      ", f.Broker)
+	switch {
+	case fault != nil:
+		v.Wrap("    ", "      ", fmt.Sprintf("%s: %s", fault.Code, fault.Message))
+		if x.Written == "" && fault.Broker != "" {
+			v.Wrap("    without a rebuild: ", "      ", fault.Broker)
 		}
-	case x.Before != nil && !x.Snapshot && x.Before.Bytes > int64(plan.Settings.MaxIndexSize):
+	case tooLarge:
 		v.Wrap("    ", "      ", "the old file is larger than segment.index.bytes, so the broker can't open it at startup")
 	}
 }
@@ -298,6 +319,9 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		v.Failed(plan.Err)
 	case plan.Err != nil:
 		v.refused++
+		if len(plan.Files) == 0 {
+			v.skipped++
+		}
 		if v.JSON() {
 			v.Object(rebuildRefusedObject(plan))
 		}
@@ -341,13 +365,27 @@ func (v *rebuildView) summary() {
 		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
 	}
 	if v.refused > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment")))
+		v.Wrap("", "  ", v.refusedSegments())
 	}
 	hasUnchecked := v.refused == 0 && v.Code() == ExitFailed
 	if v.failed > 0 || hasUnchecked {
 		v.Wrap("", "  ", "the result is incomplete: fix what is reported above, and run this again")
 	}
 	v.printWritten()
+}
+
+// refusedSegments says what could not be done, in words that don't contradict the count of the checked files.
+func (v *rebuildView) refusedSegments() string {
+	noneCompared := v.skipped == v.refused
+	switch {
+	case v.onlySnapshots():
+		return fmt.Sprintf("could not rebuild the snapshots of %s, for the reason given above", text.Count(v.refused, "partition"))
+	case v.outDirUsed && v.skipped == 0:
+		return fmt.Sprintf("could not write the new indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
+	case noneCompared && v.compared > 0:
+		return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "other segment"))
+	}
+	return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
 }
 
 // unreadSegments counts the segments whose logs --quick didn't read.
@@ -380,6 +418,9 @@ func (v *rebuildView) checkedFiles() string {
 	case v.needed > 0:
 		states = append(states, text.Number(v.needed)+" must be rebuilt")
 	}
+	if v.onlySnapshots() { // they belong to a partition, not to one of its segments
+		return fmt.Sprintf("checked %s: %s", text.Count(v.files, "producer snapshot"), text.List(states, "and"))
+	}
 	return fmt.Sprintf("checked %s of %s: %s", text.Count(v.files, noun), text.Count(v.compared, "segment"), text.List(states, "and"))
 }
 
@@ -395,6 +436,9 @@ func countIs(n int, state string) string {
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
 	isDryRun := !v.options.InPlace && v.options.OutDir == ""
+	if v.replaced > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
+		v.Fit("replaced %s anyway: without --only-damaged, kafsck replaces every file that differs from the rebuilt one", text.Count(v.replaced, "correct file"))
+	}
 	switch {
 	case v.backups:
 		v.Line("wrote %s; each old file is kept as NAME.bak-<UTC time>", files)
@@ -407,9 +451,7 @@ func (v *rebuildView) printWritten() {
 	case v.needed > 0 || len(v.sparse) > 0:
 		v.Line("this was a dry run, so no file was changed")
 	}
-	if v.unneeded > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
-		v.Wrap("", "  ", "without --only-damaged, kafsck also replaces correct files that differ from a rebuilt one")
-	}
+
 }
 
 func (v *rebuildView) wholeRun() triage.RebuildRun {
@@ -452,7 +494,7 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 		return step
 	case triage.UseOriginals:
 		step := advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
-		step.Why = "the originals still need the rebuild, because kafsck can't change compressed or archived files"
+		step.Why = "kafsck can't change compressed or archived files, so the originals still need the rebuild"
 		return step
 	case triage.CopyBack:
 		return v.copyBack()
@@ -463,6 +505,10 @@ func (v *rebuildView) next(flags []advice.Word) advice.Step {
 func (v *rebuildView) examineLog() advice.Step {
 	step := advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
 	step.Why = "the log itself is damaged, and a new index can't fix that"
+	if v.onlySnapshots() {
+		step.Instruction = "find out how to repair it"
+		step.Why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
+	}
 	if v.refusedAsDamaged {
 		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, add --damaged prefix")}
 	}
@@ -474,7 +520,9 @@ func (v *rebuildView) makeRoom() advice.Step {
 	// The option Fit already accepts too many entries. With it, an index only fails if the limit has no room for a
 	// single one.
 	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
-		return advice.Do("repeat the command with a larger --max-index-size")
+		step := advice.Do("repeat the command with a larger --max-index-size")
+		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
+		return step
 	}
 	step := advice.Do("repeat the command with --only-damaged")
 	step.Why = "with --only-damaged, kafsck keeps the intact indexes, and rebuilds the damaged ones despite this limit"
@@ -504,8 +552,8 @@ func (v *rebuildView) allClear() {
 // copyBack returns the commands that put the files of --out-dir in place. cp keeps the owner
 // and the ACL of a file that it overwrites.
 func (v *rebuildView) copyBack() advice.Step {
-	step := advice.Change("then copy the new files into the partition as the broker's user")
-	step.Why = "the partition is read-only, so first make its disk writable"
+	step := advice.Change("once its disk is writable, copy the new files into it as the broker's user")
+	step.Why = "the partition still has the old files, because it is read-only"
 	for _, partition := range v.partitions {
 		if files := v.outFiles[partition]; files != nil {
 			step.Commands = append(step.Commands, advice.Run("cp").Paths(files...).Paths(partition))
@@ -523,18 +571,32 @@ func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 	case v.readOnly:
 		step = advice.RebuildIndexElsewhere()
 	case allSnapshots:
-		step = advice.Change("replace the files", advice.Kafsck("rebuild-index", "--in-place"))
+		step = advice.Change("write the rebuilt files", advice.Kafsck("rebuild-index", "--in-place"))
+	case v.needed > 0 && !v.neededExist && !v.options.Snapshots:
+		step = step.WithInstruction("create the missing indexes")
+	}
+	if v.addsInterval() {
+		step.Instruction += ", with the same --interval as the intact indexes"
 	}
 	command := step.Commands[0].With(flags...)
 	step.Commands = v.withIntervals(command)
 	return step
 }
 
+// oneRunOnly reports whether one command must cover all partitions, because separate ones would all
+// write to the same output directory.
+func (v *rebuildView) oneRunOnly() bool { return v.readOnly && len(v.partitions) > 1 }
+
+// addsInterval reports whether a suggested command has another interval than this run.
+func (v *rebuildView) addsInterval() bool {
+	isSuggestion := func(interval int64) bool { return interval != noSuggestion }
+	return !v.oneRunOnly() && slices.ContainsFunc(slices.Collect(maps.Keys(v.byInterval)), isSuggestion)
+}
+
 // withIntervals completes a command with the paths and the suggested interval. Partitions
 // that suggest different intervals get a command each.
 func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.Command) {
-	oneRunOnly := v.readOnly && len(v.partitions) > 1 // separate commands would all write to the same output directory
-	if oneRunOnly || len(v.byInterval) == 0 {
+	if v.oneRunOnly() || len(v.byInterval) == 0 {
 		return []advice.Command{command.Paths(v.Paths...)}
 	}
 	for _, interval := range slices.Sorted(maps.Keys(v.byInterval)) {

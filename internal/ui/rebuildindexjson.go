@@ -3,7 +3,9 @@ package ui
 import (
 	"cmp"
 	"encoding/hex"
+	"errors"
 
+	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 	"github.com/kafsck/kafsck/rebuild"
 )
@@ -118,6 +120,8 @@ func rebuildRefusedObject(plan *rebuild.Plan) rebuildRefusedJSON {
 		if d.Thrown != nil {
 			o.Exception = &rebuildExceptionJSON{d.Thrown.Class, d.Thrown.Message}
 		}
+	} else if failure, ok := errors.AsType[*startup.Failure](plan.Err); ok { // the replay for the snapshots has failed
+		o.Exception = &rebuildExceptionJSON{failure.Class, failure.Message}
 	}
 	return o
 }

@@ -1,0 +1,78 @@
+package rebuild
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kafsck/kafsck/internal/broker/logsegment"
+	"github.com/kafsck/kafsck/internal/broker/startup"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// This file explains in plain words why a broker rejects a log. The model of the broker only reports
+// the Java exception, which tells an operator little.
+
+// causes describes the faults that a scan of the log can find in one place.
+var causes = []struct {
+	fault error
+	words string
+}{
+	{recordbatch.ErrChecksum, "the batch there has a wrong checksum"},
+	{recordbatch.ErrBadSize, "the batch there has a wrong length"},
+	{recordbatch.ErrBadMagic, "the batch there has a wrong magic byte"},
+	{recordbatch.ErrTornTail, "the last batch is incomplete"},
+	{recordbatch.ErrZeroTail, "the rest of the file is zeros"},
+	{recordbatch.ErrZeroHole, "there are zeros instead of a batch"},
+	{recordbatch.ErrGarbage, "the bytes there are not a batch"},
+}
+
+// causeAt says what is wrong with the batch at a position of the log. It returns "" if the framing
+// and the checksum are valid, or if the batch can't be read.
+func (s *scan) causeAt(position int64) string {
+	o := recordbatch.Options{From: position, Base: s.segment.BaseOffset}
+	var first error
+	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
+		first = err
+		break
+	}
+	for _, c := range causes {
+		if errors.Is(first, c.fault) {
+			return c.words
+		}
+	}
+	return ""
+}
+
+// reason says what is wrong at the position of the damage.
+func (d *Damage) reason() string {
+	switch {
+	case d.cause != "":
+		return d.cause
+	case d.Thrown == nil:
+		return "the last batch is incomplete"
+	case d.Consequence == logsegment.Emptied:
+		return "the offsets there are out of order"
+	case d.Consequence == logsegment.Split:
+		return "the offsets there don't fit the segment's base offset"
+	}
+	return "a broker rejects the batch there"
+}
+
+// loadError is ErrDamaged for a partition that a broker fails to load. It also wraps the exception.
+type loadError struct{ failure *startup.Failure }
+
+func (e *loadError) Error() string {
+	where := ""
+	if e.failure.Position >= 0 {
+		where = fmt.Sprintf(": position %d", e.failure.Position)
+	}
+	why := ""
+	code := finding.Code(e.failure.Reason)
+	if about, isCode := finding.Explain(code); isCode && code != finding.LoadFails { // that code names no cause
+		why = ", because " + about.Title
+	}
+	return fmt.Sprintf("%s%s: a broker fails to load the partition here%s", e.failure.File, where, why)
+}
+
+func (e *loadError) Unwrap() []error { return []error{ErrDamaged, e.failure} }
