@@ -82,7 +82,11 @@ func walkText(p *Printer, in *lookup.Partition, r *lookup.Result, w *lookup.Walk
 	searchText(p, "index", fmt.Sprint("offset ", w.FromOffset), &w.Offset, func(o indexfile.OffsetEntry) string {
 		return fmt.Sprintf("offset %d, position %d", o.Offset, o.Position)
 	})
-	lookupStep(p, "scan", "reads %s of the log from position %d (%s), and stops after %s", text.Count(w.Batches, "batch"), w.StartPosition, text.Count(w.Bytes(), "byte"), text.Count(w.Records, "record"))
+	if w.Batches == 0 {
+		lookupStep(p, "scan", "finds no batch in the log from position %d on", w.StartPosition)
+	} else {
+		lookupStep(p, "scan", "reads %s of the log from position %d (%s), and stops after %s", text.Count(w.Batches, "batch"), w.StartPosition, text.Count(w.Bytes(), "byte"), text.Count(w.Records, "record"))
+	}
 	if f := r.Found; f != nil && !r.Target.ByTime && w.FetchPosition >= 0 && w.FetchPosition != f.BatchPosition {
 		lookupStep(p, "", "a fetch begins with the batch at position %d, which has no record left at or after the target", w.FetchPosition)
 	}

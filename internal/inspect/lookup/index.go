@@ -121,7 +121,7 @@ func (l *lookup) reportMissing(kind indexfile.Kind) {
 		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
-	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
+	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead, which is only slower", kind.Suffix())
 	l.report(f)
 }
 

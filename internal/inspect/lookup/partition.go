@@ -123,6 +123,9 @@ func partitionOf(s *store.Store, v *logdir.View, named *logdir.Entry) (*Partitio
 		p.listing = v.Loaded() // the segments as after startup, with complete .swap files in place
 		p.Segments = slices.DeleteFunc(slices.Clone(p.listing.Segments), func(s logdir.Segment) bool { return s.Log == nil })
 	}
+	if len(p.Segments) == 0 && v.Unread() != nil {
+		return nil, errors.Join(p.Unread, fmt.Errorf("%s: nothing was searched, because kafsck found no .log file that it can read", v.Path))
+	}
 	if len(p.Segments) == 0 {
 		return nil, errors.Join(p.Unread, fmt.Errorf("%s: contains no .log file", v.Path))
 	}
