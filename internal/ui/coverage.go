@@ -35,9 +35,14 @@ func nextAfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverag
 	return triage.ForLeftOut(s, c)
 }
 
-// ConcludeDump is like Conclude, but suggests no step for files that were left out.
+// ConcludeDump is like Conclude, but only suggests a step for files that were left out if they alone fail the run.
 func (p *Printer) ConcludeDump(s *store.Store) {
-	p.conclude(s, func() advice.Step { return triage.Next(s, p.faults) })
+	p.conclude(s, func() advice.Step {
+		if p.hasFailed() && !p.complained {
+			return nextAfterCheck(s, p.faults, s.Coverage())
+		}
+		return triage.Next(s, p.faults)
+	})
 }
 
 // LeftOut reports on stderr which files weren't read, and sets the exit code accordingly. It is

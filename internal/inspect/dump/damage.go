@@ -146,8 +146,8 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 
 // What precedes the report of Kafka's tool about an index, so that it isn't mistaken for a further problem.
 const (
-	sameDamage = "kafka-dump-log.sh reports the same problem as follows"
-	falseAlarm = "this index is valid, because an entry may have the first offset of its batch, as before Kafka 2.0. kafka-dump-log.sh raises this false alarm for it"
+	sameDamage = "the lines below are not another problem, but the same one in the words of kafka-dump-log.sh"
+	falseAlarm = "this index is valid and needs no repair. The lines below repeat a false alarm of kafka-dump-log.sh, which doesn't expect an entry in the style of Kafka before 2.0"
 )
 
 // writeKafkaIndexReport writes what Kafka's tool says about an index, after an introduction.

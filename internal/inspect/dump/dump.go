@@ -71,7 +71,9 @@ func Run(ctx context.Context, s *store.Store, out Output, o *Options) ([]Summary
 			r.logDir(t.Dir)
 		}
 	}
-	if failedAtOnce := r.sink.failed && len(r.rows) == 0; !failedAtOnce {
+	searchedInVain := r.searches() && r.sink.matches == 0
+	printedNothing := len(r.rows) == 0 || searchedInVain
+	if !r.sink.failed || !printedNothing { // otherwise the note would only distract from the error
 		r.noteObsolete()
 	}
 	if n := r.sink.unverified; n > 0 {
@@ -90,8 +92,9 @@ func (r *run) explainsEmptyOutput() bool {
 	case r.searches():
 		return true
 	case r.Format == Text: // "Dumping" lines without batches would look like an empty log
+		byTimeOrProducer := r.byTime() || r.HasProducerID
 		hasBatches := func(s Summary) bool { return logdir.ParseName(filepath.Base(s.File)).Kind.HasBatches() }
-		return r.byTime() && !r.OnlyDamaged && r.Limit != 0 && slices.ContainsFunc(r.rows, hasBatches)
+		return byTimeOrProducer && !r.OnlyDamaged && r.Limit != 0 && slices.ContainsFunc(r.rows, hasBatches)
 	}
 	return r.Format == Formatted && r.filtersByRange()
 }
@@ -173,7 +176,7 @@ func (r *run) partition(p *logdir.Partition) error {
 		}
 		if r.onlyLogs() {
 			if b := r.store.Bounds(v.Partition); b.Remote(r.FromOffset, r.ToOffset) { // some are in tiered storage
-				r.sink.out.Note("note: %s: %s", v.Path, b.RemoteNote())
+				r.sink.out.Note("note: %s: %s. kafsck reads only local files, so fetch these offsets from a running broker", v.Path, b.RemoteNote())
 			}
 		}
 		chosen := r.store.Filter().Chosen(v.Partition)

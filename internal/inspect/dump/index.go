@@ -182,15 +182,20 @@ func dumpIndex[E comparable](d *indexDump, kind indexKind[E]) error {
 	return nil
 }
 
+// failsWith introduces a Java exception, so that it isn't mistaken for a crash of kafsck.
+const failsWith = "Kafka's own check fails with "
+
 // reportBadEnd reports that Kafka's check fails because of the bytes after the last entry. These are
 // either an incomplete entry or zeros; Kafka only notices zeros in a .timeindex.
 func (d *indexDump) reportBadEnd(layout *indexfile.Layout, sizeCode finding.Code, thrown error) error {
 	f := finding.At(sizeCode, d.file)
 	f.Position, f.EndPosition = layout.FileBytes-int64(layout.Remainder), layout.FileBytes
+	ending := "an incomplete entry"
 	if layout.Remainder == 0 {
+		ending = "zeros that the broker should have trimmed"
 		f.Code, f.Position = finding.TimeIndexPreallocated, layout.UsedBytes()
 	}
-	f.Message = thrown.Error()
+	f.Message = "the file ends in " + ending + ". " + failsWith + thrown.Error()
 	return d.sink.finding(&f)
 }
 
@@ -226,6 +231,6 @@ func checkEnds[E comparable](d *indexDump, kind indexKind[E], layout *indexfile.
 		code = kind.fault(last)
 	}
 	f := finding.At(code, d.file)
-	f.Message = failure.Error()
+	f.Message = failsWith + failure.Error()
 	return d.sink.finding(&f)
 }

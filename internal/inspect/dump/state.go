@@ -37,7 +37,10 @@ func (r *run) stateFile(e *logdir.Entry, f io.ReaderAt, size int64) error {
 		return err
 	}
 	found := finding.At(parser.Fault(err), e.Path)
-	found.Position, found.Message = fault.Position, err.Error()
+	found.Position = fault.Position
+	withoutPosition := *fault // the finding names the position already
+	withoutPosition.Position = -1
+	found.Message = withoutPosition.Error()
 	return sink.finding(&found)
 }
 
