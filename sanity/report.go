@@ -2,7 +2,6 @@ package sanity
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/stream/readonly"
 )
 
 // report collects the findings of one unit of work: a file, a partition, or a log dir's own files. A finding
@@ -58,7 +58,7 @@ func (r *report) drop(gone func(*finding.Finding) bool) {
 
 // unreadable reports that a file or a part of it could not be checked.
 func (r *report) unreadable(file string, position int64, err error) {
-	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+	if readonly.IsInterruption(err) {
 		return // nothing is wrong with the file: the run was interrupted
 	}
 	f := finding.At(finding.IOError, file)
@@ -69,6 +69,9 @@ func (r *report) unreadable(file string, position int64, err error) {
 	}
 	f.Message = err.Error()
 	f.Broker = "not checked; if the broker can't read this file either, the log dir goes offline"
+	if errors.Is(err, logdir.ErrInnerLogDir) { // no read has failed
+		f.Broker = "not checked"
+	}
 	// This is no I/O error: the file isn't in Kafka's format for a known reason, such as encryption by a tiered
 	// storage plugin.
 	if why, ok := errors.AsType[logdir.TransformedError](err); ok {

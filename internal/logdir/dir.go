@@ -2,10 +2,14 @@ package logdir
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 )
+
+// ErrInnerLogDir means that a directory in a log directory is named like a partition, but is a log directory itself.
+var ErrInnerLogDir = errors.New("is a log directory inside of another one; check it in a separate run")
 
 // PartitionRef is a partition directory in a log directory, before it is listed.
 type PartitionRef struct {
@@ -32,7 +36,7 @@ func (r PartitionRef) Open() (*Partition, error) {
 	}
 	// A name such as kafka-logs-1 looks like a partition, but the content may show that it is a log directory.
 	if err == nil && len(l.dirs) > 0 && kindOfDir(r.Path, &l) == dirIsLogDir {
-		l, err = listing{fs: l.fs}, fmt.Errorf("%s: is a log directory inside of another one; check it in a separate run", r.Path)
+		l, err = listing{fs: l.fs}, fmt.Errorf("%s: %w", r.Path, ErrInnerLogDir)
 	}
 	p := newPartition(r.Path, l)
 	p.Link, p.in.logDir = r.Link, r.logDir

@@ -1,7 +1,6 @@
 package intact
 
 import (
-	"context"
 	"errors"
 	"io"
 	"sort"
@@ -31,7 +30,7 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return n, err
 	}
-	if isInterruption(err) {
+	if readonly.IsInterruption(err) {
 		return n, err
 	}
 	if t.first == nil {
@@ -47,7 +46,7 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 			if errors.Is(err, io.EOF) {
 				return n + m, io.EOF
 			}
-			if isInterruption(err) {
+			if readonly.IsInterruption(err) {
 				return n + m, err
 			}
 			clear(part[m:])
@@ -58,16 +57,11 @@ func (t *tolerant) ReadAt(p []byte, position int64) (int, error) {
 	return n, nil
 }
 
-// isInterruption reports whether a read failed because the run has ended, and not because of the disk.
-func isInterruption(err error) bool {
-	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
-}
-
 // NextData returns the first position, from the given one on, that isn't in a hole of a sparse file. If the disk
 // fails to answer, it returns position, so that the caller reads the bytes.
 func (t *tolerant) NextData(position int64) (int64, error) {
 	next, err := readonly.NextData(t.r, position)
-	if err != nil && !isInterruption(err) {
+	if err != nil && !readonly.IsInterruption(err) {
 		return position, nil
 	}
 	return next, err
