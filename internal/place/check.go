@@ -36,7 +36,7 @@ func openNearestExisting(path string) (root rooted, missing []string, err error)
 		info, statErr := os.Stat(dir)
 		switch {
 		case statErr == nil && !info.IsDir():
-			return root, nil, refuse(path, "it is a file, not a directory")
+			return root, nil, refuse(path, "it is a file, not a directory; name a new directory")
 		case statErr == nil:
 			if dir, err = filepath.EvalSymlinks(dir); err == nil {
 				root.Root, err = os.OpenRoot(dir)
@@ -47,7 +47,7 @@ func openNearestExisting(path string) (root rooted, missing []string, err error)
 		}
 		// Creating a directory would follow a dangling link.
 		if info, err := os.Lstat(dir); err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			return root, nil, refuse(path, "%s is a symbolic link that leads nowhere", dir)
+			return root, nil, refuse(path, "%s is a symbolic link that leads nowhere; create its target, or choose another path", dir)
 		}
 		missing = slices.Insert(missing, 0, filepath.Base(dir))
 		dir = filepath.Dir(dir)
@@ -67,7 +67,7 @@ func (r rooted) check(path string, sources []string, needs int64, own func(name 
 		for up := "."; ; up += "/.." {
 			stat, err := entryAt(dir, up)
 			if err != nil {
-				return refuse(path, "its parent directories can't be checked: %v", err)
+				return refuse(path, "its parent directories can't be checked (%v); choose another path", err)
 			}
 			if len(dirAndParents) > 0 && same(stat, dirAndParents[len(dirAndParents)-1]) {
 				break // the root directory
@@ -94,7 +94,7 @@ func spaceAt(path string) (logdir.Space, error) { return logdir.Disk.Space(path)
 // checkFreeSpace returns an error if the file system lacks the space.
 func checkFreeSpace(dir *os.File, path string, needs int64) error {
 	if space, err := spaceAt(dir.Name()); err != nil || space.Free < needs {
-		return errors.Join(err, refuse(path, "%d MB are needed, and %d MB are free", (needs+999_999)/1_000_000, space.Free/1_000_000))
+		return errors.Join(err, refuse(path, "%d MB are needed, and %d MB are free; choose a disk with more space", (needs+999_999)/1_000_000, space.Free/1_000_000))
 	}
 	return nil
 }
@@ -110,13 +110,13 @@ func refuseInsideSource(dirAndParents []entry, path, source string) error {
 	if device, err := entryOf(real); err == nil && onDisk(dirAndParents[0], device) {
 		return refuse(path, "it is on the disk %s: writing there would destroy data that can still be recovered; choose another disk", source)
 	}
-	what := "it is inside the source %s"
+	what := "it is inside the source %s; choose a path outside of it"
 	if info, err := os.Stat(real); err == nil && !info.IsDir() {
 		real = filepath.Dir(real)
 		if _, partition := logdir.ParsePartitionDir(filepath.Base(real)); !partition {
 			return nil
 		}
-		what = "it is in the directory of the source %s"
+		what = "it is in the directory of the source %s; choose a path outside of that directory"
 	}
 	stat, err := entryOf(real)
 	if err != nil || slices.ContainsFunc(dirAndParents, func(e entry) bool { return same(e, stat) }) {
@@ -143,13 +143,13 @@ func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) b
 		holder, _ := brokerlock.Of(real)
 		switch {
 		case err != nil:
-			return refuse(path, "it is unknown whether %s is a log directory: %v", real, err)
+			return refuse(path, "it is unknown whether %s is a log directory (%v); choose a path outside of it", real, err)
 		case holder.Held:
-			return refuse(path, "it is inside the log directory %s, which a broker is using (process %d)", real, holder.PID)
+			return refuse(path, "it is inside the log directory %s, which a broker is using (process %d); choose a path outside of it", real, holder.PID)
 		case marksPartition:
 			return refuse(path, "it is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
 		}
-		return refuse(path, "it is inside the log directory %s (it has a %s): a broker would not start with it there", real, kind)
+		return refuse(path, "it is inside the log directory %s (it has a %s): a broker would not start with it there; choose a path outside of that directory", real, kind)
 	}
 	return nil
 }

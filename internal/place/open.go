@@ -110,7 +110,7 @@ func newDir(path string, root rooted, o Options) (_ *Dir, err error) {
 		return nil, errors.Join(err, d.Close())
 	}
 	if busy, err := lock(d.lock); err != nil || busy {
-		return nil, errors.Join(err, refuse(path, "another kafsck is writing there"), d.Close())
+		return nil, errors.Join(err, refuse(path, "another kafsck is writing there; wait until it ends, or name another directory"), d.Close())
 	}
 	return d, nil
 }
@@ -236,7 +236,7 @@ func (d *Dir) Drop(name string) error {
 	case d.own(name) && info.IsDir():
 		return d.removeFolder(name)
 	case !d.own(name) || !info.Mode().IsRegular():
-		return refuse(d.Path(name), "it was not written by kafsck")
+		return refuse(d.Path(name), "it was not written by kafsck; move it away, or name a new directory")
 	}
 	return d.fs.Remove(name)
 }

@@ -100,7 +100,7 @@ func (s *Set) Replace(name string) (*File, error) {
 		inSameDir := checkName(to) == nil
 		usedByBroker := logdir.ParseName(to).HasOffset
 		if readErr != nil || !inSameDir || filepath.Ext(to) != filepath.Ext(name) || usedByBroker {
-			return nil, errors.Join(readErr, fmt.Errorf("%s: %w to %s", s.Path(name), ErrLink, to))
+			return nil, errors.Join(readErr, fmt.Errorf("%s: %w to %s; replace the link with a copy of that file first", s.Path(name), ErrLink, to))
 		}
 		name = to
 		old, err = dirFS.Lstat(name)
@@ -109,7 +109,7 @@ func (s *Set) Replace(name string) (*File, error) {
 		return nil, err
 	}
 	if !old.Mode().IsRegular() {
-		return nil, refuse(s.Path(name), "it is not a regular file")
+		return nil, refuse(s.Path(name), "it is not a regular file; move it away first")
 	}
 	return s.createLike(&File{in: s.folders[0], name: name, old: old, keep: true}, name, old)
 }

@@ -123,9 +123,9 @@ func (m *Meter) Check(uses []Use) error {
 		}
 		switch needs := peak[d.ID]; {
 		case needs.bytes > d.Free:
-			return refuse(d.dir, "its disk has %s free, and needs %s more", text.Size(d.Free), text.Size(needs.bytes-d.Free))
+			return refuse(d.dir, "its disk has %s free, and needs %s more; make room on that disk first", text.Size(d.Free), text.Size(needs.bytes-d.Free))
 		case d.Inodes > 0 && needs.inodes > d.FreeInodes:
-			return refuse(d.dir, "its disk needs %s", text.Count(needs.inodes-d.FreeInodes, "more free inode"))
+			return refuse(d.dir, "its disk needs %s; make room on that disk first", text.Count(needs.inodes-d.FreeInodes, "more free inode"))
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ type FileOptions struct {
 	Replace bool
 }
 
-// ErrThere means that the file exists already.
+// ErrThere means that the file exists already. The caller adds the remedy, which depends on its flags.
 var ErrThere = fmt.Errorf("%w: the output file already exists", ErrRefused)
 
 // NewFile begins a file in an existing directory, under a temporary name. Commit on the returned
@@ -62,7 +62,7 @@ func (s *Set) single(name string, replace bool) (*File, error) {
 	case !replace:
 		return nil, fmt.Errorf("%s: %w", s.Path(name), ErrThere)
 	case !old.Mode().IsRegular() || logdir.ParseName(name).Kind != logdir.KindUnknown:
-		return nil, refuse(s.Path(name), "it can't be replaced, because it is one of Kafka's files or not a regular file")
+		return nil, refuse(s.Path(name), "it can't be replaced, because it is one of Kafka's files or not a regular file; choose another name")
 	}
 	return s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
 }

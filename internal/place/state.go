@@ -29,7 +29,7 @@ func (d *Dir) WriteFile(name string, content []byte, mode fs.FileMode) error {
 	case err != nil:
 		return err
 	case !old.Mode().IsRegular():
-		return refuse(d.Path(name), "it is not a regular file")
+		return refuse(d.Path(name), "it is not a regular file; move it away first")
 	}
 	// A set writes its files under temporary names, and Commit renames them. Its first folder is d itself.
 	s := d.begin(ownAccess(mode))
