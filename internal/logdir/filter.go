@@ -51,6 +51,21 @@ func (f *Filter) Validate() error {
 // ChoosesPartitions reports whether the filter can exclude partitions.
 func (f *Filter) ChoosesPartitions() bool { return f.Topic != "" || f.listsPartitions() }
 
+// PartitionFlags returns the flags that choose partitions, with their values, as in "--topic orders --partition 1,2".
+func (f *Filter) PartitionFlags() string {
+	var words, partitions []string
+	if f.Topic != "" {
+		words = append(words, "--topic", f.Topic)
+	}
+	for _, number := range f.Partitions {
+		partitions = append(partitions, fmt.Sprint(number))
+	}
+	if f.listsPartitions() {
+		words = append(words, "--partition", strings.Join(append(partitions, f.PartitionNames...), ","))
+	}
+	return strings.Join(words, " ")
+}
+
 func (f *Filter) listsPartitions() bool { return len(f.Partitions)+len(f.PartitionNames) > 0 }
 
 func nameOf(dir PartitionDir) string { return fmt.Sprintf("%s-%d", dir.Topic, dir.Partition) }

@@ -41,6 +41,9 @@ func (s *Store) Notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
+			if s.options.IgnoresRetention && s.fit(t.LogDir()).used {
+				continue // the doubt about a file that is still used only limits the advice on deleting records
+			}
 			// Misfit says why the server.properties may not belong to this log dir's broker.
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {
 				notes = append(notes, why)
