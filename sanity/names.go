@@ -80,7 +80,7 @@ func (p *partitionCheck) names() {
 			}
 			f := finding.At(finding.FileName, e.Path)
 			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.File.BaseOffset)
-			f.Broker = "the broker finds a segment with this offset, but opens the file with the right name, and creates it if it is missing"
+			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
 				f.Broker = "the broker creates an empty log with the right name, and consumers never get the records of this file"
 				if p.c.isForBroker(p.p.LogDir()) {

@@ -49,9 +49,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	case worst.Code.Unchecked() && !inArchive:
 		return forUnchecked(s, worst)
 	case inArchive && worst.Severity == finding.Error && !worst.Code.Unchecked():
-		step := advice.Do("to get advice on a repair, run this command on the broker's own files")
-		step.Why = "the damage is inside an archive, and kafsck doesn't change archives"
-		return step
+		return OnOwnFiles("the damage is inside an archive, and kafsck doesn't change archives")
 	case inArchive:
 		return advice.Explain(string(worst.Code))
 	case worst.Code == finding.RecordsMissing && p != nil && p.Unread() != nil: // the records may be in an unreadable log
@@ -76,12 +74,23 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
 }
 
+// OnOwnFiles returns the step for findings in a copy that kafsck can't change, such as an archive.
+func OnOwnFiles(why string) advice.Step {
+	step := advice.Do("to get advice on a repair, run this command on the broker's own files")
+	step.Why = why
+	return step
+}
+
 func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
+	owner := "a broker"
+	if d.IsGraylogJournal() {
+		owner = "Graylog"
+	}
 	plan := "the repair plan"
 	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d }) { // only a part of it was checked
 		plan += " for the whole log dir"
 	}
-	return advice.Do("before you start a broker, look at "+plan+" (this changes nothing)",
+	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
 		advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
 }
 
@@ -174,6 +183,9 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		}
 	}
 	step := RebuildIndex(s, named...)
+	if inPlace := step.Stopped; inPlace && allMissing(findings) {
+		step.Instruction = "create the missing indexes"
+	}
 	// A command for the whole log dir would miss this partition, or use the wrong settings for it.
 	needsOwnCommand := func(path string) bool {
 		return logdir.Parent(path) != logdir.Parent(p.Path) || settingsFromElsewhere(s, path) != nil
@@ -189,6 +201,12 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
 	}
 	return step
+}
+
+// allMissing reports whether each finding is about an index that doesn't exist.
+func allMissing(findings []*finding.Finding) bool {
+	missing := []finding.Code{finding.IndexMissing, finding.TimeIndexMissing}
+	return !slices.ContainsFunc(findings, func(f *finding.Finding) bool { return !slices.Contains(missing, f.Code) })
 }
 
 // pathsFor is PathsToIndex for the findings in the partition at path.

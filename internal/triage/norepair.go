@@ -3,6 +3,7 @@ package triage
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/finding"
@@ -21,6 +22,8 @@ import (
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 	switch {
+	case f.Detail.NotKafka && len(s.Named()) > 1:
+		return advice.Do("correct the path " + f.File + ", or leave it out")
 	case f.Detail.NotKafka:
 		return advice.Do("correct the path: it must be a log dir, a partition directory, or one of Kafka's files in them")
 	case f.Code == finding.IOError && isLogDir(s, f.File) && isLogDir(s, logdir.Parent(f.File)):
@@ -63,8 +66,8 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		step.Why = "if the partition was deleted on purpose, there is nothing to do"
 		return step
 	case f.Code == finding.FileUnread:
-		step := advice.Do("check that file by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
-		step.Why = "the result says nothing about the unread file. If it is a damaged archive, replace it first"
+		step := advice.Do("then check the file by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
+		step.Why = "the result says nothing about the unread file. If it is a damaged archive, get a new copy of it"
 		return step
 	case f.Code == finding.FileOrphan && !isUsedByBroker(d):
 		return addMissingLogs()
@@ -120,6 +123,13 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		step := advice.Do("don't start that release on these files; use the release that wrote them")
 		step.Why = "these batches are intact, but their format is too new for the release in --kafka-version"
 		return step
+	case f.Code == finding.MetadataGap:
+		step := advice.Do("on the broker that these files came from, see how to restore the metadata log (this changes nothing)",
+			advice.Kafsck("status").With(s.SettingFlags()...).With(advice.Placeholder("LOGDIR")))
+		step.Why = "the remedy depends on the rest of the log dir, and on the other controllers"
+		return step
+	case isInLooseLog(s, f):
+		return salvageLooseLog(s, errs, f)
 	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
 		return advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
@@ -137,6 +147,39 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	}
 	step := advice.Explain(string(f.Code)).WithInstruction("read which one fits your case")
 	step.Why = "the right remedy depends on more than these files show"
+	return step
+}
+
+// isInLooseLog reports whether f is about damaged bytes in a log that is outside any partition, or that
+// doesn't have a segment's name.
+func isInLooseLog(s *store.Store, f *finding.Finding) bool {
+	if f.Code.Area() != finding.AreaLog || f.Position < 0 {
+		return false
+	}
+	if info, err := s.FS().Stat(f.File); err != nil || info.Size() == 0 {
+		return false
+	}
+	p, _ := placeOf(s, f.File)
+	hasSegmentName := kindOf(f) == logdir.KindLog && logdir.ParseName(filepath.Base(f.File)).HasOffset
+	return p == nil || !hasSegmentName
+}
+
+// salvageLooseLog returns the step for the loose log of f. It names no other file, because salvage would merge
+// them into one partition, and they may be unrelated.
+func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding) advice.Step {
+	nothingFollows := f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
+	if f.Code == finding.LogGarbage && f.Position == 0 && nothingFollows {
+		step := advice.Do("if it is a segment, get it from another replica or a backup")
+		step.Why = f.File + " has no intact batch to save, and may not be a Kafka segment at all"
+		return step
+	}
+	step := advice.Salvage([]string{f.File}, SalvageFlags(errs)...)
+	if !strings.EqualFold(filepath.Ext(f.File), logdir.KindLog.String()) { // salvage may not take it for a log
+		step = advice.Salvage(nil, SalvageFlags(errs).Args("--carve").Paths(f.File)...)
+	}
+	if slices.ContainsFunc(errs, func(o *finding.Finding) bool { return o.File != f.File && isInLooseLog(s, o) }) {
+		step.More = []advice.Step{advice.Do("repeat that for each of the other damaged logs, with another OUT")}
+	}
 	return step
 }
 

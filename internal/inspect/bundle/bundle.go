@@ -153,7 +153,7 @@ func (b *builder) addContent(ctx context.Context, it *item) error {
 func explainBadOutput(out string, err error) error {
 	missing, isPathError := errors.AsType[*fs.PathError](err)
 	switch {
-	case errors.Is(err, place.ErrRefused):
+	case errors.Is(err, place.ErrThere):
 		return fmt.Errorf("%w; choose another path for --out", err)
 	case isPathError && errors.Is(err, fs.ErrNotExist) && missing.Path == filepath.Dir(out):
 		return fmt.Errorf("%w; create this directory for --out first", err)
