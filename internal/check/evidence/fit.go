@@ -71,18 +71,31 @@ func (d *Dir) Fit() Fit {
 	return f.Fit
 }
 
-// report adds an error to Faults if certain is set, and otherwise a warning to Unverified. broker says
-// what the broker does because of the mismatch.
+// reportError adds a mismatch that is certain. broker says what the broker does because of it.
+func (f *fit) reportError(code finding.Code, file, broker, format string, args ...any) {
+	f.Faults = append(f.Faults, newMismatch(finding.Error, code, file, broker, fmt.Sprintf(format, args...)))
+}
+
+// reportUnverified adds a warning about a mismatch that the files can neither confirm nor rule out.
+func (f *fit) reportUnverified(code finding.Code, file, broker, format string, args ...any) {
+	f.Unverified = append(f.Unverified, newMismatch(finding.Warning, code, file, broker, fmt.Sprintf(format, args...)))
+}
+
+// report is reportError if certain is set, and otherwise reportUnverified.
 func (f *fit) report(certain bool, code finding.Code, file, broker, format string, args ...any) {
-	x := finding.At(code, file)
-	x.Message, x.Broker = fmt.Sprintf(format, args...), broker
 	if certain {
-		x.Severity = finding.Error
-		f.Faults = append(f.Faults, x)
+		f.reportError(code, file, broker, format, args...)
 	} else {
-		x.Severity = finding.Warning
-		f.Unverified = append(f.Unverified, x)
+		f.reportUnverified(code, file, broker, format, args...)
 	}
+}
+
+func newMismatch(severity finding.Severity, code finding.Code, file, broker, message string) finding.Finding {
+	x := finding.At(code, file)
+	x.Severity = severity
+	x.Message = message
+	x.Broker = broker
+	return x
 }
 
 // isFirstLogDir reports whether this is the first of its broker's log dirs. A finding about the whole broker is

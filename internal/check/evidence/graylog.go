@@ -26,17 +26,16 @@ func (f *fit) journal() {
 // readOffset compares the offset that Graylog has processed, which it keeps in a small file, with the end of its
 // log. Each report has two texts: the effect on Graylog, and then the message.
 func (f *fit) readOffset() {
-	const asError = true // rather than as an unverified warning
 	file := f.Listing.ReadOffset()
 	switch {
 	case file.Absent(): // there is nothing to compare
 	case file.Damaged():
-		f.report(asError, finding.JournalReadOffset, file.Path, "Graylog does not start: NumberFormatException", "%s: %v", logdir.GraylogReadOffset, statefile.Damage(file.Err).Cause)
+		f.reportError(finding.JournalReadOffset, file.Path, "Graylog does not start: NumberFormatException", "%s: %v", logdir.GraylogReadOffset, statefile.Damage(file.Err).Cause)
 	case !file.OK(): // the file can't be read
-		f.report(asError, finding.IOError, file.Path, "not checked", "%v", file.Err)
+		f.reportError(finding.IOError, file.Path, "not checked", "%v", file.Err)
 	default:
 		if end, known := f.journalEnd(); known && file.Value >= end {
-			f.report(asError, finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
 				"Graylog's read offset is %d, but its next message gets offset %d", file.Value, end)
 		}
 	}

@@ -26,12 +26,6 @@ import (
 // f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
 // Its other arguments are the code, the file, what the broker does as a result, and the message.
 
-// These name the first argument of fit.report where it doesn't depend on a condition.
-const (
-	asError      = true
-	asUnverified = false
-)
-
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
 // wasUsedByBroker reports whether a broker has run on a log dir: it isn't just a place with copies
@@ -49,11 +43,11 @@ func (f *fit) formatted() {
 	case b.Mode == KRaft: // without a configuration or signs of use, the directory may only hold copies
 		f.report(b.Config != nil || wasUsedByBroker(f.Listing), finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft): // another log dir suggests KRaft
-		f.report(asError, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
+		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
 	case empty:
-		f.report(asUnverified, finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
+		f.reportUnverified(finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.report(asUnverified, finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties, which a KRaft broker needs to start (a ZooKeeper broker doesn't)", f.Path)
+		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties, which a KRaft broker needs to start (a ZooKeeper broker doesn't)", f.Path)
 	}
 }
 
@@ -70,9 +64,9 @@ func (f *fit) nodeID() {
 		return
 	}
 	if c := f.Broker.Config; c != nil && c.NodeID >= 0 && c.NodeID != node {
-		f.report(asError, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
+		f.reportError(finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "the configuration is for node %d, but %s belongs to node %d", c.NodeID, f.Path, node)
 	} else if owner := f.Cluster.ownerOf(f.Meta.DirectoryID); owner >= 0 && owner != node {
-		f.report(asError, finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
+		f.reportError(finding.NodeIDMismatch, f.metaPath(), brokerDoesNotStart, "%s belongs to node %d according to its meta.properties, but broker %d has registered its directory.id", f.Path, node, owner)
 	}
 }
 
@@ -237,7 +231,7 @@ func (f *fit) missingDisk() {
 		for _, id := range f.Elsewhere() {
 			ids = append(ids, id.String())
 		}
-		f.report(asError, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
+		f.reportError(finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"log.dirs has no disk with the directory.id %s, which holds %s", text.List(ids, "or"), text.Count(len(lost), "partition"))
 	}
 }
@@ -266,7 +260,7 @@ func (f *fit) lostID() {
 	for _, id := range f.Elsewhere() {
 		for topic, n := range f.Assigned() {
 			if f.Listing.Has(topic.Name, n) && slices.Contains(topic.Partitions[n].Directories, id) {
-				f.report(asUnverified, finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)
+				f.reportUnverified(finding.LogDirUnformatted, f.Path, "the replicas in this log dir can't become leaders", "%s lacks the line directory.id=%s", f.metaPath(), id)
 				return
 			}
 		}
@@ -293,7 +287,7 @@ func (f *fit) wiped() {
 		}
 	}
 	if len(lost) > 0 {
-		f.report(asError, finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
+		f.reportError(finding.LogDirMissing, f.Path, "the broker recreates these partitions without any records",
 			"%s has no partitions, but had the only replica of %s, such as %s", f.Path, text.Count(len(lost), "partition"), lost[0])
 	}
 }

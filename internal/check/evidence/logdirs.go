@@ -9,11 +9,10 @@ import (
 )
 
 // This file finds mistakes in the log.dirs setting: a path at the wrong level, a directory that is
-// listed twice, and one that is left out. A fit checks one log dir against the broker that will use it,
-// and f.report(true, ...) adds an error. Broker.Configured means that the broker's configuration is available,
-// and names this log dir.
+// listed twice, and one that is left out. A fit checks one log dir against the broker that will use it.
+// Broker.Configured means that the broker's configuration is available, and names this log dir.
 // f.Listing has the files of the log dir, and Meta() is the meta.properties of a directory. f.setup.isConfigured
-// reports whether the configuration names a directory. The third and fourth arguments of f.report are the path
+// reports whether the configuration names a directory. The second and third arguments of f.reportError are the path
 // and what the broker will do about the mistake.
 
 // isAtRightLevel checks that a path in log.dirs is the log dir itself, and not a directory above or below
@@ -31,7 +30,7 @@ func (f *fit) isAtRightLevel() bool {
 	}
 	for _, path := range near {
 		if o := d.FS().Dir(path); o.Meta().OK() && !f.setup.isConfigured(o) {
-			f.report(true, finding.LogDirsWrong, f.Path, "the broker finds none of its partitions", "the configuration names %s, but the log dir is %s", f.Path, path)
+			f.reportError(finding.LogDirsWrong, f.Path, "the broker finds none of its partitions", "the configuration names %s, but the log dir is %s", f.Path, path)
 			return false
 		}
 	}
@@ -58,7 +57,7 @@ func (f *fit) listedTwice() {
 	}
 	names = slices.DeleteFunc(slices.Clone(names), func(path string) bool { return !isAt(f.Listing, path) })
 	if len(names) > 1 {
-		f.report(true, finding.LogDirsWrong, f.Path, brokerDoesNotStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
+		f.reportError(finding.LogDirsWrong, f.Path, brokerDoesNotStart, "the configuration names one directory twice: %s and %s", names[0], names[1])
 	}
 }
 
@@ -77,6 +76,6 @@ func (f *fit) notListed() {
 		return ref.Dir.Marker == logdir.NoMarker && configured.Has(ref.Dir.Topic, ref.Dir.Partition)
 	})
 	if !isCopy {
-		f.report(true, finding.LogDirsWrong, f.Path, "the broker recreates these partitions without any records", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
+		f.reportError(finding.LogDirsWrong, f.Path, "the broker recreates these partitions without any records", "log.dirs doesn't list %s, which holds %s", f.Path, text.Count(len(f.Listing.Partitions), "partition"))
 	}
 }

@@ -111,8 +111,7 @@ func (f *fit) nested() bool {
 	for _, path := range paths {
 		if inner := f.LookInto(path).LogDir; inner != "" {
 			f.Nested = append(f.Nested, path)
-			// true means that the fault is certain, so the finding is an error.
-			f.report(true, finding.LogDirsWrong, path, "the broker fails to start, or finds none of its partitions", "%s is a log dir within the log dir %s", inner, f.Path)
+			f.reportError(finding.LogDirsWrong, path, "the broker fails to start, or finds none of its partitions", "%s is a log dir within the log dir %s", inner, f.Path)
 		}
 	}
 	isOwnTopic := func(ref logdir.PartitionRef) bool {

@@ -51,13 +51,13 @@ func (f *fit) staticVoters() {
 	configuredAsDynamic := settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != ""
 	switch {
 	case b.Role == RoleController && hasRunInQuorum && configuredAsDynamic:
-		f.report(true, finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
+		f.reportError(finding.QuorumMismatch, f.Path, "the node doesn't vote", "the quorum is static, but the configuration lacks controller.quorum.voters")
 	case len(now) == 0, len(own.QuorumState.CurrentVoters) == 0: // there is nothing to compare
 	case len(changed) > 0 && b.Release.Before(3, 8):
-		f.report(true, finding.QuorumMismatch, f.Path, brokerDoesNotStart, differ, now, before)
+		f.reportError(finding.QuorumMismatch, f.Path, brokerDoesNotStart, differ, now, before)
 	// After one change, every old majority overlaps every new one. After more changes, that isn't guaranteed.
 	case len(changed) > 1 && b.Role == RoleController:
-		f.report(false, finding.QuorumMismatch, f.Path, "nodes without the newest metadata may elect a leader", differ, now, before)
+		f.reportUnverified(finding.QuorumMismatch, f.Path, "nodes without the newest metadata may elect a leader", differ, now, before)
 	}
 }
 
@@ -92,7 +92,7 @@ const endsAsLeader = "the node exits as soon as another voter names it as the le
 // may still name this node as the leader. It says nothing if the node's metadata log is damaged.
 func (f *fit) quorumState() {
 	if _, unseen := f.forgottenLeadership(); unseen && len(f.ownCopy().Damage) == 0 {
-		f.report(false, finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
+		f.reportUnverified(finding.QuorumStateMalformed, f.Path, endsAsLeader, "controller %d has no quorum-state file, so the other controllers must elect a leader before it starts", f.Node())
 	}
 }
 

@@ -59,18 +59,17 @@ func (f *fit) roomOn(volume logdir.Volume) {
 	if f.runner.UID == 0 { // the broker runs as root, which may use the reserved blocks
 		space.Free += space.Reserved
 	}
-	const certain, possible = true, false
 	const fails, mayFail = "the broker fails at its first write, and the log dir goes offline", "the broker may fail during startup"
 	need, limitsFiles := f.demand(volume, space), space.Inodes > 0
 	switch {
 	case space.Free < space.Block:
-		f.report(certain, finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
+		f.reportError(finding.DiskFull, path, fails, "the disk of %s is full: none of its %s are free", path, text.Size(space.Size))
 	case limitsFiles && space.FreeInodes == 0:
-		f.report(certain, finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
+		f.reportError(finding.DiskFull, path, fails, "the disk of %s is full: it has no free inode for another file", path)
 	case space.Free < need.bytes:
-		f.report(possible, finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
+		f.reportUnverified(finding.DiskFull, path, mayFail, "the disk of %s has %s free, and startup may write %s", path, text.Size(space.Free), text.Size(need.bytes))
 	case limitsFiles && space.FreeInodes < need.files:
-		f.report(possible, finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
+		f.reportUnverified(finding.DiskFull, path, mayFail, "the disk of %s has %s, and startup may create %s", path, text.Count(space.FreeInodes, "free inode"), text.Count(need.files, "file"))
 	}
 }
 
