@@ -47,8 +47,7 @@ type Reading = store.Reading
 
 // Healthy reports whether "kafsck sanity-check" calls the files healthy: there was something to
 // check, all of it was read, and there is no error. Warnings don't count, and neither do the
-// files that Options.Filter excludes. Only for a warning with Detail.RecordsAtRisk does the command
-// print another verdict.
+// files that Options.Filter excludes.
 //
 // A check that reads less is never healthy, even if the command exits with 0. That is the case
 // with a Depth other than Records, and for a .log that is named without its indexes.

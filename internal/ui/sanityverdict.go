@@ -39,9 +39,9 @@ func (s *shownFindings) add(f *finding.Finding) {
 // read. totals is empty if there is nothing to add.
 func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals string) {
 	verdict = s.verdict(r, exit)
-	if counts := &s.checked; !s.hasNoResult(r) {
+	if counts := &s.checked; r.Interrupted || !s.hasNoResult(r) {
 		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
-		totals = readClause(&r.Summary) + s.uncheckedClause()
+		totals = readClause(r) + s.uncheckedClause()
 	}
 	totals += hiddenClause(r.Tally) + leftOutClauses(r.Summary.Coverage.ForPeople())
 	return verdict, strings.TrimPrefix(totals, "; ")
@@ -80,8 +80,6 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "damaged"
 	case leftOut >= store.Incomplete:
 		return "not fully checked"
-	case s.atRisk:
-		return "records are at risk"
 	case r.Summary.Files == 0:
 		return "nothing was checked"
 	case !r.Summary.Healthy(): // there is no error, but the check hasn't read everything
@@ -91,20 +89,24 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	if leftOut == store.Asked || r.Tally.Hidden > 0 { // flags excluded some files or findings
 		verdict += " within your selection"
 	}
-	if s.checked.Warnings > 0 {
+	switch {
+	case s.atRisk:
+		verdict += ", but a warning shows that records are at risk"
+	case s.checked.Warnings > 0:
 		verdict += ", with warnings"
 	}
 	return verdict
 }
 
 // readClause says how much was read. It leaves out counts of zero, which would look like lost data if the
-// run has only read an index.
-func readClause(s *sanity.Summary) string {
-	if s.Files == 0 {
+// run has only read an index. After an interrupt they stay, because they show how far the run has come.
+func readClause(r *triage.Result) string {
+	s := &r.Summary
+	if s.Files == 0 && !r.Interrupted {
 		return ""
 	}
 	clause := "; " + text.Count(s.Files, "file") + ", " + text.Size(s.Bytes)
-	if s.Batches > 0 {
+	if s.Batches > 0 || r.Interrupted {
 		clause += ", " + text.Count(s.Batches, "intact batch") + ", " + text.Count(s.Records, "record")
 	}
 	return clause
