@@ -46,11 +46,8 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 // beforeStart returns the advice of recovery if the broker may not start yet.
 func (f *Forecast) beforeStart() advice.Step {
 	const notYet = "don't start the broker yet: "
-	if release := f.tooOldRelease(); release != "" {
-		return advice.Step{
-			Why:         "don't start Kafka " + release + " on these logs: it would delete the intact records that are in a newer format",
-			Instruction: "install the Kafka release that wrote these logs, or a newer one",
-		}
+	if f.tooOldRelease() != "" { // the step has its own reason
+		return f.Next
 	}
 	if f.waitsForUnread() {
 		return advice.Step{
@@ -104,20 +101,6 @@ func (f *Forecast) IsCause(x *finding.Finding) bool {
 		cause = problem.Finding
 	}
 	return cause != nil && cause.Code == x.Code && cause.File == x.File
-}
-
-// tooOldRelease returns the name of the simulated release if Reason is about a log whose format it doesn't know,
-// and otherwise "". No repair helps then.
-func (f *Forecast) tooOldRelease() string {
-	cause := f.Cause()
-	if cause == nil || cause.Replica == nil || cause.Replica.Prediction == nil {
-		return ""
-	}
-	p := cause.Replica.Prediction
-	if !slices.ContainsFunc(p.Decisions, func(d startup.Decision) bool { return d.FormatTooNew }) {
-		return ""
-	}
-	return p.Options.Version.Name()
 }
 
 // waitsForUnread reports whether the partitions that can't be predicted come before all other advice. Records
