@@ -18,6 +18,7 @@ var meanings = []Explained{
 	{Name: "MACHINE", Means: "the host of the other broker or controller"},
 	{Name: "FILE", Means: "the name of a new file"},
 	{Name: "LOGDIR", Means: "that broker's log dirs"},
+	{Name: "USER", Means: "the user that the broker runs as"},
 }
 
 // Placeholders returns the placeholders in the commands of a step, in the order of their first use.

@@ -80,6 +80,13 @@ func Input(path string) Word {
 // Remote returns a word that names a file of another machine, for scp.
 func Remote(host, path string) Word { return Literal(host + ":" + shell.RemotePath(path)) }
 
+// RemoteFiles returns the pattern for all files in a directory of another machine, for scp.
+func RemoteFiles(host, dir string) Word {
+	w := Remote(host, dir)
+	w.syntax = "/*"
+	return w
+}
+
 // AnyExtension returns the shell pattern stem.*, for all files of a segment.
 func AnyExtension(stem string) Word {
 	w := Path(stem)
@@ -127,7 +134,7 @@ func (c Command) Quoted(given ...string) []string {
 		switch {
 		case w.isPath:
 			words[i] = shell.Path(asGiven(w.text, given, absolute))
-		case w.syntax == "":
+		case w.text != "", w.syntax == "":
 			words[i] = shell.Word(w.text)
 		}
 		words[i] += w.syntax

@@ -31,6 +31,9 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 		step.Instruction = "move one of the two copies out of its log dir"
 	default:
 		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.End, longest.Path, longest.State.End)
+		if shortest != r { // the table of status shows this advice beside r's path
+			step.Instruction = "keep the longer copy, and move the shorter one out of its log dir"
+		}
 	}
 	return step
 }

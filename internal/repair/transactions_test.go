@@ -10,6 +10,8 @@ func TestALostMarkerShowsItsRecordsInACopyThatHasThem(t *testing.T) {
 	s := zooKeeper(t, "AB+c|d", "AB+c|d").zero(0, 0, 2).zero(1, 2).acceptLoss()
 	d := s.plans("transaction? 0/t-0").offers("repair --abort", "repair --commit").recommends("").decision()
 	equal(t, "records", d.RecordsAtStake, 2)
+	equal(t, "abort", d.Choices[0].Instruction, "if the transaction was aborted, hide its records from read_committed consumers")
+	equal(t, "commit", d.Choices[1].Instruction, "if it was committed, make its records visible to read_committed consumers")
 	mentions(t, d.Look.Line(), s.Replica(1), true)
 	s.options.Commit = []TransactionID{{"t-0", 0}}
 	mentions(t, firstOf(t, s.plan().Steps).Text, "1 transaction marker", true)

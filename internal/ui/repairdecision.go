@@ -10,35 +10,43 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// decision shows what is at stake, the copies, the choices and the recommendation.
-func (p *Printer) decision(d *repair.Decision) {
-	p.decisionSituation(d)
-	for _, choice := range p.repairChoices(d) {
-		p.choice("  - ", choice)
-	}
+// decisionTitle is the coloured word with which a decision begins, and the words between that and its path.
+type decisionTitle struct{ label, link string }
+
+var (
+	asChoice  = decisionTitle{"decide", "what to do about"}
+	asProblem = decisionTitle{"problem", "with"} // no choices follow, or only one
+)
+
+// decisionChoices shows the recommendation, and then the choices to which it refers.
+func (p *Printer) decisionChoices(d *repair.Decision) {
 	if d.Advice != "" && !d.AdviceIsLastChoice {
 		p.Wrap("  recommendation: ", "    ", d.Advice)
 	}
+	for _, choice := range p.repairChoices(d) {
+		p.choice("  - ", choice)
+	}
 }
 
-// askedDecision shows a decision whose first choices are in the question with which the screen ends.
-func (p *Printer) askedDecision(d *repair.Decision) {
-	p.decisionSituation(d)
-	others := d.ChoicesBesideQuestion()
-	if len(others) == 0 {
-		p.Fit("  recommendation: follow the steps at the end of this output")
-		return
-	}
-	p.Fit("  recommendation: follow the steps at the end of this output. Only if they don't help:")
-	for _, choice := range others {
-		p.choice("  - ", choice)
+// lastResorts shows the remaining choices of the decisions whose first choices are in the question above.
+func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
+	for _, d := range plan.Decisions {
+		others := d.ChoicesBesideQuestion()
+		if !d.IsAskedBy(question) || len(others) == 0 {
+			continue
+		}
+		p.Line("")
+		p.Wrap("", "  ", "Only if the steps above don't help with "+d.Path+":")
+		for _, choice := range others {
+			p.choice("  - ", choice)
+		}
 	}
 }
 
 // decisionSituation shows what has to be decided, without the choices.
-func (p *Printer) decisionSituation(d *repair.Decision) {
+func (p *Printer) decisionSituation(d *repair.Decision, title decisionTitle) {
 	p.Line("")
-	p.Wrap(p.paint(yellow, "decide")+" ", "  ", fmt.Sprintf("what to do about %s (%s):", d.Path, cmp.Or(string(d.Code), string(d.Kind))))
+	p.Wrap(p.paint(yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.link, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() { // a command whose output helps to decide

@@ -41,7 +41,8 @@ func TestOneBrokerOfThree(t *testing.T) {
 
 	p := &page{t: t, dir: base}
 	printed := p.shell("kafsck status " + harmed)
-	next := p.line(printed, `next: (kafka-topics.sh .* && kafsck repair .*--leaders .*)`)
+	ask, then := p.question(printed)
+	next := ask + " && " + p.line(then, `(kafsck repair .*)`)
 	if strings.Contains(printed, "--accept-loss") {
 		t.Fatal("status offers to give records up")
 	}

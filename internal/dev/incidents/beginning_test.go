@@ -35,7 +35,8 @@ func TestTheOldestSegmentIsDeleted(t *testing.T) {
 	want := up.Read(topic)[topic+"-0"]
 
 	p := &page{t: t, dir: base}
-	next := p.line(p.shell("kafsck status "+harmed), `next: (kafka-topics.sh .* && kafsck repair .*--leaders .*)`)
+	ask, then := p.question(p.shell("kafsck status " + harmed))
+	next := ask + " && " + p.line(then, `(kafsck repair .*)`)
 	p.shell(strings.NewReplacer("HOST:PORT", up.Address(), "OUT", filepath.Join(t.TempDir(), "kept")).Replace(next))
 	p.mayStart("--leaders topics.txt", harmed)
 

@@ -35,7 +35,8 @@ func TestNewDiskOfAVoter(t *testing.T) {
 		t.Errorf("explain says %s for the finding, and %s when the tool refuses", flag, forRefusal)
 	}
 	p.shell(format + " " + flag)
-	ask := p.line(p.shell("kafsck status --config server.properties"), `next: (kafka-topics.sh .*) && kafsck status .*`)
+	ask, then := p.question(p.shell("kafsck status --config server.properties"))
+	p.line(then, `(kafsck status .*)`)
 	p.shell(strings.Replace(ask, "HOST:PORT", up.Address(), 1))
 	p.mayStart("--config server.properties --leaders topics.txt")
 	up.StartNode(2) // it is in sync, so it has found the quorum of the others

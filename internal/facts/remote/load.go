@@ -46,7 +46,7 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		case h.Inventory == nil:
 			note("note: %s is not used, because the daily scrub of broker %d only wrote a summary. To get a full digest, %s", path, h.BrokerID, howToWriteDigest)
 		case from[h.BrokerID] != "":
-			return nil, fmt.Errorf("%s and %s are both of broker %d: give one digest of all its log dirs", from[h.BrokerID], path, h.BrokerID)
+			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:
 			// An old digest is still used: the broker's disk may really have been restored from an old backup.
 			if ranSince(s, h.Inventory) {
@@ -74,11 +74,11 @@ func readHeader(s *store.Store, path string) (*digest.Header, error) {
 	f.Dirs = []string{path} // so that an error names the file
 	for _, d := range s.Dirs() {
 		own, err := digest.HeaderOf(d)
-		if err == nil {
-			err = f.SameCluster(own)
-		}
 		if err != nil {
 			return nil, err
+		}
+		if err := f.SameCluster(own); err != nil {
+			return nil, fmt.Errorf("%w: give only digests of the same cluster", err)
 		}
 	}
 	return &f.Header, nil

@@ -26,7 +26,7 @@ import (
 // step with Access set changes owners or modes.
 
 // ErrUsed means that the log directories have changed since the journal's last round.
-var ErrUsed = errors.New("the --keep-in directory belongs to that earlier repair, so name a new one")
+var ErrUsed = errors.New("for another repair, give --keep-in a new directory, because this one has the old files of the earlier repair")
 
 // Options configure a Journal. All fields are optional.
 type Options struct {
