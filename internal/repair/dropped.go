@@ -31,6 +31,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	if alreadyRenamed && !dir.Evidence.Live {
 		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
 		d.recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
+		d.brief = "save it if you need it" // beside the long name of such a directory, the table has little room
 		return
 	}
 	d.Choices = []advice.Step{move.WithInstruction("then move the directory out of the log dir")}

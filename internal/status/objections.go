@@ -152,7 +152,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	case p.Lost && p.Holder < 0:
 		return fmt.Sprintf("%s would lose %s at startup", name, records), true
 	case p.Code == finding.PartitionDelete:
-		return "startup would delete " + name + ", which still has records", false
+		return "startup would delete " + name + " with its records", false
 	case p.Code == finding.StrayRecords:
 		return fmt.Sprintf("%s of %s are in a -stray directory", records, strings.TrimSuffix(name, filepath.Ext(name))), false
 	}

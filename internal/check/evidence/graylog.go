@@ -36,7 +36,7 @@ func (f *fit) readOffset() {
 	default:
 		if end, known := f.journalEnd(); known && file.Value >= end {
 			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
-				"Graylog's read offset is %d, but its next message gets offset %d", file.Value, end)
+				"Graylog has marked the offsets up to %d as processed, but its next new message gets offset %d", file.Value, end)
 		}
 	}
 }
