@@ -64,8 +64,10 @@ func (s *segment) walkOrSearch(search bool, from, to int64, visit visitor) error
 		switch {
 		case err != nil:
 			return err
-		case thrown != nil:
+		case thrown != nil && n == 0 && from > 0: // a wrong index entry may have led into the middle of a batch
 			return s.l.at(thrown, s.log.name, h.Position())
+		case thrown != nil:
+			return s.l.blameZeroTail(s.l.at(thrown, s.log.name, h.Position()), r, h.Position(), s.log.size)
 		case b == nil:
 			return nil
 		}
