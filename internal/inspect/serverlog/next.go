@@ -2,7 +2,6 @@ package serverlog
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -77,7 +76,7 @@ func showRecord(p *Place) advice.Step {
 
 func checkOwners(p *Place) advice.Step {
 	status := advice.Kafsck("status", "--user").With(advice.Placeholder("USER"))
-	return advice.Do("find all files that the broker's user can't use", status.With(p.logDirWords()...))
+	return advice.Do("find all files that USER, the broker's user, can't use", status.With(p.logDirWords()...))
 }
 
 // showOwner suggests ls for a log dir that may be empty, because kafsck status doesn't recognise an empty log dir.
@@ -113,23 +112,4 @@ func compareReplicas(p *Place) advice.Step {
 func checkAllNodes(p *Place) advice.Step {
 	status := advice.Kafsck("status").With(p.logDirWords()...)
 	return advice.Do("check this node together with copies of the controllers' log dirs", status.With(advice.Placeholder("CONTROLLER-LOGDIR...")))
-}
-
-// provedByMessage are the findings outside of finding.AreaStart for which the broker's message is
-// enough to know the remedy.
-var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch, finding.CheckpointMalformed}
-
-// Remedies returns the fixes that can be given without checking the files, because the message alone proves
-// the cause. That is so for wrong owners, ids, modes, releases and checkpoints. A check may even miss such a
-// cause, because the broker found it by comparing with its user, ZooKeeper or other nodes.
-func (c *Cause) Remedies() (remedies []string) {
-	needsNoCheck := c.Code.Area() == finding.AreaStart || slices.Contains(provedByMessage, c.Code)
-	if explanation, _ := finding.Explain(c.Code); needsNoCheck && len(c.Possible) == 0 {
-		for _, step := range explanation.Next {
-			if step.Command == "" { // only the instructions in words; Next suggests the command
-				remedies = append(remedies, step.Do)
-			}
-		}
-	}
-	return remedies
 }

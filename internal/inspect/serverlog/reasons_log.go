@@ -10,8 +10,8 @@ var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
 		Code:  finding.BatchCRCMismatch,
-		Title: "a batch is corrupt",
-		Why:   "The message doesn't say what is wrong with the batch.",
+		Title: "a batch is corrupt, but the message doesn't say how",
+		Why:   "The cause depends on who got the message.",
 		Possible: []Possibility{
 			{finding.BatchCRCMismatch, "A consumer or a follower got this: the batch is damaged in the log of the partition's leader. Check that broker."},
 			{Text: "A producer got this: the broker refused its batch, and the log is intact. The record has no key and the topic is compacted, or the client has a bug."},

@@ -1,0 +1,51 @@
+package serverlog
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
+
+// This file has the fixes that kafsck explain gives for a Cause, a failure that it recognised in server.log.
+// c.Code is the finding (the kind of problem) that a check of the broker's files would report.
+
+// provedByMessage are the findings outside of finding.AreaStart for which the broker's message is
+// enough to know the remedy.
+var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch}
+
+// Remedies returns the fixes that can be given without checking the files, because the message alone proves
+// the cause. That is so for wrong owners, ids, modes, releases and checkpoints. A check may even miss such a
+// cause, because the broker found it by comparing with its user, ZooKeeper or other nodes.
+func (c *Cause) Remedies() (remedies []string) {
+	if len(c.Possible) > 0 { // the message has several possible causes
+		return nil
+	}
+	if c.Code == finding.CheckpointMalformed {
+		return checkpointRemedies(c.File)
+	}
+	if c.Code.Area() != finding.AreaStart && !slices.Contains(provedByMessage, c.Code) {
+		return nil
+	}
+	explanation, _ := finding.Explain(c.Code)
+	for _, step := range explanation.Next {
+		if step.Command == "" { // only the instructions in words; Next suggests the command
+			remedies = append(remedies, step.Do)
+		}
+	}
+	return remedies
+}
+
+// checkpointRemedies returns the fix for a malformed checkpoint. Each kind needs a different one, so there is none
+// if the message doesn't name the file.
+func checkpointRemedies(path string) []string {
+	switch name := path[strings.LastIndexAny(path, `/\`)+1:]; name { // the broker may run on Windows
+	case "leader-epoch-checkpoint":
+		return []string{"kafsck can rebuild this file from the batches; the check below prints the repair command"}
+	case "log-start-offset-checkpoint":
+		return []string{"while the broker is stopped, correct the line, or restore the file from a backup of the same time"}
+	case "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint":
+		return []string{"while the broker is stopped, move the file away; the broker writes a new one"}
+	}
+	return nil
+}
