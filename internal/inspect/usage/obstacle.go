@@ -108,7 +108,7 @@ func (u *Partition) remedy(r Reason, tools advice.Tools) (why string, step advic
 		return "the topic has no retention limit", configure("set a retention once the broker is running", "retention.ms=MILLISECONDS")
 	case RetentionUnknown:
 		return "kafsck can't tell when the records expire (the retention is unknown, or depends on tiered storage)",
-			advice.Do("first look up the retention on the running broker", tools.ShowSettings(u.name.Topic))
+			advice.Do("look up the retention on the running broker, to see whether you can lower it", tools.ShowSettings(u.name.Topic))
 	case Stray:
 		return "the cluster doesn't know the partition, but this may be its last copy", advice.MoveAway(u.Path).WithInstruction("move the directory to another disk")
 	case FutureCopy:

@@ -1,0 +1,98 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/inspect/usage"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file lists the other ways to get space, if the script of kafsck usage --free frees too little. The list
+// is a comment in that script. A usage.Obstacle is data of a topic that can't be deleted without a loss.
+
+// usageWaysOut writes the ways to get space as a numbered list, the easiest first.
+func (p *Printer) usageWaysOut(u Usage) {
+	var steps []advice.Step
+	if missing := missingSettings(u); missing != "" {
+		steps = append(steps, advice.Do(missing))
+	}
+	steps = append(steps, growingSteps(u)...)
+	if u.MayHaveOtherLeaders() {
+		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start on the full disk, move away replicas that other brokers lead. "+
+			"This only buys time, because the broker fetches them again. To list the replicas that are safe to move"))
+	}
+	obstacles := u.Obstacles()
+	shown := min(len(obstacles), 2) // more wouldn't fit one screen
+	if u.All {
+		shown = len(obstacles)
+	}
+	steps = append(steps, obstacleSteps(obstacles[:shown])...)
+
+	p.Line("#")
+	p.comment("To get more space, try these steps in order until you have enough:")
+	for i, step := range steps {
+		p.commentStep(fmt.Sprintf("%d. ", i+1), step)
+	}
+	if more := len(obstacles) - shown; more > 0 {
+		p.comment(fmt.Sprintf("Add --all to see %s.", text.Count(more, "more suggestion")))
+	}
+}
+
+// growingSteps returns the ways to get space without touching Kafka's files.
+func growingSteps(u Usage) []advice.Step {
+	grow := advice.Do("grow the volume")
+	if len(u.Disks) != 1 {
+		return []advice.Step{grow}
+	}
+	disk := &u.Disks[0]
+	if other := disk.Used() - u.Bytes; other > 0 {
+		grow.Instruction += ", or check whether you need the " + text.Size(other) + " of other files on it"
+	}
+	if disk.Reserved <= 0 {
+		return []advice.Step{grow}
+	}
+	return []advice.Step{grow, advice.Do("release the " + text.Size(disk.Reserved) + " reserved for root (on ext4, with tune2fs -m)")}
+}
+
+// obstacleSteps returns the steps that free the data. Neighbours with the same explanation share a step, which
+// has the command for each of them.
+func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
+	for len(obstacles) > 0 {
+		first := obstacles[0]
+		step := advice.Do(first.Step.Instruction)
+		var amounts []string
+		for len(obstacles) > 0 && obstacles[0].Reason == first.Reason && obstacles[0].Why == first.Why {
+			o := obstacles[0]
+			obstacles = obstacles[1:]
+			amounts = append(amounts, text.Size(o.Bytes)+" of topic "+o.Topic)
+			step.More = append(step.More, o.Step)
+		}
+		step.Why = text.List(amounts, "and") + ": " + first.Why
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// commentStep writes an item of a list as lines that a shell ignores. The commands of the step and of step.More
+// follow its text.
+func (p *Printer) commentStep(label string, step advice.Step) {
+	indent := "# " + strings.Repeat(" ", len(label))
+	var commands, placeholders []string
+	for _, s := range append([]advice.Step{step}, step.More...) {
+		if len(s.Commands) > 0 {
+			commands = append(commands, indent+"  "+text.Quote(s.Line(p.Paths...)))
+			placeholders = append(placeholders, p.placeholderLines("", s)...)
+		}
+	}
+	punctuation := "."
+	if len(commands) > 0 {
+		punctuation = ":"
+	}
+	p.Lines(text.Wrap("# "+label, indent, text.Quote(asSentence(stepPhrase(step), punctuation)), commentWidth)...)
+	p.Lines(commands...)
+	for _, line := range placeholders {
+		p.Lines(indent + line)
+	}
+}
