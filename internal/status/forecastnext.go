@@ -61,7 +61,9 @@ func (f *Forecast) beforeStart() advice.Step {
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case ofPartition && rebuildsMissingIndex(cause):
-		step.Why += ". This Kafka release would rebuild it, but brokers before 2.3 may use an empty index instead"
+		step.Why += ". It is safer to rebuild it yourself, because brokers before Kafka 2.3 may use an empty index instead"
+	case ofPartition && cause.Stops && cause.Code == finding.LoadFails: // the title of this code gives no reason
+		step.Why = notYet + "startup would fail at " + cause.Partition + " with the exception shown above"
 	case loadsWithoutLoss && !ofPartition:
 		step.Why = "although the logs would load, " + step.Why
 	}

@@ -95,6 +95,9 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 	for _, x := range f.remarks() {
 		s.row(x.word, x.text)
 	}
+	if snapshot := f.snapshotBeforeMissing(); snapshot != "" {
+		s.row("note", "the offsets between the log end and the missing ones are covered by the metadata snapshot "+snapshot)
+	}
 	s.decisions(f, r.all)
 	if p.Lost.IntactBatches > 0 {
 		s.line("  the loss includes intact data: %s with %s%s", text.Count(p.Lost.IntactBatches, "batch"), text.Count(p.Lost.IntactRecords, "record"), lossTimes(&p.Lost))
@@ -115,6 +118,24 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		s.row("note", expires.Message)
 	}
 	return s
+}
+
+// snapshotBeforeMissing returns the name of the KRaft snapshot that reaches from the end of a metadata log up to
+// its missing offsets, or "". It explains why the offsets in between don't count as missing.
+func (f forecastView) snapshotBeforeMissing() string {
+	if f.Replica.Partition == nil { // its directory is gone
+		return ""
+	}
+	snapshots := f.Replica.Partition.Checkpoints
+	missing := f.Replica.State.Missing
+	if f.fails() || len(snapshots) == 0 || len(missing) == 0 {
+		return ""
+	}
+	newest := &snapshots[len(snapshots)-1]
+	if end := newest.File.BaseOffset; end <= f.LogEnd || end != missing[0].First {
+		return ""
+	}
+	return filepath.Base(newest.Path)
 }
 
 // shows reports whether the text about the partition already describes a finding and its effect.
@@ -176,7 +197,7 @@ func (f forecastView) remarks() (all []forecastRemark) {
 		all = append(all, forecastRemark{x.Severity.String(), f.findingText(x), page.Damaged})
 	}
 	if f.PastEnd.Any() {
-		all = append(all, forecastRemark{"past end", pastEndText(&f.PastEnd), page.Damaged})
+		all = append(all, forecastRemark{"loss", pastEndText(&f.PastEnd), page.Damaged})
 	}
 	if f.Forgotten.Any() {
 		all = append(all, forecastRemark{"warning", forgottenText(&f.Forgotten), page.Warned})
@@ -192,13 +213,10 @@ func (f forecastView) remarks() (all []forecastRemark) {
 
 // findingText describes a finding about the partition, and what it means for the broker.
 func (f forecastView) findingText(x *finding.Finding) string {
-	switch {
-	case x.File == f.Path && x.Broker == "": // the simulation has made it, and only its code says what is wrong
+	if x.File == f.Path && x.Broker == "" { // the simulation has made it, and only its code says what is wrong
 		return reasonText(string(x.Code))
-	case x.Broker == "":
-		return objectionText(x)
 	}
-	return fmt.Sprintf("%s; %s (%s)", findingMessage(x), x.Broker, x.Code)
+	return findingWithEffect(x)
 }
 
 // deleted reports whether the broker deletes the directory. What it does with the
@@ -241,7 +259,7 @@ func (f forecastView) outcome() string {
 	case f.PastEnd.Any():
 		return pastEndOutcome(&f.PastEnd)
 	case f.Forgotten.Any(), len(f.Findings) > 0:
-		return "has a problem, although loading it would lose no records"
+		return "would load without losing records, but has a problem"
 	case len(f.After) > 0, f.Replica.Expires != nil:
 		return "loading it would lose no records"
 	}
