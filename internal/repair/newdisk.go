@@ -6,6 +6,7 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/check/evidence"
 	"github.com/kafsck/kafsck/internal/facts"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/statefile/described"
 )
 
@@ -148,6 +149,11 @@ func (plan *Plan) newDiskQuestion() *advice.Question {
 		If:        "this disk replaces another one and other brokers are running",
 		Otherwise: plan.besideLeaders(plan.Decisions[i].newDisk),
 	}
+}
+
+// SuggestsNewDisk reports whether a finding is the reason for the question about a new disk.
+func (plan *Plan) SuggestsNewDisk(f *finding.Finding) bool {
+	return slices.ContainsFunc(plan.Decisions, func(d *Decision) bool { return d.newDisk != nil && d.Cause == f })
 }
 
 // WithAllLogDirs returns the step that checks the disks of a broker that weren't given.
