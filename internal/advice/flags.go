@@ -54,3 +54,12 @@ func sameArgument(added, present Word) bool {
 	mayBePath := added.isPath || isPlaceholder
 	return mayBePath && Path(added.text+added.syntax) == Path(present.text)
 }
+
+// WithoutFlag returns a copy of the command without a flag and the value that follows it.
+func (c Command) WithoutFlag(name string) Command {
+	i := slices.Index(c, Literal(name))
+	if i < 0 || i+1 == len(c) {
+		return c
+	}
+	return slices.Concat(c[:i], c[i+2:])
+}

@@ -21,3 +21,15 @@ func TestWithDefaultsKeepsWhatTheCommandHas(t *testing.T) {
 		t.Error(got.Line())
 	}
 }
+
+func TestWithoutFlag(t *testing.T) {
+	command := Kafsck("status", "--quorum", "quorum.txt", "--full", "data")
+	for flag, want := range map[string]string{
+		"--quorum":  "kafsck status --full data",
+		"--leaders": "kafsck status --quorum quorum.txt --full data",
+	} {
+		if got := command.WithoutFlag(flag).Line(); got != want {
+			t.Errorf("without %s: got %q, want %q", flag, got, want)
+		}
+	}
+}

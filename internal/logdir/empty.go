@@ -31,7 +31,7 @@ func (l *listing) asEmpty(path string) error {
 	}
 	why := causes
 	if found, err := l.fs.readDir(l.dirs[0].Path); err == nil && !found.isEmpty() {
-		why = "A file system check has put files there, which you can search with kafsck salvage --carve"
+		why = "A file system check has put files into " + lostAndFound + ", which you can search with kafsck salvage --carve"
 	}
 	return &emptyError{fmt.Sprintf("%s: this directory %v except for %s. %s", path, ErrEmpty, lostAndFound, why)}
 }

@@ -12,7 +12,7 @@ import (
 // result of comparing all available copies. A Remedy is a problem of one replica, together with the advice for
 // it.
 
-// Costs returns what the steps give up or bring back, each as the rest of "The repair …".
+// Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
 		costs = append(costs, "gives up records that none of the given copies has intact: "+plan.lossText())

@@ -163,5 +163,5 @@ func (plan *Plan) CaughtUp() advice.Step {
 		return advice.Step{}
 	}
 	command := plan.store.Tools().DescribeTopics().Args("--under-replicated-partitions")
-	return advice.Do("don't stop another broker while this command still lists these partitions", command)
+	return advice.Do("don't stop another broker until the following command no longer lists these partitions", command)
 }

@@ -61,7 +61,7 @@ func (f *Forecast) beforeStart() advice.Step {
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case ofPartition && rebuildsMissingIndex(cause):
-		step.Why += ". It is safer to rebuild it yourself, because brokers before Kafka 2.3 may use an empty index instead"
+		step.Why += ". That only matters for brokers before Kafka 2.3, which may use an empty index instead of rebuilding it"
 	case ofPartition && cause.Stops && cause.Code == finding.LoadFails: // the title of this code gives no reason
 		step.Why = notYet + "startup would fail at " + cause.Partition + " with the exception shown above"
 	case loadsWithoutLoss && !ofPartition:

@@ -168,7 +168,7 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.IgnoredLogs[0])
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
 		// The log may have lost far more, but the records that a snapshot covers aren't counted.
-		return fmt.Sprintf("%s lacks %s, not counting those in its snapshots", name, records)
+		return fmt.Sprintf("%s lacks %s that no snapshot covers", name, records)
 	case len(p.Unseen) > 0:
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
 	case !p.AllSeen:

@@ -45,7 +45,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	inArchive := s.FS().InArchive(worst.File)
 	switch {
 	case worst.Code == finding.DirEmpty && !inArchive:
-		return advice.Do(`see which disk is mounted there; for a new disk, read "kafsck explain dir-empty"`, advice.Run("df", "-h").Paths(worst.File))
+		return advice.Do(`if the disk is new, read "kafsck explain dir-empty". Otherwise, check that the right disk is mounted`, advice.Run("df", "-h").Paths(worst.File))
 	case worst.Code.Unchecked() && !inArchive:
 		return forUnchecked(s, worst)
 	case inArchive && worst.Severity == finding.Error && !worst.Code.Unchecked():

@@ -52,9 +52,12 @@ func (s *forecastSection) decisions(f forecastView, all bool) {
 			d.Lost.Add(listed[files].Lost)
 		}
 		listed = listed[files:]
-		if d.Action == startup.RebuildIndex { // the action's name would look like kafsck's command
+		switch d.Action {
+		case startup.RebuildIndex: // the action's name would look like kafsck's command
 			rows.row("rebuild", "the indexes of "+f.decisionText(&d, files, all))
-		} else {
+		case startup.Empty: // the action's name would look like a description of the file
+			rows.row("truncate", "all of "+f.decisionText(&d, files, all))
+		default:
 			rows.row(string(d.Action), f.decisionText(&d, files, all))
 		}
 	}

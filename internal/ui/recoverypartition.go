@@ -96,7 +96,7 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		s.row(x.word, x.text)
 	}
 	if snapshot := f.snapshotBeforeMissing(); snapshot != "" {
-		s.row("note", "the offsets between the log end and the missing ones are covered by the metadata snapshot "+snapshot)
+		s.row("note", fmt.Sprintf("the log is cut off at offset %d, but the metadata snapshot %s still covers everything before the missing offsets", f.LogEnd, snapshot))
 	}
 	s.decisions(f, r.all)
 	if p.Lost.IntactBatches > 0 {

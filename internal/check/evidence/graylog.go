@@ -35,7 +35,7 @@ func (f *fit) readOffset() {
 		f.reportError(finding.IOError, file.Path, "not checked", "%v", file.Err)
 	default:
 		if end, known := f.journalEnd(); known && file.Value >= end {
-			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips all messages up to that offset, and deletes them unprocessed",
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages that get an offset which it has marked, and deletes them unprocessed",
 				"Graylog has marked the offsets up to %d as processed, but its next new message gets offset %d", file.Value, end)
 		}
 	}

@@ -44,7 +44,7 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		case slices.ContainsFunc(s.Dirs(), func(d *logdir.Dir) bool { return d.Node() == h.BrokerID }):
 			// The broker's own log dirs are available, so its digest isn't needed.
 		case h.Inventory == nil:
-			note("note: %s is not used, because the daily scrub of broker %d only wrote a summary. To get a full digest, %s", path, h.BrokerID, howToWriteDigest)
+			note("note: %s is not used, because a digest from a routine scrub has too little detail to plan a repair. To get a full digest of broker %d, %s", path, h.BrokerID, howToWriteDigest)
 		case from[h.BrokerID] != "":
 			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:

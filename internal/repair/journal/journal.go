@@ -26,7 +26,7 @@ import (
 // step with Access set changes owners or modes.
 
 // ErrUsed means that the log directories have changed since the journal's last round.
-var ErrUsed = errors.New("for another repair, give --keep-in a new directory, because this one has the old files of the earlier repair")
+var ErrUsed = errors.New("the --keep-in directory belongs to an earlier repair, so name a new one")
 
 // Options configure a Journal. All fields are optional.
 type Options struct {
@@ -66,7 +66,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		// A journal keeps replaced files in old/ROUND/N-LOGDIR, which looks like a log dir.
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
-			return nil, fmt.Errorf("%s: %w: it is the --keep-in directory of an earlier repair, and not a log dir, so leave it out of the paths", filepath.Dir(old), place.ErrRefused)
+			return nil, fmt.Errorf("%s: %w: this PATH isn't a log dir, but has the old files of an earlier repair; leave it out of the command", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
@@ -189,7 +189,7 @@ func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) err
 		// Only add to an earlier repair if the log directories are still as its last round left them.
 		if last := j.last(); last != nil {
 			if err := j.verify(last, last.taken); err != nil {
-				return fmt.Errorf("%w; %w", err, ErrUsed)
+				return fmt.Errorf("%w. The earlier repair can't be continued: %w", ErrUsed, err)
 			}
 		}
 		if err := j.run(ctx, &round{Steps: steps, Lost: lost}); err != nil {

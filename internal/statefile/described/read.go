@@ -72,7 +72,7 @@ func Read(input io.Reader) (*Cluster, error) {
 		c.compareSettings() // notes whether any topic leaves unclean.leader.election.enable unset
 		return c.Cluster, nil
 	case failure != "":
-		return nil, fmt.Errorf("%w, which failed: %q", ErrNoPartitions, failure)
+		return nil, fmt.Errorf("%w, but the file has only that tool's error %q; run the tool again", ErrNoPartitions, failure)
 	case c.Cut:
 		return nil, errors.New("the only row has no line break at its end, so it may be cut short; " + redirectAdvice)
 	}
