@@ -447,12 +447,15 @@ func (x *Offsets) why(slot int) string {
 		}
 		return fmt.Sprintf("the position is %d, but the log has only %d bytes", e.position, end.Size)
 	case pastLog:
+		if end.Size == 0 {
+			return fmt.Sprintf("offset %d points to position %d, but the log is empty", offset, e.position)
+		}
 		return fmt.Sprintf("offset %d points to position %d, but the log ends at position %d", offset, e.position, end.Size)
 	case insideBatch:
 		if by := x.shift(slot); by != 0 && slot+1 < len(x.states) && x.shift(slot+1) == by {
 			return describeShift(e.position, by)
 		}
-		return fmt.Sprintf("no batch starts at position %d", e.position)
+		return fmt.Sprintf("no batch starts at position %d of the log", e.position)
 	case mismatch:
 		return fmt.Sprintf("no broker would index offset %d here: the batch at position %d holds offsets %d to %d", offset, e.position, x.base+int64(e.first), x.base+int64(e.last))
 	}
