@@ -146,7 +146,7 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 
 // What precedes the report of Kafka's tool about an index, so that it isn't mistaken for a further problem.
 const (
-	sameDamage = "the lines below are not another problem, but the same one in the words of kafka-dump-log.sh"
+	sameDamage = "kafka-dump-log.sh reports the same problem like this:"
 	falseAlarm = "this index is valid and needs no repair. The lines below repeat a false alarm of kafka-dump-log.sh, which doesn't expect an entry in the style of Kafka before 2.0"
 )
 
