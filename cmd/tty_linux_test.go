@@ -123,7 +123,7 @@ func TestIndexFitsTheTerminal(t *testing.T) {
 	screen := onTerminal(t, 60, "--color", "never", "index", "many-0/00000000000000000450.index", "many-0/00000000000000000450.timeindex")
 	entries := 0
 	for line := range strings.Lines(screen) {
-		if !strings.Contains(line, ": right") {
+		if !strings.Contains(line, ": ok") {
 			continue
 		}
 		entries++

@@ -67,7 +67,7 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	case sc.AsBroker && f.inLogDir && !f.inPartition:
 		return OnlyIfNamed, "it is in none of the broker's partitions"
 	case sc.AsBroker:
-		return NotRead, "a broker doesn't load it, so name it as the PATH to read it"
+		return NotRead, "a broker doesn't load it; to read it, run this command on that file"
 	case f.backup && f.inLogDir:
 		return OnlyIfNamed, "it looks like a backup of one of the broker's logs"
 	case sc.InPlace && f.inLogDir:

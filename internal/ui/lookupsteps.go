@@ -30,6 +30,8 @@ func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
 				why = "the only segment"
 			case i > 0:
 				why = "searched next, because the previous segment has no record at or after the target"
+			case len(r.Unread) > 0:
+				why = fmt.Sprintf("the last segment with a base offset ≤ %d, apart from those that kafsck didn't read", r.Target.Offset)
 			}
 			lookupStep(p, "segment", "%s is %s", text.Quote(filepath.Base(w.Segment.Log.Path)), why)
 		}
