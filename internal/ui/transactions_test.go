@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/topics/txnstate"
 )
 
@@ -22,8 +23,10 @@ func TestCoordinatorSummaryWithAnExpiredTransaction(t *testing.T) {
 }
 
 func TestAdviceForSeveralOtherPartitions(t *testing.T) {
-	const want = "This advice is only for a-0. For each of the 2 other partitions that need attention, run kafsck transactions on its directory."
-	if got := stepSentences(adviceForOthers([]string{"a-0", "b-0", "c-0"})); got != want {
+	const want = "The following advice is only for a-0. It hangs. Abort it. " +
+		"Each of the 2 other partitions that need attention may need a different fix, so run kafsck transactions on its directory."
+	step := limitToFirst(advice.Step{Why: "it hangs", Instruction: "abort it"}, []string{"a-0", "b-0", "c-0"})
+	if got := stepSentences(step) + " " + stepSentences(step.More[0]); got != want {
 		t.Errorf("got %q", got)
 	}
 }

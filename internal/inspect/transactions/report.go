@@ -26,6 +26,8 @@ type Transaction struct {
 	// AgeMs is the time from its beginning to the largest timestamp of the log;
 	// null if its beginning has no time.
 	AgeMs *int64 `json:"ageMs"`
+	// Began is the timestamp of its beginning. It is only set if AgeMs is.
+	Began int64 `json:"-"`
 	// CoordinatorEpoch comes from the marker, −1 if there is none.
 	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
 	Batches          int64 `json:"batches"` // number of data batches

@@ -217,6 +217,7 @@ func (r *Report) transaction(t txn, state State) *Transaction {
 		LastOffset: t.last, State: state, CoordinatorEpoch: t.coordinatorEpoch, Batches: t.batches, Records: t.records,
 	}
 	if t.began >= 0 {
+		full.Began = t.began
 		full.AgeMs = new(max(0, r.LargestTimestamp-t.began))
 	}
 	return full
