@@ -18,7 +18,7 @@ var (
 	ErrCount = errors.New("wrong number of entries")
 	// ErrTooLarge means that a file is not read because no broker writes one of
 	// that size. It is "unsupported", not damage.
-	ErrTooLarge = errors.New("too large to be such a file")
+	ErrTooLarge = errors.New("the file is too large")
 	// ErrRead means that the underlying reader failed: nothing is known about the
 	// content.
 	ErrRead = errors.New("read failed")

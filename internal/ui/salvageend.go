@@ -10,6 +10,9 @@ import (
 
 const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
 
+// whyDeleteSuffix explains the temporary name in the commands that install a directory.
+const whyDeleteSuffix = "A copy's name ends in -delete until it is complete, so that Kafka never loads half a copy."
+
 // End says what to do with the result.
 func (v *SalvageView) End(r *salvage.Result) {
 	v.StopProgress()
@@ -99,8 +102,9 @@ func (v *SalvageView) install(steps []advice.Step) {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", text.Quote(v.request.For))
-	v.Fit("If other brokers have replicas, first repeat this salvage with --for each of their log dirs, because a follower truncates its log to match the leader.")
-	v.Fit("Each command below installs one partition through a temporary -delete name, and keeps the old one in the directory %s.", text.Quote(v.request.OutDir))
+	v.Fit("If other brokers have replicas, first run this salvage once per replica (with its log dir in --for), because a follower truncates its log to match the leader.")
+	v.Fit("Each command below installs one partition, and moves the old one to the output directory (%s).", text.Quote(v.request.OutDir))
+	v.Fit(whyDeleteSuffix)
 	v.Fit("%s all brokers with a replica are stopped, put the new directories in place:", label)
 	for _, step := range steps {
 		v.Lines(v.CommandLines("  ", step)...)

@@ -35,8 +35,12 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 
 // sources says what the other replicas contributed, and which files weren't read.
 func (v *SalvageView) sources(s *salvage.Summary) {
+	why := " (absent or damaged in the original)"
+	if s.Conflicts > 0 { // they may also replace intact records
+		why = ""
+	}
 	for _, from := range s.Supplied {
-		v.Fit("  took %s from %s", text.Count(from.Records, "record"), text.Quote(from.Path))
+		v.Fit("  took %s from %s%s", text.Count(from.Records, "record"), text.Quote(from.Path), why)
 	}
 	usedOtherReplica := len(s.Supplied) > 0 || s.Conflicts > 0
 	if len(v.request.From) > 0 && s.Replicas > 1 && !usedOtherReplica {
@@ -54,7 +58,7 @@ func (v *SalvageView) sources(s *salvage.Summary) {
 	if s.LacksRecords() {
 		hint = " (to salvage one, add it with --from)"
 	}
-	v.Fit("  skipped %s%s%s", text.Count(len(s.Unused), "extra file"), hint, text.Quote(names))
+	v.Fit("  skipped %s that a broker wouldn't load%s%s", text.Count(len(s.Unused), "file"), hint, text.Quote(names))
 }
 
 // losses says what the result lacks.
@@ -67,13 +71,12 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	}
 	if s.LostOffsets > 0 {
 		v.Fit("  missing from the result: %s%s", text.Count(s.LostOffsets, "offset"), gapList(gaps, s.LostOffsets))
+		if s.Compacted && s.LostOffsets > 1 {
+			v.Fit("  the topic is compacted, so there may be fewer missing records than offsets")
+		}
 	}
 	if unexplained := offsets - s.Records - s.LostOffsets; s.FirstOffset >= 0 && unexplained > 0 && !v.Quiet {
-		noun := "offset"
-		if s.LostOffsets > 0 {
-			noun = "more offset"
-		}
-		v.Fit("  there is no record at %s%s", text.Count(unexplained, noun), causeOfEmptyOffsets(s))
+		v.Fit("  %s", emptyOffsets(s, unexplained))
 	}
 	switch {
 	case s.Batches == 0 && len(s.OutOfPlaceLogs) > 0: // the log has intact batches, and the text has said how to save them
@@ -108,19 +111,26 @@ func gapList(gaps []*salvage.Gap, missing int64) string {
 	return " (" + strings.Join(ranges, ", ") + ")"
 }
 
-// causeOfEmptyOffsets continues a sentence about offsets that have no record, although nothing proves a loss.
-func causeOfEmptyOffsets(s *salvage.Summary) string {
+// emptyOffsets describes the n offsets that have no record, although nothing proves a loss.
+func emptyOffsets(s *salvage.Summary, n int64) string {
+	count := text.Count(n, "offset")
+	if s.LostOffsets > 0 {
+		count = text.Count(n, "more offset")
+	}
 	switch {
 	case s.UnreadLog:
-		return "; those records may be in the file that could not be read"
+		return "perhaps missing: " + count + ", whose records may be in the file that could not be read"
 	case s.Compacted:
-		return ", which is normal in a compacted topic"
+		return "not counted as missing: " + count + " without a record, which is normal in a compacted topic"
 	}
-	return "; kafsck can't tell whether compaction removed those records, or they are missing"
+	return "perhaps missing: " + count + " without a record; kafsck can't tell whether compaction is the cause"
 }
 
 // caveats says which records may be wrong or hidden from consumers, and which are stored elsewhere.
 func (v *SalvageView) caveats(s *salvage.Summary) {
+	if s.Healed > 0 {
+		v.Fit("  only this copy is healed; the original is still damaged")
+	}
 	if s.Alone > 0 {
 		v.Fit("  %s found between two damaged ranges: if this topic stores Kafka segments as record values, "+
 			"these may be part of such a value instead of real records", text.Count(s.Alone, "record"))
@@ -141,6 +151,6 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 	}
 	if s.LogStartOffset > 0 && s.FirstOffset >= 0 && s.FirstOffset < s.LogStartOffset {
 		v.Fit("  the result includes deleted records below the log start offset %d; "+
-			"they stay hidden, unless you move it to a broker that doesn't know this offset", s.LogStartOffset)
+			"consumers can read them again on a broker whose log-start-offset-checkpoint lacks that offset", s.LogStartOffset)
 	}
 }

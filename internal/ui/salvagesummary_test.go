@@ -1,10 +1,27 @@
 package ui
 
 import (
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/salvage"
 )
+
+func TestPartitionsWithTheSameNameKeepTheirGapsApart(t *testing.T) {
+	var out strings.Builder
+	view := New(&out, io.Discard, Options{}).Salvage(&salvage.Request{}, nil)
+	view.text(&salvage.Gap{Partition: "t-0", FirstOffset: 3, LastOffset: 3})
+	view.text(&salvage.Summary{Partition: "t-0", LostOffsets: 1})
+	view.text(&salvage.Gap{Partition: "t-0", FirstOffset: 7, LastOffset: 7})
+	view.text(&salvage.Summary{Partition: "t-0", LostOffsets: 1})
+	view.Flush()
+	for _, want := range []string{"1 offset (3)\n", "1 offset (7)\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q lacks %q", out.String(), want)
+		}
+	}
+}
 
 func TestGapList(t *testing.T) {
 	gaps := []*salvage.Gap{{FirstOffset: 3, LastOffset: 3}, {FirstOffset: 7, LastOffset: 9}}
