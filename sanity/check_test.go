@@ -88,7 +88,7 @@ func TestNamesInAPartition(t *testing.T) {
 }
 
 func TestSwapFiles(t *testing.T) {
-	const prefix = "replaces the old one"
+	const prefix = "this file becomes"
 	swap := renamed("0.log", "0.log.swap")
 	expect(t, "damaged", "ppp", prefix, corrupted(1), swap)
 	expect(t, "intact", "ppp", "!"+prefix+"|!orphan", swap)
@@ -130,6 +130,6 @@ func TestFilesInTheWrongPlace(t *testing.T) {
 	expect(t, "a checkpoint of the log dir", "p", "doesn't belong", withFile("cleaner-offset-checkpoint", nil))
 	expect(t, "a folder in place of a checkpoint", "p", "file-name|!io-error", lacking("leader-epoch"), withFile("leader-epoch-checkpoint/x", nil))
 	expect(t, "a lone log for a release", "p", noAlarm, onlyTheLog, readBy("3.9"))
-	expect(t, "an unreadable swap file", "p", "io-error|!replaces the old one", renamed("0.log", "0.log.swap"), unopenable("0.log.swap", os.ErrPermission))
+	expect(t, "an unreadable swap file", "p", "io-error|!this file becomes", renamed("0.log", "0.log.swap"), unopenable("0.log.swap", os.ErrPermission))
 	expect(t, "a shutdown marker beside a running broker", "p", noAlarm, withFile("0.timeindex", nil), cleanShutdown, running)
 }

@@ -1,6 +1,8 @@
 package sanity
 
 import (
+	"strings"
+
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 )
@@ -18,7 +20,7 @@ func (p *partitionCheck) afterSwaps(check func()) {
 	// file matters. Unchecked findings only say that a file couldn't be checked.
 	for _, f := range p.report.findings {
 		if f.Severity > finding.Info && f.Broker != "" && !f.Code.Unchecked() && logdir.ParseName(baseName(f.File)).Suffix == logdir.Swap {
-			f.Broker = "this file replaces the old one at the next startup; " + f.Broker
+			f.Broker = "at the next startup, this file becomes " + strings.TrimSuffix(baseName(f.File), ".swap") + "; after that, " + f.Broker
 		}
 	}
 }

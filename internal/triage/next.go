@@ -199,6 +199,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		step.Instruction += fmt.Sprintf(" (with index.interval.bytes=%d, from %s)", interval.Value, interval.Source.Phrase())
 	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
 		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
+		step.Instruction += " (--all looks for them in every partition)"
 	}
 	return step
 }

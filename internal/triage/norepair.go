@@ -132,15 +132,19 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		return salvageLooseLog(s, errs, f)
 	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
-		return advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...).WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
+		step := advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...)
+		if hasNoIntactBatch(f) {
+			step.More = []advice.Step{advice.Do("there is no intact batch in " + f.File + ", so add --from with another replica or a backup to restore its records")}
+		}
+		return step.WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
 	// IgnoredLogs are compressed or renamed segments that may still have the records.
 	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
 		step := advice.Salvage([]string{p.Path}, advice.Literal("--from"), advice.Placeholder("OTHER-DIR"))
 		step.Why = "only another replica or a backup of this partition can have the lost records"
 		return step.WithInstruction("with its directory as OTHER-DIR, merge both into a new copy")
 	case name.Kind == logdir.KindLeaderEpochCheckpoint:
-		step := advice.Salvage([]string{p.Path}).WithInstruction("write a copy of the partition with a new leader-epoch-checkpoint")
-		step.Why = "the batches contain their leader epochs, so kafsck can rebuild this file"
+		step := advice.Salvage([]string{p.Path}).WithInstruction("write a repaired copy of the partition, to use in place of " + filepath.Base(p.Path))
+		step.Why = "kafsck can rebuild leader-epoch-checkpoint from the batches"
 		return step
 	case f.Code == finding.FileName && name.Kind.IsSegment() && !name.HasOffset && !s.FS().ReadOnly(p.Path):
 		return advice.MoveAway(f.File).WithInstruction("move this file out of the partition directory")
@@ -148,6 +152,11 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	step := advice.Explain(string(f.Code)).WithInstruction("read which one fits your case")
 	step.Why = "the right remedy depends on more than these files show"
 	return step
+}
+
+// hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
+func hasNoIntactBatch(f *finding.Finding) bool {
+	return f.Position == 0 && f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
 }
 
 // isInLooseLog reports whether f is about damaged bytes in a log that is outside any partition, or that
@@ -167,8 +176,7 @@ func isInLooseLog(s *store.Store, f *finding.Finding) bool {
 // salvageLooseLog returns the step for the loose log of f. It names no other file, because salvage would merge
 // them into one partition, and they may be unrelated.
 func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding) advice.Step {
-	nothingFollows := f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
-	if f.Code == finding.LogGarbage && f.Position == 0 && nothingFollows {
+	if f.Code == finding.LogGarbage && hasNoIntactBatch(f) {
 		step := advice.Do("if it is a segment, get it from another replica or a backup")
 		step.Why = f.File + " has no intact batch to save, and may not be a Kafka segment at all"
 		return step

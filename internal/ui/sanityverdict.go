@@ -21,6 +21,7 @@ type shownFindings struct {
 	unchecked []string // the paths that could not be checked
 	inPart    bool     // an unchecked finding has a position, so it is only about a part of its file
 	atRisk    bool     // a warning says that a broker would drop intact records
+	tooNew    int64    // the errors about intact batches that the chosen Kafka release can't read
 }
 
 func (s *shownFindings) add(f *finding.Finding) {
@@ -29,6 +30,9 @@ func (s *shownFindings) add(f *finding.Finding) {
 		s.checked.Count(f)
 		isNewRisk := f.Detail.RecordsAtRisk && !f.Detail.Baseline
 		s.atRisk = s.atRisk || isNewRisk
+		if f.Detail.TooNew && f.Severity == finding.Error {
+			s.tooNew++
+		}
 		return
 	}
 	s.inPart = s.inPart || f.Position >= 0
@@ -43,7 +47,12 @@ func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals str
 		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
 		totals = readClause(r) + s.uncheckedClause()
 	}
-	totals += hiddenClause(r.Tally) + leftOutClauses(r.Summary.Coverage.ForPeople())
+	leftOut := leftOutClauses(r.Summary.Coverage.ForPeople())
+	if s.hasNoResult(r) { // the reason for that comes first
+		totals += leftOut + hiddenClause(r.Tally)
+	} else {
+		totals += hiddenClause(r.Tally) + leftOut
+	}
 	return verdict, strings.TrimPrefix(totals, "; ")
 }
 
@@ -76,6 +85,8 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "not fully checked"
 	case hasErrors && exit == ExitOK: // the user has accepted all the errors with --baseline
 		return "nothing new"
+	case hasErrors && s.tooNew == int64(s.checked.Errors):
+		return "too new for this Kafka release"
 	case hasErrors:
 		return "damaged"
 	case leftOut >= store.Incomplete:
@@ -89,9 +100,12 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	if leftOut == store.Asked || r.Tally.Hidden > 0 { // flags excluded some files or findings
 		verdict += " within your selection"
 	}
+	if r.Tally.HiddenErrors > 0 {
+		verdict += " (but not outside it)"
+	}
 	switch {
 	case s.atRisk:
-		verdict += ", but a warning shows that records are at risk"
+		verdict += " for now, but a broker would delete or ignore intact records"
 	case s.checked.Warnings > 0:
 		verdict += ", with warnings"
 	}

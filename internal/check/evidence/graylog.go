@@ -35,8 +35,12 @@ func (f *fit) readOffset() {
 		f.reportError(finding.IOError, file.Path, "not checked", "%v", file.Err)
 	default:
 		if end, known := f.journalEnd(); known && file.Value >= end {
-			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages that get an offset which it has marked, and deletes them unprocessed",
-				"Graylog has marked the offsets up to %d as processed, but its next new message gets offset %d", file.Value, end)
+			orLower := ""
+			if end > 0 {
+				orLower = " (or lower, if recovery truncates the log)"
+			}
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages with marked offsets, and deletes them unprocessed",
+				"Graylog has marked the offsets up to %d as processed, but its next new message gets offset %d%s", file.Value, end, orLower)
 		}
 	}
 }

@@ -271,17 +271,24 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if maxOffset == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
-	f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())
-	if len(ignored) > 0 {
-		f.Message += fmt.Sprintf("; they may be in %s, but a broker doesn't load a file with such a name", ignored[0])
+	// The likely cause comes before the evidence, because it tells the operator what to do.
+	switch {
+	case unreadable != "":
+		f.Message = fmt.Sprintf("kafsck can't read %s, so %s; the evidence that they existed is in %s", unreadable, lost, m.furthestEvidence())
+	case len(ignored) > 0:
+		f.Message = fmt.Sprintf("%s; look in %s, which a broker ignores because of its name; the evidence that they existed is in %s",
+			lost, ignored[0], m.furthestEvidence())
+	default:
+		f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
 	case unreadable != "":
-		f.Message += fmt.Sprintf("; they may be in %s, which kafsck can't read", unreadable)
 		f.Broker = "kafsck can't tell whether they are lost"
 	case maxOffset < a.Start: // before the first log
 		f.Broker = followersDeleteToo
+	case maxOffset < math.MaxInt64 && m.Position >= 0: // a log is cut short, perhaps in a batch, where recovery truncates it
+		f.Broker = "replication never fills the gap; consumers skip it, unless damage stops them first"
 	case maxOffset < math.MaxInt64: // between two logs
 		f.Broker = "the broker doesn't notice: consumers skip the gap, and replication never fills it"
 	}
