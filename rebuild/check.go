@@ -144,7 +144,7 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	}
 	if plan.Damage != nil {
 		plan.Spared = true // the indexes were left alone, although they could not be checked completely
-		plan.Notes = append(plan.Notes, fmt.Sprintf("its indexes are left as they are. The log is damaged or preallocated at position %d, so not all index entries could be checked. To check the log, run kafsck status", plan.Damage.Position))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the log may be damaged: it can't be read past position %d, so its indexes were only checked that far, and kept. Run kafsck status on the partition to see whether the rest is only preallocated space", plan.Damage.Position))
 	}
 	plan.Err = nil
 	plan.Damage = nil

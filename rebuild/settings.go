@@ -52,13 +52,12 @@ func (r *Rebuilder) settings(p *logdir.Partition) Settings {
 
 // whySettingsMayBeMissing returns why the available metadata may lack the settings of a topic, or "".
 func (run *partitionRun) whySettingsMayBeMissing() string {
-	const anyIntervalWorks = ". The rebuild can go ahead, because an index with another interval is valid too"
 	switch c := run.store.Cluster(run.partition.LogDir()); {
 	case run.settings.IntervalSource == store.FromTopic: // the topic's settings were found
 	case c != nil && !c.Whole: // c is the replayed metadata log, and Whole means that it has no damage
-		return "the topic's own settings are unknown: " + c.Path + " is damaged" + anyIntervalWorks
+		return "the topic's own settings are unknown: " + c.Path + " is damaged"
 	case c != nil && run.store.Config(run.partition).Topic == nil:
-		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic" + anyIntervalWorks
+		return "the topic's own settings are unknown: " + c.Path + " doesn't have the topic"
 	}
 	return ""
 }
@@ -80,7 +79,7 @@ func (run *partitionRun) suggestInterval(plan *Plan) {
 	}
 	run.intervalSampled = true
 	if why := run.whySettingsMayBeMissing(); why != "" {
-		plan.Notes = append(plan.Notes, why)
+		plan.Notes = append(plan.Notes, why+". The rebuild can go ahead without them")
 	}
 	if interval, ok := run.store.SuggestedInterval(run.partition); ok {
 		run.settings.Suggested = &interval

@@ -31,6 +31,7 @@ import (
 // step. flags are the flags that a suggested command must repeat.
 func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild.Options, flags []advice.Word, s *store.Store) {
 	v := &rebuildView{Printer: p, options: o, fsys: s.FS(), sources: map[rebuild.Source]int{}, byInterval: map[int64][]string{}, outFiles: map[string][]string{}}
+	v.configPath = s.ConfigPath()
 	v.filtered = s.Filter().ChoosesPartitions() || s.Filter().ChoosesSegments()
 	for plan, err := range plans {
 		switch {
@@ -65,7 +66,8 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	}
 	if p.Format == Table {
 		p.Table([]string{"file", "kind", "entries", "bytes", "before", "identical", "written"}, v.rows)
-		p.noteBelowTable(`"entries" and "bytes" describe the rebuilt file, "before" counts the entries of the old one ("-" if there is none to read), and "identical" compares the two.`)
+		p.noteBelowTable(`"entries" and "bytes" describe the rebuilt file, and "identical" says whether the old file is the same.`)
+		p.noteBelowTable(`"before" counts the entries of the old file ("-": it is missing). "written" is the path of the new file ("-": not written).`)
 	}
 	v.summary()
 	if p.Quiet {
@@ -87,6 +89,8 @@ type rebuildView struct {
 	filtered bool // flags such as --topic or --newest select partitions or segments
 	rows     [][]string
 
+	configPath string // the value of --config
+
 	// The current partition.
 	partition       string
 	settings        rebuild.Settings
@@ -100,6 +104,7 @@ type rebuildView struct {
 	segments int
 	compared int // segments whose files were compared with rebuilt ones
 	unread   int // segments that passed the check of --quick
+	spared   int // segments that kept their indexes, although their logs could not be read to the end
 	refused  int // segments that could not be rebuilt
 	skipped  int // refused segments whose files were not compared either
 	failed   int // errors that came without a plan for a segment
@@ -122,10 +127,9 @@ type rebuildView struct {
 	backups    bool
 	damagedLog string // the first partition with a damaged log
 
-	neededFiles   []string
-	neededExist   bool     // some of the needed files exist; otherwise all are missing
-	sparse        []string // the partitions with an .index that is intact, but sparse
-	partlyChecked bool     // a segment kept its indexes, although its log could not be read to the end
+	neededFiles []string
+	neededExist bool     // some of the needed files exist; otherwise all are missing
+	sparse      []string // the partitions with an .index that is intact, but sparse
 
 	readOnly bool                // one of the partitions is read-only
 	outFiles map[string][]string // what was written to --out-dir, by partition
@@ -149,6 +153,12 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if plan.Unread {
 		v.unread++
 	}
+	if plan.Spared {
+		v.spared++
+	}
+	for _, note := range plan.Notes { // they come first, because they explain the settings
+		v.Note("note: %s: %s", plan.Log, note)
+	}
 	v.settings = plan.Settings
 	for i := range plan.Files {
 		v.addFile(plan, &plan.Files[i])
@@ -165,10 +175,6 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
-	v.partlyChecked = v.partlyChecked || plan.Spared // a spared segment keeps indexes that couldn't be fully checked
-	for _, note := range plan.Notes {
-		v.Note("note: %s: %s", plan.Log, note)
-	}
 	v.printLogProblem(plan)
 }
 
@@ -181,7 +187,7 @@ func (v *rebuildView) printSuggestedInterval() {
 		return
 	}
 	v.printSettings()
-	v.Wrap("  ", "  ", fmt.Sprintf("(the intact indexes seem to use --interval %d, but an index is valid with either interval)", *v.settings.Suggested))
+	v.Wrap("  ", "  ", fmt.Sprintf("(%d works, but to match the intact indexes, which seem to use %d, add --interval %[2]d)", v.settings.Interval, *v.settings.Suggested))
 	v.intervalPrinted = true
 }
 
@@ -255,8 +261,8 @@ func (v *rebuildView) printSettings() {
 	}
 	s := &v.settings
 	interval := fmt.Sprintf("%s: using index.interval.bytes %d", v.partition, s.Interval)
-	size := fmt.Sprintf("segment.index.bytes %d from %s", s.MaxIndexSize, s.MaxIndexSizeSource.Phrase())
-	line := interval + " from " + s.IntervalSource.Phrase()
+	size := fmt.Sprintf("segment.index.bytes %d from %s", s.MaxIndexSize, settingSource(s.MaxIndexSizeSource, v.configPath))
+	line := interval + " from " + settingSource(s.IntervalSource, v.configPath)
 	switch {
 	case v.onlySnapshots(): // the settings don't affect the content of snapshots
 		line = v.partition + ":"
@@ -349,7 +355,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 func (v *rebuildView) summary() {
 	var sources []string
 	for _, source := range slices.Sorted(maps.Keys(v.sources)) {
-		sources = append(sources, fmt.Sprintf("from %s for %s", source.Phrase(), text.Count(v.sources[source], "partition")))
+		sources = append(sources, fmt.Sprintf("from %s for %s", settingSource(source, v.configPath), text.Count(v.sources[source], "partition")))
 	}
 	switch {
 	case v.files == 0: // nothing was built, so the settings don't matter
@@ -360,6 +366,9 @@ func (v *rebuildView) summary() {
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
+	}
+	if v.spared > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("the check of %s stopped early, because the log may be damaged", text.Count(v.spared, "segment")))
 	}
 	if v.unread > 0 {
 		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
@@ -407,7 +416,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, countIs(v.correct, "correct"))
 	}
 	if v.unverified > 0 {
-		states = append(states, text.Number(v.unverified)+" can't be verified past the damage")
+		states = append(states, text.Count(v.unverified, "old file")+" could only be checked up to the damage in the log")
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))
@@ -437,7 +446,7 @@ func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
 	isDryRun := !v.options.InPlace && v.options.OutDir == ""
 	if v.replaced > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
-		v.Fit("replaced %s anyway: without --only-damaged, kafsck replaces every file that differs from the rebuilt one", text.Count(v.replaced, "correct file"))
+		v.Fit("replaced %s that the rebuild changed, usually because of another interval; --only-damaged keeps such files", text.Count(v.replaced, "correct file"))
 	}
 	switch {
 	case v.backups:
@@ -524,8 +533,8 @@ func (v *rebuildView) makeRoom() advice.Step {
 		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
 		return step
 	}
-	step := advice.Do("repeat the command with --only-damaged")
-	step.Why = "with --only-damaged, kafsck keeps the intact indexes, and rebuilds the damaged ones despite this limit"
+	step := advice.Do("raise segment.index.bytes, or repeat the command with --only-damaged")
+	step.Why = "--only-damaged works around the limit: the index of a closed segment may exceed it, and the active segment gets fewer entries"
 	return step
 }
 
@@ -540,7 +549,7 @@ func (v *rebuildView) allClear() {
 		v.Line("nothing was checked: there is no log")
 	case v.unread > 0:
 		v.Line("no index looks damaged")
-	case v.coverage.Worst() >= store.Partial, v.partlyChecked:
+	case v.coverage.Worst() >= store.Partial, v.spared > 0:
 		v.Line("no index is damaged, as far as it could be checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
@@ -576,7 +585,7 @@ func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 		step = step.WithInstruction("create the missing indexes")
 	}
 	if v.addsInterval() {
-		step.Instruction += ", with the same --interval as the intact indexes"
+		step.Instruction += " to match the intact ones"
 	}
 	command := step.Commands[0].With(flags...)
 	step.Commands = v.withIntervals(command)

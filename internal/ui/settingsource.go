@@ -1,0 +1,16 @@
+package ui
+
+import (
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// settingSource names the source of a setting, after "from". The broker's file is called by configPath, the value of
+// --config, unless it was read from stdin.
+func settingSource(source store.Source, configPath string) string {
+	isNamedFile := configPath != "" && configPath != "-"
+	if source == store.FromConfig && isNamedFile {
+		return text.Quote(configPath)
+	}
+	return source.Phrase()
+}
