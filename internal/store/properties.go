@@ -95,6 +95,11 @@ type fit struct {
 	mismatch string // why the broker may have other settings; "" if the file is certainly its own
 }
 
+// unconfirmed is the fit of a file that can neither be tied to the broker nor be ruled out.
+func unconfirmed(why string) fit {
+	return fit{used: true, mismatch: "this file may belong to another broker (" + why + ")"}
+}
+
 // Misfit returns a message that says why server.properties may not apply to the log dir's broker,
 // and whether its settings are still used. It returns "" if the file applies, or if none was given.
 func (s *Store) Misfit(d *logdir.Dir) string {
@@ -102,7 +107,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.mismatch == "":
 		return ""
 	case f.used:
-		return fmt.Sprintf("%s: %s. kafsck still uses its settings, but because the file may belong to another broker, it never advises deleting records on their basis", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s. kafsck uses the file anyway, but won't suggest deleting records based on it", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
 	}
@@ -129,7 +134,7 @@ func (s *Store) fit(d *logdir.Dir) fit {
 func (s *Store) matchProperties(d *logdir.Dir) fit {
 	p := s.properties
 	if d == nil {
-		return fit{used: true, mismatch: "the partition is in no log dir"}
+		return unconfirmed("the partition is in no log dir")
 	}
 	node := d.Node()
 	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
@@ -142,7 +147,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		return fit{used: true}
 	}
 	if p.Dirs() == nil {
-		return fit{used: true, mismatch: "its log.dirs depends on a variable or another file, so kafsck can't compare it with the given paths"}
+		return unconfirmed("its log.dirs depends on a variable or another file")
 	}
 	sameNode := node >= 0 && node == p.NodeID
 	// The file names no log dir, so the node id is all that can be compared.
@@ -150,7 +155,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		if sameNode {
 			return fit{used: true}
 		}
-		return fit{used: true, mismatch: "neither its node id nor its log.dirs show that it is for " + d.Path}
+		return unconfirmed("it has no log.dirs, and no node id that matches the log dir " + d.Path)
 	}
 	// The file names other paths than d. If they exist on this machine, compare their meta.properties with the one in
 	// d.
@@ -173,7 +178,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 	}) {
 		return fit{used: true}
 	}
-	return fit{used: true, mismatch: "its log.dirs don't name " + d.Path}
+	return unconfirmed("its log.dirs don't name " + d.Path)
 }
 
 // isConfigured reports whether the properties name the log dir.

@@ -61,18 +61,44 @@ func growingSteps(u Usage) []advice.Step {
 func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
 	for len(obstacles) > 0 {
 		first := obstacles[0]
-		step := advice.Do(first.Step.Instruction)
-		var amounts []string
+		var step advice.Step
+		var topics []string
 		for len(obstacles) > 0 && obstacles[0].Reason == first.Reason && obstacles[0].Why == first.Why {
 			o := obstacles[0]
 			obstacles = obstacles[1:]
-			amounts = append(amounts, text.Size(o.Bytes)+" of topic "+o.Topic)
+			topics = append(topics, o.Topic+" ("+text.Size(o.Bytes)+")")
 			step.More = append(step.More, o.Step)
 		}
-		step.Why = text.List(amounts, "and") + ": " + first.Why
+		noun := "topic "
+		if len(topics) > 1 {
+			noun = "topics "
+		}
+		step.Instruction = obstacleInstruction(first, noun+text.List(topics, "and"))
 		steps = append(steps, step)
 	}
 	return steps
+}
+
+// obstacleInstruction says what to do about the topics that have an obstacle like o. It begins with the action, as
+// the other steps of the list do.
+func obstacleInstruction(o *usage.Obstacle, topics string) string {
+	goal := "free space in " + topics
+	switch o.Reason {
+	case usage.Retention:
+		return "lower the retention of " + topics + " once the broker is running"
+	case usage.Forever:
+		return "limit the retention of " + topics + " once the broker is running. It is now unlimited"
+	case usage.RetentionUnknown:
+		return "check on the running broker whether you can lower the retention of " + topics
+	case usage.ActiveSegment:
+		return "lower segment.ms of " + topics + " once the broker is running, for example to 3600000 (1 hour). " +
+			"The active segment then rolls sooner, so that it can expire or be compacted"
+	case usage.FutureTimestamp:
+		goal = "unblock retention in " + topics
+	case usage.OpenTransaction, usage.CleanerBehind, usage.NotCleanedYet:
+		goal = "get " + topics + " compacted"
+	}
+	return goal + ": " + o.Why + ". " + asSentence(o.Step.Instruction, "")
 }
 
 // commentStep writes an item of a list as lines that a shell ignores. The commands of the step and of step.More

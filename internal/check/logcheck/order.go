@@ -175,7 +175,7 @@ func (s *Segment) MisplacedLast(w Window, mayBeCompacted func() bool) *finding.F
 	if !misplaced {
 		return nil
 	}
-	f := s.about(b, finding.OffsetNotIncreasing, "the last batch of the log has base offset %d, but belongs at offset %d", b.First, first)
+	f := s.about(b, finding.OffsetNotIncreasing, "the last batch of the log has a damaged base offset: it says %d, but the batch belongs at offset %d", b.First, first)
 	f.Offset, f.LastOffset = first, first+b.Last-b.First
 	f.Broker = "the broker doesn't notice it, so consumers get the records with wrong offsets, and this replica's log ends later than the others"
 	return &f

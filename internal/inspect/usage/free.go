@@ -248,6 +248,9 @@ func hasCopy(p *logdir.Partition, t *cluster.Topic) bool {
 // mayHaveCopy is hasCopy, but also true if no metadata knows the topic.
 func mayHaveCopy(p *logdir.Partition, t *cluster.Topic) bool { return t == nil || hasCopy(p, t) }
 
+// AsksBroker reports whether the command has a running broker delete the records, instead of removing files.
+func (p *Proposal) AsksBroker() bool { return p.running }
+
 // MayHaveOtherLeaders reports whether the scanned broker is stopped, and another broker may lead one of its
 // partitions.
 func (r *Report) MayHaveOtherLeaders() bool {
