@@ -163,8 +163,12 @@ func TestDynamicQuorumComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	up = k.ClusterUp(oracle.BrokerOpts{}, a, b)
-	lines := strings.Split(strings.TrimSpace(string(printed)), "\n")
-	carryOut(t, []byte(strings.Replace(lines[len(lines)-1], "HOST:PORT", up.Address(), 1)), k.Tools())
+	_, advice, found := strings.Cut(string(printed), "kafka-features.sh")
+	if !found {
+		t.Fatalf("no command enables the features:\n%s", printed)
+	}
+	arguments, _, _ := strings.Cut(advice, "\n")
+	carryOut(t, []byte("kafka-features.sh"+strings.Replace(arguments, "HOST:PORT", up.Address(), 1)), k.Tools())
 	up.Stop()
 	up = k.ClusterUp(oracle.BrokerOpts{Dynamic: true}, a, b)
 	same("without a copy")
