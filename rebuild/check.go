@@ -144,7 +144,7 @@ func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
 	}
 	if plan.Damage != nil {
 		plan.Spared = true // the indexes were left alone, although they could not be checked completely
-		plan.Notes = append(plan.Notes, fmt.Sprintf("the log may be damaged: it can't be read past position %d, so its indexes were only checked that far, and kept. Run kafsck status on the partition to see whether the rest is only preallocated space", plan.Damage.Position))
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the log may be damaged: it can't be read past position %d. Its indexes were checked up to there, and left unchanged. Run kafsck status on the partition to see whether the rest is only preallocated space", plan.Damage.Position))
 	}
 	plan.Err = nil
 	plan.Damage = nil

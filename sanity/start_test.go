@@ -48,7 +48,7 @@ func TestFailedLoad(t *testing.T) {
 	expect(t, "a warning at that batch becomes the error", "ai", "error sequence-gap|!"+fails, sequence(1, 5), plainTopic)
 	expect(t, "a note at that batch stays one", "ai", "info sequence-gap|"+fails, sequence(1, 5))
 	expect(t, "zeros after a clean shutdown", "p", "error log-zero-tail|CorruptRecordException", cleanShutdown, extended("0.log", make([]byte, 70)))
-	expect(t, "the index points into a batch", "pp", "position 15 → the partition does not load", cleanShutdown, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 15}))
+	expect(t, "the index points into a batch", "pp", "position 15 of the log → the partition does not load", cleanShutdown, withFile("0.index", []byte{0, 0, 0, 1, 0, 0, 0, 15}))
 }
 
 func TestQuickCheckReportsWhatRecoveryDeletes(t *testing.T) {

@@ -44,4 +44,4 @@ const (
 
 // StopsInLogDir reports whether the code prevents broker startup if it is found in a log dir
 // itself, outside the partitions. The only batches there are those of bootstrap.checkpoint.
-func (c Code) StopsInLogDir() bool { return c.row().inLogDir == brokerStops }
+func (c Code) StopsInLogDir() bool { return c.row().ifOutsidePartition == brokerStops }

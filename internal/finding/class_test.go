@@ -8,8 +8,8 @@ func TestEveryRowSaysWhatItsCodeMeans(t *testing.T) {
 		if e.class == 0 {
 			t.Errorf("%s: its row has no class", e.Code)
 		}
-		if e.inLogDir == 0 {
-			t.Errorf("%s: its row doesn't say whether the broker starts (inLogDir)", e.Code)
+		if e.ifOutsidePartition == 0 {
+			t.Errorf("%s: its row doesn't say whether the broker starts (ifOutsidePartition)", e.Code)
 		}
 		if e.precondition == "" {
 			t.Errorf("%s: its row names no claim", e.Code)

@@ -138,7 +138,7 @@ func newPartition(path string, l listing) *Partition {
 	}
 	for i := range l.dirs {
 		d := &l.dirs[i]
-		p.Issues = append(p.Issues, Issue{Path: d.Path, Kind: NotAFile, Err: fmt.Errorf("is a directory, not a file")})
+		p.Issues = append(p.Issues, Issue{Path: d.Path, Kind: NotAFile, Err: fmt.Errorf("this is a directory, but a partition should only contain files")})
 	}
 	slices.SortFunc(p.Snapshots, byOffset)
 	slices.SortFunc(p.Checkpoints, byOffset)

@@ -143,13 +143,23 @@ func (s Spans) String() string {
 	first, last := s[0].First, s[len(s)-1].Last
 	switch {
 	case last < 0 && len(s) > 1:
-		return fmt.Sprintf("%s and %s", s[:len(s)-1], s[len(s)-1:])
+		return fmt.Sprintf("%s, and %s", s[:len(s)-1], s[len(s)-1:])
 	case last < 0:
 		return fmt.Sprintf("any records from offset %d on", first)
 	case first == last:
 		return fmt.Sprintf("offset %d", first)
-	case len(s) == 1:
-		return fmt.Sprintf("offsets %d-%d", first, last)
+	case len(s) > mostListed:
+		return fmt.Sprintf("%s between %d and %d", text.Count(s.Count(), "offset"), first, last)
 	}
-	return fmt.Sprintf("%s between %d and %d", text.Count(s.Count(), "offset"), first, last)
+	ranges := make([]string, len(s))
+	for i, span := range s {
+		ranges[i] = text.Int(span.First)
+		if span.Last > span.First {
+			ranges[i] += "-" + text.Int(span.Last)
+		}
+	}
+	return "offsets " + text.List(ranges, "and")
 }
+
+// mostListed is the number of spans that String lists one by one. For more, it only counts the offsets.
+const mostListed = 3

@@ -15,7 +15,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, "gives up records that none of the given copies has intact: "+plan.lossText())
+		costs = append(costs, "gives up records that are damaged or missing in all the paths that you gave: "+plan.lossText())
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {

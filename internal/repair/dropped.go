@@ -25,7 +25,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	case d.Code == finding.PartitionDelete:
 		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
 	case d.Code == finding.PartitionStray && slices.ContainsFunc(plan.Decisions, metadataIsDamaged):
-		d.Advice = "deal with the metadata log first, because its damage may be the cause"
+		d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
 	}
 	alreadyRenamed := d.Code != finding.PartitionStray
 	if alreadyRenamed && !dir.Evidence.Live {

@@ -61,11 +61,16 @@ func (f *Forecast) beforeStart() advice.Step {
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case ofPartition && rebuildsMissingIndex(cause):
-		step.Why += ". That only matters for brokers before Kafka 2.3, which may use an empty index instead of rebuilding it"
+		step.Why = f.Reason + ". Since Kafka 2.3, a broker rebuilds it at startup. Don't start an older broker yet, because it may use an empty index instead"
+	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended
+		step.Why = "startup would finish deleting each directory that ends in -delete. Don't start the broker until you know that this is intended"
 	case ofPartition && cause.Stops && cause.Code == finding.LoadFails: // the title of this code gives no reason
 		step.Why = notYet + "startup would fail at " + cause.Partition + " with the exception shown above"
 	case loadsWithoutLoss && !ofPartition:
 		step.Why = "although the logs would load, " + step.Why
+	}
+	if detail := f.Next.Why; detail != "" {
+		step.Why += "; " + detail
 	}
 	if step.IsZero() {
 		step.Instruction = "check again when this is resolved"

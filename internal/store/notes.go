@@ -92,7 +92,7 @@ func (s *Store) strayNotes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s has segment files outside any partition directory, which were skipped: %s", root, firstFew(segments)))
 		}
 		if len(others) > 0 && s.options.Archives {
-			notes = append(notes, fmt.Sprintf("%s has archives or renamed logs, which are only read if you pass them as PATHs: %s", root, firstFew(others)))
+			notes = append(notes, fmt.Sprintf("%s has archives or renamed logs, which were skipped (%s). To read such a file, give its path", root, firstFew(others)))
 		}
 	}
 	return notes

@@ -97,7 +97,7 @@ type fit struct {
 
 // unconfirmed is the fit of a file that can neither be tied to the broker nor be ruled out.
 func unconfirmed(why string) fit {
-	return fit{used: true, mismatch: "this file may belong to another broker (" + why + ")"}
+	return fit{used: true, mismatch: "kafsck can't rule out that this file belongs to another broker, because " + why}
 }
 
 // Misfit returns a message that says why server.properties may not apply to the log dir's broker,
@@ -107,7 +107,7 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	case f.mismatch == "":
 		return ""
 	case f.used:
-		return fmt.Sprintf("%s: %s. kafsck uses the file anyway, but won't suggest deleting records based on it", s.options.Config, f.mismatch)
+		return fmt.Sprintf("%s: %s. It uses the file anyway, but won't suggest deleting records based on it", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
 	}

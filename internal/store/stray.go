@@ -73,7 +73,7 @@ func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	case sc.InPlace && f.inLogDir:
 		return OnlyIfNamed, "it is not one of the broker's files"
 	case sc.InPlace && f.packed:
-		return NotRead, "kafsck can't write into a packed file, so unpack it first"
+		return NotRead, "unpack it first, because kafsck can't repair a compressed or archived file"
 	}
 	return Whole, ""
 }

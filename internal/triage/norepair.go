@@ -134,7 +134,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
 		step := advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...)
 		if hasNoIntactBatch(f) {
-			step.More = []advice.Step{advice.Do("there is no intact batch in " + f.File + ", so add --from with another replica or a backup to restore its records")}
+			step.Why = "there is no intact batch in " + f.File + ". To restore its records, add --from with another replica or a backup to the command below"
 		}
 		return step.WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
 	// IgnoredLogs are compressed or renamed segments that may still have the records.

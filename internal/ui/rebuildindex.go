@@ -416,7 +416,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, countIs(v.correct, "correct"))
 	}
 	if v.unverified > 0 {
-		states = append(states, text.Count(v.unverified, "old file")+" could only be checked up to the damage in the log")
+		states = append(states, text.Number(v.unverified)+" could only be compared with the part of the log before the damage")
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))
@@ -446,7 +446,7 @@ func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
 	isDryRun := !v.options.InPlace && v.options.OutDir == ""
 	if v.replaced > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
-		v.Fit("replaced %s that the rebuild changed, usually because of another interval; --only-damaged keeps such files", text.Count(v.replaced, "correct file"))
+		v.Fit("replaced %s, because the rebuilt version has different entries (for example, a different interval); to keep undamaged files, add --only-damaged", text.Count(v.replaced, "undamaged file"))
 	}
 	switch {
 	case v.backups:
@@ -519,7 +519,7 @@ func (v *rebuildView) examineLog() advice.Step {
 		step.Why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
 	}
 	if v.refusedAsDamaged {
-		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, add --damaged prefix")}
+		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, add the flag --damaged=prefix")}
 	}
 	return step
 }
@@ -534,7 +534,7 @@ func (v *rebuildView) makeRoom() advice.Step {
 		return step
 	}
 	step := advice.Do("raise segment.index.bytes, or repeat the command with --only-damaged")
-	step.Why = "--only-damaged works around the limit: the index of a closed segment may exceed it, and the active segment gets fewer entries"
+	step.Why = "with --only-damaged, kafsck replaces a damaged index in spite of this limit. A broker accepts a larger index for a closed segment, and for the active segment kafsck writes fewer entries"
 	return step
 }
 

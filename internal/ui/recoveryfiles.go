@@ -54,11 +54,14 @@ func (s *forecastSection) decisions(f forecastView, all bool) {
 		listed = listed[files:]
 		switch d.Action {
 		case startup.RebuildIndex: // the action's name would look like kafsck's command
-			rows.row("rebuild", "the indexes of "+f.decisionText(&d, files, all))
+			rows.row("rebuild", "the indexes of "+f.decisionText(&d, files))
 		case startup.Empty: // the action's name would look like a description of the file
-			rows.row("truncate", "all of "+f.decisionText(&d, files, all))
+			rows.row("truncate", "all of "+f.decisionText(&d, files))
 		default:
-			rows.row(string(d.Action), f.decisionText(&d, files, all))
+			rows.row(string(d.Action), f.decisionText(&d, files))
+		}
+		if all && d.Text != "" && hasFindingAsReason(&d) {
+			rows.row("", "details: "+exceptionLine(d.Text))
 		}
 	}
 	// Routine work would only distract from a problem, and isn't completed if startup fails.
@@ -83,8 +86,9 @@ func (s *forecastSection) decisions(f forecastView, all bool) {
 	}
 }
 
-// isRoutine reports whether the broker leaves a segment alone, or recovers it without finding damage. A
-// segment that it keeps at some Position is one at which the load fails.
+// isRoutine reports whether the broker leaves a segment alone, or recovers it without finding damage. The action
+// Keep only says that the file doesn't change. That is also so if the broker fails to load the file, but then
+// Position is the byte at which it fails instead of −1.
 func isRoutine(d *startup.Decision) bool {
 	untouched := d.Action == startup.Keep && d.Position < 0
 	return untouched || d.Action == startup.Recover
@@ -98,10 +102,15 @@ func sameStep(d, next *startup.Decision, all bool) bool {
 	return alike && !listsLoss
 }
 
-// decisionText describes what happens to a file, or to several files that begin with this one. With all, it
-// always adds the details in d.Text, such as the broker's exception. Otherwise it leaves them out if the reason is
-// shown as the code of a finding.
-func (f forecastView) decisionText(d *startup.Decision, files int, all bool) string {
+// hasFindingAsReason reports whether the reason of a decision is shown as the title and code of a finding. These
+// explain it well enough, so only --all adds the details in d.Text, such as the broker's exception.
+func hasFindingAsReason(d *startup.Decision) bool {
+	_, isFinding := finding.ParseCode(recoveryReason(d.Reason))
+	return isFinding
+}
+
+// decisionText describes what happens to a file, or to several files that begin with this one.
+func (f forecastView) decisionText(d *startup.Decision, files int) string {
 	line := filepath.Base(d.File)
 	switch {
 	case files > 1:
@@ -116,8 +125,7 @@ func (f forecastView) decisionText(d *startup.Decision, files int, all bool) str
 	} else {
 		line += ": " + reasonText(d.Reason)
 	}
-	_, isFinding := finding.ParseCode(recoveryReason(d.Reason))
-	if wanted := all || !isFinding; wanted && d.Text != "" {
+	if d.Text != "" && !hasFindingAsReason(d) {
 		line += " (" + exceptionLine(d.Text) + ")"
 	}
 	inHeadline := d.Lost == f.Lost && f.headlineHasLoss()

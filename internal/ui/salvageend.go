@@ -11,7 +11,7 @@ import (
 const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
 
 // whyDeleteSuffix explains the temporary name in the commands that install a directory.
-const whyDeleteSuffix = "A copy's name ends in -delete until it is complete, so that Kafka never loads half a copy."
+const whyDeleteSuffix = "The new directory is copied under a temporary name that ends in -delete, and only renamed once it is complete."
 
 // End says what to do with the result.
 func (v *SalvageView) End(r *salvage.Result) {
@@ -23,7 +23,7 @@ func (v *SalvageView) End(r *salvage.Result) {
 		}
 	case v.Format == Table:
 		v.Table([]string{"partition", "segments", "batches", "records", "bytes", "firstOffset", "logEndOffset", "left", "lostOffsets", "conflicts"}, v.rows)
-		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the ranges of the source that were left out, "lostOffsets" the offsets ` +
+		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the byte ranges of the source that were not copied, "lostOffsets" the offsets ` +
 			`that the copy lacks, and "conflicts" the places where the sources disagreed.`)
 		v.closeWith(v.nextStep(r))
 	case r.Steps != nil:
@@ -102,7 +102,8 @@ func (v *SalvageView) install(steps []advice.Step) {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", text.Quote(v.request.For))
-	v.Fit("If other brokers have replicas, first run this salvage once per replica (with its log dir in --for), because a follower truncates its log to match the leader.")
+	v.Fit("If other brokers have replicas, install the result there too, or a leader with the old log will undo the salvage. " +
+		"For each of them, repeat this command with that broker's log dir in --for, and a new --out-dir.")
 	v.Fit("Each command below installs one partition, and moves the old one to the output directory (%s).", text.Quote(v.request.OutDir))
 	v.Fit(whyDeleteSuffix)
 	v.Fit("%s all brokers with a replica are stopped, put the new directories in place:", label)

@@ -35,7 +35,7 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 
 // sources says what the other replicas contributed, and which files weren't read.
 func (v *SalvageView) sources(s *salvage.Summary) {
-	why := " (absent or damaged in the original)"
+	why := " (they replace the damaged records, and add those that the original lacks)"
 	if s.Conflicts > 0 { // they may also replace intact records
 		why = ""
 	}
@@ -65,6 +65,8 @@ func (v *SalvageView) sources(s *salvage.Summary) {
 func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	offsets := int64(s.LogEndOffset - s.FirstOffset)
 	complete := s.Conflicts+s.LostOffsets+s.Left.Records == 0 && !s.TailDamaged && offsets == s.Records
+	// Earlier lines report the byte ranges that were left out (Left), the damaged batches that were corrected
+	// (Healed), the records from other replicas (Supplied) and the skipped files (Unused).
 	mayLookIncomplete := s.Left.Ranges+s.Healed > 0 || len(s.Supplied)+len(s.Unused) > 0
 	if complete && mayLookIncomplete && s.Batches > 0 && !s.UnreadLog {
 		v.Fit("  no offset is missing between %d and %d", s.FirstOffset, s.LogEndOffset-1)
@@ -129,7 +131,7 @@ func emptyOffsets(s *salvage.Summary, n int64) string {
 // caveats says which records may be wrong or hidden from consumers, and which are stored elsewhere.
 func (v *SalvageView) caveats(s *salvage.Summary) {
 	if s.Healed > 0 {
-		v.Fit("  only this copy is healed; the original is still damaged")
+		v.Fit("  the healed batches are only in the output directory; the source files are still damaged")
 	}
 	if s.Alone > 0 {
 		v.Fit("  %s found between two damaged ranges: if this topic stores Kafka segments as record values, "+
@@ -150,7 +152,7 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 			text.Quote(advice.Kafsck("transactions").Paths(s.Directory).Line(s.Directory)))
 	}
 	if s.LogStartOffset > 0 && s.FirstOffset >= 0 && s.FirstOffset < s.LogStartOffset {
-		v.Fit("  the result includes deleted records below the log start offset %d; "+
-			"consumers can read them again on a broker whose log-start-offset-checkpoint lacks that offset", s.LogStartOffset)
+		v.Fit("  caution: the records below the log start offset %d had been deleted, but are in the result. "+
+			"Consumers can read them again on a broker that doesn't know this log start offset, such as a new one", s.LogStartOffset)
 	}
 }

@@ -105,7 +105,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	}
 	switch {
 	case s.atRisk:
-		verdict += " for now, but a broker would delete or ignore intact records"
+		verdict += " (no file is damaged), but intact records are at risk"
 	case s.checked.Warnings > 0:
 		verdict += ", with warnings"
 	}

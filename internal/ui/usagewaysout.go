@@ -48,7 +48,7 @@ func growingSteps(u Usage) []advice.Step {
 	}
 	disk := &u.Disks[0]
 	if other := disk.Used() - u.Bytes; other > 0 {
-		grow.Instruction += ", or check whether you need the " + text.Size(other) + " of other files on it"
+		grow.Instruction += ", or check what else is on it: other files use " + text.Size(other)
 	}
 	if disk.Reserved <= 0 {
 		return []advice.Step{grow}
@@ -66,7 +66,11 @@ func obstacleSteps(obstacles []*usage.Obstacle) (steps []advice.Step) {
 		for len(obstacles) > 0 && obstacles[0].Reason == first.Reason && obstacles[0].Why == first.Why {
 			o := obstacles[0]
 			obstacles = obstacles[1:]
-			topics = append(topics, o.Topic+" ("+text.Size(o.Bytes)+")")
+			size := text.Size(o.Bytes)
+			if len(topics) == 0 { // the first size says what all of them mean
+				size = "to free up to " + size
+			}
+			topics = append(topics, o.Topic+" ("+size+")")
 			step.More = append(step.More, o.Step)
 		}
 		noun := "topic "
@@ -87,7 +91,7 @@ func obstacleInstruction(o *usage.Obstacle, topics string) string {
 	case usage.Retention:
 		return "lower the retention of " + topics + " once the broker is running"
 	case usage.Forever:
-		return "limit the retention of " + topics + " once the broker is running. It is now unlimited"
+		return "set a limit for the unlimited retention of " + topics + " once the broker is running"
 	case usage.RetentionUnknown:
 		return "check on the running broker whether you can lower the retention of " + topics
 	case usage.ActiveSegment:

@@ -39,8 +39,8 @@ func (f *fit) readOffset() {
 			if end > 0 {
 				orLower = " (or lower, if recovery truncates the log)"
 			}
-			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages with marked offsets, and deletes them unprocessed",
-				"Graylog has marked the offsets up to %d as processed, but its next new message gets offset %d%s", file.Value, end, orLower)
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages up to its read offset, and deletes them unprocessed",
+				"Graylog's read offset, %d, is past the last message in the journal: the next new message gets offset %d%s", file.Value, end, orLower)
 		}
 	}
 }

@@ -260,7 +260,10 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	ignored := a.p.IgnoredLogs(m.First, m.Last)
 	unreadable := a.unreadableLog(m)
 	state := "lost"
-	if len(ignored) > 0 || unreadable != "" {
+	switch {
+	case unreadable != "":
+		state = "unchecked"
+	case len(ignored) > 0:
 		state = "missing"
 	}
 	lost := "1 offset is " + state
@@ -274,9 +277,9 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	// The likely cause comes before the evidence, because it tells the operator what to do.
 	switch {
 	case unreadable != "":
-		f.Message = fmt.Sprintf("kafsck can't read %s, so %s; the evidence that they existed is in %s", unreadable, lost, m.furthestEvidence())
+		f.Message = fmt.Sprintf("%s, because kafsck can't read %s (the log once had them, according to %s)", lost, unreadable, m.furthestEvidence())
 	case len(ignored) > 0:
-		f.Message = fmt.Sprintf("%s; look in %s, which a broker ignores because of its name; the evidence that they existed is in %s",
+		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name (the log once had them, according to %s)",
 			lost, ignored[0], m.furthestEvidence())
 	default:
 		f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())

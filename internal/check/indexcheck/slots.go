@@ -375,12 +375,12 @@ func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
 		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"
 	}
-	where := "preallocated space in a rolled segment"
+	remains := " (a broker doesn't trim preallocated space in a rolled segment)"
 	if end.Newest {
-		where = "preallocated space after a clean shutdown, so no recovery trims it"
+		remains = " (a broker doesn't trim preallocated space after a clean shutdown)"
 	}
 	if kind == indexfile.Time {
-		return where + ": the broker reads the zeros as the last entry; retention sees a segment from 1970 and may delete it"
+		return "retention may delete the segment, because the broker reads the zeros as a last entry from 1970" + remains
 	}
-	return where + ": the broker reads the zeros as entries; lookups that hit them scan from the segment's start, and the segment rolls early because the index looks full"
+	return "the broker reads the zeros as entries; lookups that hit them scan from the segment's start, and the segment rolls early because the index looks full" + remains
 }

@@ -106,7 +106,7 @@ func (p *page) shell(script string, variables ...string) string {
 // explained returns the first group of a pattern in the steps that explain prints for a finding.
 func (p *page) explained(code finding.Code, pattern string) string {
 	p.t.Helper()
-	_, steps, _ := strings.Cut(p.shell("kafsck explain "+string(code)), "\nNext\n")
+	_, steps, _ := strings.Cut(p.shell("kafsck explain "+string(code)), "\nNext")
 	return p.find(steps, pattern)
 }
 

@@ -319,7 +319,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
 	case !d.New || d.HasRecords():
-		state = "the log dir " + d.Path + " has no checkpoint files, as on a new disk"
+		state = "there are no checkpoint files in " + d.Path + ", so its disk may have been replaced"
 	case d.Evidence.Meta == nil:
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():

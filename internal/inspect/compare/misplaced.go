@@ -62,7 +62,7 @@ func newSweep(ctx context.Context, sets []*set, failed func(error)) (*sweep, err
 		// files returns the directory of each copy, or nil for a copy that is only known from a digest.
 		files := slices.DeleteFunc(groups[i].files(), func(p *logdir.Partition) bool { return p == nil })
 		if len(files) == 0 {
-			return nil, fmt.Errorf("%s: a digest doesn't list single batches: give the log dirs instead", groups[i].replicas[0].set.Path)
+			return nil, fmt.Errorf("%s: --misplaced must read every batch, but a digest is only a summary: give the log dirs instead", groups[i].replicas[0].set.Path)
 		}
 		// Each .log of the first copy begins as one piece, whose range of times is still unknown.
 		err := files[0].View(ctx, func(v *logdir.View) error {

@@ -66,7 +66,7 @@ func Open(dir string, logDirs []string, o Options) (_ *Journal, err error) {
 		// A journal keeps replaced files in old/ROUND/N-LOGDIR, which looks like a log dir.
 		old := filepath.Dir(filepath.Dir(logDirs[i]))
 		if _, err := os.Stat(filepath.Join(old, "..", fileName)); err == nil && filepath.Base(old) == oldName {
-			return nil, fmt.Errorf("%s: %w: this PATH isn't a log dir, but has the old files of an earlier repair; leave it out of the command", filepath.Dir(old), place.ErrRefused)
+			return nil, fmt.Errorf("%s: %w: this is the --keep-in directory of an earlier repair, not a log dir; leave it out of the command", filepath.Dir(old), place.ErrRefused)
 		}
 	}
 	slices.Sort(logDirs)
@@ -189,7 +189,7 @@ func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) err
 		// Only add to an earlier repair if the log directories are still as its last round left them.
 		if last := j.last(); last != nil {
 			if err := j.verify(last, last.taken); err != nil {
-				return fmt.Errorf("%w. The earlier repair can't be continued: %w", ErrUsed, err)
+				return fmt.Errorf("%w. It can only be reused while the log dirs are as that repair left them, but %w", ErrUsed, err)
 			}
 		}
 		if err := j.run(ctx, &round{Steps: steps, Lost: lost}); err != nil {
