@@ -162,8 +162,8 @@ func TestPartitionListing(t *testing.T) {
 	}
 	slices.Sort(issues)
 	wantIssues := []string{
-		fmt.Sprintf("%d 00000000000000000005.log: is a directory, not a file", logdir.NotAFile),
-		fmt.Sprintf("%d dir: is a directory, not a file", logdir.NotAFile),
+		fmt.Sprintf("%d 00000000000000000005.log: this is a directory, but a partition should only contain files", logdir.NotAFile),
+		fmt.Sprintf("%d dir: this is a directory, but a partition should only contain files", logdir.NotAFile),
 		fmt.Sprintf("%d 10.log: means the same as 00000000000000000010.log, which is in use", logdir.SecondName),
 	}
 	if !slices.Equal(issues, wantIssues) {

@@ -416,7 +416,7 @@ func (v *rebuildView) checkedFiles() string {
 		states = append(states, countIs(v.correct, "correct"))
 	}
 	if v.unverified > 0 {
-		states = append(states, text.Number(v.unverified)+" could only be compared with the part of the log before the damage")
+		states = append(states, text.Number(v.unverified)+" could only be checked up to the damage in the log")
 	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))

@@ -47,7 +47,7 @@ func (f *fit) formatted() {
 	case empty:
 		f.reportUnverified(finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "there is no meta.properties in %s, so a KRaft broker won't start (a ZooKeeper broker would)", f.Path)
+		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "the log dir %s has no meta.properties. A KRaft broker won't start without that file, but a ZooKeeper broker will", f.Path)
 	}
 }
 

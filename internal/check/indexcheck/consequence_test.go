@@ -63,7 +63,7 @@ func TestConsequenceOfPreallocatedSpace(t *testing.T) {
 	entries := pairs{{1000, 9}, {}}
 	runTimeRows(t, []indexRow{
 		{"active", ".", entries, active, "", "info|trims it at the next roll"},
-		{"after a clean shutdown", ".", entries, closed, "", "error|no recovery trims it"},
+		{"after a clean shutdown", ".", entries, closed, "", "error|doesn't trim preallocated space after a clean shutdown"},
 		{"rolled by a running broker", ".", entries, End{Growing: true}, "", "error|in a rolled segment"},
 		{"without a log", "-", entries, rolled, "", "!error"},
 		{"stale entries remain a note", ".", pairs{{1000, 9}, {5000, 49}, {}}, closed, "", "info timeindex-stale-tail"},

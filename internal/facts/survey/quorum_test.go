@@ -46,7 +46,7 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 		{"a cut that leaves a majority", func(r *refetch) { r.quorum = quorumOf(running(2), running(3)) }, ""},
 		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, "caught up"},
 		{"another voter has stopped since", func(r *refetch) { r.stopped = oneOf(1, 3) }, "stopped now"},
-		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "also needs the list of topics"},
+		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "add the list of topics"},
 		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "has no topic"},
 	} {
 		r := refetch{
