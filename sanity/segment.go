@@ -13,24 +13,20 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// segmentCheck reads one .log. It receives the batches in order and holds one back, so that both
-// neighbors are known when it checks that batch's offsets. Then it passes the batch to the observers:
-// the checks of leader epochs, producers and indexes. They share only partition.trust, which records
-// damage and compaction.
+// segmentCheck reads one .log. It receives the batches in order and holds one back, so that both neighbors are known
+// when it checks that batch's offsets. Then it passes the batch to the observers: the checks of leader epochs,
+// producers and indexes.
 //
-// trust has three sets of reasons not to draw conclusions from the log: since the first segment (partition), since
-// this segment began (segment), and since the last intact batch (here). The combiner merges consecutive faults
-// with the same code into one finding.
-//
-// In the methods, a partitionCheck p checks the partition directory p.p, and p.last is the last offset that it has
-// seen. c.release is the Kafka release that the user wants to check against, or nil.
+// The observers share partition.trust, which has the reasons not to draw conclusions from the log, such as damaged,
+// disordered or compacted. It keeps a bit set for each of three periods: since the first segment (partition), since
+// this segment began (segment), and since the last intact batch (here). A zero set means that there is no reason.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
 	base          int64 // base offset, from the name
 	next          int64 // base offset of the next segment, −1 if this is the newest
 	size          int64
-	combiner      *combiner
+	combiner      *combiner         // merges consecutive faults with the same code into one finding
 	rules         logcheck.Segment  // applies the rules about offsets and about the end of the log
 	windowBatches [3]logcheck.Batch // memory for the window of those rules
 
@@ -41,12 +37,13 @@ type segmentCheck struct {
 	isHolding bool
 	faulty    bool // held has a fault
 
-	indexes   indexes
+	indexes   indexes // compares the index entries with the batches
 	log       logFacts
 	misplaced []indexcheck.Span // offsets of batches that are in the wrong place
 
-	refused        map[*batchRule]refusal // by rules of the release that is going to read the log
-	failingIndexes []string               // index files that fail the release's check when it loads them
+	// These are only used if the user has named a Kafka release that is going to read the log.
+	refused        map[*batchRule]refusal // the batches that break each rule of that release
+	failingIndexes []string               // the index files that fail its check when it loads them
 }
 
 // logFacts is what the whole log of a segment shows.
@@ -111,8 +108,8 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 			s.partition.trust.partition |= damaged // it may have ended a transaction
 		}
 	}
-	if reads := s.partition.c.release; reads != nil {
-		reads.checkBatch(s, &item.Batch, p)
+	if release := s.partition.c.release; release != nil {
+		release.checkBatch(s, &item.Batch, p)
 	}
 	s.log.batches++
 	s.log.largestBatch = max(s.log.largestBatch, f.end-f.position)
@@ -131,7 +128,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.isHolding = false
 	cur, p := s.held, s.partition
 	if cur.unopened { // a compressed v0 or v1 message that wasn't decoded, so its first offset is unknown
-		cur.base = s.rules.WrapperFirst(p.last, cur.last)
+		cur.base = s.rules.WrapperFirst(p.last, cur.last) // infers it from p.last, the last offset seen so far
 	}
 	if next == nil {
 		// No batch follows that could reveal a wrong base offset, so look for other evidence of one.
@@ -167,8 +164,9 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 // end finishes the check after the whole log was read.
 func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
+	// If offsets are missing before the next segment, and no damage explains that, find out whether compaction may.
 	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
-		p.checkPolicyForGap() // finds out whether compaction may explain the gap before the next segment
+		p.checkPolicyForGap()
 	}
 	s.indexes.end(s)
 }
@@ -176,7 +174,7 @@ func (s *segmentCheck) end() {
 // stop ends an interrupted pass. It marks the rest of the log as damaged, so that faults which depend on it are
 // not reported, and takes the unread bytes out of the total.
 func (s *segmentCheck) stop() {
-	s.partition.trust.lose(damaged)
+	s.partition.trust.lose(damaged) // adds the reason to all three periods
 	reached := s.before.end
 	if s.isHolding {
 		reached = s.held.end
@@ -187,8 +185,8 @@ func (s *segmentCheck) stop() {
 // activeIndexesUntrimmed reports whether the indexes of the newest segment may still be preallocated,
 // because a running broker or the next recovery has yet to trim them.
 func (p *partitionCheck) activeIndexesUntrimmed() bool {
-	// The metadata log isn't trimmed at a clean shutdown, and doesn't need it. The
-	// same is true for partitions that are being deleted, and for strays.
+	// The metadata log isn't trimmed at a clean shutdown, and doesn't need it. The same is true for a directory whose
+	// name ends in -delete or -stray (SetAside).
 	topic, marker := p.p.Dir.Topic, p.p.Dir.Marker
 	return p.env.live || !p.env.closedCleanly || topic == logdir.MetadataTopic || marker.SetAside()
 }

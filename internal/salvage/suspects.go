@@ -2,13 +2,8 @@ package salvage
 
 import "sort"
 
-// This file narrows down where a lost transaction marker can have been. The evidence comes from the witnesses:
-// transaction indexes, producer snapshots, and the headers of damaged batches.
-//
-// A stretch is a series of batches of one transaction, with holes (ranges of offsets without a batch) between it
-// and the producer's next batch. s.holes are those holes, and s.holesBefore is the number of earlier holes in
-// the log. A hole is "covered" if all abort markers in it are known, so that any other marker in it was a
-// commit.
+// This file narrows down in which hole, a range of offsets without a batch, a lost transaction marker can have been.
+// The evidence comes from the witnesses: transaction indexes, producer snapshots, and the headers of damaged batches.
 
 // suspects are the holes of a log that may have had a transaction marker. A transaction whose producer never
 // writes again spans all later holes, so each hole is classified only once, and not for each transaction. The
@@ -16,7 +11,8 @@ import "sort"
 type suspects struct {
 	witnesses *witnesses
 	holes     []hole
-	// before[i] is the number of suspects among the first i holes of the log.
+	// before[i] is the number of suspects among the first i holes of the log. If only the first and the last of
+	// three holes are suspects, it is [0 1 1 2].
 	before []int
 	// uncoveredBefore[i] is how many of the first i suspects may have had an abort that no index lists.
 	uncoveredBefore []int
@@ -56,9 +52,11 @@ func (all *suspects) consider(h hole) {
 	all.uncoveredBefore = append(all.uncoveredBefore, uncovered)
 }
 
-// of returns the holes that may have had the marker of a stretch. covered reports whether all abort
-// markers in those holes are known. If a producer snapshot shows the transaction as still open, the holes
-// before that snapshot are ruled out:
+// of returns the holes that may have had the marker of a stretch. That is a series of batches of one transaction,
+// with s.holes between it and the producer's next batch, and s.holesBefore earlier holes in the log. covered reports
+// whether all abort markers in the returned holes are known, so that any other marker there was a commit.
+//
+// If a producer snapshot shows the transaction as still open, the holes before that snapshot are ruled out:
 //
 //	batch  hole  hole  snapshot  hole  hole
 //	                             ^^^^  ^^^^ only these can have had the marker

@@ -8,26 +8,14 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// A run must not look successful if it skipped files that it should have checked. This file
-// collects the facts about each log and index, and counts the files that were left out. A target is
-// a file, partition or log dir that the run reads. An orphan is an index without its log, and a
-// stray is a segment file or archive that belongs to no target. A file is "named" if the user gave it as a target by
-// itself, and "chosen" if it matches the user's filter, such as --topic.
-//
-// A Reading says how far a file was read, and why not further. Its Weight says how much that limits the result, from
-// Harmless to Unproven. These readings occur here:
-//
-//   - NotRead: the command should have read the file, but didn't.
-//   - LogAbsent, NoLog: an index has no log, or a whole partition has none.
-//   - OnlyIfNamed: kafsck skips the file unless it is named.
-//   - NotNamed: a named log was checked without its indexes.
-//   - HeadersOnly: the checksums of a log weren't verified.
-//   - NotChosen, PartitionNotChosen: the filter leaves it out.
+// A run must not look successful if it skipped files that it should have checked. This file goes through the logs and
+// indexes of the targets, which are the files, partitions and log dirs that the run reads, and counts the files that
+// were left out. A file is "named" if the user gave it as a target by itself.
 
-// audit works out which files a run should have read but didn't (its Coverage). It compares the
-// inventory of all files below the PATHs with the command's Scope, which says what the command
-// intends to read, and gives each file a Reading, such as Whole or NotRead. Scope.Selects means
-// that the command skips segments on purpose if they can't contain its result.
+// audit works out which files a run should have read but didn't (its Coverage). It compares the inventory, which
+// knows the files that were opened, with the Scope, which says what the command intends to read. Each file gets a
+// Reading that says how far it was read, or why not. For example, an unopened log is NotRead if the command checks
+// all logs. It is NotNeeded if the command skips the segments that can't contain its result (Scope.Selects).
 type audit struct {
 	store     *Store
 	scope     *Scope
@@ -47,13 +35,16 @@ func (s *Store) audited(list func(*audit)) Coverage {
 
 func (a *audit) add(path string, r Reading) { a.addWithCause(path, r, "") }
 
+// addWithCause counts a file under its reading, unless that is harmless. A reading's Weight says how much it limits
+// the result. cause is an explanation for the user, or "".
 func (a *audit) addWithCause(path string, r Reading, cause string) {
 	interrupted := r == NotRead && a.store.ctx.Err() != nil // the exit code already reports the interruption
 	if r.Weight() == Harmless || interrupted {
 		return
 	}
-	// A file with the weight Unproven fails the run, with two exceptions. A missing log doesn't fail a command that
-	// writes a file for each log (scope.Writes). And the user can accept a file with a baseline or --ignore.
+	// A file with the weight Unproven fails the run, with two exceptions. An index without a log (LogAbsent) or a
+	// partition without any (NoLog) doesn't fail a command that writes a file for each log. And the user can accept a
+	// file with a baseline or --ignore.
 	nothingToWrite := a.scope.Writes && (r == LogAbsent || r == NoLog)
 	fails := r.Weight() == Unproven && !nothingToWrite && !a.inventory.isAccepted(path)
 	a.coverage.tallies[r].add(Tally{Reading: r, Count: 1, First: path, Cause: cause, Fails: fails})
@@ -70,14 +61,14 @@ func (a *audit) target(t *logdir.Target) {
 			if a.store.Filter().Match(ref.Dir) {
 				a.partition(a.listing(ref))
 			} else {
-				a.add(ref.Path, PartitionNotChosen)
+				a.add(ref.Path, PartitionNotChosen) // a filter such as --topic leaves it out
 			}
 		}
 	}
 }
 
-// listing returns a partition of a log dir as it was when the run began. It only lists the
-// directory again if the inventory doesn't have what the filter needs.
+// listing returns a partition of a log dir as it was when the run began. The inventory has only the file names, so
+// the directory is listed again if the filter needs modification times.
 func (a *audit) listing(ref logdir.PartitionRef) *logdir.Partition {
 	names, listed := a.inventory.names[filepath.Clean(ref.Path)]
 	if listed && a.store.Filter().ModifiedSince.IsZero() {
@@ -142,7 +133,7 @@ func (a *audit) file(t *logdir.Target) {
 	default:
 		a.index(p, &segment, e, false)
 		if a.scope.LogDepth == HeadersOnly && !a.store.IsNamed(segment.Log) {
-			a.add(segment.Log.Path, HeadersOnly) // so the entries were compared with unverified batches
+			a.add(segment.Log.Path, HeadersOnly) // the index was compared with batches whose checksums weren't verified
 		}
 	}
 }
@@ -155,7 +146,7 @@ func (a *audit) indexesOfNamedLog(p *logdir.Partition, segment *logdir.Segment) 
 	}
 	checksAllIndexes := a.scope.Indexes == IndexesChecked && !a.scope.Selects
 	if checksAllIndexes && len(unnamed) > 0 {
-		a.add(segment.Log.Path, NotNamed)
+		a.add(segment.Log.Path, NotNamed) // the log was checked without these indexes
 	}
 }
 
@@ -165,7 +156,7 @@ func (a *audit) log(p *logdir.Partition, segment *logdir.Segment) {
 	a.add(segment.Log.Path, a.scope.logReading(logFacts{
 		state:      state,
 		expendable: a.isExpendable(p, state),
-		lacksIndex: !a.scope.Logs && lacksIndex(p, segment),
+		lacksIndex: !a.scope.Logs && lacksIndex(p, segment), // only matters to a command that reads just indexes
 	}))
 }
 
@@ -187,7 +178,7 @@ func (a *audit) index(p *logdir.Partition, segment *logdir.Segment, e *logdir.En
 // segment one by one (MayOutliveLog). Interrupted means that a .deleted or .swap file explains the missing log.
 func (a *audit) orphan(p *logdir.Partition, e *logdir.Entry, named bool) {
 	base := e.File.BaseOffset
-	firstLogBase := p.NextBaseOffset(-1)
+	firstLogBase := p.NextBaseOffset(-1) // the lowest base offset of any .log, or −1
 	olderThanAllLogs := !named && base < firstLogBase
 	a.add(e.Path, a.scope.orphanReading(orphanFacts{
 		kind:          e.File.Kind,
@@ -204,7 +195,8 @@ func (a *audit) isExpendable(p *logdir.Partition, state fileState) bool {
 	return state == unopened && !a.scope.Selects && (p.Dir.Marker == logdir.Delete || p.Running())
 }
 
-// stray audits a stray file, unless none of the offsets that it may have matter to the command's answer.
+// stray audits a segment file or an archive that belongs to no target. Unless the filter leaves it out, it only
+// counts if the offsets that it may have matter to the command's answer.
 func (a *audit) stray(file *stray) {
 	if file.reading == NotChosen || a.scope.dependsOn(file.offsets) {
 		a.addWithCause(file.path, file.reading, file.cause)
@@ -238,8 +230,9 @@ func lacksIndex(p *logdir.Partition, segment *logdir.Segment) bool {
 	return hasTimes && !p.LeftOpen(segment.BaseOffset)
 }
 
-// lacksSegments reports whether a partition has only small files, as in a clone that ignores
-// *.log. A broker always has an active segment, except in a metadata log that never ran.
+// lacksSegments reports whether a partition has only small files, as in a git clone that ignores *.log. A broker
+// always has an active segment, except in a metadata log that never ran. Leftovers are files with a suffix such as
+// .deleted, and a Marker is a directory's suffix such as -delete.
 func lacksSegments(p *logdir.Partition) bool {
 	hasSmallFiles := p.LeaderEpochs != nil || p.Metadata != nil || len(p.Snapshots) > 0
 	inUse := p.Dir.Marker == logdir.NoMarker && !p.Dir.IsMetadata()

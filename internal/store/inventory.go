@@ -12,11 +12,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage). The
-// PATHs are the command's arguments, and the targets are the files, partitions and log dirs that they lead to. The
-// Scope says which kinds of file the command intends to read. The Coverage gives each file a Reading, which says
-// whether it was read or why not, such as NotRead, or LogAbsent for an index without its .log. A Reading's Weight
-// says how much it limits the result. An audit computes the Coverage.
+// This file tracks which files a run opens, so that its result can say what wasn't checked (the Coverage). The PATHs
+// are the command's arguments, and the targets are the files, partitions and log dirs that they lead to. The Scope
+// says which kinds of file the command intends to read.
 
 // inventory is the list of the files below the PATHs, and what the run has done with them. It is
 // made before the command begins. The FS reports each file that is opened, so a command can't skip
@@ -42,7 +40,7 @@ func (s *Store) takeInventory() {
 	s.inventory.names = map[string][]string{}
 	search := s.newStraySearch()
 	for _, root := range s.searched {
-		search.adoptBelow(root)
+		search.adoptBelow(root) // adds each stray file below this PATH to the targets, or to inventory.strays
 	}
 	// SkipForeign leaves out the given paths that aren't Kafka's.
 	if s.options.SkipForeign {
@@ -86,7 +84,8 @@ func (s *Store) watchOpens() {
 
 func (v *inventory) key(path string) uint64 { return maphash.String(v.seed, filepath.Clean(path)) }
 
-// record records the state of a file, unless a worse one is known.
+// record records the state of a file, unless a worse one is known. From best to worst, the states are unopened (the
+// zero value), opened, damaged and unreadable.
 func (v *inventory) record(path string, state fileState) {
 	v.mutex.Lock()
 	defer v.mutex.Unlock()
@@ -106,7 +105,7 @@ func (v *inventory) state(e *logdir.Entry) fileState {
 // The log can't confirm all their entries then.
 func (s *Store) LogFault(f *finding.Finding) {
 	switch {
-	case f.Code.Unchecked():
+	case f.Code.Unchecked(): // the finding says that the log could not be checked
 		s.inventory.record(f.File, unreadable)
 	case f.Severity == finding.Error:
 		s.inventory.record(f.File, damaged)
@@ -138,8 +137,10 @@ func (v *inventory) isAccepted(path string) bool {
 func (s *Store) Narrow(span offsets.Span) (unread []string) {
 	s.options.Scope.Offsets = &span
 	for _, t := range s.Coverage().LeftOut() {
+		// t counts the files that were left out for one reason (their Reading), and names only the first. NotRead
+		// is a file that wasn't opened, and LogAbsent an index without its .log.
 		if t.Reading == NotRead || t.Reading == LogAbsent {
-			unread = append(unread, t.First) // only the first file of each Reading is named
+			unread = append(unread, t.First)
 		}
 	}
 	return unread
@@ -154,7 +155,8 @@ type Unread struct {
 }
 
 // Unread returns the stray files that should have been read, in the order in which they were found. It lists only
-// those that the output must mention as unchecked.
+// those that the output must mention as unchecked (the weight Incomplete), or that even fail the run (higher
+// weights). Lower weights are for files that don't matter, that the user left out, or that only narrow the result.
 func (s *Store) Unread() (files []Unread) {
 	for i := range s.inventory.strays {
 		if file := &s.inventory.strays[i]; file.reading.Weight() >= Incomplete {
@@ -164,7 +166,8 @@ func (s *Store) Unread() (files []Unread) {
 	return files
 }
 
-// Coverage compares the inventory with the files that were opened so far.
+// Coverage compares the inventory with the files that were opened so far. The paths that could not be opened at all
+// (s.failed) count as unreadable.
 func (s *Store) Coverage() Coverage {
 	return s.audited(func(a *audit) {
 		for _, err := range s.failed {

@@ -11,14 +11,9 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
-// This file adjusts the targets of a run, which are the files and directories that it reads. A
-// shell pattern often also matches "foreign" paths that aren't Kafka's. Those are moved to
-// s.foreign, so that they are neither checked nor treated as errors. Nothing is moved on disk. A fixture is a file
-// or partition that is outside of any broker's log dir, such as test data.
-
-// In a Target, exactly one of File, Partition and Dir (a log dir) is set. t.File.File is the parsed name of the
-// file: its Kind, and whether it begins with a base offset (HasOffset). s.failed has the errors of the paths
-// that couldn't be opened.
+// This file adjusts the targets of a run. Each is a File, a Partition or a log dir (Dir) that the run reads. A shell
+// pattern often also matches "foreign" paths that aren't Kafka's. Those are listed in s.foreign instead, so that they
+// are neither checked nor treated as errors.
 
 // logFor returns the path of the .log that belongs to an index, even if the index itself doesn't exist. It
 // returns any other path as it is, and also the path of an index without a .log.
@@ -30,6 +25,7 @@ func (s *Store) logFor(path string) string {
 			return log
 		}
 	}
+	// t.File.File is the parsed name of the file.
 	if err != nil || t.File == nil || !t.File.File.Kind.IsIndex() {
 		return path
 	}
@@ -57,9 +53,9 @@ func (s *Store) skipForeignFiles() {
 	}
 }
 
-// skipForeignFolders does the same for directories, such as expected/ beside the partitions
-// of fixtures/*. Beside a log dir, a directory without Kafka's files may be a disk that isn't
-// mounted, and so it stays an error.
+// skipForeignFolders does the same for directories, whose errors are in s.failed. It only drops one that is beside a
+// fixture, which is a file or a partition outside any broker's log dir: for example expected/ in fixtures/*. Beside a
+// log dir, a directory without Kafka's files may be a disk that isn't mounted, and so it stays an error.
 func (s *Store) skipForeignFolders() {
 	s.failed = slices.DeleteFunc(s.failed, func(err error) bool {
 		failed, _ := errors.AsType[*PathError](err)
@@ -95,7 +91,7 @@ func (s *Store) isForeign(e *logdir.Entry) bool {
 	if e == nil {
 		return false
 	}
-	likeServerLog := e.File.Kind == logdir.KindLog && !e.File.HasOffset && e.Size > 0
+	likeServerLog := e.File.Kind == logdir.KindLog && !e.File.HasOffset && e.Size > 0 // a .log without an offset
 	if e.File.Kind != logdir.KindUnknown && !likeServerLog {
 		return false
 	}

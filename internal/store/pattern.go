@@ -35,9 +35,11 @@ func (g *siblings) add(name string) {
 // Segment files alone don't count, because somebody may have collected only those, so that the directory never
 // had a partition's other files.
 func (g *siblings) isWholeDir(dir string) bool {
-	_, named := logdir.ParsePartitionDir(filepath.Base(dir))
+	_, hasPartitionName := logdir.ParsePartitionDir(filepath.Base(dir))
 	isLogDir := g.hasPartition && g.hasLogDirFile
-	isPartition := g.hasPartitionFile && (g.hasLog || named && len(g.names) > 1)
+	// Without a .log, the directory needs a partition's name, and a single path isn't taken for a pattern.
+	passesWithoutLog := hasPartitionName && len(g.names) > 1
+	isPartition := g.hasPartitionFile && (g.hasLog || passesWithoutLog)
 	if !isLogDir && !isPartition {
 		return false
 	}
@@ -63,19 +65,22 @@ func (s *Store) foldPatterns(paths []string) (folded []string) {
 	for dir, g := range byDir {
 		whole[dir] = g.isWholeDir(dir)
 	}
+	// A foreign directory has Kafka's files, but no partition's name. Commands that work on whole brokers
+	// (ConfigDirs), such as status and repair, treat it like any other path.
+	isForeign := func(path string) bool { return !s.options.ConfigDirs && s.fs.Foreign(path) }
 	for _, path := range paths {
-		// Archives stay separate paths, and so do directories that have Kafka's files but no partition's name
-		// (Foreign), because reading their parent would skip them. With the option ConfigDirs, which commands
-		// such as status and repair set to work on whole brokers, foreign directories are folded too.
-		switch dir, name := logdir.Parent(path), filepath.Base(path); {
-		case whole[dir] && !packed.NamedArchive(name) && (s.options.ConfigDirs || !s.fs.Foreign(path)):
+		dir, name := logdir.Parent(path), filepath.Base(path)
+		// Archives and foreign directories stay separate paths, because reading their parent would skip them.
+		staysSeparate := func() bool { return packed.NamedArchive(name) || isForeign(path) }
+		// A log dir's own file is read anyway if it is named next to partitions.
+		isRedundant := byDir[dir].hasPartition && logdir.ParseName(name).Kind.About().InLogDir
+		switch {
+		case whole[dir] && !staysSeparate():
 			if !added[dir] {
 				added[dir] = true
 				folded = append(folded, dir)
 			}
-		// Keep every other path, except for a log dir's own file that is named next to partitions. The option
-		// SmallFiles keeps those too.
-		case s.options.SmallFiles || !byDir[dir].hasPartition || !logdir.ParseName(name).Kind.About().InLogDir:
+		case !isRedundant, s.options.SmallFiles: // SmallFiles is the option to keep such files as paths
 			folded = append(folded, path)
 		}
 	}

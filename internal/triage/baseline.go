@@ -31,10 +31,10 @@ import (
 // It keeps about 80 bytes per finding, whatever their texts.
 type Baseline struct {
 	known map[key]extent
-	// Old releases of kafsck wrote no format version, and reported some faults under other codes. former has
-	// such findings by directory. pending are the candidates in the output being read, which must wait for its
-	// last line, the summary, to show the version.
-	former  map[string][]line
+	// Old releases of kafsck reported some faults under other codes. former has such findings, by directory.
+	former map[string][]line
+	// pending are the findings of the output being read that belong in former or wrongEntries if an old release
+	// wrote it. Only its last line, the summary, shows that: an old release wrote no format version there.
 	pending []line
 	// wrongEntries has the old releases' findings about index entries, by file.
 	wrongEntries map[string][]line
@@ -55,7 +55,7 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 		return false
 	}
 	was, ok := b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, f.Offset)]
-	if !ok && f.Code == finding.RecordsUncertain { // earlier releases took some of these for proved
+	if !ok && f.Code == finding.RecordsUncertain { // earlier releases reported some of these as RecordsMissing
 		was, ok = b.known[keyOf(string(finding.RecordsMissing), f.File, f.Position, f.Slot, f.Offset)]
 	}
 	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has

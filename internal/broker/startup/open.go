@@ -7,13 +7,10 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
-// This file simulates the step of startup that opens each segment and checks its indexes. A segment
-// that fails the check is recovered immediately, even after a clean shutdown. Only l.dir, an
-// in-memory model of the directory, is changed. throw creates the exception that the broker would
-// throw, and l.at adds the file that causes it.
-//
-// l.options.Version is the simulated Kafka release, so Version.Before(2, 3) means "older than 2.3". The number
-// that l.at takes is the position in the file, or −1 for none.
+// This file simulates the step of startup that opens each segment and checks its indexes, for the Kafka release
+// l.options.Version. A segment that fails the check is recovered immediately, even after a clean shutdown. Only
+// l.dir, an in-memory model of the directory, is changed. throw creates the exception that the broker would throw,
+// and l.at adds the file and the position (or −1) that cause it.
 
 // loadSegments opens all segments (LogLoader.loadSegmentFiles).
 func (l *load) loadSegments() error {
@@ -142,7 +139,7 @@ func (l *load) txnVersionErrorBefore44(reader *indexfile.TxnReader, thrown error
 // already has more entries than fit into that size.
 func (l *load) growIndexes(s *segment) error {
 	for _, kind := range l.sizedIndexes() {
-		full, err := l.indexSize(kind)
+		limit, err := l.indexSize(kind)
 		if err != nil {
 			return err
 		}
@@ -151,8 +148,8 @@ func (l *load) growIndexes(s *segment) error {
 			return err
 		}
 		entry := int64(kind.EntrySize())
-		if used := f.size - f.size%entry; used > full {
-			return l.at(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, full), f.name, -1)
+		if used := f.size - f.size%entry; used > limit {
+			return l.at(throw(classIllegalArg, "newPosition > limit: (%d > %d)", used, limit), f.name, -1)
 		}
 	}
 	return nil

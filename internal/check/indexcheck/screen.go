@@ -11,15 +11,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A slot is the number of an entry in its index file, counted from 0. An entry "fits" if the batch headers of
-// the log confirm it; a Probe does that comparison. A sampler is given all entries of one index. It counts them
-// (slots), remembers the last one (last), and chooses the slots to compare with the log (sample).
-
-// Screen is a quick check of the indexes of a segment. It reads all their entries, compares
-// them with each other, and compares a sample with the log. The sample has the first and the last entry,
-// and one from each 4 KiB page of the file that may have been overwritten. An index
-// that fails needs the whole check: only that can tell a wrong entry from a damaged log.
-// An index that can't be read fails too.
+// Screen is a quick check of the indexes of a segment. It reads all their entries, compares them with each other, and
+// tests whether a sample "fits", which means that the batch headers of the log confirm it. The sample has the first
+// and the last entry, and one from each 4 KiB page of the file that may have been overwritten. An index that fails
+// needs the whole check: only that can tell a wrong entry from a damaged log. An index that can't be read fails too.
 type Screen struct {
 	Log     io.ReaderAt
 	LogSize int64
@@ -38,16 +33,18 @@ type Screen struct {
 	Times   *indexfile.TimeReader
 	Txns    *indexfile.TxnReader
 
-	// These get each entry as a point: its offset, and as value its position, timestamp or last stable offset.
+	// A sampler is given each entry of one index as a point: its offset, and as value its position, timestamp or last
+	// stable offset. It counts them (slots), remembers the latest (last), and chooses the slots, or entry numbers, to
+	// compare with the log (sample).
 	offsets, times, txns sampler
 
 	index        []indexed // all of the .index
 	markers      []int64   // the last offsets in the .txnindex
 	preallocated bool      // an active index ends in zeros, so the segment was not closed
 
-	// What the batches that were looked at show.
-	largest       int64 // timestamp
-	transactional bool
+	// These describe the batches that were looked at so far.
+	largest       int64 // their largest timestamp
+	transactional bool  // one is transactional, so lacksAbort may have to search the log
 }
 
 // indexed is an entry of an .index, as small as in the file.
@@ -82,9 +79,9 @@ func (s *Screen) Passes() bool {
 // active reports whether the indexes are in use, or will be rebuilt.
 func (s *Screen) active() bool { return s.Next < 0 && s.Growing }
 
-// readAll checks that an index has a whole number of entries, and passes them to accept. It returns false as
-// soon as accept does. An active index that ends in zeros is preallocated, and passes unread, because it may
-// have any entries left over from a truncation.
+// readAll checks that an index has a whole number of entries, and passes them to accept. It returns false as soon as
+// accept does. An active index that ends in zeros is preallocated, and passes unread, because it may have any entries
+// left over from a truncation. Kafka never preallocates a .txnindex.
 func readAll[E any](s *Screen, r *indexfile.Reader[E], p *sampler, accept func(E) bool) bool {
 	p.width = r.Kind().EntrySize()
 	if r.Remainder() != 0 {
@@ -110,7 +107,7 @@ func (s *Screen) readOffsets() bool {
 	p := &s.offsets
 	return s.Offsets == nil || readAll(s, &s.Offsets.Reader, p, func(e indexfile.OffsetEntry) bool {
 		if p.slots == 0 {
-			s.index = slices.Grow(s.index, min(s.Offsets.Slots(), MostEntries))
+			s.index = slices.Grow(s.index, min(s.Offsets.Slots(), MostEntries)) // a huge file mustn't reserve memory
 		}
 		at := point{e.Offset, int64(e.Position)}
 		offsetRises := p.slots == 0 || at.offset > p.last.offset
@@ -133,7 +130,8 @@ func (s *Screen) readTimes() bool {
 			inIndex++
 		}
 		if inIndex < len(s.index) && s.index[inIndex].relativeOffset == e.RelativeOffset {
-			// A page that shares unusually few offsets with the other index may come from another file.
+			// A broker adds entries to both indexes together, so they share many offsets. A page that shares
+			// unusually few may come from another file, and gets into the sample.
 			s.offsets.markShared(inIndex)
 			p.markShared(p.slots - 1)
 		}
@@ -184,7 +182,7 @@ func (s *Screen) timesFit() bool {
 // hasTimestamps reports whether a broker surely gave the log a time index entry when it
 // closed the segment. It asks the first batch, and the last one that the .index has.
 func (s *Screen) hasTimestamps() bool {
-	return s.hasTimestampAt(0) || s.hasTimestampAt(s.positionBefore(math.MaxInt64))
+	return s.hasTimestampAt(0) || s.hasTimestampAt(s.lastIndexedPosition())
 }
 
 func (s *Screen) hasTimestampAt(position int64) bool {
@@ -208,6 +206,8 @@ func (s *Screen) searchable(p *sampler) []int {
 	return p.sample()
 }
 
+// offsetFits reports whether an entry of the .index fits the log. It also notes the timestamps of the batches on the
+// way, for timesCut.
 func (s *Screen) offsetFits(e indexfile.OffsetEntry) bool {
 	probe := s.probe()
 	probe.Visit = func(b *recordbatch.Batch) {
@@ -225,7 +225,7 @@ func (s *Screen) timesCut() bool {
 		// Timestamps need not rise, so the largest may be anywhere after the last entry.
 		from := s.positionBefore(s.times.last.offset)
 		if s.LogSize-from > smallTail {
-			from = s.positionBefore(math.MaxInt64)
+			from = s.lastIndexedPosition()
 		}
 		for b, err := range recordbatch.Headers(s.Log, s.LogSize, from) {
 			if err != nil || b.Position-from > screenReach {
@@ -265,6 +265,9 @@ func (s *Screen) positionBefore(offset int64) int64 {
 	return int64(s.index[after-1].position)
 }
 
+// lastIndexedPosition returns the position in the last entry of the .index, or 0 if it has none.
+func (s *Screen) lastIndexedPosition() int64 { return s.positionBefore(math.MaxInt64) }
+
 // batchFits walks the log from a position to the first batch that doesn't end
 // before offset, and asks fits about it.
 func (s *Screen) batchFits(from, offset int64, fits func(*recordbatch.Batch) bool) bool {
@@ -273,6 +276,7 @@ func (s *Screen) batchFits(from, offset int64, fits func(*recordbatch.Batch) boo
 
 func (s *Screen) inSegment(offset int64) bool { return s.Next < 0 || offset < s.Next }
 
+// probe returns a Probe, which compares single entries with the batch headers of the log.
 func (s *Screen) probe() *Probe {
 	return &Probe{Log: s.Log, Size: s.LogSize, Reach: screenReach, Visit: s.noteTransactional}
 }

@@ -8,20 +8,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// A log that was cut between two batches looks intact, but its indexes may still have entries for
-// the lost batches. This file decides whether such entries prove a loss. A step is the difference
-// between two consecutive entries, in bytes, offsets or time.
-//
-// A slot is the space for one entry in an index file, and a reader's Remainder is the number of bytes after the
-// last whole slot. Kafka preallocates an index with zeros, and trims it to its entries when it closes the segment.
+// A log that was cut between two batches looks intact, but its indexes may still have entries for the lost batches.
+// This file decides whether such entries prove a loss.
 
-// An entry past the end of a log proves that the log was longer, but garbage
-// points there too. So such an entry counts only if a broker could have written
-// the whole index: all entries rise, and the last step is of a usual size.
+// An entry past the end of a log proves that the log was longer, but garbage points there too. So such an entry
+// counts only if a broker could have written the whole index: all entries rise, and the last step, which is the
+// difference between the last two entries, is of a usual size.
 const (
 	usualStepBytes   = 64 << 20
 	usualStepOffsets = 1 << 20
-	// latestTimestamp allows for producers that send microseconds.
+	// latestTimestamp is the limit for a step in time. It allows for producers that send microseconds.
 	latestTimestamp = 1 << 52
 	// A step is wide if it is above the usual size. An index with more than habitSteps wide steps evidently has
 	// them by habit, so its last step may be wide too, up to four times the widest earlier one.
@@ -72,12 +68,13 @@ func (s *offsetSeries) credible() bool {
 // that the log went on after position end and offset next−1. log may be nil if
 // end is 0.
 //
-// Only a trimmed file is proof. A preallocated file still has the entries that a
-// follower truncated (AbstractIndex.truncateToEntries).
+// Kafka preallocates an index with zeros, and trims it to its entries when it closes the segment. Only a trimmed file
+// is proof, because a preallocated one still has the entries that a follower truncated
+// (AbstractIndex.truncateToEntries).
 func OffsetPast(r *indexfile.OffsetReader, log io.ReaderAt, end, next int64) (offset int64, ok bool) {
 	last, err := r.Entry(r.Slots() - 1)
-	// The file must be trimmed (its last slot isn't zero), and its last entry must be past the end of the log in
-	// both position and offset.
+	// The file must be trimmed: it has no partial entry (Remainder), and its last entry isn't zero. That entry must
+	// be past the end of the log in both position and offset.
 	if err != nil || r.Remainder() != 0 || last.Position == 0 || int64(last.Position) < end || last.Offset < next {
 		return 0, false
 	}

@@ -16,17 +16,13 @@ import (
 // "unproven" replicas, each with the evidence that it is complete: another copy, a recent repair, or the
 // operator's --assume-complete.
 //
-// The --leaders file is the saved output of kafka-topics.sh --describe. Described means that this file is
-// current for a partition.
-//
-// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no
-// Dir: they are on another machine, or were given with --from (Backup). r.Seen is the result of checking a local
-// replica by itself. p.wasCompared means that the copies were compared without an error, and p.Verdict is the
-// result.
+// A Partition has all known copies (Replicas), and p.Local() those in the given log dirs. The others have no Dir:
+// they are on another machine, or were given with --from (Backup).
 
 // nextLeader is what decides whether a replica needs such evidence.
 type nextLeader struct {
-	// offline means that a current --leaders file has the partition without a leader.
+	// offline means that the partition has no leader according to a current --leaders file, which is the saved output
+	// of kafka-topics.sh --describe.
 	offline       bool
 	mayLead       bool // Kafka can elect this replica
 	cleanShutdown bool
@@ -55,6 +51,8 @@ func endEvidence(compared, repaired, assumed bool) facts.EndEvidence {
 // reportUnproven adds the replicas that need evidence to the report. A replica whose directory is missing
 // is reported separately, as a problem.
 func (c *Cluster) reportUnproven() {
+	// wasCompared means that the copies were compared without an error, and Described that the --leaders file is
+	// current for the partition.
 	leaderUnknown := func(p *Partition) bool { return p.wasCompared() && !p.Described }
 	c.Report.LeadersKnown = c.Leaders != nil && !slices.ContainsFunc(c.Partitions, leaderUnknown)
 	for _, p := range c.Partitions {
@@ -65,7 +63,7 @@ func (c *Cluster) reportUnproven() {
 			if gap := p.unverifiedGap(r); gap != nil || p.isUnprovenLeader(r) {
 				c.Report.Unproven = append(c.Report.Unproven, facts.UnprovenReplica{
 					Partition: p.Name.String(),
-					Replica:   r.Seen,
+					Replica:   r.Seen, // the result of checking it by itself
 					Others:    p.othersThan(r),
 					Evidence:  p.evidenceFor(r, gap),
 					Gap:       gap,

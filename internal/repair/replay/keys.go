@@ -11,22 +11,18 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file checks that every key of a compacted partition has its latest value in the repaired log
-// (the result), or stays deleted. The result is compared with the inputs: the replica before the
-// repair, the other replicas and any backups. Records from k.horizon on are exempt, because the
-// broker will fetch them. A key is suspect if the logs differ about its last record, or if that record is
-// a tombstone below the cleaner offset. k.lastGap is the last offset at which no log has a record, so an
-// expired tombstone can't have been later. Offsets are "given up" if the repair plan names them as lost, and a
-// damaged batch is "healed" if it can be corrected so that its checksum matches.
+// This file checks that every key of a compacted partition has its latest value in the repaired log (k.result), or
+// stays deleted. It compares the result with the inputs (k.inputs): the replica before the repair (k.before), the
+// other replicas and any backups. A Refusal rejects the result, and its Witness is the log that proves it wrong.
 //
-// The difficulty is that a log may lack a record for a good reason: a later tombstone deleted the key, and has
-// itself expired since. So if an undamaged input lacks a value, the key may have been deleted. k.result and
-// k.before are the replica after and before the repair. A Refusal rejects the result, and its Witness is the
-// copy that proves it wrong. Its kinds are KeyLost (a key lacks its latest value), KeyBack (a deleted key has a
-// value again) and TombstoneSkipped (the cleaner would drop a tombstone without applying it).
+// The difficulty is that a log may lack a value for a good reason: a later tombstone deleted the key, and has itself
+// expired since. Here B may have lost x=1, or A may have missed a tombstone for x at offset 11:
 //
-// The result may keep the flaws that Kafka itself has caused in the replica, or in the copy that the operator
-// prefers. k.mayInheritFrom is true for those two inputs.
+//	offset  10   11   12
+//	A       x=1  -    y=2
+//	B       -    -    y=2
+//
+// Such a tombstone needs an offset at which no log has a record, and k.lastGap is the highest of these (here 11).
 
 // room limits the memory for keys.
 type room struct {
@@ -48,7 +44,7 @@ var ErrTooManyKeys = errors.New("the keys to check don't fit into memory")
 type record struct {
 	offset     int64
 	key, value uint64 // hashes
-	// holders are the logs that have it, and don't abort it.
+	// holders are the logs that have it, and don't abort it. It is a bit set, so 0 means none.
 	holders                  set
 	tombstone, transactional bool
 }
@@ -74,9 +70,9 @@ type keys struct {
 	decoder recordbatch.Decoder
 }
 
-// checkKeys first finds the keys about whose last record the logs differ, and then follows only
-// those. If they are too many, it follows all keys using a scratch file. Either way it reads the
-// logs twice, and once more to name the key of a refusal.
+// checkKeys first finds the suspect keys, and then collects a keyHistory for ("follows") only those. If they are too
+// many, it follows all keys using a scratch file. Either way it reads the logs twice, and once more to name the key
+// of a refusal.
 func (t *checker) checkKeys(ctx context.Context) error {
 	k := &keys{checker: t, all: t.logs(), seed: maphash.MakeSeed()}
 	k.decoder.Within(ctx)
@@ -118,7 +114,7 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 		// Most tombstones in a compacted part delete nothing: the cleaner has removed their values.
 		deletesNothing := inResult && r.tombstone && !keysWithValue.mayHave(r.key)
 		switch {
-		case r.offset >= k.horizon: // the broker will fetch this record
+		case r.offset >= k.horizon: // the result may lack records from there on, because the broker fetches them
 		case k.isSuspect(r) && !deletesNothing:
 			suspects[r.key] = struct{}{}
 		default:
@@ -139,7 +135,8 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	return suspects, nil
 }
 
-// isSuspect reports whether a key needs a closer look if r is its last record.
+// isSuspect reports whether a key needs a closer look if r is its last record. It does if the result lacks r, if r is
+// a tombstone that the cleaner won't apply, or if r is a value that an undamaged input lacks.
 func (k *keys) isSuspect(r record) bool {
 	switch {
 	case !r.holders.has(k.result):
@@ -271,15 +268,17 @@ func (k *keys) note(h *keyHistory, r record) {
 
 func (h *keyHistory) resultHasValue() bool { return h.inResult.holders != 0 && !h.inResult.tombstone }
 
-// skippedBefore reports whether an input already has both records below its own cleaner offset, so
-// that the repair isn't the cause.
+// skippedBefore reports whether an input already has the value and the tombstone below its own cleaner offset. The
+// cleaner would skip the tombstone there too, so the repair isn't the cause.
 func (k *keys) skippedBefore(value, tombstone record) bool {
 	return slices.ContainsFunc(k.inputs, func(l *log) bool {
 		return value.holders.has(l) && tombstone.holders.has(l) && tombstone.offset < l.cleanerOffset()
 	})
 }
 
-// checkKey returns what is wrong with a key in the result, or nil.
+// checkKey returns what is wrong with a key in the result, or nil. KeyLost means that the key lacks its latest value,
+// KeyBack that a deleted key has a value again, and TombstoneSkipped that the cleaner would drop a tombstone without
+// applying it.
 func (k *keys) checkKey(h keyHistory) *Refusal {
 	switch latest := h.latest; {
 	case h.tombstoneSkipped:
@@ -288,13 +287,14 @@ func (k *keys) checkKey(h keyHistory) *Refusal {
 		return k.checkUntilFetched(h)
 	case latest.holders.has(k.result):
 		return k.checkKept(latest)
-	case k.givenUp(latest.offset, latest.offset):
+	case k.givenUp(latest.offset, latest.offset): // the repair plan names this offset as lost
 		return nil
 	case latest.tombstone:
-		// The result lacks the tombstone. That is fine if it has no value to delete, or if the replica or
-		// the preferred copy had the same flaw.
-		ownWithValue := func(l *log) bool { return k.mayInheritFrom(l) && h.inResult.holders.has(l) }
-		if !h.resultHasValue() || k.inputLacking(latest, ownWithValue) != nil {
+		// The result lacks the tombstone. That is fine if it has no value to delete. It may also inherit the flaw
+		// from the replica itself or from the copy that the operator prefers, if that has the value and, although
+		// undamaged, lacks the tombstone too.
+		passesFlawOn := func(l *log) bool { return k.mayInheritFrom(l) && h.inResult.holders.has(l) }
+		if !h.resultHasValue() || k.inputLacking(latest, passesFlawOn) != nil {
 			return nil
 		}
 		return &Refusal{Kind: KeyBack, Offset: h.inResult.offset, Witness: k.holder(latest).Path}
@@ -312,8 +312,10 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 	if !dropsValue || h.latest.tombstone || k.givenUp(h.beforeRepair.offset, h.beforeRepair.offset) {
 		return nil
 	}
-	notLonger := func(l *log) bool { return l.reach() <= k.horizon } // reach is the end of its valid history
-	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted.
+	// reach is the offset at which a log ends or diverges.
+	notLonger := func(l *log) bool { return l.reach() <= k.horizon }
+	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted. A
+	// longer input proves nothing, because the key's later record lets its cleaner remove the value.
 	if k.inputLacking(h.beforeRepair, notLonger) != nil {
 		return nil
 	}
@@ -335,6 +337,7 @@ func (k *keys) checkKept(r record) *Refusal {
 		return nil
 	}
 	rulesOutTombstone := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
+	// Healed are the offsets of damaged batches that can be corrected so that their checksums match.
 	had := r.holders.has(k.before) || touches(k.before.Healed, r.offset, r.offset)
 	stays := had && slices.ContainsFunc(k.inputs, rulesOutTombstone)
 	// A record that no input has, such as one from a healed batch, passes too.
@@ -353,8 +356,9 @@ func (k *keys) checkLacking(h keyHistory) *Refusal {
 	// excuses selects the inputs that make the loss acceptable if they lack the value too.
 	excuses := everyInput
 	if h.resultHasValue() {
-		// The result has an older value, so only an input with that same value excuses it. Any input may
-		// do so for a transaction, because a follower that has missed the abort marker treats it as committed.
+		// The result has an older value, so only an input with that same value excuses it. That must be the replica
+		// itself or the preferred copy. For a transaction it may be any input, because a follower that has missed the
+		// abort marker treats it as committed.
 		excuses = func(l *log) bool {
 			mayExcuse := k.mayInheritFrom(l) || h.latest.transactional
 			return mayExcuse && h.inResult.holders.has(l)

@@ -13,9 +13,8 @@ import (
 // damage, a gap, or no information. The search for losses needs that distinction, because compaction
 // can explain a gap, but not damage.
 //
-// An intact.Entry is a usable batch, with the offsets First to Last, from the file Log. Below, e is usually the
-// merged batch, and h the replica's head: its next batch, which the merge hasn't consumed yet. If replicas have
-// conflicting batches at the same offsets, the merge picks one, and the others are overruled.
+// An intact.Entry is a usable batch with the offsets First to Last. If replicas have conflicting batches at the same
+// offsets, the merge picks one, and the others are overruled.
 
 // stream is one replica in a merge.
 type stream struct {
@@ -24,7 +23,7 @@ type stream struct {
 	number  int   // its index in Partition.Replicas
 	start   int64 // the first offset that it should have
 
-	head      *intact.Entry // its next batch; nil at the end
+	head      *intact.Entry // its next batch, which the merge hasn't consumed yet; nil at the end
 	atBatch   presence      // what it has at the offsets of the last merged batch
 	overruled bool          // its last batch lost a conflict, so a gap after it proves nothing
 	misplaced bool          // that batch was dropped because its base offset is damaged
@@ -134,7 +133,7 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 		return damaged // e may have been in the damaged bytes before h
 	case h.StandsIn():
 		return absent // a repair has marked these offsets as lost
-	case e.First >= h.Log.Base:
+	case e.First >= h.Log.Base: // the segment that has h begins at or before e
 		return gapInsideFile
 	}
 	// The offsets of e are between two files of this replica.
