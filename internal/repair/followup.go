@@ -59,10 +59,10 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 func (plan *Plan) keepFollowUps(done []*Step) {
 	for _, p := range plan.partitions {
 		if !p.mayFollowUp(done) {
-			p.withdraw()
+			p.withdraw() // takes its steps out of the plan
 		}
 		for _, r := range p.replicas {
-			r.leavesELR = false
+			r.leavesELR = false // the step for that is removed below
 		}
 	}
 	plan.Steps = slices.DeleteFunc(plan.Steps, func(s *Step) bool { return s.partition == nil })
@@ -90,9 +90,9 @@ func (s *Step) repeats(earlier *Step) bool {
 func (a *Applied) add(after *Plan) {
 	a.Steps = append(a.Steps, after.Steps...)
 	a.Losses = withLosses(a.Losses, after.Losses)
-	// leftToStart means that the plan relied on the next startup to truncate a replica's damage, and refetched
-	// that the broker then fetches the rest. Neither applies once this round has rewritten the log, so the amount
-	// that the brokers must fetch is measured again.
+	// The first plan may have left a replica's damage for the next startup to truncate (leftToStart), after which the
+	// broker fetches the rest (refetched). Neither applies once this round has rewritten the log, so the amount that
+	// the brokers must fetch is measured again.
 	anyRewritten := false
 	for _, p := range a.partitions {
 		for _, r := range p.local() {

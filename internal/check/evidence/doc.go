@@ -22,8 +22,9 @@
 //	  - It is lost, with a proof. The snapshot at 8 says that a producer wrote offset 7, so
 //	    this replica had 6 and 7, and compaction never reached them. After a clean shutdown, the
 //	    high watermark proves 14 and 15.
-//	  - It is uncertain. No file names 10 or 11: a follower may have fetched this gap from a
-//	    leader that had cleaned more. The other replicas' checkpoints decide that.
+//	  - It is uncertain. No file names 10 or 11, so this replica may never have had them: if its
+//	    leader had already compacted them away, it fetched 9 and then 12. That is ruled out if
+//	    the cleaner offsets of all replicas are known, and none is past 10.
 //
 // Only a proven loss is an error. The package reads only the ends of logs, and the batch headers
 // next to a gap that nothing else explains.

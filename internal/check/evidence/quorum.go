@@ -12,19 +12,15 @@ import (
 )
 
 // This file checks that a KRaft node can rejoin its quorum, by comparing its configuration,
-// quorum-state and directory id with the recorded voters. f.report adds an error if its first argument
-// is true, and otherwise an unverified warning. A fit checks whether a log dir suits its node, a stateBuilder checks
-// one partition, and a Cluster is one node's replayed metadata log.
+// quorum-state and directory id with the recorded voters. A fit (f) checks whether a log dir
+// suits its node, and a Cluster is one node's replayed metadata log, with the quorum-state file next to it.
 //
 // A static quorum takes its voters from controller.quorum.voters, and a dynamic one records them in the metadata
-// log (Cluster.Voters). A Cluster also has the quorum-state file next to that log, and LastEpoch, the leader
-// epoch of its last record, which is positive once the node has been in a quorum with a leader. d.setup.Clusters
-// are the metadata logs of all given nodes, and d.Cluster is the one that is used for this log dir, which may be
-// another node's. d.Live means that the node is running.
+// log (Cluster.Voters).
 
 // ownCopy returns the metadata log in this log dir, nil if there is none in use.
 func (d *Dir) ownCopy() *Cluster {
-	for _, c := range d.setup.Clusters {
+	for _, c := range d.setup.Clusters { // the metadata logs of all nodes that the user gave
 		if c.Path == filepath.Join(d.Path, MetadataDir) && d.Broker.Mode == KRaft {
 			return c
 		}
@@ -47,7 +43,7 @@ func (f *fit) staticVoters() {
 	changed := slices.DeleteFunc(slices.Concat(before, now), func(id int32) bool { return slices.Contains(before, id) && slices.Contains(now, id) })
 	const differ = "controller.quorum.voters has the nodes %v, but quorum-state has %v"
 	settings := b.Config.Settings
-	hasRunInQuorum := own.LastEpoch > 0
+	hasRunInQuorum := own.LastEpoch > 0 // the leader epoch of the last record in its metadata log
 	configuredAsDynamic := settings["controller.quorum.voters"] == "" && settings["controller.quorum.bootstrap.servers"] != ""
 	switch {
 	case b.Role == RoleController && hasRunInQuorum && configuredAsDynamic:
@@ -66,6 +62,7 @@ func (f *fit) staticVoters() {
 // a voter, or −1. unseen means that the files of some voters weren't given.
 func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 	own := d.ownCopy()
+	// This only concerns a stopped controller that has been in a quorum (LastEpoch), and so must have had the file.
 	if own == nil || own.QuorumState != nil || own.LastEpoch <= 0 || d.Live || d.Broker.Role != RoleController {
 		return -1, false
 	}
@@ -78,7 +75,8 @@ func (d *Dir) forgottenLeadership() (witness int32, unseen bool) {
 		}
 		q := d.setup.Clusters[i].QuorumState
 		namesThisNode := q != nil && id != d.Node() && q.LeaderID == d.Node()
-		// The voter's memory only counts if the metadata log shows no later epoch.
+		// The voter's memory only counts if the metadata log shows no later epoch. d.Cluster is the log that is used
+		// for this log dir, and may be another node's.
 		if namesThisNode && q.LeaderEpoch >= d.Cluster.LastEpoch {
 			return id, false
 		}
@@ -96,7 +94,8 @@ func (f *fit) quorumState() {
 	}
 }
 
-// quorumState reports a lost quorum-state file if another voter is known to name this node as the leader.
+// quorumState reports a lost quorum-state file if another voter is known to name this node as the leader. A
+// stateBuilder checks one partition directory, a.p.
 func (a *stateBuilder) quorumState() {
 	// Only the metadata partition has this file. A Marker is a suffix such as -delete on its directory.
 	if !a.p.Dir.IsMetadata() || a.p.Dir.Marker != logdir.NoMarker || !a.p.Quorum().Absent() {
@@ -118,7 +117,7 @@ func (f *fit) voterID() {
 	voters := f.Cluster.Voters
 	i := slices.IndexFunc(voters, func(v cluster.Voter) bool { return v.ID == f.Node() })
 	if i >= 0 && voters[i].DirectoryID != statefile.ZeroUUID && voters[i].DirectoryID != *f.Meta.DirectoryID {
-		isError := len(voters) == 1 // the node is the only voter
+		isError := len(voters) == 1 // without its only voter the quorum can't work; otherwise this is a warning
 		f.report(isError, finding.QuorumMismatch, f.metaPath(), "the node doesn't vote",
 			"the quorum knows node %d by the directory.id %s, but %s has %s", f.Node(), voters[i].DirectoryID, f.Path, f.Meta.DirectoryID)
 	}

@@ -13,18 +13,15 @@ import (
 // batch has reached it (the old message formats allow a tie). Entries that point into a damaged
 // part of the log stay unchecked, so that the index isn't blamed for the log's damage.
 //
-// A slot is the number of an entry in the file. The embedded slots has the result for each entry (states), the
-// next entry in offset order that the log hasn't reached (nextSlot, consumed by x.next++), and, once End is
-// called, the facts about the whole log (logEnd). A result is right, unchecked, or one of the faults for which
-// the method why has a message.
-//
-// Two kinds of batch have a valid checksum, but can't be trusted: a Suspect one has offsets that contradict its
-// neighbours, and an Unreliable one has wrong content, so its header may be wrong too. AfterGap means that the
-// bytes before a batch couldn't be read or trusted. clamp limits a number to 32 bits.
+// For example, if the batches at offsets 0, 1 and 2 have the timestamps 50, 70 and 60, then (70, 1) is a right
+// entry, and (60, 2) and (70, 2) are wrong.
 
 // Times compares the entries of a .timeindex with the log. Call Batch or Damage for each part of
 // the log in order, and then End, which returns the findings.
 type Times struct {
+	// slots has the result for each entry in x.states, by its number in the file (its slot). A result is right,
+	// unchecked, or one of the faults for which the method why has a message. x.nextSlot returns the next entry in
+	// offset order that the log hasn't reached, and x.next++ moves past it.
 	slots
 	base    int64
 	entries []timeEntry
@@ -65,11 +62,11 @@ func NewTimes(r *indexfile.TimeReader) (*Times, error) {
 
 // Batch handles the next intact batch.
 func (x *Times) Batch(b *Batch) {
-	x.gap = x.gap || b.AfterGap
+	x.gap = x.gap || b.AfterGap // the bytes before b couldn't be read or trusted
 	if b.Position == 0 && b.MaxTimestamp == 0 && b.First == x.base {
 		x.acceptZeroEntry()
 	}
-	if b.Suspect {
+	if b.Suspect { // its offsets contradict its neighbours, so no entry can be compared with it
 		x.gap = true
 		return
 	}
@@ -84,7 +81,7 @@ func (x *Times) Batch(b *Batch) {
 		x.due = b.Position
 	}
 	x.last = b.Last
-	x.gap = b.Unreliable
+	x.gap = b.Unreliable // its content is wrong despite a valid checksum, so its header may be wrong too
 	x.v2 = b.Magic == 2
 	x.largest = max(x.largest, b.MaxTimestamp)
 	x.end = b.End
@@ -140,6 +137,7 @@ func (x *Times) End(end *End) []finding.Finding {
 		x.next++
 		e := &x.entries[slot]
 		switch {
+		// Only the first entry can rightly be all zeros, and here only if there is no log to disprove it.
 		case e.timestamp == 0 && e.offset == 0 && (slot > 0 || !withoutLog):
 			x.states[slot] = zero
 		case e.offset < 0:
@@ -186,10 +184,11 @@ func (x *Times) End(end *End) []finding.Finding {
 // adds entries to both indexes together, so none is expected if the .index has no entries for that
 // part of the log either.
 func (x *Times) overdue() bool {
-	// Unindexed is the log position from which on the .index has no entry, or 0 if that is unknown.
-	// logEnd.Interval is the largest distance between entries of the .index, in bytes. EntryRequired reports
-	// whether a part of the log is too long to have no entry, given that distance and the largest batch.
+	// Unindexed is one past the log position of the last .index entry, or 0 if that is unknown. So it is 1 for an
+	// .index without entries, which must count as having none after x.due even if x.due is 0.
 	neitherIndexed := x.logEnd.Unindexed > 0 && x.logEnd.Unindexed <= max(x.due, 1)
+	// EntryRequired reports whether so many bytes of log must have an entry, given the largest distance between
+	// entries of the .index (Interval) and the largest batch.
 	return x.due >= 0 && !neitherIndexed && EntryRequired(x.end-x.due, x.logEnd.Interval, x.largestBatch)
 }
 

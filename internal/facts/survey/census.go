@@ -24,18 +24,14 @@ import (
 // disk has no such list, even after partitions are restored to it, so the list must come from the cluster.
 //
 // A log dir's "census" names the source of that list. One source is the --leaders file, the saved output
-// of kafka-topics.sh --describe, which has one line per partition. LogDir.Evidence is what the log dir's own
-// files show. Its Node is the broker's id (−1 if unknown), Live means that the broker is running, and Broker.Has
-// looks for a partition in all available log dirs of that broker.
-//
-// Store.IsTarget means that the user gave the log dir itself, and not just a partition in it. MayLead means that a
-// replica can be elected before it has caught up. Report.LeaveOpen records that a precondition of a safe startup
-// is unverified, and Report.Withdraw removes unverified findings that another source has ruled out.
+// of kafka-topics.sh --describe, which has one line per partition. d.Evidence is what the files of a log dir d
+// show, such as its broker's id (Node) and whether that broker is running (Live).
 
 // isNewDisk reports whether the log dir of a known, stopped broker has no "history": no checkpoints that list its
 // partitions. Usually the broker has never run on it. LogDir.New is stricter, and also requires that no other file
 // shows an earlier run.
 func (c *Cluster) isNewDisk(d *facts.LogDir) bool {
+	// IsTarget means that the user gave the log dir itself, and not just a partition in it.
 	ofStoppedBroker := d.Evidence.Node() >= 0 && !d.Evidence.Live && c.Store.IsTarget(d.Evidence.Listing)
 	return ofStoppedBroker && !d.Evidence.HasHistory()
 }
@@ -59,7 +55,8 @@ func (c *Cluster) linesOf(node int32) iter.Seq2[logdir.PartitionDir, *described.
 }
 
 // addOfflinePartitions adds an empty replica to a new disk for each partition that its broker lacks, but
-// may lead: the partition is offline, or an election can choose the broker before it has caught up.
+// may lead: the partition is offline, or an election can choose the broker before it has caught up. The empty replica
+// stands for the one that the broker would create, so that the comparison of replicas shows what would be lost.
 func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	if !g.isNewDisk(d) || g.IsMetadataLogDir(d.Evidence.Listing) {
 		return
@@ -75,7 +72,7 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 			continue
 		}
 		p := g.addLocal(&facts.Replica{Path: filepath.Join(d.Path, dir.String()), Dir: d, Name: dir, State: new(evidence.PartitionState)})
-		p.ID = cmp.Or(p.ID, g.Leaders.Topics[dir.Topic].ID)
+		p.ID = cmp.Or(p.ID, g.Leaders.Topics[dir.Topic].ID) // the topic id, if no other copy has shown it
 	}
 }
 
@@ -127,10 +124,17 @@ type unusedDisk struct {
 	// onlyMetadata means that the log dir is only for the KRaft metadata log. usedSibling means that the
 	// broker has run on another of its log dirs.
 	onlyMetadata, usedSibling bool
-	// partitionsElsewhere means that the node has run on this log dir, and has its partitions on other disks.
+	// partitionsElsewhere means that the node has run on this log dir, and that the metadata assigns its partitions to
+	// log dirs that the user didn't give.
 	partitionsElsewhere bool
-	// The sources that are complete and current enough to show what the log dir lacks.
-	metadataSuffices, quorumSuffices, leadersSuffice bool
+	// metadataSuffices means that the KRaft metadata shows what the broker lacks, or that kafsck rebuild-metadata has
+	// written the topics with which the node begins.
+	metadataSuffices bool
+	// quorumSuffices means that the saved state of the quorum (--quorum) shows that the node can fetch the metadata log
+	// from the running controllers.
+	quorumSuffices bool
+	// leadersSuffice means that the --leaders file is complete and current.
+	leadersSuffice bool
 }
 
 // census returns the source that shows which partitions belong in the log dir.
@@ -153,10 +157,6 @@ func (u unusedDisk) census() facts.Census {
 func (c census) checkNewDisk(d *facts.LogDir) {
 	d.New = !d.Evidence.HasOwnPast() // neither a registration nor its metadata log shows an earlier run
 	againstLeaders := c.leadersOutput(d).shortcoming()
-	// OnUnseenDisks returns the partitions that the metadata assigns to log dirs of this broker that weren't
-	// given. BootstrapsTopics means that kafsck rebuild-metadata has written the topics with which the node
-	// begins. MayRefetch means that the saved state of the quorum (--quorum) lets the node start without its
-	// metadata log, and AgainstRefetch says why it doesn't.
 	d.Census = unusedDisk{
 		onlyMetadata:        c.IsMetadataLogDir(d.Evidence.Listing) || d.Evidence.OnlyController(),
 		usedSibling:         slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.Evidence.HasHistory() }),
@@ -171,6 +171,7 @@ func (c census) checkNewDisk(d *facts.LogDir) {
 	case d.Census != facts.Uncounted, c.lacksKnownDisk(d), c.isAtWrongLevel(d):
 		// Either the partitions are known, or a more specific problem has already been reported.
 	case d.Evidence.OnlyController():
+		// AgainstRefetch says why the --quorum file doesn't suffice, if there is a more specific reason.
 		const unknown = "nothing here shows that a majority of the controllers is running without it"
 		c.reportNewDisk(d, "the node starts with an empty metadata log", cmp.Or(c.AgainstRefetch(d), unknown))
 	default:
@@ -201,11 +202,13 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
 	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
 		r := p.On(d.Evidence.Node())
-		// r stands for the missing replica. It must be in a given log dir, and the copies of the partition must
-		// have been compared (Verdict).
+		// r is the empty replica that stands for the missing one. Nothing is known unless it is in a given log dir
+		// (Dir), and was compared with the other copies (Verdict).
 		if r == nil || r.Dir == nil || p.Verdict == nil {
 			return false
 		}
+		// The comparison suffices if no other replica is unknown. An empty replica that can't be elected before it has
+		// caught up (MayLead) does no harm in any case.
 		othersKnown := p.AllSeen() || p.Described // all replicas were given, or --leaders is current
 		alreadyReported := r.Seen.Problem() != nil
 		return othersKnown || !r.MayLead() || alreadyReported
@@ -305,6 +308,7 @@ func (c *Cluster) isAtWrongLevel(d *facts.LogDir) bool {
 // from the ISRs, so a majority without it has committed more metadata than this broker ever had.
 func (c *Cluster) acceptReplacement(d *facts.LogDir) {
 	c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(p *facts.Problem) bool { return c.isDiskProblem(d, p) })
+	// Withdraw removes findings that were reported as unverified.
 	c.Report.Withdraw(func(f finding.Finding) bool { return saysEmpty(d, f) || d.New && lacksMetadataLog(d, f) })
 }
 
@@ -314,13 +318,14 @@ func saysEmpty(d *facts.LogDir, f finding.Finding) bool {
 	return f.Code == finding.LogDirMissing && f.File == d.Path
 }
 
-// reportNewDisk reports a new disk whose partitions are unknown. The first startup of a broker looks the same.
+// reportNewDisk reports a new disk whose partitions are unknown. It is only a warning, because the first startup of a
+// broker looks the same. effect says what startup does if the disk replaces another, and unknown why kafsck can't tell.
 func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
 	case !d.New || d.HasRecords():
 		state = "there are no checkpoint files in " + d.Path + ", so its disk may have been replaced"
-	case d.Evidence.Meta == nil:
+	case d.Evidence.Meta == nil: // there is no meta.properties
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():
 		state = "no controller has run on " + d.Path
@@ -336,7 +341,8 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	c.Report.NewDisk = true
 }
 
-// checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs.
+// checkBrokerPartitions looks for partitions of a broker that are in none of its available log dirs. If there are
+// any, it leaves a precondition of a safe startup open (unverified): that the broker has all its partitions.
 func (c census) checkBrokerPartitions(d *facts.LogDir) {
 	node := d.Evidence.Node()
 	for name, line := range c.linesOf(node) {

@@ -8,11 +8,7 @@ import (
 )
 
 // The --leaders file is the saved output of kafka-topics.sh --describe. This file uses its topic ids to recognise
-// replicas of deleted topics, which need no repair. A partition is Described if the file lists it and was saved
-// after its brokers stopped, and Outdated if the file was saved before. c.Leaders is the parsed file, which has
-// one line for each partition. p.ID is the topic id that the copies on disk have. p.InDirs are the partition's
-// replicas in the log dirs given to kafsck; one is Absent if its directory is gone, and its Seen field is the
-// replica as c.Report knows it.
+// replicas of deleted topics, which need no repair. c.Leaders is the parsed file, with one line for each partition.
 
 // markSuperseded finds the partitions whose topic was deleted and created again while their
 // brokers were down. Nobody misses their records.
@@ -21,6 +17,8 @@ import (
 // new id, and a file from an earlier outage may have the id of an even older topic. So the --leaders file
 // must be current, and must have the right id for some other partition of these brokers.
 func (c *Cluster) markSuperseded() {
+	// A partition is Described if the file lists it and was saved after its brokers stopped, and Outdated if the file
+	// was saved before. p.ID is the topic id that the copies on disk have.
 	knowsID := func(p *Partition) bool {
 		return p.Described && p.ID != statefile.ZeroUUID && c.Leaders.Topics[p.Name.Topic].ID == p.ID
 	}
@@ -34,7 +32,7 @@ func (c *Cluster) markSuperseded() {
 			continue
 		}
 		for _, r := range p.InDirs {
-			// The missing directory of a deleted topic is no problem.
+			// The missing (Absent) directory of a deleted topic is no problem. r.Seen is the replica in the report.
 			if r.Absent() {
 				c.Report.Problems = slices.DeleteFunc(c.Report.Problems, func(problem *facts.Problem) bool { return problem.Replica == r.Seen })
 			}
@@ -42,8 +40,9 @@ func (c *Cluster) markSuperseded() {
 	}
 }
 
-// hasSuccessor reports whether the --leaders file has the topic with another id, and none of the given brokers can
-// be elected for that new topic. It is false if one of those brokers has run since a line of the topic was saved.
+// hasSuccessor reports whether the --leaders file has the topic with another id, and none of the brokers whose log
+// dirs were given (p.InDirs) can be elected for that new topic. It is false if one of those brokers has run since a line
+// of the topic was saved.
 func (p *Partition) hasSuccessor() bool {
 	topic := p.cluster.Leaders.Topics[p.Name.Topic]
 	// Whole means that the file has all lines of the topic.
@@ -51,10 +50,11 @@ func (p *Partition) hasSuccessor() bool {
 		return false
 	}
 	for _, line := range topic.Partitions {
-		// electionIn is the controller's state of the partition. The argument true assumes that the broker still
-		// knows its broker epoch, so that it keeps its place among the eligible leader replicas (ELR).
+		// electionIn is the controller's state of the partition. A broker that still knows its broker epoch keeps its
+		// place among the eligible leader replicas (ELR), so that is the cautious assumption.
+		const knowsBrokerEpoch = true
 		mayLead := func(r *Replica) bool {
-			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, true)
+			return slices.Contains(line.Replicas, r.Node) && p.cluster.electionIn(line, r.Dir).MayLead(r.Node, knowsBrokerEpoch)
 		}
 		if p.isOutdatedLine(line) || slices.ContainsFunc(p.InDirs, mayLead) {
 			return false

@@ -22,10 +22,7 @@ import (
 // one goal per path, and compares each goal with what is on disk.
 //
 // A Change either moves a path away, or gives it new content: the bytes in data, or a copy of the file or
-// directory from. A location is the index of a log dir with a path inside it. A tree describes a file, or a
-// directory with its content, as a list of nodes with their names, owners and modes. A step has the trees at its
-// location Before and After the rename, and an empty tree means that nothing is there. A staged file is one that
-// this run has built in the journal's directory.
+// directory at the path c.from.
 
 // goal is the state that one path should have after all changes.
 type goal struct {
@@ -52,7 +49,7 @@ func (g *goal) makeDir() {
 	}
 }
 
-// locate returns the location of a path.
+// locate returns the location of a path: the index of its log dir, and the path inside that log dir.
 func (j *Journal) locate(name string) (location, error) {
 	abs, err := filepath.Abs(name)
 	if err != nil {
@@ -161,6 +158,9 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	if place.IsMountPoint(full) {
 		return nil, fmt.Errorf("%s: %w: it is a mount point, and can't be moved; unmount it first", full, place.ErrRefused)
 	}
+	// Before and After are the trees at this location before and after the rename. A tree lists a file, or a directory
+	// and all that is in it, as nodes with names, owners and modes. The first node is the root, named ".". An empty tree
+	// means that nothing is there.
 	s := step{location: at, sources: make(map[string]place.Source)}
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err
@@ -247,7 +247,8 @@ func (j *Journal) addFile(s *step, n place.Node, c *Change) error {
 }
 
 // mayLink reports whether a file may be hard-linked into place instead of copied. Two replicas must
-// never share a file, so that is only allowed for a staged file without other links, and only once.
+// never share a file, so that is only allowed for a staged file, which this run has built in the journal's
+// directory. It must have no other links, and is linked only once.
 func (j *Journal) mayLink(path string) bool {
 	name, staged := place.Below(j.staged(), path)
 	info, err := os.Lstat(path)
