@@ -12,11 +12,10 @@ import (
 
 // This file reads the .log of a segment. Workers (probers) decode chunks of batches in parallel. Their
 // results (probes) then go in file order to the segmentCheck, which compares the batches with each
-// other and with the indexes. p.trust.lose(damaged) records that batches were missed, so that later checks don't raise
-// false alarms. The tap is an optional callback with which another command reuses the batches.
+// other and with the indexes.
 //
 // A partitionCheck checks one partition directory. p.p is the listing of its files, in which an Entry is one
-// file. p.c has what the whole run shares, such as the options, and p.env.live means that a broker is running.
+// file, and p.c has what the whole run shares, such as the options.
 
 // openEntry opens a listed file. If that fails, it reports the failure and
 // returns nil.
@@ -29,7 +28,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 		p.cantOpen(e.Path, err)
 		return nil
 	}
-	if p.env.live {
+	if p.env.live { // a broker is running
 		// Include what the broker has appended since the file was first opened, because the indexes may already
 		// refer to it.
 		size = f.Grow()
@@ -50,7 +49,7 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
 	if f == nil {
-		p.trust.lose(damaged)
+		p.trust.lose(damaged) // tells later checks that batches were missed, so that they raise no false alarms
 		return s
 	}
 	defer f.close()
@@ -89,7 +88,8 @@ func (r *probed) release() {
 	probedPool.Put(r)
 }
 
-// scan reads the log and passes its batches, in order, to s.
+// scan reads the log and passes its batches, in order, to s. Each checked chunk, or a read error, then goes to the
+// tap: an optional callback with which another command reuses the batches instead of reading them again.
 func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
 	scanner := recordbatch.NewScanner(f, f.size, recordbatch.Options{File: s.file, Base: s.base, FramingOnly: p.c.options.Depth == Headers})
 	workers := p.cores()

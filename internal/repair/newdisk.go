@@ -14,16 +14,11 @@ import (
 // and no file shows which partitions belong in it.
 //
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
-// d.recommend puts a step first among them and makes it d.next, and d.brief is the advice in a few words. A
-// step's More are alternatives that are printed below it. plan.Status returns the step that runs kafsck status
-// again with more flags.
-//
-// dir.Evidence is what the log dir's files show. Node is its node id, or −1, and Broker.Configured means that
-// the given server.properties names this log dir. plan.cluster.Lists(node) reports whether the --leaders file
-// assigns any partition to a node.
+// d.next is the choice that kafsck status prints, and d.recommend adds a first choice and makes it d.next.
+// plan.Status returns the step that runs status again with more flags. dir.Evidence is what the log dir's files show.
 
 // askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
-// saved output of kafka-topics.sh --describe. d.next is the choice that status prints.
+// saved output of kafka-topics.sh --describe.
 func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 	switch {
 	case dir.Evidence.Node() < 0:
@@ -32,7 +27,7 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 		plan.askNewController(d, dir)
 	case plan.mayBeOnlyController(dir):
 		d.Choices = nil
-		if plan.options.Leaders != nil {
+		if plan.options.Leaders != nil { // that file assigns the node no partition
 			d.Choices = []advice.Step{startUnlisted}
 		}
 		d.recommend(advice.Unclassified, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
@@ -52,7 +47,7 @@ var startUnlisted = advice.Step{
 // ZooKeeper, only the configuration has the broker's id then.
 func (plan *Plan) askWhoseDisk(d *Decision, dir *facts.LogDir) {
 	step := plan.statusWithConfig("if the disk is new, give the broker's configuration, which has its id")
-	if dir.Evidence.Broker.Configured {
+	if dir.Evidence.Broker.Configured { // the given server.properties names this log dir, but has no id either
 		step = plan.Status().WithInstruction("if the disk replaces another one, set broker.id in the configuration to the id that the broker had, and check again")
 		step.More = []advice.Step{advice.Do("without broker.id, it starts as a new broker that has no partitions")}
 	}
@@ -86,10 +81,10 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 // broker should have, so the main choice is to check again with --leaders.
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
-	d.brief = "find out which partitions depend on this broker"
+	d.brief = "find out which partitions depend on this broker" // the advice in a few words
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
-		// The user has already given --leaders, so asking for it again would change nothing.
+		// The --leaders file assigns no partition to the broker, and asking for it again would change nothing.
 		d.Choices = nil
 		d.recommend(advice.Unclassified, startUnlisted)
 		return

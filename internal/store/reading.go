@@ -1,20 +1,21 @@
 package store
 
-// Reading says whether a run has read a file completely, and if not, why.
+// Reading says whether a run has read a file completely, and if not, why. A check that finds no damage only means
+// something for the files that it has read. So a run notes a Reading for each file, and the output counts the files
+// that were left out, in phrases such as "3 indexes without a .log".
 type Reading uint8
 
-// The readings. Their rows in the table below describe them. LogAbsent and IndexAlone both mean an index without
-// its .log. It is IndexAlone if a broker may have deleted the log, or if the command only lists a named index.
+// The readings. Their rows in readingRows describe them.
 const (
 	Whole Reading = iota
 	NotNeeded
 	NotRead
 	Unreadable
-	LogAbsent
+	LogAbsent // an index without its .log
 	NoLog
 	LogUnreadable
 	OffsetIndexAbsent
-	IndexAlone
+	IndexAlone // like LogAbsent, but a broker may have deleted the log, or the command only lists a named index
 	IndexAbsent
 	OnlyIfNamed
 	NotNamed
@@ -25,12 +26,8 @@ const (
 	BaseInferred
 	NotChosen
 	PartitionNotChosen
-	readings
+	readings // the number of readings
 )
-
-// A check that finds no damage only means something for the files that it has read. So a run notes a Reading
-// for each file, and the output counts the files that were left out, in phrases such as "3 indexes without a
-// .log". The Weight of a Reading decides whether that is harmless, must be mentioned, or fails the run.
 
 // Weight says how much a Reading limits the result of a run. Higher values are worse.
 type Weight uint8
@@ -51,8 +48,8 @@ type readingRow struct {
 	name   string // in JSON
 	inPart bool   // a part of the file was checked
 	weight Weight
-	noun   string // what is counted
-	why    string // follows the count
+	// The output has the count, the noun and then why: "3" + "indexes" + "without a .log".
+	noun, why string
 }
 
 var readingRows = [readings]readingRow{

@@ -15,13 +15,10 @@ import (
 // findings, so that an upgrade doesn't make known faults look new.
 //
 // The output is one JSON object for each finding (a line), followed by a summary. Only the summary has the version
-// of the format, and the older releases wrote none. A slot is the number of an entry in an index file. One finding
-// can cover several wrong entries: Count of them, from Slot to LastSlot.
-//
-// portable normalises the slashes of a path, and value turns null into −1.
+// of the format, and the older releases wrote none.
 
 // formerCodes maps a current code to the codes with which earlier releases reported the same fault. same reports
-// whether today's finding f and the old line was describe the same place.
+// whether today's finding f and the old line was describe the same place. value turns a null of the old line into −1.
 var formerCodes = []struct {
 	today  finding.Code
 	former []finding.Code
@@ -51,6 +48,7 @@ var brokenBatch = []finding.Code{
 	finding.LogTornTail, finding.LogZeroTail, finding.LogGarbage, finding.BatchBadSize, finding.BatchCRCMismatch,
 }
 
+// sameFile compares the paths regardless of which kind of slash they have.
 func sameFile(f *finding.Finding, was *line) bool { return portable(f.File) == portable(was.File) }
 
 // stem returns a file's name up to the first dot, which for a segment's file is its base offset.
@@ -59,14 +57,16 @@ func stem(file string) string {
 	return name
 }
 
-// selects reports whether --only or --ignore name a code, or the one that it was split from.
+// selects reports whether the codes from --only or --ignore include c. FileLeftover also selects PartitionDelete,
+// which was split from it.
 func selects(codes []finding.Code, c finding.Code) bool {
 	return slices.Contains(codes, c) || c == finding.PartitionDelete && slices.Contains(codes, finding.FileLeftover)
 }
 
 // noteFormer keeps a line that formerCodes or hadEntries may need, until the summary shows which release wrote it.
 func (b *Baseline) noteFormer(l *line) {
-	if l.Slot != nil || hasRule(finding.Code(l.Code)) {
+	isAboutIndexEntries := l.Slot != nil // a slot is the number of an entry in an index file
+	if isAboutIndexEntries || hasRule(finding.Code(l.Code)) {
 		b.pending = append(b.pending, *l)
 	}
 }
@@ -80,7 +80,8 @@ func hasRule(code finding.Code) bool {
 	return false
 }
 
-// endOutput ends the output of one run. Version 0 is a release that wrote none.
+// endOutput handles the summary of one run. It keeps the pending lines only if an older release wrote them, which
+// version 0 shows.
 func (b *Baseline) endOutput(version int) error {
 	if version > sanity.FormatVersion {
 		return fmt.Errorf("the baseline has version %d, and this kafsck reads up to version %d: use a newer kafsck", version, sanity.FormatVersion)
@@ -117,9 +118,11 @@ func (b *Baseline) hadUnderAnotherCode(f *finding.Finding) (had bool) {
 	return had
 }
 
-// hadEntries reports whether a release without a version found the same index entries
-// wrong. It may have sorted them under other codes: for 12 entries of garbage, it has
-// 11 positions and 1 offset out of range where today has 7 and 5.
+// hadEntries reports whether an older release found the same index entries wrong, under any codes. For example, of
+// 12 entries of garbage it reports 11 for their position and 1 for its offset, while today's has 7 and 5.
+//
+// A finding covers Count wrong entries from Slot to LastSlot. The old findings about the file must include the first
+// and the last slot of f, and together have at least as many entries.
 func (b *Baseline) hadEntries(f *finding.Finding) bool {
 	var count int64
 	var hadFirst, hadLast bool

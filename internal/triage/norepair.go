@@ -15,14 +15,12 @@ import (
 // checked, warnings, and errors in copied partitions, which are in no broker's log dir. The store gives access
 // to the files, and its SettingFlags make a suggested command see the same settings as this run.
 //
-// A step has an instruction, commands, and a reason (Why). A partition HasName if its directory is named like
-// orders-0. partitionsOf(findings, f) returns the directories that have findings in the same kind of file as f: in
-// logs, or in other files. IsTail means an incomplete batch or zeros at the end of a log.
+// A step has an instruction, commands, and a reason (Why).
 
 // forUnchecked returns the step for a finding which says that something could not be checked.
 func forUnchecked(s *store.Store, f *finding.Finding) advice.Step {
 	switch {
-	case f.Detail.NotKafka && len(s.Named()) > 1:
+	case f.Detail.NotKafka && len(s.Named()) > 1: // one of several given paths isn't Kafka's
 		return advice.Do("correct the path " + f.File + ", or leave it out")
 	case f.Detail.NotKafka:
 		return advice.Do("correct the path: it must be a log dir, a partition directory, or one of Kafka's files in them")
@@ -51,6 +49,8 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		return advice.Do("before you start the broker, see whether that is safe (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
 	}
+	// A tail is an incomplete batch or zeros at the end of a log. RecordsAtRisk means that a broker would delete or
+	// never serve intact records.
 	mattersAtStartup := f.Code.IsTail() || f.Detail.RecordsAtRisk
 	switch {
 	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
@@ -59,7 +59,8 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		}
 	case mattersAtStartup && isUsedByBroker(d):
 		return status(logDirsWith(s, d)...)
-	case f.Code.IsTail() && p != nil && p.HasName:
+	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
+		// partitionsOf returns the directories with findings in the same kind of file as f: in logs, or in other files.
 		return status(partitionsOf(warnings, f)...)
 	case f.Code == finding.PartitionDelete:
 		step := advice.Salvage([]string{f.File}).WithInstruction("if you still need its records, copy them before the broker starts")
@@ -102,7 +103,8 @@ func addMissingLogs() advice.Step {
 // partition or nil.
 func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	step := remedyForCopy(s, p, errs, f)
-	// The step covers the partitions and the logs, but not the files of a log dir itself.
+	// The step covers the partitions and the logs. If there is another kind of error outside any partition, such as in
+	// a log dir's checkpoint, say that it remains. AreaOther leaves out, among others, errors in logs and indexes.
 	elsewhere := slices.IndexFunc(errs, func(o *finding.Finding) bool {
 		other, _ := placeOf(s, o.File)
 		return other == nil && o.Code != f.Code && o.Code.Area() == finding.AreaOther
@@ -155,6 +157,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 }
 
 // hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
+// LostBatches counts the intact batches after the damage, which a broker's recovery would cut off.
 func hasNoIntactBatch(f *finding.Finding) bool {
 	return f.Position == 0 && f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
 }
@@ -208,7 +211,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		case needsLog && p != nil && p.Unread() != nil:
 			return makeReadable()
 		case isUsedByBroker(d): // a log may be missing there because the broker has deleted it
-		case needsLog, t.Reading == store.IndexAlone:
+		case needsLog, t.Reading == store.IndexAlone: // IndexAlone is an index without its log that fails no run
 			return addMissingLogs()
 		}
 	}

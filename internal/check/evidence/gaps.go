@@ -16,8 +16,7 @@ import (
 // if a loss is possible, and evidence alone if a loss is proved.
 //
 // A stateBuilder collects what the files of the partition a.p show, and a.dir is its log dir. A piece of evidence
-// is a finding.Claim: a file, what it says, and the highest offset that existed according to it. a.dir.Live means
-// that a broker is running, and a.swaps are the .swap files with which the cleaner replaces segments.
+// is a finding.Claim: a file, what it says, and the highest offset that existed according to it.
 
 // gap is a range of offsets between the last batch of a segment and the next segment.
 type gap struct {
@@ -63,7 +62,7 @@ func (a *stateBuilder) weigh(g gap, c Compaction) (first int64, evidence []findi
 func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// The caller has collected Unended while it read the log. Each is a producer snapshot after a gap, according
 	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
-	// is running, or while .swap files are waiting to replace segments.
+	// is running (Live), or while the cleaner's .swap files are waiting to replace segments.
 	for _, claim := range a.known.Unended {
 		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
 			return claim, true
@@ -82,6 +81,7 @@ func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat
 	if a.cleanersTraces(g, 0).compacted {
 		return evidence, compactedEarlier
 	}
+	// A replica that once had a batch in the gap didn't fetch the gap, so other replicas' cleaners don't matter.
 	if held, ok := a.producerEvidence(g); ok {
 		return append(evidence, held), ""
 	}
@@ -103,7 +103,8 @@ func (a *stateBuilder) weighCompacted(g gap, cleanedTo int64) (evidence []findin
 	switch {
 	case wasHeld: // this replica once had a batch in the gap
 		return []finding.Claim{unreached, held}, ""
-	// A follower copies the gaps of its leader, so the remaining cases ask whether another replica made this one.
+	// The remaining cases ask whether another replica's cleaner made the gap. For example, the leader has compacted
+	// offsets 100-199 away, and this replica then fetches from 100: it gets the gap, although its cleaner never ran.
 	case a.cleanedElsewhere(g):
 		return nil, ""
 	case a.allCleanersSeen(): // no replica has compacted these offsets
@@ -160,7 +161,7 @@ func (t *traces) read(log io.ReaderAt, size, base, from int64) {
 			if expected >= 0 && b.BaseOffset() > max(expected, from) {
 				t.gapped = true
 			}
-			t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta)
+			t.compacted = int64(b.Count) <= int64(b.LastOffsetDelta) // a full batch has LastOffsetDelta+1 records
 			if t.compacted {
 				return
 			}

@@ -13,18 +13,15 @@ import (
 // proves that. After a crash, the checkpoint may predate a truncation, or refer to a "namesake": a deleted topic
 // of the same name.
 //
-// The receiver a collects what the files show about one partition. a.p is the listing of its directory, and
-// a.dir its log dir, which is Live if a broker is running and Clean if it has a clean-shutdown marker.
-// a.newest() is the last segment with a .log, and a.Ends says where the last complete batch of each .log ends.
-// a.Epochs are the entries of leader-epoch-checkpoint, and a.Topic is the topic in the cluster's metadata, or
-// nil. A finding.Claim is one file's statement that offsets existed.
+// The receiver a collects what the files show about one partition. a.p is the listing of its directory, a.dir its
+// log dir, and a.newest() its last segment with a .log. A finding.Claim is one file's statement that offsets existed.
 
 // checkpointLine is a partition's entry in a checkpoint of its log dir.
 type checkpointLine struct {
 	file   string
 	says   string // a format string that takes the offset
 	offset int64
-	listed bool
+	listed bool // the checkpoint has an entry for the partition
 }
 
 func (a *stateBuilder) line(kind logdir.Kind, says string) checkpointLine {
@@ -67,10 +64,13 @@ func (a *stateBuilder) checkpointed(end int64) (evidence []finding.Claim, caveat
 	}
 	evidence = evidencePast(end, flushed, committed)
 	switch {
-	case evidence == nil, a.dir.Clean, a.endsInDamage(): // no loss, or a certain one
+	case evidence == nil:
+		return nil, ""
+	case a.dir.Clean, a.endsInDamage(): // the lines are current after a clean shutdown, and damage confirms them
 		return evidence, ""
 	case a.mayHaveHadNamesake(flushed):
 		return evidence, namesakesLine
+	// For example, the log ends at 80 and the high watermark is 80, so only the recovery point of 100 is past the end.
 	case committed.listed && !committed.past(end):
 		return evidence, "the follower may have truncated them since then, and no high watermark shows that they were committed"
 	case a.mayHaveFollowedUncleanLeader(flushed, end):
@@ -85,7 +85,7 @@ func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end 
 	if a.p.Dir.IsMetadata() || a.newest() == nil || flushed.past(end) {
 		return false
 	}
-	// A truncation leaves a file that ends with a batch.
+	// A truncation leaves a file that ends with a batch. a.Ends says where the last complete batch of each .log ends.
 	newest := a.newest()
 	if a.Ends[newest.BaseOffset].Position != newest.Log.Size {
 		return false
@@ -93,7 +93,8 @@ func (a *stateBuilder) mayHaveFollowedUncleanLeader(flushed checkpointLine, end 
 	return !a.followsNobody() && a.dir.setup.Settings(a.p).UncleanElections
 }
 
-// followsNobody reports whether the replica is the only one, or has led in the newest epoch.
+// followsNobody reports whether the replica is the only one, or has led in the newest epoch of its
+// leader-epoch-checkpoint (a.Epochs). It returns false if the cluster's metadata (a.Topic) lacks the partition.
 func (a *stateBuilder) followsNobody() bool {
 	if a.Topic == nil || a.Topic.Partitions[a.p.Dir.Partition] == nil {
 		return false

@@ -7,26 +7,18 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file checks that each entry of an .index points at the batch with its offset.
+// This file checks that each entry of an .index points at the batch with its offset. A slot is the number of an
+// entry in the file, and x.states has the result for each slot. For example, if the batch with the offsets 10-14 is
+// at position 500, and the batch 15-19 follows it:
 //
-// A slot is the number of an entry in the file. The embedded slots has the result for each slot in x.states.
-// x.nextSlot returns the next slot in the order of positions, and x.next++ consumes it. The results are:
-//   - right: the entry has the first or the last offset of the batch at its position.
-//   - rightLater: it has the last offset of a later batch. That is valid too, because Kafka 2.0 to 4.0.0 index
-//     an append of several batches with its first position and its last offset.
-//   - unchecked: the log itself is in doubt there, so the index isn't blamed.
+//	offset  position  state
+//	10, 14  500       right
+//	19      500       rightLater: valid too, because Kafka 2.0 to 4.0.0 index an append of several batches this way
+//	9, 12   500       mismatch
+//	14      510       insideBatch
 //
-// The other results are faults:
-//   - zero: all bytes of the entry are zero, although entries follow it.
-//   - offsetRange: its offset is outside the segment. outsideLog: its position is. pastLog: both are past the end.
-//   - insideBatch: no batch begins at its position.
-//   - mismatch: a batch begins there, but the offset doesn't fit it.
-//   - notRising: it isn't above the previous entry.
-//
-// A Batch has the byte range from Position to End, and the offsets from First to Last. A Suspect batch has
-// offsets that contradict its neighbours, an Unreliable one has wrong content, and AfterGap means that the bytes
-// before it can't be trusted. b.mayBeIndexedAs reports whether an offset would make an entry for b right, and
-// b.endsAppend whether it would make an entry for an earlier batch rightLater. clamp limits a number to 32 bits.
+// An entry is unchecked if the log itself is in doubt there, so that the index can't be blamed. The method why, at
+// the end of the file, describes the other faults.
 
 // leastDistance is the smallest distance between entries that EntryRequired assumes. It doesn't use the
 // topic's index.interval.bytes, which may have changed since the entries were written.
@@ -96,11 +88,12 @@ func (e *offsetEntry) intrinsicFault() state {
 	return unchecked
 }
 
-// Batch handles the next intact batch.
+// Batch handles the next intact batch, which has the bytes from Position to End and the offsets from First to Last.
 func (x *Offsets) Batch(b *Batch) {
 	if len(x.waiting) > 0 {
 		x.resolve(b)
 	}
+	// nextSlot returns the next slot in the order of positions, and x.next++ consumes it.
 	for slot, ok := x.nextSlot(); ok && int64(x.entries[slot].position) <= b.Position; slot, ok = x.nextSlot() {
 		x.next++
 		x.states[slot] = x.checkEntry(&x.entries[slot], int32(slot), b)
@@ -142,7 +135,11 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	case int64(e.position) < b.Position:
 		return insideBatch
 	}
+	// The entry points at b. mayBeIndexedAs accepts b's first and last offset, and any between if b is compacted or
+	// an undecoded v0 or v1 wrapper.
 	switch {
+	// A Suspect batch has offsets that contradict its neighbours. An Unreliable one has wrong content, so its header
+	// may be wrong too.
 	case b.Suspect, b.Unreliable && !b.mayBeIndexedAs(offset):
 		return unchecked
 	case offset < b.First:
@@ -161,7 +158,8 @@ func (x *Offsets) checkEntry(e *offsetEntry, slot int32, b *Batch) state {
 	return mismatch // resolve changes this if a later batch has the offset
 }
 
-// resolve checks the entries that wait for b.
+// resolve checks the entries that wait for b. An entry whose offset can be the last one of an append that ends with
+// b is rightLater. Nothing can be said if b is in doubt, or the bytes before it are (AfterGap).
 func (x *Offsets) resolve(b *Batch) {
 	if b.Suspect || b.Unreliable || b.AfterGap {
 		x.giveUp()
@@ -228,7 +226,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	// The function says whether entry b can't follow entry a. One of two such entries becomes notRising.
 	x.compareNeighbours(end.Size < 0, func(a, b int) bool {
 		ea, eb := &x.entries[a], &x.entries[b]
-		// a's offset says that its append went on into b's batch, where b says that another append began.
+		// For example, a has offset 19, so its append includes the batch 15-19, but b says that one began there.
 		appendsOverlap := x.states[a] == rightLater && eb.atBatch() && ea.offset > eb.before
 		return eb.offset <= ea.offset || eb.position <= ea.position || appendsOverlap
 	})
@@ -249,14 +247,14 @@ func (x *Offsets) pastBatches(e *offsetEntry, end *End) state {
 	switch fault := e.intrinsicFault(); {
 	case fault != unchecked:
 		return fault
-	case end.Damaged && position >= x.end, position < x.damageEnd:
+	case end.Damaged && position >= x.end, position < x.damageEnd: // it points into damage
 		return unchecked
 	case position < end.Size:
 		return insideBatch
 	case x.base+int64(e.offset) <= end.LastOffset && x.Batches > 0:
-		return outsideLog
+		return outsideLog // the log has the offset, so only the position is past its end
 	}
-	return pastLog
+	return pastLog // both the offset and the position are past the end
 }
 
 // spacing returns the position of the last right entry, and the largest
@@ -459,6 +457,7 @@ func (x *Offsets) why(slot int) string {
 	case mismatch:
 		return fmt.Sprintf("no broker would index offset %d here: the batch at position %d holds offsets %d to %d", offset, e.position, x.base+int64(e.first), x.base+int64(e.last))
 	}
+	// The remaining fault is notRising: the entry isn't above the previous one.
 	if before := x.slots.lastValidBefore(slot); before >= 0 {
 		b := &x.entries[before]
 		return fmt.Sprintf("offset %d at position %d follows offset %d at position %d", offset, e.position, x.base+int64(b.offset), b.position)

@@ -28,7 +28,7 @@ type Probe struct {
 // the batch at its position (mayBeIndexedAs). It may also have the last offset of a later batch (endsAppend),
 // because Kafka 2.0 to 4.0.0 index an append of several batches with its first position and its last offset.
 func (p *Probe) OffsetFits(e indexfile.OffsetEntry) bool {
-	position := int64(e.Position)
+	position := int64(e.Position) // no release writes an entry for the first batch, at position 0
 	return position > 0 && p.batchFits(position, e.Offset, func(header *recordbatch.Batch, _ int64) bool {
 		b := p.batchOf(header)
 		if header.Position == position {
@@ -57,10 +57,10 @@ func (p *Probe) batchOf(header *recordbatch.Batch) Batch {
 	switch {
 	case !header.IsLegacy():
 		b.AllowsAnyOffset = header.Count <= header.LastOffsetDelta
-	case header.Codec() == recordbatch.CodecNone:
+	case header.Codec() == recordbatch.CodecNone: // a single message with one offset
 	case p.WrapperFirst != nil:
 		b.First, b.AllowsAnyOffset = p.WrapperFirst(header), true
-	default:
+	default: // the header of a compressed message has only its last offset
 		b.First, b.AllowsAnyOffset = math.MinInt64, true
 	}
 	return b

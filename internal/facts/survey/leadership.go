@@ -17,13 +17,7 @@ import (
 // committed record.
 //
 // A copy (Replica) is a replica in one of the given log dirs (Local; it has a Dir), a Backup that only supplies
-// batches, or a replica on another machine. The last kind is known from its broker's digest, a file that
-// summarises the segments. Future means a -future directory, the unfinished target of a move between log dirs.
-// Dir.Evidence is what the files of a log dir show, and Live means that its broker is running. p.unclean combines
-// what all sources say about unclean.leader.election.enable.
-//
-// Each node has its own copy of the metadata log. hasMetadataOf only asks whether that copy, or a digest's summary
-// of it, was given. knowsMetadataOf is stricter: it needs the copy itself, which must have lost nothing.
+// batches, or a replica on another machine, which is known from a digest: a file that summarises its segments.
 
 // Leadership is what is known about who has a partition, and who may lead it.
 type Leadership struct {
@@ -49,7 +43,8 @@ type Leadership struct {
 	// lastLeader is the partition's most recent leader in that copy, or −1 if unknown. ledEpoch is the leader epoch
 	// in which it led.
 	lastLeader, ledEpoch int32
-	unclean              uncleanSources
+	// unclean combines what all sources say about unclean.leader.election.enable.
+	unclean uncleanSources
 	// newest is the partition's leader and ISR according to the newest source, which may still be stale. It is nil
 	// if they are unknown.
 	newest *election.State
@@ -80,9 +75,11 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 	}
 }
 
-// ledLast reports whether a replica's broker was the last leader. That needs the broker's own metadata:
-// with older metadata, the broker might since have followed another leader, and truncated its log.
+// ledLast reports whether a replica's broker was the last leader. That needs the broker's own, undamaged copy of
+// the metadata log (knowsMetadataOf): after the end of an older copy, the broker might have followed another
+// leader, and truncated its log.
 func (p *Partition) ledLast(r *Replica) bool {
+	// A -future directory is only the unfinished target of a move between log dirs.
 	isOwnLog := !r.Backup && !r.Future() && r.Node == p.lastLeader
 	ledByOther := p.RunningLeader >= 0
 	return isOwnLog && !ledByOther && p.cluster.knowsMetadataOf(p, r.Node) && p.metadataIsCurrent()
@@ -93,8 +90,8 @@ func (p *Partition) ledLast(r *Replica) bool {
 func (p *Partition) learnLeader() {
 	for _, r := range p.InDirs {
 		p.unclean.add(r.Config.UncleanElection)
-		// A running broker that is in sync counts as the leader, unless the check of its own files (Seen) has
-		// found a problem with this replica.
+		// A running (Live) broker that is in sync counts as the leader, unless the check of its own files (Seen)
+		// has found a problem with this replica.
 		if r.Dir.Evidence.Live && slices.Contains(p.Eligible, r.Node) && r.Seen.Problem() == nil {
 			p.RunningLeader = r.Node
 		}
@@ -122,14 +119,14 @@ func (p *Partition) assignRoles() {
 	current := p.Described || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
-		// knowsEpoch means that the broker's clean-shutdown marker may have its last broker epoch. Without that,
-		// the controller removes the broker from the ELR when it registers again. If all brokers died at once,
-		// however, the controller hasn't fenced them and may elect one regardless, so an offline partition assumes
-		// true.
-		knowsEpoch := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
+		// A broker that registers without its last broker epoch counts as crashed, and the controller removes it from
+		// the ELR. It reads that epoch from its clean-shutdown marker. The marker is ignored for an offline partition:
+		// if all brokers died at once, the controller hasn't fenced them, and may elect one regardless. It can't be
+		// checked on another machine either.
+		mayStayInELR := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),
-			mayLead:        p.sinceStopOf(r).MayLead(r.Node, knowsEpoch),
+			mayLead:        p.sinceStopOf(r).MayLead(r.Node, mayStayInELR),
 			offline:        offline,
 			eligible:       slices.Contains(p.Eligible, r.Node),
 			current:        current,
@@ -160,6 +157,7 @@ func (c candidacy) role() verdict.Role {
 	switch {
 	case c.neverElected, !c.mayLead:
 		return verdict.Follower
+	// With a running leader or stale metadata, the partition may have gone on without this replica.
 	case c.offline && c.eligible && c.current && !c.uncleanElected:
 		return verdict.InSync
 	}
@@ -170,7 +168,7 @@ func (c candidacy) role() verdict.Role {
 type logEnd struct {
 	end, highWatermark int64
 	endLost            bool // the log may have gone on past its last intact batch
-	// latestEpoch is the newest one in the replica, and leaderEpoch that of the controller's state.
+	// latestEpoch is the newest leader epoch in the replica's log, and leaderEpoch the one in the metadata.
 	latestEpoch, leaderEpoch int32
 	eligibleReplicas         int
 	// furthest is the highest log end that any replica is known to have had, including records that it has lost.
@@ -254,7 +252,8 @@ func (p *Partition) metadataIsCurrent() bool {
 	return ofOnlyVoter || p.cluster.hasMetadataOf(furthest.Node)
 }
 
-// hasMetadataOf reports whether a node's own copy of the metadata log is available.
+// hasMetadataOf reports whether a node's own copy of the metadata log, or a digest's summary of it, was given.
+// Unlike knowsMetadataOf, it doesn't require that the copy has lost nothing.
 func (c *Cluster) hasMetadataOf(node int32) bool {
 	if b := c.Digest(node); b != nil {
 		return b.Metadata != nil
@@ -271,8 +270,8 @@ func (p *Partition) assignVoterRoles() {
 		votes := mayBeController || slices.Contains(voters, r.Node)
 		r.Role = verdict.Follower
 		r.WatermarkLost = true // no file has the high watermark of the metadata log
-		// SpoilsMetadata matches errors in the log itself, as opposed to its indexes. In both cases Raft may elect
-		// this voter with whatever it has left, so it is treated like an in-sync replica.
+		// Raft may elect a voter with whatever it has left if it is the only one, or if its log itself is damaged
+		// (SpoilsMetadata; wrong indexes don't count). Such a voter is treated like an in-sync replica.
 		unprotected := len(voters) == 1 || r.Found(SpoilsMetadata)
 		if votes && unprotected {
 			r.Role = verdict.InSync

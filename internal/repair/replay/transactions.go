@@ -10,23 +10,10 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file checks that every transaction has the same outcome in the repaired log (the result) as
-// in the inputs: the replica before the repair, the other replicas and any backups. The logs are
-// read side by side, and a row has each log's batch at one offset.
-//
-// x.before is the replica before the repair. From the offset x.horizon on, the result may lack batches, because
-// the broker will fetch them. x.Compacted means that any of the logs may be compacted. x.Decided has the
-// outcomes that the plan gives to transactions whose markers may be lost, by first offset. x.givenUp reports
-// whether the plan declares any offset in a range as lost.
-//
-// A log's limit is where it diverges from the partition's leader epochs, and its reach is its end, or that limit
-// if it is lower. Its unverified offsets are those at which damage may hide a batch, and isIntactAt reports
-// whether it covers a range without such damage. aborts and abortsOf have its .txnindex entries, by the offset
-// of the marker and by producer.
-//
-// A Refusal rejects the repair, and its Witness is the log or decision against it. Its Kind is Ending if a
-// transaction gets another outcome, Hanging if one stays open, and AbortUnindexed if no .txnindex lists an
-// abort.
+// This file checks that every transaction has the same outcome in the repaired log (x.result) as in the inputs:
+// the replica before the repair (x.before), the other replicas and any backups. The logs are read side by side,
+// and a row has each log's batch that ends at one offset, s.last. A Refusal is the error that rejects the repair,
+// and its Witness is the log or decision that contradicts the result.
 
 // An Outcome is Committed, Aborted or Open. These two names for Open say why there is no commit or abort.
 const (
@@ -100,7 +87,8 @@ func (x *transactions) marker(b *batch) Outcome {
 	return Aborted
 }
 
-// add processes the next row. Markers are only checked at the offsets that the result must have.
+// add processes the next row. Markers are only checked at the offsets that the result must have. From x.horizon
+// on it may lack batches, because the broker will fetch them from the leader.
 func (x *transactions) add(s *row) error {
 	if s.last >= x.LogStart && s.last < x.horizon {
 		if err := x.checkMarker(s); err != nil {
@@ -118,8 +106,8 @@ func (x *transactions) add(s *row) error {
 // updateLedger adds a transactional batch or a marker to the ledger of its log.
 func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 	t, open := l.ledger.open[b.ProducerID]
-	// Damage in an input may hide a marker. The result is taken as it is, because consumers will
-	// read it that way.
+	// Damage in an input (at its unverified offsets) may hide a marker between the transaction's last batch and b.
+	// The result is taken as it is, because consumers will read it that way.
 	if open && l != x.result && touches(l.unverified, t.last, b.first) {
 		l.ledger.close(b.ProducerID, markerMayBeLost)
 		open = false
@@ -153,7 +141,7 @@ func (l *ledger) close(producer int64, outcome Outcome) {
 }
 
 // checkMarker checks that, where any log has a marker, the result ends its open transaction with
-// the same outcome.
+// the same outcome. Otherwise it returns a Refusal of the kind Ending.
 func (x *transactions) checkMarker(s *row) error {
 	mine := x.marker(s.batch(x.result))
 	for _, input := range x.inputs {
@@ -187,6 +175,7 @@ func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
 	if !open {
 		return nil
 	}
+	// Decided has the outcomes that the plan gives to transactions whose markers may be lost.
 	if decided, ok := x.Decided[t.first]; ok && decided != Open && decided != mine {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: "the decision"}
 	}
@@ -196,7 +185,7 @@ func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
 	if mine == Aborted {
 		return x.checkIndexed(s, producer, t)
 	}
-	// The marker commits, so the .txnindex must not list it as an abort.
+	// The marker commits, so the .txnindex must not list it. aborts has its entries by the offset of their marker.
 	if e, indexed := x.result.aborts[s.last]; indexed && e.ProducerID == producer {
 		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: x.before.Path}
 	}
@@ -232,7 +221,8 @@ func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error
 }
 
 // checkCommit refuses a commit marker if a .txnindex shows that the records were aborted by an
-// earlier marker that is lost.
+// earlier marker that is lost. For example, the records at 10 were aborted at 12, but the plan gives up offset 12
+// as lost. The producer's next marker, a commit at 20, would then make them visible.
 func (x *transactions) checkCommit(s *row, producer int64, t transaction) error {
 	if !x.givenUp(t.first, s.last) {
 		return nil
@@ -247,9 +237,10 @@ func (x *transactions) checkCommit(s *row, producer int64, t transaction) error 
 // aborted by a marker at or before last, or nil.
 func (x *transactions) indexedAbort(producer, first, last int64) *log {
 	for _, input := range x.inputs {
-		all := input.abortsOf[producer]
+		all := input.abortsOf[producer] // an entry's LastOffset is the offset of the abort marker
 		next := sort.Search(len(all), func(i int) bool { return all[i].LastOffset > first })
 		for _, e := range all[next:] {
+			// From its limit on, the input has diverged from the partition's leader epochs, and proves nothing.
 			if e.LastOffset > min(last, input.limit-1) {
 				break
 			}
@@ -280,6 +271,8 @@ func (x *transactions) finish() error {
 // or may have. It returns nil if t may stay open.
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
+	// A log's reach is its end, or the offset at which it diverges. If that is past the horizon, the broker has
+	// batches left to fetch.
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })
 	laterOffsetsGivenUp := x.givenUp(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {
@@ -292,7 +285,8 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 		return x.before
 	}
 	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
-	// highest of those.
+	// highest of those. For example, if t has the offsets 10-12 and the last gap is at 40, only damage between
+	// 10 and 40 could hide the marker.
 	lastPossibleMarker := max(t.last, min(x.result.reach()-1, x.lastGap))
 	// The transaction is really open if an input has it open too, and has no damage that could hide the marker.
 	hangsToo := func(l *log) bool {

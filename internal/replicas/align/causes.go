@@ -6,28 +6,20 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file decides whether records that are missing from a replica of a compacted topic were lost.
-// It looks at each seam: a place without visible damage where one replica lacks records that another
-// replica, the holder, still has. Compaction never removes the latest value of a key, so if such a
-// value is missing, that suggests a loss. The exception is a key that was deleted by a tombstone
-// which the holder never fetched, and which has since expired in the other replicas.
+// This file decides whether records that are missing from a replica of a compacted topic were lost. It looks at
+// each seam: a place without visible damage where one replica lacks records that another replica, the holder,
+// still has. Compaction never removes the latest value of a key, so a missing one suggests a loss. The exception
+// is a key that was deleted by a tombstone which the holder never fetched, and which has since expired elsewhere:
 //
-// A seam (at) has one of three kinds: a batch with fewer records (hasBatch), a gap inside a file, or a gap between
-// two files. at.id.replica is the replica that lacks the records, and at.First the seam's first offset. Replicas
-// are identified by their index. at.byHolder has a needCount for each holder, which counts the missing values and
-// tombstones that compaction should have kept.
+//	offset   012345
+//	replica  .b.d.f    the seam is at offset 0
+//	holder   ab.d.f    still has the key a
 //
-// An offset is "vacant" if no replica has a record there; it may have held a tombstone that has expired. A vacant
-// offset is also "unseen" by a replica that is damaged there, or whose log doesn't cover it. total counts both for
-// the whole partition, and at.before up to the seam, so their difference is the count from the seam on.
-//
-// The survey has what reading all replicas has found: the seams, the end offset of each replica (ends) and of all
-// together (end), and the replicas with damaged bytes (withDamage). A replica's reach is the offset below which
-// its own cleaner may have removed records. cleaners.fetchedCleanedAfter reports whether a replica has batches
-// from an offset on that its leader had already compacted when it fetched them.
+// Offsets 2 and 4 are "vacant": no replica has a record there. Either may have held a tombstone for a, so the
+// loss isn't proved. It would be if more keys were missing than there are vacant offsets after them.
 
-// seamCause says why a replica lacks the records of a seam. Higher values are stronger evidence of
-// a loss.
+// seamCause says why a replica lacks the records of a seam. The constants go from the weakest evidence of a loss
+// to the strongest.
 type seamCause uint8
 
 const (
@@ -51,10 +43,11 @@ const (
 
 func (v seamCause) meansDeleted() bool { return v == deleted || v == likelyDeleted }
 
-// seamCauses has the cause of each seam. A seam that isn't in bySeam has the cause cleaned.
+// seamCauses has the cause of each seam. A seam that isn't in bySeam has the cause cleaned. Replicas and
+// holders are identified by their index in the partition.
 type seamCauses struct {
-	*survey
-	bySeam map[seamID]seamCause
+	*survey // what reading all replicas has found
+	bySeam  map[seamID]seamCause
 	// seamsInsideFiles counts, for each holder, the seams inside other replicas' files at which the
 	// holder has values that may have been deleted.
 	seamsInsideFiles map[int]int
@@ -68,6 +61,8 @@ type seamCauses struct {
 // classifySeams determines the cause of each seam in a survey. It reads no log.
 func classifySeams(s *survey) *seamCauses {
 	v := &seamCauses{survey: s, bySeam: map[seamID]seamCause{}, seamsInsideFiles: map[int]int{}, removedEarlySeams: map[int]int{}}
+	// at.id.replica is the replica that lacks the records. at.byHolder counts, for each holder, its values and
+	// tombstones in the seam that compaction should have kept.
 	for _, at := range s.seams {
 		if slices.ContainsFunc(at.byHolder, func(c needCount) bool { return c.removedEarly > 0 }) {
 			v.removedEarlySeams[at.id.replica]++
@@ -99,21 +94,24 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	if tombstonesProveLoss {
 		missing += count.tombstones
 	}
-	reach := v.partition.Replicas[replica].Compaction.Reach()
-	// Each later offset that the holder can't show may have had a record that replaced one missing key.
-	// That includes the offsets that the cleaner has reached past the end of all given logs. For example, 3
-	// missing keys are explained if the holder can't show 3 or more later offsets.
-	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, reach-v.end)
+	// The replica's own cleaner may have removed records below this offset.
+	cleanedTo := v.partition.Replicas[replica].Compaction.Reach()
+	// A missing record is no loss if a later one has replaced it. unseen counts the later offsets at which such a
+	// record can't be ruled out: the vacant ones at which the holder is damaged or has no log (v.total counts them
+	// for the partition, at.before up to the seam), and those that the cleaner has reached past the end of all given
+	// logs. For example, 3 missing keys are explained by 3 or more such offsets.
+	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, cleanedTo-v.end)
 	mayBeReplaced := missing <= unseen
 	// Those offsets are enough to explain the missing values, but not the missing tombstones as well.
 	onlyTombstonesUnexplained := mayBeReplaced && missing+count.tombstones > unseen
+	holderLags := v.ends[holder] < cleanedTo
 	switch {
 	case onlyTombstonesUnexplained && !tombstonesProveLoss:
 		return mayHaveExpired
 	case missing == 0:
 		return cleaned
-	case mayBeReplaced && v.ends[holder] < reach:
-		return cleaned // the holder lags, so it hasn't fetched the replacements yet
+	case mayBeReplaced && holderLags:
+		return cleaned // the holder hasn't fetched the replacements yet
 	case mayBeReplaced && v.withDamage.has(holder) && v.pastOwnCleaner(at):
 		// The holder's damage might hide replacements, but nothing shows that the gap was ever compacted. If it
 		// didn't count as a loss, a repair would copy the gap and drop the holder's intact values.
@@ -132,7 +130,8 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 // reached 500. An interrupted cleaner can cause that too, because it hasn't updated its checkpoint, but then in many
 // places and inside batches. So the result is 0 unless the seam is a gap, and the replica's only seam of this sort.
 func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
-	isOnlyGap := at.id.kind != hasBatch && v.removedEarlySeams[at.id.replica] == 1
+	isGap := at.id.kind != hasBatch // as opposed to a batch that the replica has, but with fewer records
+	isOnlyGap := isGap && v.removedEarlySeams[at.id.replica] == 1
 	// No batch may show compaction beyond the cleaner checkpoints, and no truncation or repair may have lowered
 	// this replica's checkpoint.
 	checkpointsReliable := v.cleaners.withinCheckpoints() && !v.partition.Replicas[at.id.replica].cleanerOffsetLowered()
@@ -148,12 +147,13 @@ func (v *seamCauses) removedEarly(at *seam, count *needCount) int64 {
 // pastOwnCleaner reports whether a seam is between two files without signs of compaction, and above
 // the replica's own cleaner offset.
 func (v *seamCauses) pastOwnCleaner(at *seam) bool {
-	reach := v.partition.Replicas[at.id.replica].Compaction.Reach()
-	return at.id.kind == gapBetweenFiles && at.First >= reach && v.cleanerKnown(at)
+	cleanedTo := v.partition.Replicas[at.id.replica].Compaction.Reach()
+	return at.id.kind == gapBetweenFiles && at.First >= cleanedTo && v.cleanerKnown(at)
 }
 
 // cleanerKnown reports whether a seam can only have been compacted by the replica's own cleaner,
-// and that cleaner's checkpoint is up to date.
+// and that cleaner's checkpoint is up to date. The leader's cleaner may have made the seam if the replica has later
+// batches that were already compacted when it fetched them (fetchedCleanedAfter).
 func (v *seamCauses) cleanerKnown(at *seam) bool {
 	r := &v.partition.Replicas[at.id.replica]
 	return r.Compaction.Checkpointed && !MayBeCleaning(r.Dir) && !v.cleaners.fetchedCleanedAfter(at.id.replica, at.First)
@@ -161,10 +161,12 @@ func (v *seamCauses) cleanerKnown(at *seam) bool {
 
 // catchesUp reports whether a replica is still fetching the compacted part of a leader that wasn't
 // given. The records that replace its missing ones may then be past the end of all given logs.
+//
+// For example, the replica's active segment begins at 500, and has a compacted batch at 620. A cleaner never touches
+// the active segment, so that batch was fetched from a leader with a segment after 620. If no given replica has
+// such a segment, none of them can be that leader.
 func (v *seamCauses) catchesUp(replica int) bool {
-	// These are the replica's signs of compaction above every cleaner checkpoint, and signs.last is the offset of
-	// the last one. A cleaner never touches the active segment, so signs there were fetched from a leader. If no
-	// given replica has a later segment, none of them can be that leader.
+	// These are the replica's signs of compaction above every cleaner checkpoint. signs.last is 620 in the example.
 	signs := v.cleaners.beyondCheckpoints[replica]
 	r := &v.partition.Replicas[replica]
 	activeSegmentCompacted := signs.proveCompaction() && signs.last >= r.newestBase()
@@ -173,8 +175,8 @@ func (v *seamCauses) catchesUp(replica int) bool {
 }
 
 // tombstonesFit reports whether expired tombstones can explain this number of missing keys. Each
-// tombstone needs an offset after the seam's start that no replica has. For a transaction one is
-// enough: it may have been an abort marker.
+// tombstone needs a vacant offset after the seam's start. For the records of a transaction one is enough: it may
+// have been an abort marker, and compaction removes aborted records.
 func (v *seamCauses) tombstonesFit(at *seam, count *needCount, missing int64) bool {
 	vacant := v.total.vacant - at.before.vacant
 	if count.transactional {
