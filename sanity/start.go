@@ -11,21 +11,19 @@ import (
 )
 
 // This file asks package startup, a model of how a broker loads a log, whether a partition will load. The
-// model's prediction is called the plan.
-//
-// p is the check of one partition, p.p the listing of its directory, and p.c the checker of the whole run.
-// p.c.surveying means that status, recovery or repair runs the check, and uses the plan too. p.c.survey then has
-// their options: Quick reads little more than startup does, Plans asks for a plan for every partition, and
-// Unclean and NoRecoveryPoint ignore the clean-shutdown marker and the recovery point. p.assumeCrash ignores
-// both for this partition. A finding's Broker field says what Kafka does about the fault.
+// model's prediction is called the plan. p is the check of one partition, p.p the listing of its directory, and p.c
+// the checker of the whole run.
 
 // predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) predictStartup() {
-	// A failed load is only a finding if the files are on a real disk, no broker is running, and this isn't a
-	// -delete or -stray directory (SetAside). The check must also have read the logs, or be a quick survey.
-	reportsFailure := p.c.onDisk && !p.env.live && !p.env.marker.SetAside() && (p.hasReadLogs || p.c.survey.Quick)
-	if !reportsFailure && !p.c.surveying {
+	// onDisk is false if the caller supplies the files, so that their neighbours can't be found. SetAside means a
+	// -delete or -stray directory.
+	ofStoppedBroker := p.c.onDisk && !p.env.live && !p.env.marker.SetAside()
+	// A survey is a check for status, recovery or repair, with the options p.c.survey. A Quick one reads little
+	// more than startup does, and reports a failed load even if it hasn't read the logs.
+	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.c.survey.Quick)
+	if !reportsFailure && !p.c.surveying { // a survey uses the plan even if a failed load isn't a finding
 		return
 	}
 	o := p.c.store.StartupOptions(p.p)
@@ -34,7 +32,8 @@ func (p *partitionCheck) predictStartup() {
 	if p.assumeCrash || p.c.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
-	// Avoid reading the logs a second time, unless the survey wants a plan for every partition.
+	// After a crash, the model reads the logs a second time to recover them. Skip it if the check already shows that
+	// the partition loads, unless the survey wants a plan for every partition (Plans).
 	if !o.Clean && !p.c.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
@@ -45,22 +44,26 @@ func (p *partitionCheck) predictStartup() {
 	}
 }
 
-// unclean reports whether the clean-shutdown marker is to be ignored.
+// unclean reports whether the clean-shutdown marker is to be ignored. The survey can ask for that for all partitions
+// (Unclean), or for those that the user named without their log dir (assumeCrash).
 func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.c.survey.Unclean }
 
 // recoversUnchanged reports whether the check has seen every batch, and nothing at which
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
-	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
-	// The partition has no leftover or unknown files and no v0 or v1 messages. Nothing suggests that a broker's
-	// replay of the producers would differ from the check's, and there weren't too many producers to follow
-	// (crowded).
-	plain := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy && !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
+	allSegmentsChosen := len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
+	// endOffset is −1 if the check hasn't found the log end. The depth Headers verifies no checksums.
+	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && allSegmentsChosen
+	// The partition has no leftover or unknown files, and no v0 or v1 messages.
+	plainFiles := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy
+	// Nothing suggests that a broker's replay of the producers would differ from the check's, and there weren't too
+	// many producers for the check to follow (crowded).
+	plainProducers := !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
 	// Two more cases are left to the model. Releases before 3.8 have further ways to fail, such as a first unstable
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
 	lacksMetadataID := p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID
-	if !sawEveryBatch || !plain || p.report.hasProblems() || oldRelease || lacksMetadataID {
+	if !sawEveryBatch || !plainFiles || !plainProducers || p.report.hasProblems() || oldRelease || lacksMetadataID {
 		return false
 	}
 	// Recovery also fails if a log needs more entries than an index can hold. The .timeindex has the larger
@@ -72,13 +75,18 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 
 // planShowsProblems reports whether the model has found more than an incomplete last batch.
 func (p *partitionCheck) planShowsProblems() bool {
-	// Lost is what startup deletes. PastEnd is what stays in the newest segment beyond the broker's log end
-	// offset.
-	return p.planErr != nil || p.plan != nil && (!p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any())
+	if p.planErr != nil {
+		return true
+	}
+	if p.plan == nil {
+		return false
+	}
+	// Lost is what startup deletes. PastEnd is what stays in the newest segment beyond the broker's log end offset.
+	return !p.plan.Loads || p.plan.Lost.Records > 0 || p.plan.PastEnd.Any()
 }
 
 // loadFails reports the cause of a failed load as an error. If there is already a finding about
-// that cause, it updates the finding instead.
+// that cause, it updates the finding instead. A finding's Broker field says what Kafka does about the fault.
 func (p *partitionCheck) loadFails(plan *startup.Prediction) {
 	fails := plan.Failure
 	broker := "the partition does not load, so the broker does not start"

@@ -119,7 +119,7 @@ func (p *partition) whyElectable(r *replica) (why string, preventElection advice
 		step.Commands = append(append(first, describe), step.Commands...)
 		return step.WithInstruction(reason)
 	}
-	if p.LacksSettings() {
+	if p.LacksSettings() { // so unclean elections can't be ruled out
 		return "the --leaders file lacks the topic's settings", again("save the whole output, without a filter")
 	}
 	turnOff := p.plan.store.Tools().Configure(p.Name.Topic, "unclean.leader.election.enable=false")
@@ -131,9 +131,10 @@ func (p *partition) whyElectable(r *replica) (why string, preventElection advice
 		return "unclean elections are on",
 			again("turn unclean elections off until this broker is in sync again, and let it fetch the records", turnOff)
 	}
-	if !p.LeadsOnlyByEpoch(r.Replica) {
+	if !p.LeadsOnlyByEpoch(r.Replica) { // emptying the marker wouldn't keep it from being elected
 		return "the --leaders file lists this broker as in sync", again("save the output again, once the cluster has noticed that the broker is down")
 	}
+	// Emptying the marker would help this partition, but another one may need the broker to stay in its ELR.
 	needing := p.plan.partitionNeedingEpoch(r.Dir)
 	if p.plan.options.Leaders.Partition(needing.Topic, needing.Partition) == nil {
 		return "the broker is an eligible leader, and the --leaders file lacks " + needing.String(),

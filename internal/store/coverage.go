@@ -10,9 +10,6 @@ import (
 // "No damage found" only holds for the files that were read, so a run counts those that it skipped. A Reading is
 // the reason for skipping a file or a part of it, such as an index without its .log. readings is the number of
 // these reasons, and readingRows has the wording for each.
-//
-// A reason's Weight says how much it limits the result. Harmless changes nothing, and Failed fails every run. In
-// between, Unproven fails a run that found no damage, unless the user has accepted the omission.
 
 // Coverage counts the files that a run should have read, and didn't read completely. The last
 // line and the exit code of a command follow from it. The zero value leaves nothing out.
@@ -26,7 +23,8 @@ type Tally struct {
 	Count   int64
 	First   string // the smallest path, so that the order of the workers doesn't show
 	Cause   string // why First was left out, if the reading doesn't say it
-	// Fails means that one of the files fails a run that finds no damage.
+	// Fails means that one of the files fails a run that finds no damage: its reason has the weight Unproven (see
+	// Coverage.Worst), and the user hasn't accepted the omission with a baseline or --ignore.
 	Fails bool
 }
 
@@ -78,7 +76,14 @@ func (c Coverage) Fails(damage bool) bool {
 	return c.Worst() == Failed || unproven && !damage
 }
 
-// Worst returns the largest weight of what was left out.
+// Worst returns the largest weight of what was left out. Each reason has one of these weights, in rising order:
+//
+//	Harmless    the result doesn't depend on the file
+//	Asked       the user chose to leave it out
+//	Partial     the result only holds for what was read
+//	Incomplete  the output must say that something is unchecked
+//	Unproven    fails a run that finds no damage
+//	Failed      fails every run
 func (c Coverage) Worst() Weight {
 	worst := Harmless
 	for _, t := range c.tallies {

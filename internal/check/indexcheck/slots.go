@@ -15,16 +15,6 @@ import (
 // is the place of one entry in the file, counted from 0. Each check loads the entries, gives each
 // slot a state while the log is read once, and finally reports neighbouring slots with the same
 // fault as one finding.
-//
-// The key of an entry says where in the log it is compared: it is the position for an .index, the offset for a
-// .timeindex, and the offset of the abort marker for a .txnindex.
-//
-// Layout describes the file. Entries counts the slots up to the last one that isn't zero, Tail is the zero slots
-// after them (if there are any, the file is Preallocated), and Remainder is the bytes after the last whole slot.
-//
-// An End is what is known once the whole log was read. Newest means that this is the partition's last segment, and
-// Growing that a broker is writing it or that a recovery will trim its indexes. In a finding, Message describes
-// the fault, and Broker what a broker does because of it.
 
 // EntryStatus is what the log shows about an entry.
 type EntryStatus uint8
@@ -56,6 +46,7 @@ const (
 	badVersion  // has an unknown version
 )
 
+// wrong reports whether s is one of the faults, which all follow stale.
 func (s state) wrong() bool { return s > stale }
 
 func (s state) status() EntryStatus {
@@ -96,19 +87,23 @@ const MostEntries = 1 << 21
 // slots holds the state of each entry of one index, and turns the states into findings. The
 // checks of the three kinds of index embed it.
 type slots struct {
-	File   string
-	Kind   indexfile.Kind
+	File string
+	Kind indexfile.Kind
+	// Layout describes the file. Entries counts the slots up to the last one that isn't zero, Tail is the zero slots
+	// after them (if there are any, the file is Preallocated), and Remainder is the bytes after the last whole slot.
 	Layout indexfile.Layout
 
 	states  []state
 	order   []int32 // slots by key, if they are out of order; else nil
 	next    int     // how many slots, in key order, the log has reached
 	readErr error   // the error that ended the reading of the index
-	logEnd  End     // what is known of the log
+	logEnd  End     // what is known once the whole log was read
 }
 
-// load reads the entries to compare. If they are out of order in the file, it
-// also sorts them by key.
+// load reads the entries to compare, and sorts them by key if they are out of order in the file. The key says where
+// in the log an entry is compared: it is the position for an .index, the offset for a .timeindex, and the offset of
+// the abort marker for a .txnindex.
+//
 // keep stores an entry in the caller's own list, and returns its key. It may be called twice for a slot.
 func load[E any](s *slots, r *indexfile.Reader[E], keep func(slot int, e E) (key int64)) error {
 	s.File, s.Kind = r.File, r.Kind()
@@ -335,7 +330,7 @@ func (s *slots) allWrongBetween(from, to int) bool {
 }
 
 // sizeFindings reports faults in the size of the file. Zeros at the end are one fault, however many slots they fill,
-// so their finding has no Count.
+// so their finding has no Count. In a finding, Message describes the fault, and Broker what a broker does about it.
 func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	l, width := &s.Layout, s.Kind.EntrySize()
 	if l.Remainder != 0 {
@@ -370,7 +365,8 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 
 // preallocated describes what happens to zeros at the end of an index. Only a
 // roll, a clean shutdown or a recovery trims them; otherwise a broker reads them as
-// entries (AbstractIndex, TimeIndex.lastEntry).
+// entries (AbstractIndex, TimeIndex.lastEntry). end.Newest means that this is the partition's last segment, and
+// end.Growing that a broker is writing it or that a recovery will trim its indexes.
 func preallocated(kind indexfile.Kind, end *End) string {
 	if end.Newest && end.Growing {
 		return "preallocated space: the broker trims it at the next roll, clean shutdown or recovery"

@@ -16,17 +16,18 @@ import (
 )
 
 // This file handles a round (the changes of one Apply or Undo) on disks that don't have room for all new files at
-// once. The new files then wait in the journal's directory, and each is copied to a temporary name in the log dir
-// just before its step, which renames it into place. A step replaces the files Before with the files After, and a
-// place.Meter adds up the space on each disk. The replaced files are kept in the journal's directory (j.dir, from
-// --keep-in), so that the round can be undone. j.open is the round in progress. j.editor changes the log dirs, and
-// holds their .lock files to keep brokers from starting.
+// once. Each step of a round replaces the files Before with the files After. The replaced files are kept in the
+// journal's directory (j.dir, from --keep-in), so that the round can be undone.
+//
+// Normally all new files get a temporary name in the log dir before the first step, and each step renames its files
+// into place. In a OneByOne round they wait in the journal's directory instead, and are copied to that temporary name
+// just before their step.
 
 // planSpace chooses the safest way to carry out r for which the disks have room: with all new files
 // prepared at once, one by one, or one by one after directories have been moved away.
 func (j *Journal) planSpace(r *round) error {
-	// An undo only brings back what was there, and that may have been in the blocks that are reserved
-	// for root.
+	// The meter adds up the space on each disk. For an undo as root, it also counts the blocks that are reserved for
+	// root (Reserve), because the files that come back may have been in them.
 	m := &place.Meter{Space: j.space, Reserve: r.Undo && os.Geteuid() == 0}
 	if m.Check(j.uses(m, r)) == nil {
 		return nil
@@ -59,8 +60,9 @@ func (j *Journal) planSpace(r *round) error {
 }
 
 // mayYieldLock reports whether, on a disk without free inodes, the last step of an undo can use the
-// inode of the .lock file that this run created. Releasing the lock early is safe: after the step, no
-// inode is left for a broker's .lock, and if a broker creates its .lock first, the step fails.
+// inode of the .lock file that this run created. j.editor, which changes the log dirs, holds that file to keep brokers
+// from starting. Releasing it early is safe: after the step, no inode is left for a broker's .lock, and if a broker
+// creates its .lock first, the step fails.
 func (j *Journal) mayYieldLock(m *place.Meter, last step) bool {
 	return len(last.After) > 0 && j.editor.MadeLock(j.logDirs[last.LogDir]) && !j.keptOnSameDisk(m, last)
 }
@@ -99,8 +101,8 @@ func (j *Journal) uses(m *place.Meter, r *round) (uses []place.Use) {
 			uses = append(uses, m.Frees(j.path(location{s.LogDir, brokerlock.Name}), place.Tree{{Name: "."}}))
 		}
 		uses = append(uses, m.Takes(j.tempCopy(s)))
-		// Old files that are kept on the same disk free nothing. A path that several steps replace counts only
-		// once.
+		// Old files that are kept on the same disk free nothing, but an undo keeps none. A path that several steps
+		// replace counts only once.
 		staysLinked := !r.Undo && j.keptOnSameDisk(m, s)
 		if !staysLinked && !freed[s.location] {
 			freed[s.location] = true
@@ -117,11 +119,13 @@ func (j *Journal) waitingPath(round, step int) string {
 
 // waits reports whether the new files of a step are yet to be copied to their temporary name in the log dir.
 func (r *round) waits(step int) bool {
-	recorded := r.prepared && step <= r.taken // the journal shows that the step is finished or has begun
-	return r.OneByOne && !recorded
+	// r.prepared means that the journal has recorded the first step, and r.taken counts the finished ones. With 2
+	// taken, steps 0 and 1 are finished and step 2 has begun, so only the files of steps 3 and later still wait.
+	begun := r.prepared && step <= r.taken
+	return r.OneByOne && !begun
 }
 
-// lacksNewFiles reports whether a step of the unfinished round, from the index from on, can't be
+// lacksNewFiles reports whether a step of the unfinished round j.open, from the index from on, can't be
 // taken because its new files are missing or have changed.
 func (j *Journal) lacksNewFiles(from int) bool {
 	r := j.open
@@ -150,7 +154,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 			return err
 		}
 	}
-	// That step has freed space, so lock the log dirs that were too full for a .lock file.
+	// If the previous step has freed space, lock the log dirs that were too full for a .lock file.
 	if i > 0 && r.Steps[i-1].removesDir() {
 		if err := j.editor.LockRest(); err != nil {
 			return err
@@ -160,7 +164,7 @@ func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(byt
 	if len(c.Tree) == 0 {
 		return nil
 	}
-	if !r.Undo {
+	if !r.Undo { // an undo needs no waiting copy, because the files that it restores are kept in j.dir already
 		c.Sources = linksTo(j.waitingPath(r.number, i), c.Tree)
 	}
 	if r.yieldsLock && i == len(r.Steps)-1 {
