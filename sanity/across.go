@@ -11,14 +11,6 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A unitResult r is the result of checking one partition (r.partition is set) or the own files of one log dir
-// (r.dir is set). r.viaLogDir means that the partition was reached through its log dir, and not named by itself.
-//
-// With p := r.partition, p.p is the listing of the directory. p.p.HasName means that it is named
-// TOPIC-PARTITION, p.p.Dir is that parsed name, and p.p.Metadata is its partition.metadata. p.env.marker is the
-// suffix -delete, -stray or -future of the name, and p.partitionState.Topic is the topic in the cluster's
-// metadata, or nil.
-
 // crossCheck finds the faults that no single partition shows: partitions of one topic with different
 // topic ids, and a partition that is in two log dirs of one broker. It is given the result of each
 // checked partition or log dir in turn.
@@ -63,6 +55,7 @@ func ownerOf(d *logdir.Dir) owner {
 	return o
 }
 
+// see takes the result of checking either one partition, or the files that are directly in one log dir.
 func (a *crossCheck) see(r *unitResult) {
 	switch {
 	case r.partition != nil:
@@ -73,9 +66,11 @@ func (a *crossCheck) see(r *unitResult) {
 	}
 }
 
-// topic compares the partition's topic id with the id in the partitions of the same topic seen before.
+// topic compares the partition's topic id with the id in the partitions of the same topic seen before. It skips -delete
+// and -stray directories, which may belong to an earlier topic of that name.
 func (a *crossCheck) topic(r *unitResult) {
 	p := r.partition
+	// p.p is the listing of the directory. It must be named TOPIC-PARTITION (HasName), and have a partition.metadata.
 	hasTopicID := p.p.HasName && p.topicID != statefile.ZeroUUID && p.p.Metadata != nil
 	deletedOrStray := p.env.marker.SetAside()
 	if !hasTopicID || deletedOrStray {
@@ -90,8 +85,8 @@ func (a *crossCheck) topic(r *unitResult) {
 		return
 	}
 	if !r.viaLogDir {
-		// Partitions given alone are compared only with those in the same directory, so its path takes the place of
-		// the cluster id.
+		// The user has named the partition by itself. It is only compared with the partitions in the same directory, so
+		// that path takes the place of the cluster id.
 		k.cluster = filepath.Join(p.p.Path, "..")
 	}
 	first, ok := a.topics[k]

@@ -17,11 +17,6 @@ import (
 // is certain. For example, log.retention.hours from server.properties is only a guess if no
 // metadata log is available, because the topic may override it with retention.ms. A synonym is the
 // broker's key for a topic setting.
-//
-// The layers that this file builds are the topic's own settings (FromTopic), the dynamic settings of its broker
-// (FromBroker) and of all brokers (FromCluster), and server.properties (FromConfig). The first three are in the
-// KRaft metadata log. FromFlag stands for kafsck's own flags, which Typed holds. A Setting is a value, its
-// source, and whether it is certain, which needs every layer down to that source to be complete.
 
 // layer is one source of settings.
 type layer struct {
@@ -31,7 +26,14 @@ type layer struct {
 	complete   bool // values is known to be complete
 }
 
-// layers are sources of settings in Kafka's order of precedence.
+// layers are sources of settings in Kafka's order of precedence:
+//
+//	FromTopic    the topic's own settings               in the KRaft metadata log
+//	FromBroker   the dynamic settings of its broker     in the KRaft metadata log
+//	FromCluster  the dynamic settings of all brokers    in the KRaft metadata log
+//	FromConfig   server.properties
+//
+// A layer with the source FromFlag has values from kafsck's own flags (Typed).
 type layers []layer
 
 // values returns the settings from flags under a topic's keys.
@@ -107,7 +109,9 @@ func (s *Store) staticLayers(d *logdir.Dir) layers {
 	if retention == nil {
 		return layers{file}
 	}
-	file.complete = file.complete || !f.used // the user's flag stands in for a missing server.properties
+	// The user has given the broker's retention with a flag. If no server.properties is used, the flag stands in
+	// for it, so that the missing file doesn't make every value uncertain.
+	file.complete = file.complete || !f.used
 	ms := retention.Milliseconds()
 	if *retention < 0 {
 		ms = -1
@@ -122,9 +126,9 @@ type resolver struct {
 	unparsed []statefile.Property
 }
 
-// resolve returns the first value in the layers for a topic's key, or for the broker's synonyms of it. fallback
-// is Kafka's default. A value that can't be parsed, such as one from a config provider, is skipped, and makes
-// the result uncertain.
+// resolve returns the first value in the layers for a topic's key, or for the broker's synonyms of it. fallback is
+// Kafka's default. The value is only certain if every layer down to its source is complete. A value that can't be
+// parsed, such as one from a config provider, is skipped, and makes the result uncertain too.
 func resolve[T any](r *resolver, fallback T, parse func(key, text string) (T, bool), key string, synonyms ...string) Setting[T] {
 	known := true
 	for _, layer := range r.layers {

@@ -10,32 +10,19 @@ import (
 	"github.com/kafsck/kafsck/internal/store/packed"
 )
 
-// The search below a PATH finds log dirs and partitions, as a broker would load them. A folder of
-// fixtures also has strays: loose and renamed segments, archives, and partitions in odd places.
-// They are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it
-// to the targets that the command reads, or records why it isn't read, so that the result can say
-// so.
-//
-// A PATH is an argument of the command. A target is something that the command reads: a log dir (Dir), a Partition
-// or a File. The Scope says which kinds of files the command reads, and the filter which partitions the user
-// chose.
-//
-// A Reading says whether a file is read, and if not, why. Whole means that it is read. NotChosen means that the
-// user's selection excludes it, NotNeeded that the result doesn't depend on it, OnlyIfNamed that it is only read
-// as a PATH of its own, and NotRead that it is left out for the reason in cause.
-//
-// A file's form follows from clues, which are its name and its first bytes. plainSegment is a log or an index with
-// the name that a broker gives it, otherIndex is a renamed or compressed index, and notKafkas is anything that the
-// search ignores.
+// The search below a PATH, which is an argument of the command, finds log dirs and partitions as a broker would load
+// them. A folder of fixtures also has strays: loose and renamed segments, archives, and partitions in odd places. They
+// are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it to the targets (the log
+// dirs, partitions and files that the command reads), or records why it isn't read, so that the result can say so.
 
 // stray is a file that looks like a segment, an index or an archive, and belongs to no target.
 type stray struct {
 	path string
 	root string // the PATH below which it is
-	form form
+	form form   // what its name and its first bytes show it to be
 
-	reading Reading
-	cause   string
+	reading Reading      // whether it is read
+	cause   string       // why not, as a message for the user
 	offsets offsets.Span // the offsets that it may contain
 }
 
@@ -53,9 +40,17 @@ type strayFacts struct {
 	topicsChosen bool
 }
 
-// strayReading returns Whole for a stray to open. For another one, it also says why it isn't read.
-// AsBroker is set for a command that must answer as a broker would, and InPlace for one that writes beside
-// the files that it reads.
+// strayReading decides whether a command with this Scope opens a stray. The results are:
+//
+//	Whole        it is read
+//	NotChosen    the user's selection of partitions excludes it
+//	NotNeeded    the command's result doesn't depend on it
+//	OnlyIfNamed  it is only read if the user gives it as a PATH of its own
+//	NotRead      it is left out, although it may matter
+//
+// AsBroker is set for a command that must answer as a broker would. Such a command opens no stray, and only a log that
+// may have offsets which its partition lacks matters to it. InPlace is set for a command that writes beside the files
+// that it reads.
 func (sc *Scope) strayReading(f strayFacts) (r Reading, cause string) {
 	switch {
 	case f.topicsChosen && !f.inPartition:
@@ -171,10 +166,12 @@ func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) fo
 			continue
 		}
 		file.form = formOf(s.cluesOf(dir, name, names))
-		if file.form == notKafkas {
+		if file.form == notKafkas { // it is no segment, index or archive
 			continue
 		}
-		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || parsed.HasOffset && s.isRead(dir)
+		// Skip a file that the run reads by another path: as an archive that the user gave, as a target, or as a
+		// segment's file in a partition.
+		readByAnotherPath := s.isNamedArchive(file.path) || s.isRead(file.path) || (parsed.HasOffset && s.isRead(dir))
 		if real := realPath(file.path); !readByAnotherPath && !s.seen[real] {
 			s.seen[real] = true
 			strays = append(strays, file)
@@ -269,8 +266,11 @@ func (s *straySearch) adoptIn(dir string, names []string) {
 
 func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	name := filepath.Base(file.path)
+	// plainSegment is a log or an index with the name that a broker gives it, and otherIndex a renamed or
+	// compressed index.
+	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
-		index:        file.form == otherIndex || file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex(),
+		index:        plainIndex || file.form == otherIndex,
 		packed:       packed.Is(s.fs.Actual(file.path)),
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
@@ -298,8 +298,9 @@ func (s *straySearch) enclosing(path string) string {
 	}
 }
 
-// narrowToGap narrows the offsets of a stray log to the gap that it may fill in a partition. It reports
-// whether the partition has a log with the same base offset.
+// narrowToGap narrows the offsets of a stray log to the gap that it may fill in a partition. For example, a stray with
+// the base offset 450 can only matter up to the partition's next segment. It reports whether the partition has a log
+// with the same base offset.
 func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool) {
 	t, err := s.fs.OpenLog(file.path)
 	if err != nil || t.File == nil || !t.File.File.HasOffset {
@@ -337,6 +338,7 @@ func (s *straySearch) adoptFiles(dir string, files []*stray) {
 	if slices.ContainsFunc(files, isPlain) {
 		if t, err := s.fs.Open(dir); err == nil && t.Partition != nil {
 			s.adopt(dir)
+			// The files that are named after an offset are now read as part of that partition.
 			files = slices.DeleteFunc(files, func(file *stray) bool { return logdir.ParseName(filepath.Base(file.path)).HasOffset })
 		}
 	}

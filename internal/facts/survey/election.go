@@ -20,11 +20,6 @@ import (
 // "Epoch" here is the broker epoch in the marker file .kafka_cleanshutdown. A broker that registers with that
 // epoch stays among the eligible leader replicas (ELR). Without it, the controller assumes a crash, and removes
 // the broker from the ELR.
-//
-// A partition is Described if --leaders lists it, and was saved after the given brokers stopped. p.newest is the
-// controller's state of the partition according to the newest source, and p.sinceStopOf(r) is that state if it
-// is newer than the shutdown of r's broker. d.Evidence is what the files of a log dir show, and its Node is the
-// broker id.
 
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
@@ -70,6 +65,9 @@ func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) boo
 
 // LeadsOnlyByEpoch reports whether another broker leads, and a replica can only be elected next because its
 // clean-shutdown marker has a broker epoch, which keeps it in the ELR.
+//
+// That is only known if the partition is Described: --leaders lists it, and was saved after the given brokers stopped.
+// sinceStopOf then returns the leader, ISR and ELR from that file.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.sinceStopOf(r), r.Node)
 }
@@ -78,11 +76,12 @@ func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
 // elected. That requires another broker to be the leader, because an offline partition may have to wait for this
 // one.
 func leadsOnlyByEpoch(state *election.State, node int32) bool {
-	// false means that the broker registers without its epoch.
-	return !state.MayLead(node, false) && state.Leader != election.NoLeader
+	const registersWithEpoch = false
+	return !state.MayLead(node, registersWithEpoch) && state.Leader != election.NoLeader
 }
 
-// Reassigned reports whether the --leaders file no longer gives the partition to a replica's broker.
+// Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. p.newest is
+// the partition's state according to the newest source, which here is that file.
 func (p *Partition) Reassigned(r *Replica) bool {
 	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
 }

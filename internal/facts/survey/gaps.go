@@ -8,10 +8,6 @@ import (
 // With ZooKeeper, a broker's files don't show whether a topic is compacted, so a gap between two segments
 // is normally only a note. This file finds the gaps that become suspicious because the --leaders file (the
 // saved output of kafka-topics.sh --describe) shows that the topic isn't compacted.
-//
-// A Partition has all available copies of one partition, and p.Verdict is the result of comparing them. A local
-// replica is one in a log dir on this machine, and its State is what its own files show, such as the Start and End
-// offsets of its log.
 
 // gapContext is what is known about the topic of a replica that has a gap between two segments.
 type gapContext struct {
@@ -36,9 +32,9 @@ func (g gapContext) needsEvidence() bool {
 
 // unverifiedGap returns the offsets between the segments of a local replica that need such evidence.
 func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
-	// Described means that the --leaders file has the partition and is current, and Outdated that it was saved
-	// before the brokers stopped. Even then it shows the topic's settings. Reassigned means that it no longer
-	// gives the partition to this broker.
+	// If the --leaders file has the partition, that is either Described (the file is current) or Outdated (it was saved
+	// before the brokers stopped). Both show the topic's settings. A replica that the file gives to another broker
+	// (Reassigned) no longer matters.
 	listed := p.Described || p.Outdated
 	if !listed || p.Reassigned(r) {
 		return nil
@@ -55,6 +51,8 @@ func (p *Partition) unverifiedGap(r *Replica) (gap offsets.Spans) {
 	for _, m := range r.State.Uncertain { // gaps that the replica's own files can't prove to be losses
 		gap = gap.Plus(offsets.Between(m.First, m.Last+1))
 	}
-	// Some replica has deliberately deleted its records below Verdict.Start, so those are no longer needed.
+	// Only the offsets within the replica's own log count, and only from Verdict.Start on, because some replica has
+	// deliberately deleted the records below that. For example, with the gap 100-199 and a Verdict.Start of 150, the
+	// result is 150-199.
 	return gap.Intersect(offsets.Between(max(r.State.Start, p.Verdict.Start), r.State.End))
 }

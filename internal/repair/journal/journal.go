@@ -15,15 +15,13 @@ import (
 	"github.com/kafsck/kafsck/internal/place"
 )
 
-// A journal records a repair as rounds. A round is a list of steps that Apply takes together, and
-// a step is one rename, or one change of owners or modes. A round is prepared once all its new files
-// and the copies of its old files exist. The open round is the one that has begun but not ended.
+// A journal records a repair as rounds. A round is a list of steps that Apply takes together, and a step is one rename,
+// or one change of owners or modes (Access). The journal is in the directory that the user names with --keep-in, which
+// has:
 //
-// The journal is in the directory that the user names with --keep-in. That has the journal file (fileName), the
-// files that the steps replaced (oldName), and new files that wait to be put into place (stagedName). The
-// embedded history is the state read from the journal file: j.open is the open round, j.last() the newest round
-// that is in effect, and j.size the bytes of its complete records. A round's taken counts its finished steps. A
-// step with Access set changes owners or modes.
+//	fileName    the journal file
+//	oldName     the files that the steps replaced
+//	stagedName  new files that wait to be put into place
 
 // ErrUsed means that the log directories have changed since the journal's last round.
 var ErrUsed = errors.New("the --keep-in directory belongs to an earlier repair, so name a new one")
@@ -40,7 +38,7 @@ type Options struct {
 
 // Journal changes log directories while it holds their locks. It isn't safe for concurrent use.
 type Journal struct {
-	history
+	history      // the rounds that the journal file has recorded
 	dir          string
 	editor       *place.Editor // holds the locks, and changes the files
 	progress     func(done, total int64)
@@ -104,7 +102,7 @@ func (j *Journal) load(logDirs []string) (err error) {
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
-	case j.size == 0:
+	case j.size == 0: // the journal has no complete record yet
 		dir, err := realPath(j.dir)
 		if err != nil {
 			return err
@@ -133,7 +131,9 @@ func (j *Journal) Stage() (string, error) {
 	return path, j.editor.MkdirAll(path)
 }
 
-// Changed reports whether there is anything to undo.
+// Changed reports whether there is anything to undo. That is either an ended round that is still in effect (last), or
+// an open round, which has begun but not ended. The latter only counts once it is prepared, which means that all its
+// new files and the copies of its old files exist, and its first step may have been taken.
 func (j *Journal) Changed() bool { return j.last() != nil || j.open != nil && j.open.prepared }
 
 // Resume finishes the round of a killed run, and returns the number of steps that were left. A round that wasn't
@@ -144,7 +144,8 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 		return 0, j.removeLeftovers()
 	}
 	j.resumed = r
-	// This looks at the files too, because the run may have been killed between a step and its record.
+	// r.taken is the number of finished steps according to the journal. taken is checked against the files, and may be
+	// one more, because the run may have been killed between a step and its record.
 	taken, err := j.countTakenSteps()
 	if err != nil {
 		return 0, err

@@ -22,12 +22,6 @@ import (
 // A step changes one tree, which is a file or a directory with its content. It renames the new tree (After) from a
 // temporary name over the old one (Before). An empty After means that the step only removes. An Access step
 // renames nothing, and only changes owners or modes.
-//
-// Before the first step, the round is prepared. The old trees are "kept": linked or copied into the journal's
-// directory, for an undo. The new trees are made under their temporary names. If a disk lacks room for all of them
-// at once (OneByOne), they "wait" in the journal's directory, and each is copied just before its step.
-//
-// A stamp is a hash that shows whether files have changed. j.editor performs the changes on disk.
 
 // A broker ignores unknown files, but an unknown directory keeps it from starting. So
 // a temporary directory has the name of a partition that is being deleted.
@@ -54,7 +48,8 @@ func (j *Journal) tempPath(s step) string {
 	return filepath.Join(filepath.Dir(j.path(s.location)), s.Temp)
 }
 
-// lacksTemp reports whether a step has a new tree that isn't under its temporary name.
+// lacksTemp reports whether a step has a new tree that isn't under its temporary name. Trees are compared by their
+// stamps, which are hashes that show whether files have changed.
 func (j *Journal) lacksTemp(s step) bool {
 	if s.Access || len(s.After) == 0 {
 		return false
@@ -117,7 +112,10 @@ func (j *Journal) run(ctx context.Context, r *round) (err error) {
 	return j.takeSteps(ctx, 0)
 }
 
-// copiesFor returns the copies that must exist before the first step of the next round.
+// copiesFor returns the copies that must exist before the first step of the next round. The old trees are kept for an
+// undo: they are linked or copied into the journal's directory. The new trees are made under their temporary names. If
+// a disk lacks room for all of them at once (OneByOne), they wait in the journal's directory, and each is copied just
+// before its step.
 func (j *Journal) copiesFor(r *round) (copies []place.Copy) {
 	number := j.rounds + 1
 	kept := make(map[location]bool)
@@ -191,7 +189,7 @@ func (j *Journal) takeSteps(ctx context.Context, from int) error {
 	}
 	progress := j.counter(total)
 	for i := from; i < len(steps); i++ {
-		if j.open.waits(i) {
+		if j.open.waits(i) { // the step's new tree is still in the journal's directory
 			if err := j.copyWaitingFiles(ctx, i, progress); err != nil {
 				return err
 			}
