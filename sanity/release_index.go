@@ -19,14 +19,13 @@ import (
 // are trusted (KAFKA-7283).
 //
 // This file repeats that check if the user has named such a release. r.before(2, 3) means a release older than
-// 2.3, and is false if none was named. A segmentCheck checks one segment, whose base offset is s.base. A slot is
-// the space for one index entry, and KafkaSanity returns the exception that Kafka's sanityCheck throws, if any.
-// A finding's Broker field says what a broker does about it.
+// 2.3, and is false if none was named.
 
 // loadsIndexes reports whether the release checks indexes when it loads them.
 func (r *release) loadsIndexes() bool { return r.before(2, 3) }
 
-// loadOffsets applies the release's load-time check to an .index.
+// loadOffsets applies the release's load-time check to the .index of the segment s. KafkaSanity returns the exception
+// that Kafka's sanityCheck throws, if any. A slot is the space for one entry.
 func (r *release) loadOffsets(s *segmentCheck, x *indexfile.OffsetReader) {
 	if !r.loadsIndexes() {
 		return
@@ -58,7 +57,7 @@ func failsLoad(err error) bool {
 }
 
 // applyLoadCheck updates the findings about a segment's indexes if one of them fails the load-time check: the
-// release then either rebuilds them or does not start.
+// release then either rebuilds them or does not start. A finding's Broker field says which.
 func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 	if len(s.failingIndexes) == 0 {
 		return
@@ -70,7 +69,7 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		}
 	}
 	env := s.partition.env
-	isNewest := s.next < 0
+	isNewest := s.next < 0 // next is the base offset of the following segment
 	recoveredAnyway := isNewest && !env.closedCleanly
 	// The failing check has no effect of its own if the broker is already running (live), if it recovers the segment
 	// anyway, or if the directory ends in -delete or -stray (SetAside) and is never served.
@@ -90,7 +89,8 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		if harmless || !slices.Contains(files, f.File) {
 			continue
 		}
-		f.Detail.AtStartup = "" // this release never uses the wrong entry
+		// AtStartup says what harm a wrong last entry does at startup, but this release never uses that entry.
+		f.Detail.AtStartup = ""
 		switch {
 		case preventsStartup:
 			f.Severity = finding.Error

@@ -52,7 +52,8 @@ type Reading = store.Reading
 // A check that reads less is never healthy, even if the command exits with 0. That is the case
 // with a Depth other than Records, and for a .log that is named without its indexes.
 func (s Summary) Healthy() bool {
-	// store.Asked is the weight of a file that the user chose to leave out. Anything above it was left out unasked.
+	// Each reason for leaving out a file has a weight. The two lowest are Harmless, where the result doesn't depend on
+	// the file, and Asked, where the user chose to leave it out. All higher ones limit the result.
 	readEverything := !s.unfinished && s.Unchecked == 0 && s.Coverage.Worst() <= store.Asked
 	return s.Files > 0 && readEverything && s.Errors == 0
 }

@@ -26,11 +26,11 @@ type logForecast struct {
 	harmful, damageStays bool
 	// holes are the offsets that are damaged or missing.
 	holes offsets.Spans
-	// end is the log end offset after startup. reached is the end that the replica's own files
-	// show, and requiredEnd the end that it needs to have every acknowledged record.
+	// end is the log end offset after startup. reached is the end that the replica's own files show it to have had,
+	// and requiredEnd the end that it needs to have every acknowledged record.
 	end, reached, requiredEnd int64
-	// inSync means that the replica may be elected after startup. mustCatchUp means that it therefore needs the
-	// records past its end before startup.
+	// inSync means that the replica may be elected after startup. mustCatchUp means that it needs records past its
+	// end before startup, for example because it may have lost them as their leader.
 	inSync, mustCatchUp bool
 	// compacted means that the topic is compacted, and hasRecords that the replica has any intact batch.
 	compacted, hasRecords bool
@@ -43,6 +43,9 @@ func (f logForecast) usable() bool {
 
 // keepsAll reports whether startup removes the damage, and keeps every record that the replica
 // must have. That is the case for the torn last batch that a crash leaves.
+//
+// For example, let end and reached be 90, and requiredEnd 100. That is enough for a replica that is out of sync,
+// because it has lost nothing and fetches the rest. It isn't enough for one that may be elected.
 func (f logForecast) keepsAll() bool {
 	requiredEnd := f.requiredEnd
 	if !f.inSync { // nothing says that it had more than its own files show
@@ -96,7 +99,7 @@ func (f fill) isEnough() bool {
 
 // fetchSource is a stopped replica that would have to supply the records again if a damaged replica were moved away.
 type fetchSource struct {
-	// complete means that it is intact, and has all committed records.
+	// inSync means that it may be elected. complete means that it is intact, and has all committed records.
 	inSync, complete bool
 	// leftToStartup means that startup removes its damage. refetched means that it then starts without some of
 	// its records, and has to fetch them again itself.

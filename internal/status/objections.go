@@ -19,12 +19,6 @@ import (
 // files, or that it has all its partitions. An objection either refutes a precondition, or leaves it open because
 // it can't be verified. The reason of an objection may become the "start?" line in the output of kafsck status,
 // and people act on that line alone. So no reason may permit a startup, not even under a condition.
-//
-// A repair.Remedy (p) is a problem together with what a repair would do about it. Its Code names the kind of
-// fault, and Code.Claim is the precondition that this puts in question. Stops means that startup fails, Lost that
-// it loses records, Cut that it truncates the log, and Absent that the partition's directory is missing. Records
-// is the number of records at stake, or −1 if unknown. Unseen are the brokers whose replicas weren't compared, and
-// AllSeen means that every replica is known to have been.
 
 // objection is a facts.Objection with its origin.
 type objection struct {
@@ -58,7 +52,7 @@ func (s *Report) objections(ofPlan []repair.Objection) (all []*objection) {
 	}
 	for i := range s.Unverified {
 		f := &s.Unverified[i]
-		o := leavesOpen(f.Code.Claim(), f.Message)
+		o := leavesOpen(f.Code.Claim(), f.Message) // Claim is the precondition that this kind of fault puts in question
 		o.unverified = f
 		all = append(all, o)
 	}
@@ -87,7 +81,8 @@ func (s *Report) onlyRunning() bool { return s.allRunning() && s.State != Damage
 
 func (s *Report) runsOrMayStart() bool { return s.Start == facts.Yes || s.onlyRunning() }
 
-// objectionsOf returns what a problem means for startup.
+// objectionsOf returns what a problem means for startup. A Remedy is a problem together with what a repair would
+// do about it.
 func objectionsOf(p *repair.Remedy) []*objection {
 	reason, refutes := reasonOf(p)
 	if reason == "" {
@@ -95,14 +90,15 @@ func objectionsOf(p *repair.Remedy) []*objection {
 	}
 	precondition := p.Code.Claim()
 	switch {
-	case p.Absent():
+	case p.Absent(): // the partition's directory is missing
 		precondition = finding.NeedsAllPartitions
+	// Stops means that startup fails. That counts against loading the files, unless the log dir itself is wrong.
 	case p.Stops && precondition != finding.NeedsOwnLogDir:
 		precondition = finding.NeedsLoadableFiles
 	}
 	all := []*objection{{Objection: facts.Objection{Precondition: precondition, Refutes: refutes, Reason: reason}, problem: p}}
-	// A replica whose log is truncated or damaged lacks records, and must not become the leader. That is a second
-	// precondition, which the same problem leaves open.
+	// A replica lacks records if startup truncates its log (Cut) or the log is damaged, so it must not become the
+	// leader. That is a second precondition, which the same problem leaves open.
 	isShort := p.Cut || p.Code.Class().HarmsLog()
 	if isShort {
 		mayLead := leavesOpen(finding.NeedsNoShortLeader, reason)
@@ -113,11 +109,11 @@ func objectionsOf(p *repair.Remedy) []*objection {
 }
 
 // reasonOf says why a problem speaks against startup, or returns "" if it doesn't. refutes means that
-// startup would certainly fail or lose records. A Holder below 0 means that no intact copy is known.
+// startup would certainly fail (p.Stops) or lose records (p.Lost), so that the precondition is false.
 func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	name := cmp.Or(p.Partition, p.Path)
 	records := "records"
-	if p.Records >= 0 {
+	if p.Records >= 0 { // the number of records at stake is known
 		records = text.Count(p.Records, "record")
 	}
 	// Records counts offsets, and in a compacted topic some of them may have had no record any more.
@@ -125,8 +121,10 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		records = "up to " + records
 	}
 	about, _ := finding.Explain(p.Code)
+	noIntactCopy := p.Holder < 0 // Holder is the broker that has one
 	switch {
-	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "": // the two offsets alone don't show the harm
+	// The message about Graylog's read offset only has two offsets, so add Broker, which says what harm they do.
+	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
 		return p.Finding.Message + " → " + p.Finding.Broker, true
 	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
@@ -141,15 +139,15 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 		return fmt.Sprintf("startup would fail at %s, because %s", p.Finding.File, about.Title), true
 	case p.Stops:
 		return fmt.Sprintf("startup would fail at %s, because %s", name, about.Title), true
-	case p.Harmless, p.Action == advice.ToStart: // startup itself repairs the damage
+	case p.Harmless, p.Action == advice.ToStart: // startup repairs the damage, or never reads it
 		return "", false
 	case p.Code == finding.RecordsMissing && p.Absent() && p.Records < 0: // it has left no offsets to count
 		return p.Finding.Message, p.Lost
-	case p.Code == finding.RecordsMissing && p.Holder < 0:
+	case p.Code == finding.RecordsMissing && noIntactCopy:
 		return missingRecords(p, name, records), false
 	case p.Code == finding.PartitionStray && p.Lost:
 		return fmt.Sprintf("%s would be renamed to -stray with %s", name, records), true
-	case p.Lost && p.Holder < 0:
+	case p.Lost && noIntactCopy:
 		return fmt.Sprintf("%s would lose %s at startup", name, records), true
 	case p.Code == finding.PartitionDelete:
 		return "startup would delete " + name + " with its records", false
@@ -169,9 +167,9 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
 		// The log may have lost far more, but the records that a snapshot covers aren't counted.
 		return fmt.Sprintf("%s lacks %s that no snapshot covers", name, records)
-	case len(p.Unseen) > 0:
+	case len(p.Unseen) > 0: // the brokers whose replicas weren't compared
 		return fmt.Sprintf("%s lacks %s that %s may have", name, records, survey.Brokers(p.Unseen))
-	case !p.AllSeen:
+	case !p.AllSeen: // it isn't known whether there are more replicas
 		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
 	}
 	return fmt.Sprintf("%s has lost %s, which you must restore from a backup or give up", name, records)

@@ -14,21 +14,16 @@ import (
 // This file finds the evidence for each precondition of a safe startup. It isn't enough that nothing objects:
 // a newly formatted disk has no damage, but starting a broker on it can empty other replicas.
 //
-// Each show method returns the evidence for one precondition. A precondition is then Shown (verified),
-// Refuted (false) or Open (unverified). LogDir.Evidence is what a log dir's own files show, and its Census
-// names the source that lists the partitions which belong in it.
-// A log dir is Live if a broker is running on it, and FullyChecked unless the user selected only some of its
-// partitions. The --leaders and --quorum files are the saved output of kafka-topics.sh and
-// kafka-metadata-quorum.sh.
+// Each show method returns the evidence for one precondition.
 
 // Standing is how far a precondition is known to hold.
 type Standing uint8
 
 // The standings. A precondition that hasn't been examined is Open.
 const (
-	Open Standing = iota
-	Shown
-	Refuted
+	Open    Standing = iota // unverified
+	Shown                   // verified
+	Refuted                 // known to be false
 )
 
 // String returns the word that JSON has.
@@ -103,14 +98,14 @@ func (s *Report) showOwnLogDir() grounds {
 		switch mode := d.Evidence.Broker.Mode; {
 		case d.OutsideLogDir && !s.Forecasts(): // a mere forecast of startup needs no real log dir
 			return lacking("no broker has used " + d.Path + " as its log dir")
-		case d.Evidence.Meta != nil:
+		case d.Evidence.Meta != nil: // Evidence is what the log dir's own files show
 			all = append(all, "the ids in meta.properties")
 		case d.Evidence.Live:
 			all = append(all, "the lock of a running broker")
 		// Graylog is a log management product that stores its journal in Kafka's log format.
 		case mode == evidence.Graylog, mode == evidence.ZooKeeper:
 			all = append(all, string(mode)+" needs no meta.properties")
-		case !d.FullyChecked:
+		case !d.FullyChecked: // the user selected some partitions, so the log dir's own files weren't checked
 			all = append(all, onlyChosen)
 		default:
 			return lacking("nothing shows which broker " + d.Path + " belongs to")
@@ -121,7 +116,9 @@ func (s *Report) showOwnLogDir() grounds {
 
 const onlyChosen = "only the selected partitions were checked"
 
-// showAllPartitions returns the evidence that every partition which belongs in a log dir is there.
+// showAllPartitions returns the evidence that every partition which belongs in a log dir is there. Census names the
+// source that lists those partitions. The --leaders and --quorum files are the saved output of kafka-topics.sh and
+// kafka-metadata-quorum.sh.
 func (s *Report) showAllPartitions() grounds {
 	var all []string
 	for _, d := range s.Dirs {
@@ -145,7 +142,7 @@ func (s *Report) showAllPartitions() grounds {
 
 // showCompleteLogs returns the evidence that no log has lost its beginning, its middle or its end.
 func (s *Report) showCompleteLogs() grounds {
-	if s.Full() {
+	if s.Full() { // the check has read every log completely
 		return shownBy("every batch, and the offsets that the other files mention")
 	}
 	return shownBy("the ends of all logs, and the offsets that the other files mention; the contents of closed segments were not checked")

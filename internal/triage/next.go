@@ -19,8 +19,7 @@ import (
 
 // This file chooses the "next:" line after a check of files, such as sanity-check or index.
 // That line is an advice.Step: an instruction, and the commands that carry it out. The store gives access to
-// the files and their settings, and its SettingFlags are the flags with which a suggested command sees the same
-// settings as this run. A finding is marked Baseline if the user has accepted it with --baseline.
+// the files and their settings.
 
 // WorstFirst orders findings by severity, then by the records at stake.
 func WorstFirst(a, b *finding.Finding) int {
@@ -90,6 +89,7 @@ func repairPlan(s *store.Store, d *logdir.Dir) advice.Step {
 	if !slices.ContainsFunc(s.Targets(), func(t *logdir.Target) bool { return t.Dir == d }) { // only a part of it was checked
 		plan += " for the whole log dir"
 	}
+	// With SettingFlags, the suggested command sees the same settings as this run.
 	return advice.Do("before you start "+owner+", look at "+plan+" (this changes nothing)",
 		advice.Kafsck("repair").With(s.SettingFlags()...).Paths(logDirsWith(s, d)...))
 }
@@ -120,7 +120,8 @@ func allEmpty(s *store.Store, paths []string) bool {
 }
 
 // denserIndexes returns the step that rebuilds sparse indexes, which are intact but have too few entries. It returns
-// the zero Step if there are none outside archives, or if one of them is read-only.
+// the zero Step if there are none outside archives, or if one of them is read-only. It skips the findings that the
+// user has accepted with --baseline.
 func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
 	sparse := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool {
 		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().InArchive(f.File)
@@ -183,6 +184,7 @@ func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, finding
 		}
 	}
 	step := RebuildIndex(s, named...)
+	// Only a rebuild in place needs a Stopped broker.
 	if inPlace := step.Stopped; inPlace && allMissing(findings) {
 		step.Instruction = "create the missing indexes"
 	}

@@ -18,13 +18,8 @@ import (
 
 // This file compares the model of a partition directory after the simulated startup with the real
 // directory, and counts the records that startup would remove.
-//
-// A load is the simulation for one partition, and l.prediction its result. l.dir is the model: l.dir.files has
-// the files after startup, and l.dir.before the sizes of those before. A Decision says what the broker does with
-// one file (its Action) and why (its Reason). The action Remove is for a file that isn't part of the log, such
-// as a leftover, or a segment that a .swap file replaces. Deleting a segment of the log is another action.
 
-// logDecision is what happens to a .log.
+// logDecision is what happens to a .log. Its Decision says what the broker does with it (Action), and why (Reason).
 type logDecision struct {
 	Decision
 	// above is nonzero if another file, normally a .swap file, replaces this log. It is the first offset that the new
@@ -45,7 +40,9 @@ func (p *logDecision) raise(a Action, reason string) {
 }
 
 // listChanges completes the prediction after the simulation. It lists a decision for each .log and then those
-// for other files, the lost records, the remaining segments, and the names that disappear or are new.
+// for other files, the lost records, the remaining segments, and the names that disappear or are new. A load is the
+// simulation for one partition. In its model, l.dir.files has the files after startup, and l.dir.before the sizes
+// of the files before it.
 func (l *load) listChanges() error {
 	plan := l.prediction
 	if l.epochs != nil && l.epochs.Written {
@@ -144,7 +141,8 @@ func (l *load) countLoss(p *logDecision) error {
 	size := p.SizeBefore
 	switch {
 	case p.Action == Remove && p.above == 0, p.kept >= size:
-		// Either the file is a leftover that wasn't part of the log, or all of it remains.
+		// Either the file is a leftover that wasn't part of the log, or all of it remains. Remove is only for leftovers
+		// and for logs that a .swap file replaces; a segment that is dropped from the log has the action Delete.
 		return nil
 	case size > maxSegment && !l.prediction.Loads: // the broker refuses to open such a large log
 		return nil
@@ -167,9 +165,11 @@ func (l *load) countLoss(p *logDecision) error {
 	if err := c.scan(l.ctx, recordbatch.NewScanner(l.reading(r), size, recordbatch.Options{File: p.File, From: p.kept, Base: max(p.BaseOffset, 0)}), size); err != nil {
 		return err
 	}
+	// The simulation has truncated the log at a position where this later scan finds nothing wrong.
 	truncatedWithoutDamage := p.Action == Truncate && p.Reason == "" && c.firstDamage == ""
 	if brokerRuns := l.view.Live; brokerRuns && truncatedWithoutDamage && !l.options.Version.Before(0, 11) {
-		// The running broker has since written over the preallocated zeros at which the recovery ended.
+		// The simulation stopped at preallocated zeros, and the running broker has since written batches over them.
+		// Before 0.11 there is another explanation, a batch in a later format, which is handled below.
 		c.lost = NoLoss()
 		c.firstDamage = finding.LogZeroTail
 	}
@@ -252,9 +252,9 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 	x.Batches++
 	x.Bytes += b.Size
 	if !intact {
-		const densest = 100 // records in a byte; no codec comes near that
+		const maxRecordsPerByte = 100 // no codec comes near that
 		offsetCount := b.LastOffset() - b.BaseOffset() + 1
-		plausibleCount := b.Count >= 0 && int64(b.Count) <= min(offsetCount, densest*b.Size)
+		plausibleCount := b.Count >= 0 && int64(b.Count) <= min(offsetCount, maxRecordsPerByte*b.Size)
 		if !b.IsLegacy() && b.BaseOffset() == c.next && plausibleCount {
 			x.Records += int64(b.Count)
 			x.offsets(b.BaseOffset(), b.LastOffset())

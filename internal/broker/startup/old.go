@@ -10,15 +10,12 @@ import (
 
 // This file models the steps of loading a partition that are different in releases before Kafka
 // 3.0. The receiver l is the simulated load. It changes nothing on disk, but only l.dir, an in-memory model of
-// the partition directory, and l.segments, the segments that the broker has opened. In the model, a file's source is
-// its path on disk, or "" if the simulated broker has created it. The field index then has what the broker wrote.
-//
-// A .swap file is a compacted segment that was about to replace the old segments when the broker stopped. An error
-// from throw, or in a variable named thrown, is the Java exception with which the broker fails. A reason is a short
-// code that tells the user why the broker changes a file or recovers a segment.
+// the partition directory, and l.segments, the segments that the broker has opened. An error from throw, or in a
+// variable named thrown, is the Java exception with which the broker fails.
 
 // beginOld handles leftover files and opens the segments, in releases before
-// 3.0 (Log.loadSegments).
+// 3.0 (Log.loadSegments). A .swap file is a compacted segment that was about to replace the old segments when the
+// broker stopped.
 func (l *load) beginOld() error {
 	if l.options.Version.Before(0, 8, 1) {
 		return l.loadSegments() // this release has no .swap, .cleaned or .deleted files
@@ -160,7 +157,7 @@ func (l *load) segmentsReplacedOld(base, next int64) (old []*segment, err error)
 
 // checkIndexesOld checks the indexes like releases up to 2.2. Some releases
 // create a missing index before they look for it, so they never notice that it
-// was missing: 0.9 to 0.10.0, and 1.1 to 2.2. It returns why the broker recovers the segment, or "".
+// was missing: 0.9 to 0.10.0, and 1.1 to 2.2. It returns a short code for why the broker recovers the segment, or "".
 // hadIndex and hadTimes say whether the .index and the .timeindex existed before the segment was opened.
 func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason string, err error) {
 	v := l.options.Version
@@ -173,7 +170,7 @@ func (l *load) checkIndexesOld(s *segment, hadIndex, hadTimes bool) (reason stri
 		return "index-missing", nil
 	}
 	if v.Before(0, 9) {
-		return "", nil // see checkIndexes08
+		return "", nil // these releases only check the indexes at the end of the load, in checkIndexes08
 	}
 	reason, err = l.checkOffsetsOld(s)
 	if err != nil || reason != "" || v.Before(0, 10, 1) {
@@ -222,7 +219,9 @@ func (l *load) checkIndexes08() error {
 // Kafka's own sanity check. Before 2.0, the last entry's offset must also be above the base offset.
 func (l *load) checkOffsetsOld(s *segment) (reason string, err error) {
 	f := l.dir.files[s.name(extIndex)]
-	if f.source == "" { // just created, by a recovery or without entries
+	// Without a source on disk, the simulated broker has just created the file. f.index has the entries that a
+	// recovery wrote, if any.
+	if f.source == "" {
 		if f.index != nil && f.index.entries > 0 && f.index.last.Offset <= s.base {
 			reason = "index-not-increasing"
 		}

@@ -16,13 +16,8 @@ import (
 
 // This file simulates how a starting broker rebuilds the producer state: it loads the newest valid
 // .snapshot, replays the later batches, and writes new snapshots. Files are only written and
-// deleted in l.dir, the in-memory model of the partition directory. A file without a source is one
-// that the simulation has written.
-//
-// The end offset of a state is the offset up to which it reflects the log (Kafka's mapEndOffset). A segment's
-// translate method returns the position of the batch that contains an offset, or else of the next one.
-// p.l.prediction is the result of the simulation; its TrustedSnapshot is the existing file from which the
-// producer state starts.
+// deleted in l.dir, the in-memory model of the partition directory, and the result goes into l.prediction.
+// The end offset of a state is the offset up to which it reflects the log (Kafka's mapEndOffset).
 
 // producers models Kafka's ProducerStateManager: the state, and the snapshots that it knows. The
 // loader has one for the log and creates another for each recovery of a segment. They delete each
@@ -99,8 +94,9 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		p.lastSnap = newest.offset
 		if f.source == "" {
-			// The simulation wrote this snapshot, so its content is in memory. If the state after the previous
-			// recovery still equals that content (Holds), reuse it, so that Restore needn't rebuild the table.
+			// The simulation wrote this snapshot, so it has no source on disk, and its content is in memory. If the
+			// state after the previous recovery still equals that content (Holds), reuse it, so that Restore needn't
+			// rebuild the table.
 			if s := p.l.lastRecovered; s != nil && s.Holds(f.producers) {
 				p.state = s
 				p.l.lastRecovered = nil
@@ -120,6 +116,7 @@ func (p *producers) loadSnapshot(logStart int64) error {
 		}
 		if err == nil {
 			p.state.Load(snapshot.Entries, newest.offset)
+			// This is the existing file from which the producer state starts.
 			p.l.prediction.TrustedSnapshot = SnapshotFile{Path: p.l.dir.abs(newest.name), Offset: newest.offset}
 		}
 		return err
@@ -224,7 +221,8 @@ func (p *producers) rebuild(segments []*segment, logStart, end int64, clean bool
 			if before20 || slices.Contains(snapshotOffsets, s.base) {
 				p.takeSnapshot()
 			}
-			// Replay to the end of the file, or only up to the batch with the offset end.
+			// Replay to the end of the file, or only up to the batch with the offset end. translate returns the
+			// position of the batch that contains an offset, or else of the next one.
 			to := s.log.size
 			containsEnd := floor(segments, end) == s
 			if p.l.options.Version.Before(2, 8) || containsEnd { // older releases search every segment for end

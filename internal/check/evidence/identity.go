@@ -17,14 +17,8 @@ import (
 // missing. It compares the ids in meta.properties with the configuration, the other log dirs and the cluster's
 // metadata.
 //
-// A fit (f) is this check of one log dir (Dir). f.Listing has its files, f.Meta is its meta.properties, and
-// f.Cluster the replayed KRaft metadata log; the last two may be nil. f.setup.Dirs are all log dirs that the user
-// passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
-// Broker.Config is the server.properties or nil, and Broker.Configured means that it names this log dir, so that
-// Broker.Dirs is complete. Broker.Mode is "" if it is unknown whether the broker uses KRaft or ZooKeeper.
-//
-// f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
-// Its other arguments are the code, the file, what the broker does as a result, and the message.
+// A fit (f) is this check of one log dir (Dir), whose files are in f.Listing. f.setup.Dirs are all log dirs that the
+// user passed to kafsck (the "given" ones), and f.Broker.Dirs those among them that belong to the same broker.
 
 func (d *Dir) metaPath() string { return filepath.Join(d.Path, logdir.KindMetaProperties.String()) }
 
@@ -35,12 +29,15 @@ func wasUsedByBroker(d *logdir.Dir) bool {
 }
 
 // formatted reports a log dir without meta.properties. With ZooKeeper the broker writes the file,
-// and treats any empty directory as a new disk.
+// and treats any empty directory as a new disk. b.Mode is "" if it is unknown whether the broker uses ZooKeeper.
+//
+// f.report adds an error if its first argument is true, and otherwise a warning that the problem is unverified.
+// Its other arguments are the code, the file, what the broker does as a result, and the message.
 func (f *fit) formatted() {
 	empty := len(f.Listing.Partitions) == 0 && !wasUsedByBroker(f.Listing)
 	switch b := &f.Broker; {
-	case !f.Listing.Meta().Absent():
-	case b.Mode == KRaft: // without a configuration or signs of use, the directory may only hold copies
+	case !f.Listing.Meta().Absent(): // the file exists
+	case b.Mode == KRaft: // without a server.properties (Config) or signs of use, the directory may only hold copies
 		f.report(b.Config != nil || wasUsedByBroker(f.Listing), finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s has no meta.properties", f.Path)
 	case empty && b.Mode == "" && slices.ContainsFunc(f.setup.Dirs, formattedForKRaft): // another log dir suggests KRaft
 		f.reportError(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "%s is empty, and a KRaft node needs a meta.properties: its disk may not be mounted", f.Path)
@@ -55,8 +52,9 @@ func (f *fit) formatted() {
 // with the registrations (ClusterControlManager.registerBroker).
 func (f *fit) nodeID() {
 	node := f.Node()
-	// This log dir has no node id. That is harmful if a broker with partitions is about to get a new id. Only its
-	// first log dir reports it, so that it is reported once.
+	// This log dir has no node id in a meta.properties (f.Meta). That is harmful if a broker with partitions is about
+	// to get a new id, which only its first log dir reports. It is certain if server.properties names this log dir
+	// (Configured), because all of the broker's log dirs are known then.
 	if b := &f.Broker; f.Meta == nil || node < 0 {
 		if b.generatesID() && f.isFirstLogDir() && len(b.partitionNames()) > 0 {
 			f.report(b.Configured, finding.NodeIDMismatch, f.metaPath(), "the broker generates a new id, and serves none of its partitions", "neither the configuration nor a meta.properties has the broker.id")
@@ -82,7 +80,8 @@ func (b *Broker) generatesID() bool {
 // Registered reports whether a broker has registered the directory as one of its log.dirs.
 func (d *Dir) Registered() bool { return d.Cluster.ownerOf(d.Listing.Meta().Value.DirectoryID) >= 0 }
 
-// ownerOf returns the broker that has registered a directory id, or −1. c and id may be nil.
+// ownerOf returns the broker that has registered a directory id, or −1. c is the replayed KRaft metadata log. c and
+// id may be nil.
 func (c *Cluster) ownerOf(id *statefile.UUID) int32 {
 	if c != nil && id != nil {
 		for _, b := range c.SortedBrokers() {
@@ -100,7 +99,8 @@ func (f *fit) otherDisks() {
 		// conflict returns why no broker can use both meta.properties files, or "".
 		why := conflict(f.Listing, o)
 		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
-		// If the configuration has a node id, nodeID reports the log dir that differs from it.
+		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is
+		// skipped here, because nodeID already reports the log dir that differs from it.
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.Meta.String()
 		}
@@ -126,6 +126,7 @@ func (f *fit) clusterID() {
 	own := ClusterID(f.Listing)
 	for _, o := range f.setup.Dirs {
 		other := ClusterID(o)
+		// If a given log dir of the other cluster has this node id too, that cluster isn't missing this node.
 		if own == "" || other == "" || own == other || f.setup.hasNode(other, f.Node()) || !f.setup.isMoreCommon(other, own) {
 			continue
 		}

@@ -14,16 +14,11 @@ import (
 // turns such entries into evidence of a loss, unless other files confirm that the log ends where it
 // should.
 //
-// An End describes the end of a segment's log: Position is its byte position, and Next the offset after its
-// last batch. a.End is the end offset of the whole partition, and a.p.NextBaseOffset returns −1 for the newest
-// segment.
-//
-// A stateBuilder (a) collects what the files of one replica show, and a.p is the listing of its directory. A
-// finding.Claim is one file's statement that an offset existed. An index is "untrimmed" while it still has its
-// preallocated zeros; the broker trims them when it rolls the segment or stops cleanly.
+// A stateBuilder (a) collects what the files of one replica show, and a.p is the listing of its directory.
 
 // indexEvidence returns the evidence from a segment's indexes for offsets after the end of its log. Only
-// an index that is otherwise valid is evidence.
+// an index that is otherwise valid is evidence. end.Position is the byte position at which the log ends, and
+// end.Next the offset after its last batch. A Claim is one file's statement that an offset existed.
 func (a *stateBuilder) indexEvidence(s *logdir.Segment, end End) []finding.Claim {
 	// The broker stopped cleanly with the partition ending at this empty segment, so the segment has lost nothing.
 	if s.Log != nil && s.Log.Size == 0 && a.closedAt(end.Next) {
@@ -99,7 +94,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	}
 	// A broker gives both indexes their first entry together, and trims them together. So the .timeindex shows
 	// whether to believe the .index.
-	newest := a.p.NextBaseOffset(s.BaseOffset) < 0
+	newest := a.p.NextBaseOffset(s.BaseOffset) < 0 // no segment follows
 	if s.TimeIndex != nil && s.TimeIndex.Size == 0 {
 		// An empty .timeindex confirms an empty older segment, if the log cleaner has run on the partition.
 		return !newest && a.p.Cleaned() && end.Position == 0
@@ -108,6 +103,7 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	a.withFile(s.TimeIndex, func(r io.ReaderAt, size int64) {
 		times := indexfile.NewTimeReader(r, size, s.BaseOffset)
 		offset, ok := indexcheck.LastTimedOffset(times)
+		// An index keeps its preallocated zeros until the broker rolls the segment or stops cleanly.
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
 		// The time index ends within the log, and there is a producer snapshot at the log's end offset (rolledAt),
 		// as a broker writes when it rolls a segment.
@@ -120,8 +116,8 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	return agrees
 }
 
-// closedAt reports whether the broker stopped cleanly with the log ending at
-// this offset.
+// closedAt reports whether the broker stopped cleanly with the log ending at this offset. The offset must be both
+// the recovery point and the end of the whole partition (a.End).
 func (a *stateBuilder) closedAt(next int64) bool {
 	flushed, ok := a.p.Checkpointed(logdir.KindRecoveryPoints)
 	return ok && flushed == next && next == a.End && a.p.LogDir().Clean()

@@ -12,9 +12,7 @@ import (
 // right entries, and still changes the broker's answers.
 //
 // Times compares a .timeindex with its log, and Offsets does the same for an .index. Both are given every
-// batch, and then their End method is called. An entry is "right" if it agrees with the log. x.largest is the
-// largest timestamp in the log, and x.Last() the timestamp of the last right entry, or −1. Layout describes the file
-// itself: it is Preallocated if it ends in zeros, and Remainder counts the bytes of an incomplete last entry.
+// batch, and then their End method is called. An entry is "right" if it agrees with the log.
 
 // Use is what a broker is going to do with the indexes of a segment.
 type Use uint8
@@ -81,9 +79,11 @@ func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity 
 	return finding.Info
 }
 
-// lacksLastTime reports after End whether the only fault of the file is that it ends too early.
+// lacksLastTime reports after End whether the only fault of the file is that it ends too early. x.largest is the
+// largest timestamp in the log, and x.Last() the timestamp of the last right entry, or −1.
 func (x *Times) lacksLastTime() bool {
 	count := x.Count()
+	// A file is Preallocated if it ends in zeros, and Remainder counts the bytes of an incomplete last entry.
 	otherFault := count.Right < count.Entries || x.Layout.Preallocated() || x.Layout.Remainder != 0
 	// Segments from 0.10.0 and earlier had no time index, and later brokers create an empty one for them. x.v2
 	// means that the last batch has format v2, which rules that out.
@@ -97,9 +97,9 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	if !x.lacksLastTime() {
 		return nil
 	}
-	// Unindexed is one past the log position of the last .index entry. x.due is the position of the first batch
-	// with a larger timestamp than the .timeindex has. An .index without entries gives 1, which must not count as an
-	// entry at position 0.
+	// x.due is the position of the first batch with a larger timestamp than the .timeindex has. Unindexed is the
+	// position of the last .index entry plus 1. So if due is 8000, an entry at 8000 or later makes indexedLater
+	// true. An .index without entries gives 1, which must not count as an entry at position 0.
 	indexedLater := x.logEnd.Unindexed > max(x.due, 1)
 	looksClosed := x.Layout.Entries > 0 && offsets != nil && !offsets.Layout.Preallocated()
 	f := finding.At(finding.TimeIndexLastEntryMissing, x.File)

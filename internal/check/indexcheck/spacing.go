@@ -16,9 +16,6 @@ import (
 //
 // A broker adds an entry once more than the interval has been appended since the last one. So if two entries
 // are 4200 bytes apart, and the batch just before the second has 300 bytes, the interval is from 3900 to 4199.
-// Offsets, which compares an .index with the batches of its log, yields such a range for each two neighbouring
-// entries (steps), and their intersection (Interval). The "usual" interval is the one that the caller would
-// otherwise assume.
 
 // Spacing is the range of values of index.interval.bytes that fit the entries of an index. High is
 // negative if nothing is known.
@@ -39,8 +36,11 @@ func (s Spacing) With(other Spacing) Spacing {
 	return s
 }
 
-// Suggest returns one interval: the usual one if it fits, else a power of two,
-// else the largest value that fits.
+// Suggest returns one interval: the usual one, which the caller would otherwise assume, if it fits; else a power of
+// two; else the largest value that fits. If Low is above High, restarts have raised it, so it doesn't rule out the
+// usual interval. For the usual interval 4096:
+//
+//	3900 to 4199 gives 4096, 900 to 1100 gives 1024, and 900 to 1000 gives 1000
 func (s Spacing) Suggest(usual int64) (int64, bool) {
 	switch {
 	case s.High < 0:
@@ -67,7 +67,7 @@ const fewestEntries = 4
 
 // sample returns the first entries of an .index, if each of them indexes a single
 // batch of the log, and else nil. Appends of several batches, as by a follower or
-// the cleaner, hide the interval.
+// the cleaner, hide the interval. Offsets is the type that compares an .index with the batches of its log.
 func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base int64) *Offsets {
 	x, err := NewOffsets(indexfile.NewOffsetReader(index, min(indexSize, sampledEntries*indexfile.OffsetEntrySize), base))
 	if err != nil {
@@ -79,7 +79,9 @@ func sample(index io.ReaderAt, indexSize int64, log io.ReaderAt, logSize, base i
 			break
 		}
 		batch := Batch{Position: b.Position, End: b.EndPosition(), First: b.Offset, Last: b.LastOffset()}
-		if b.IsLegacy() { // a wrapper's header lacks its first offset
+		// The header of a compressed v0 or v1 message lacks its first offset, so assume that it continues the
+		// previous batch. x.last is the last offset of that batch, relative to base.
+		if b.IsLegacy() {
 			batch.First, batch.AllowsAnyOffset = base+int64(x.last)+1, true
 		}
 		x.Batch(&batch)
@@ -105,6 +107,7 @@ func OtherInterval(p *logdir.Partition, usual int64) (int64, bool) {
 		if x == nil {
 			continue
 		}
+		// x.steps yields a range for each two neighbouring entries, and Interval is their intersection.
 		low, high := x.Interval()
 		if x.Count().Right < fewestEntries {
 			low = 0

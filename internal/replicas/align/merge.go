@@ -10,17 +10,9 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// An intact.Entry is a usable batch that was read from a possibly damaged replica; First and Last are its
-// offsets. Every entry must be released. Leave and overrule do that for a batch that isn't kept, and report why.
-// GiveWay does it only if the batch was damaged, and reports that damage instead.
-//
-// The partition's Lineage has the authoritative history of leader epochs, and for each replica the offset at
-// which it diverges from that history. A replica that is marked Further isn't a replica of its own, but more
-// files of the one before it.
-//
-// A stream reads one replica. Its atBatch says what that replica has at the offsets of the batch that was merged
-// last. If that is the same batch, but compacted differently, atBatch.version keeps the entry, because
-// Merger.Compact may still choose it. A stream is overruled if its latest batch lost against another replica.
+// This file merges the replicas of a partition batch by batch, and decides which batch wins where they differ. An
+// intact.Entry is a usable batch from a possibly damaged replica, with the offsets First to Last. The caller
+// releases the winners. Any other entry ends with Leave, which releases it and reports why it was left out.
 
 // Reasons for leaving out a batch, besides the reasons in package intact.
 const (
@@ -109,7 +101,8 @@ func (m *Merger) Close() {
 // Reader returns the reader of a replica.
 func (m *Merger) Reader(replica int) *intact.Reader { return m.streams[replica].Reader }
 
-// Holds reports whether a replica has the batch that Next returned last, in any version.
+// Holds reports whether a replica has the batch that Next returned last, in any version. A stream's atBatch says
+// what its replica has at the offsets of that batch.
 func (m *Merger) Holds(replica int) bool {
 	return len(m.streams) == 1 || m.streams[replica].atBatch.kind == hasBatch
 }
@@ -167,7 +160,8 @@ func (m *Merger) TailDamaged() (damaged bool) {
 	for _, s := range m.streams {
 		switch {
 		case s.replica.Further || s.overruled:
-			// Additional files of a replica, and a log that ends in a conflict, don't show where the log ends.
+			// Neither shows where the log ends. A Further stream only has additional files of the previous replica,
+			// and the last batch of an overruled one has lost against another replica.
 		case s.EndsDamaged():
 			damaged = true
 		case s.Expected() >= m.expected:
@@ -178,7 +172,7 @@ func (m *Merger) TailDamaged() (damaged bool) {
 }
 
 // before reports whether a should be merged before b, because it has the smaller offset or wins at
-// the same offset. A placeholder that a repair wrote for lost records never wins over a real batch.
+// the same offset. A batch that an earlier repair wrote in place of lost ones (StandsIn) never wins over a real one.
 func (m *Merger) before(a, b *intact.Entry) bool {
 	if a.StandsIn() != b.StandsIn() && a.Overlaps(b.Span) {
 		return b.StandsIn()
@@ -193,10 +187,15 @@ func (m *Merger) before(a, b *intact.Entry) bool {
 	return better
 }
 
-// better reports whether a wins over b, which has the same offsets, and by which rule. The
-// criteria, in this order, are: the right leader epoch, the higher reliability, the number of
-// replicas with the same batch, no damage directly before it (after damage, an apparent batch may
-// be part of a record), a neighbor that confirms its offset, and the order of the replicas.
+// better reports whether a wins over b, which has the same offsets, and by which rule. The first of these
+// criteria in which they differ decides:
+//
+//  1. its leader epoch is the one in the partition's authoritative history (Lineage.Epochs);
+//  2. it is more reliable: untouched, then corrected to match its checksum, then any other repaired batch;
+//  3. more replicas have the same batch, and at least two;
+//  4. no damage is directly before it (AfterLoss), because after damage an apparent batch may be part of a record;
+//  5. a neighbor confirms its offset;
+//  6. its replica comes first.
 func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
 	hasRightEpoch := func(e *intact.Entry) bool {
 		epoch, known := m.partition.Lineage.Epochs.At(e.First)
@@ -249,7 +248,8 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 
 // advance reads the next usable batch of a stream.
 func (m *Merger) advance(s *stream) error {
-	// Release the replica's own version of the last merged batch, if it had one.
+	// Release the replica's own version of the last merged batch, if it had one. If an entry had to be corrected,
+	// GiveWay(nil) releases it, reports the original damage and returns true. Otherwise it does nothing.
 	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
@@ -284,7 +284,7 @@ func (m *Merger) advance(s *stream) error {
 // epoch histories decide, because no checksum covers the epoch of a batch.
 func (m *Merger) diverged(s *stream, e *intact.Entry) bool {
 	lineage, epoch := &m.partition.Lineage, e.Batch.PartitionLeaderEpoch
-	divergesAt := lineage.Limits[s.number]
+	divergesAt := lineage.Limits[s.number] // from this offset on, the replica's history isn't the authoritative one
 	if e.First < divergesAt || epoch < 0 {
 		return false
 	}
@@ -320,7 +320,7 @@ func (m *Merger) dropTwin(best *stream) bool {
 		misplaced := wrong.head
 		if right != nil && m.votes(misplaced) == 1 { // no other replica confirms its offset
 			wrong.head = nil
-			wrong.misplaced = true
+			wrong.misplaced = true // the gap before its next batch then counts as damage
 			wrong.overrule(misplaced, intact.OutOfPlace, fmt.Sprintf("%s has the same batch at offset %d", right.Log.Path, right.First))
 			return true
 		}
@@ -357,7 +357,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		case h == e || equal(h, e):
 			s.hold(nil) // hold sets atBatch to hasBatch. The bytes are the same, so there is no version to keep.
 		case m.areVersions(h, e):
-			s.hold(h) // it has the batch, but compacted differently
+			s.hold(h) // it is compacted differently; keep h in atBatch.version, because Compact may still choose it
 		default:
 			_, by := m.better(e, h)
 			s.atBatch = presence{kind: absent, overruledBy: by}
@@ -371,7 +371,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		s.head = nil
 		switch {
 		case s.atBatch.version != nil: // advance releases it later
-		case h.GiveWay(e): // h was damaged, and GiveWay has dropped it
+		case h.GiveWay(e): // h was damaged and is less reliable than e, so GiveWay has dropped it
 		case s.atBatch.kind == hasBatch:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
 		case h.StandsIn(): // an earlier repair wrote h
@@ -391,7 +391,8 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 // of a compressed v0 or v1 message shrinks, because it is derived from its records.
 func (m *Merger) areVersions(a, b *intact.Entry) bool {
 	x, y := &a.Batch, &b.Batch
-	// A rescued batch was rebuilt from the undamaged records of a damaged one.
+	// The two levels from Rescued on match no checksum of a broker: the batch was rebuilt from some records of a
+	// damaged one, or is still damaged. So compaction isn't what makes it differ.
 	madeByRepair := max(a.Reliability(), b.Reliability()) >= intact.Rescued || a.StandsIn() || b.StandsIn()
 	if madeByRepair || x.Magic != y.Magic {
 		return false
