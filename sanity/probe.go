@@ -150,7 +150,7 @@ func (p *prober) reportDecodeError(b *recordbatch.Batch, err error, out *probe) 
 // control checks one control record.
 func (p *prober) control(b *recordbatch.Batch, r *recordbatch.Record, out *probe) {
 	c, err := recordbatch.ParseControl(r)
-	// The types in this range are KRaft's control records, whose values are Kafka protocol messages.
+	// The types from LEADER_CHANGE (2) to KRAFT_VOTERS (6) are KRaft's, and their values are Kafka protocol messages.
 	if err == nil && c.Type >= recordbatch.ControlLeaderChange && c.Type <= recordbatch.ControlKRaftVoters {
 		_, err = message.ReadControl(int16(c.Type), r.Value)
 		// An unknown version may be valid.

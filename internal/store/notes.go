@@ -41,8 +41,10 @@ func (s *Store) Notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
+			// If the file's settings are used although it may be another broker's, that only limits the advice on
+			// deleting records. A command that gives no such advice (IgnoresRetention) needs no note.
 			if s.options.IgnoresRetention && s.fit(t.LogDir()).used {
-				continue // the doubt about a file that is still used only limits the advice on deleting records
+				continue
 			}
 			// Misfit says why the server.properties may not belong to this log dir's broker.
 			if why := s.Misfit(t.LogDir()); why != "" && !slices.Contains(notes, why) {

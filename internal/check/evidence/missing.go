@@ -99,7 +99,7 @@ func (a *stateBuilder) between(g gap, open *Missing, c Compaction) *Missing {
 	case evidence == nil:
 		return open
 	case caveat != "":
-		if open == nil {
+		if open == nil { // otherwise other evidence has already opened a range for this gap
 			a.reportUnverified(a.gapAt(first), evidence, caveat)
 		}
 		return open
@@ -147,8 +147,9 @@ func (a *stateBuilder) logAt(base int64) string {
 }
 
 // tail looks for lost offsets at the end of the partition, and reports them. No later segment can show such a
-// loss, so the evidence is in indexes, producer snapshots, leader epochs and the log dir's checkpoints. m is the
-// range that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
+// loss, so the evidence is in indexes, producer snapshots, leader epochs and the log dir's checkpoints. For example,
+// if the last record has offset 99 and a snapshot was written at 120, the offsets 100 to 119 are lost. m is the range
+// that is still open, or nil. next is the offset after the last record, or −1 if there is no log.
 func (a *stateBuilder) tail(m *Missing, next int64) {
 	if next < 0 {
 		next = a.firstOffset()

@@ -14,16 +14,8 @@ import (
 // that entry. Such a lookup fails if the entry leads past the wanted record or to a place where no
 // batch begins, but is only slower if it leads to an earlier batch.
 //
-// Offsets is the check of an .index, and Times the check of a .timeindex. Both embed slots, whose field states has the
-// verdict on each entry that was checked. A slot is the number of an entry in the file. Layout.Slots counts all slots,
-// and Layout.Entries those before the zeros at the end of a preallocated file.
-//
-// The field logEnd has the facts about the segment's log: Size is negative if there is no log, Newest means that it
-// is the active segment, and Damaged that its end is unknown. The offsets in entries are relative to x.base. An
-// entry's field before is the last offset, or in a .timeindex the largest timestamp, before the batch that the entry
-// points at. atBatch reports whether a batch begins at the entry's position.
-//
-// Ranges of keys include both ends, and 0, -1 is the empty range.
+// Offsets is the check of an .index, and Times the check of a .timeindex. Both embed slots. A slot is the number of
+// an entry in the file. Ranges of keys include both ends, and 0, -1 is the empty range.
 
 // keysEndingAt returns the range of keys whose lookup ends at a slot. The range is empty if low is above
 // high. It follows AbstractIndex.indexSlotRangeFor, which searches the "warm" entries at the end of the
@@ -66,12 +58,13 @@ func (s *slots) keysEndingAt(slot int, key func(slot int) int64) (low, high int6
 // searched returns how many slots a broker searches. If nothing trims a preallocated
 // file, the broker reads its zeros as entries.
 func (s *slots) searched() int {
-	// Growing means that a broker is writing the index, or that a recovery will trim it. The zeros aren't
-	// searched then. If not all entries have a state, only those that have one are considered.
+	// Growing means that a broker is writing the index of the newest segment, or that a recovery will trim it, so
+	// its zeros aren't searched. states has the verdict on each entry that was checked. If the check didn't cover
+	// all entries before the zeros (Layout.Entries), only the checked ones are considered.
 	if s.logEnd.Newest && s.logEnd.Growing || len(s.states) < s.Layout.Entries {
 		return len(s.states)
 	}
-	return s.Layout.Slots
+	return s.Layout.Slots // the entries and the zeros
 }
 
 // harm is the range of offsets or timestamps whose lookups fail because of a wrong entry.
@@ -103,7 +96,7 @@ func (s *slots) consequences(all []finding.Finding, misdirected func(slot int) (
 	for i := range all {
 		switch f := &all[i]; {
 		case f.Broker != "": // it already has a consequence
-		case s.logEnd.Size < 0:
+		case s.logEnd.Size < 0: // the segment has no .log
 			f.Broker = "without the log, kafsck can't tell how this affects consumers"
 		default:
 			h, own := s.worstHarm(int(f.Slot), int(f.LastSlot()), misdirected)
@@ -124,14 +117,15 @@ func (x *Offsets) key(slot int) int64 {
 }
 
 // misdirected returns the offsets whose lookup ends at an entry and starts to read
-// the log after the record, or where no batch begins.
+// the log after the record, or where no batch begins. For example, an entry for offset 20 points at the batch that
+// begins with offset 25, and the next entry is for offset 30. The lookups of 20 to 24 then miss their records.
 func (x *Offsets) misdirected(slot int) (low, high int64) {
 	e := &x.entries[slot]
 	if e.position <= 0 { // LogSegment.translateOffset begins at 0 then
 		return 0, -1
 	}
 	low, high = x.keysEndingAt(slot, x.key)
-	if e.atBatch() {
+	if e.atBatch() { // a batch begins at the position, and e.before is the last relative offset before it
 		high = min(high, x.base+int64(e.before))
 	}
 	return max(low, x.base), min(high, x.logEnd.LastOffset)
@@ -147,7 +141,8 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 	return max(low, x.base), min(high, x.logEnd.LastOffset)
 }
 
-// explain sets the consequence of a finding. h is only valid if harmful is true.
+// explain sets the consequence of a finding, which covers the slots from f.Slot to f.LastSlot(). harmful means that
+// some entry of the file breaks lookups, and h is then the harm to describe.
 func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
 	if harmful {
@@ -157,7 +152,7 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 		}
 		f.Broker = "lookups of " + offsets + " " + x.failure(&x.entries[h.slot])
 		// If the harmful entry is one of this finding's own, the finding gets the offsets of the failing lookups.
-		// Detail keeps the offset that its first entry alone would have given it.
+		// The finding may cover several entries. If its first one alone leads to another offset, Detail keeps that.
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
 			first := f.Offset
 			if low, high := x.misdirected(int(f.Slot)); low <= high {
@@ -201,6 +196,7 @@ func (x *Offsets) failure(e *offsetEntry) string {
 // the offset of the last entry, and reads on from there (LogSegment.readNextOffset).
 func (x *Offsets) losesLogEnd() bool {
 	end, target := &x.logEnd, x.key(x.searched()-1)
+	// Only the newest segment decides where the log ends. If that segment is damaged, its true end is unknown.
 	if !end.Newest || x.Batches == 0 || end.Damaged {
 		return false
 	}
@@ -223,13 +219,13 @@ func (x *Times) key(slot int) int64 {
 }
 
 // misdirected returns the times whose lookup ends at an entry whose offset is past
-// their record.
+// their record. The entry's field before is the largest timestamp before the batch that it points at.
 func (x *Times) misdirected(slot int) (low, high int64) {
 	low, high = x.keysEndingAt(slot, x.key)
 	return max(low, 0), min(high, x.entries[slot].before)
 }
 
-// explain sets the consequence of a finding. h is only valid if harmful is true.
+// explain is like Offsets.explain, for a .timeindex.
 func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	var parts []string
 	if harmful {
@@ -257,7 +253,9 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 func (x *Times) zeroTail(all []finding.Finding) {
 	leftByUpgrade := !x.v2 && len(x.states) == 0
 	for i := range all {
-		if all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0 && !leftByUpgrade {
+		// The broker takes a zero for the largest timestamp, although the segment has later ones.
+		misdated := all[i].Code == finding.TimeIndexPreallocated && x.searched() > len(x.states) && x.largest > 0
+		if misdated && !leftByUpgrade {
 			all[i].Severity = finding.Error
 		}
 	}

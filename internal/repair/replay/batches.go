@@ -167,12 +167,12 @@ func (s *row) records(l *log) int64 {
 // canFetch reports whether the repair may drop the replica's batch b. It may if the replica will be a follower,
 // and another input that may lead has those offsets. It also may if the operator has preferred another copy.
 //
-// A log's Standing is, in rising order: Unknown (a backup, or no metadata), Behind (can't lead at the next startup),
-// InSync (may lead), or Preferred by the operator. The first input is the replica itself, t.before.
+// A log's Standing is InSync if it may lead at the next startup, and Behind if it can't. It is Unknown for a backup, or
+// without metadata. The first input is the replica itself, t.before.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind
-		replicaWillFollow := t.before.Standing < InSync
+		replicaWillFollow := t.before.Standing == Unknown || t.before.Standing == Behind
 		supplies := mayLead && replicaWillFollow && l.reach() > b.last // reach is where l ends or diverges
 		return supplies || l.Standing == Preferred
 	})

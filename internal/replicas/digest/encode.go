@@ -9,13 +9,7 @@ import (
 )
 
 // A digest file summarises a broker's partitions, so that replicas on different machines can be compared. This
-// file encodes and parses its entries. Cells are the checksums of a log, one for each range of offsets. Cell i
-// begins at the offset (First+i)<<Shift. Its Sum has the number of batches N, and two checksums S1 and S2, which
-// are computed modulo prime. With Shift = 10, for example, each cell covers 1024 offsets. A Header's Absent are
-// the partitions that are assigned to the broker but don't exist. A Partition's Unread are the offsets that
-// haven't been read yet.
-//
-// A string or a list is stored as its length, followed by its elements.
+// file encodes and parses its entries. A string or a list is stored as its length, followed by its elements.
 
 func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
@@ -34,7 +28,7 @@ func appendHeader(dst []byte, h *Header) []byte {
 	for _, dir := range h.Dirs {
 		dst = appendText(dst, dir)
 	}
-	dst = binary.AppendUvarint(dst, uint64(len(h.Absent)))
+	dst = binary.AppendUvarint(dst, uint64(len(h.Absent))) // partitions that are assigned to the broker, but don't exist
 	for i := range h.Absent {
 		dst = appendName(dst, &h.Absent[i])
 	}
@@ -70,6 +64,9 @@ func appendRanges(dst []byte, list []Range) []byte {
 	return dst
 }
 
+// appendCells appends the checksums of a log, one for each range of offsets (a cell). Cell i begins at the offset
+// (First+i)<<Shift, so with Shift 10 and First 3, cell 0 covers 3072 to 4095. Its Sum has the number of batches N, and
+// two checksums S1 and S2, which are computed modulo prime.
 func appendCells(dst []byte, c *Cells) []byte {
 	dst = append(dst, c.Shift)
 	dst = binary.AppendVarint(dst, c.First)
