@@ -47,6 +47,7 @@ func (p *Partition) View(ctx context.Context, read func(*View) error) (err error
 		defer in.leave()
 		err = read(in.enter(newView(ctx, p, false)))
 	default: // a broker is running, so retry for up to a second
+		// Until(ctx, mayRetry, try) calls try until it succeeds, for as long as mayRetry and the time allow.
 		new(patience).Until(ctx, always, func() bool {
 			var v *View
 			if v, err = p.openStableView(ctx); err == nil {
@@ -109,6 +110,7 @@ func (v *View) openAll() bool {
 			return false
 		}
 	}
+	// A file may also have disappeared while the directory was listed.
 	return !slices.ContainsFunc(v.Issues, func(i Issue) bool { return i.Kind == Vanished })
 }
 
@@ -134,9 +136,9 @@ func (v *View) Again() error {
 // listPause gives the changes that a broker has begun the time to finish.
 const listPause = 50 * time.Millisecond
 
-// Confirm is for a reader that has found a fault. It returns ErrChanged if a running broker has
-// changed the segments since the view began. The broker changes files one by one (LogSegment.open,
-// changeFileSuffixes, LocalLog.replaceSegments), so a view may have caught it halfway.
+// Confirm is for a reader that has found a fault. It waits a moment, lists the partition again, and returns ErrChanged
+// if a running broker has changed the segments since the view began. The broker changes files one by one
+// (LogSegment.open, changeFileSuffixes, LocalLog.replaceSegments), so a view may have caught it halfway.
 func (v *View) Confirm() error {
 	if !v.Live {
 		return nil

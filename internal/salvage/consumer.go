@@ -21,15 +21,12 @@ import (
 // Whether a consumer sees a transactional record depends on a commit or abort marker later in the log.
 // This file reads a partition ahead to find those outcomes. A hole is a range of offsets without a batch.
 // If a marker may have been lost in one, the outcome of its transaction may be unknown.
-//
-// A pass is one reading of a partition (its job), which may merge several replicas. p.walk calls one function for
-// each hole and another for each usable batch, and reports the batches that it leaves out as Left events. The embedded
-// isolation.Outcomes follows the transactions. Add gives it the next batch, Stable returns the offset before the first
-// open transaction, and Hides reports whether a batch is a marker or aborted.
 
 // Consumer says which batches of a partition a read_committed consumer gets. Both Records and the
 // dump command use it.
 type Consumer struct {
+	// Outcomes follows the transactions. Add gives it the next batch, and Hides then reports whether a batch is a
+	// marker or aborted.
 	isolation.Outcomes
 	First, Last int64 // the log start, and the offset before the first open transaction
 	// Misplaced are intact batches that are left out, because they contradict the others.
@@ -43,13 +40,13 @@ type Consumer struct {
 // Consume reads the logs that a broker serves, until it knows the outcome of every transaction up
 // to the offset last. If only the log start is unknown, it returns both a result and an error.
 func Consume(ctx context.Context, s *store.Store, v *logdir.View, last int64) (*Consumer, error) {
-	// The field carved is a ready-made list of logs to read. Here it has those that a broker serves after
-	// startup.
+	// A Job names the replicas to read, and a pass is one reading of them. The field carved overrides the replica's
+	// list of logs, here with those that a broker serves after startup.
 	job := &Job{Replicas: []Replica{{Path: v.Path, partition: v.Partition, carved: intact.Served(v)}}}
 	setupErr := errors.Join(job.configure(s), job.alignReplicas(ctx))
 	p := newPass(ctx, job, new(Options), nil)
 	c, err := p.consume(last)
-	if err = cmp.Or(err, p.unread()); err != nil {
+	if err = cmp.Or(err, p.unread()); err != nil { // unread has the errors of files that couldn't be read
 		return nil, err
 	}
 	return c, setupErr
@@ -93,19 +90,21 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 	if p.job.replicaCount() == 1 { // no snapshot describes a merged log
 		consumer.Snapshot = newestSnapshot(p.job.Replicas[0].partition)
 	}
+	// The walk reports each batch that it leaves out as a *Left. Collect those with valid checksums whose offsets
+	// don't fit, or with which a broker wouldn't load the log.
 	p.report.tell = func(e Event) error {
-		// These are batches with valid checksums whose offsets don't fit, or with which a broker wouldn't load
-		// the log.
 		if l, ok := e.(*Left); ok && (l.Reason == OutOfPlace || l.Reason == Overlap || l.Reason == Refused) {
 			consumer.Misplaced = append(consumer.Misplaced, l)
 		}
 		return nil
 	}
+	// walk goes through the log in order. It calls the first function for each hole, and the second for each usable
+	// batch, which has the offsets c.First to c.Last, and the positions c.From up to c.To.
 	err := p.walk(func(h hole) {
 		// Lose marks the outcome of an open transaction as unknown if the function returns true.
 		consumer.Lose(h.First, func(t isolation.Open) bool {
-			// A transaction without records so far is only known from the snapshot at offset resumed. It was
-			// still open there, so it can't have ended in an earlier hole.
+			// A transaction without records so far is only known from the snapshot at the offset resumed. If that is
+			// 100, the transaction was still open at 100, so it can't have ended in a hole from 80 to 99.
 			openBeforeHole := t.Records > 0 || h.Last >= resumed
 			return openBeforeHole && p.mayHaveEndedIn(t, h)
 		})
@@ -144,38 +143,41 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		slices.SortFunc(all, func(a, b offsets.Span) int { return cmp.Compare(a.First, b.First) })
 	}
 	consumer.First = p.job.LogStart
-	consumer.Last = consumer.Stable()
+	consumer.Last = consumer.Stable() // the offset before the first open transaction
 	return consumer, nil
 }
 
 // mayHaveEndedIn reports whether the marker of a transaction may have been in a hole, and no file shows
 // its outcome.
 func (p *pass) mayHaveEndedIn(t isolation.Open, h hole) bool {
-	// endings.undecided lists the transactions for which an earlier search has found no outcome, each with the
-	// first hole that may have had its marker.
+	// An earlier search for lost markers may have left its result in endings. It lists the transactions for which it
+	// found no outcome, each with the first hole that may have had its marker.
 	undecidedHere := func(u Undecided) bool { return u.ProducerID == t.Producer && h.Has(u.Hole.First) }
 	if e := p.job.endings; e != nil && slices.ContainsFunc(e.undecided, undecidedHere) {
 		return true
 	}
-	// That search doesn't cover batches that vanished without visible damage from a topic that isn't compacted.
-	// h.lost means that the damage is visible: the hole has damaged bytes, or a file is missing or ends too early.
+	// That search leaves two cases. The first is a hole without a visible cause (h.lost), such as damaged bytes or a
+	// missing file. In a compacted topic that is normal, but in any other topic batches have vanished.
 	vanished := !h.lost && p.job.Policy == evidence.PolicyDelete
-	// It doesn't cover a transaction of which no record was seen either.
+	// The second is a transaction of which no record was seen, because it is only known from a snapshot. Any loss may
+	// have had its marker, except in the tail, the endless hole after the last batch.
 	if t.Records == 0 {
 		lostBeforeLastBatch := h.lost && !h.isTail()
 		return vanished || lostBeforeLastBatch
 	}
-	// The witnesses are the files that have evidence of lost markers.
+	// If batches have vanished, the .txnindex files (in witnesses) may still rule out a marker among them. For
+	// example, the transaction begins at 10, and the hole is 15 to 20. If an index lists an abort from 10 to 40, the
+	// transaction continued past the hole.
 	if w := p.job.witnesses; vanished && w != nil {
-		// A transaction index may show that the transaction continued until an abort after the hole.
 		abort, listed := w.nextAbort(t.Producer, h.Last)
 		return !listed || abort.FirstOffset > t.First
 	}
 	return vanished
 }
 
-// resume opens the transactions whose beginning retention has removed, and returns the
-// offset at which they are open. Like a broker, it ignores a damaged snapshot.
+// resume opens the transactions whose beginning retention has removed, using the producer snapshot for the start of
+// the log. It returns the base offset of the first segment, at which they are open. Like a broker, it ignores a
+// damaged snapshot.
 func (c *Consumer) resume(p *logdir.Partition) (first int64) {
 	if p == nil {
 		return 0

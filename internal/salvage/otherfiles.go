@@ -17,20 +17,17 @@ import (
 	"github.com/kafsck/kafsck/sanity"
 )
 
-// Salvage copies the intact batches of a partition into a new directory. This file deals with the other
-// files: it writes those that Kafka needs beside the segments, and reports why the rest weren't copied.
-// Job.Fit is set if the result must replace a partition in an existing log dir.
+// Salvage copies the intact batches of a partition into a new directory. This file deals with the other files: it
+// writes those that Kafka needs beside the segments, and reports why the rest weren't copied.
 //
-// A run is the salvage of one partition, from one or more source replicas. A replica's partition is the listing
-// of its directory, or nil if the user gave single files. Each file that isn't read as a log is reported as a
-// Left (left out) with a reason. Rebuilt means that the result has a replacement or a copy. r.hasUnreadFile records
-// that a file couldn't be read, which changes the exit code.
+// A run is the salvage of one partition, from one or more source replicas. A replica's partition is the listing of its
+// directory, or nil if the user gave single files.
 
 // writeEpochsAndTopicID writes leader-epoch-checkpoint and partition.metadata. If the topic id is unknown,
 // it makes one up, because Kafka loads no partition without an id.
 func (r *run) writeEpochsAndTopicID() error {
 	var id statefile.UUID
-	if r.job.Fit != nil {
+	if r.job.Fit != nil { // the result must replace a partition in an existing log dir
 		id = r.job.Fit.TopicID
 	} else {
 		id = r.topicIDOfReplicas()
@@ -40,8 +37,8 @@ func (r *run) writeEpochsAndTopicID() error {
 	if p := r.job.Replicas[0].partition; p != nil && len(r.job.Replicas) == 1 && !r.resetsEpochs() {
 		r.reportIfUnusable(0, p.LeaderEpochs, p.Epochs().Err)
 	}
-	sourceEpochs := r.job.aligned.Lineage.Epochs
-	copiedEpochs := r.copiedEpochs.History()
+	sourceEpochs := r.job.aligned.Lineage.Epochs // from the source replicas
+	copiedEpochs := r.copiedEpochs.History()     // from the headers of the copied batches
 	if r.resetsEpochs() {
 		sourceEpochs = nil
 	}
@@ -84,7 +81,7 @@ func (r *run) reportIfUnusable(replica int, e *logdir.Entry, err error) {
 	case fault != nil:
 		r.reportFile(replica, e, Malformed, cmp.Or(fault.Cause, fault.Kind).Error())
 	default:
-		r.hasUnreadFile = true
+		r.hasUnreadFile = true // this changes the exit code
 		r.reportFile(replica, e, Unreadable, err.Error())
 	}
 }
@@ -155,6 +152,7 @@ func (r *run) reportOtherFiles() {
 		if p == nil {
 			continue
 		}
+		// The filter has the user's selection of segments. An empty one chooses all files.
 		chosen := cmp.Or(r.job.Replicas[i].filter, new(logdir.Filter)).Chosen(p)
 		for _, e := range p.Files() {
 			isControllerFile := e.File.Kind == logdir.KindKRaftCheckpoint || e.File.Kind == logdir.KindQuorumState
@@ -191,7 +189,8 @@ func (r *run) reportOtherFiles() {
 	}
 }
 
-// reportFile reports what became of a file that wasn't read as a log.
+// reportFile reports what became of a file that wasn't read as a log. Every such file counts as left out (Left), but
+// the reason Rebuilt means that the result has a replacement or a copy.
 func (r *run) reportFile(replica int, e *logdir.Entry, reason, message string) {
 	r.reported[e.Path] = true
 	l := Left{Left: intact.Left{File: e.Path, EndPosition: e.Size, FirstOffset: -1, LastOffset: -1, Reason: reason, Message: message}}

@@ -5,21 +5,9 @@ import (
 	"github.com/kafsck/kafsck/internal/offsets"
 )
 
-// This file has the rules that decide whether a run has read enough of each log and index. For
-// example, a log that was never opened is NotRead, which fails the run, if the command reads all
-// logs. It is NotNeeded if the command only selects some segments. "The answer" is the command's
-// result, and a stray file is a segment file or archive that isn't a regular file of a partition.
-//
-// The readings that aren't obvious from their names:
-//
-//   - Whole: the file was read completely.
-//   - IndexAbsent: a command that only reads indexes found a log with a missing index.
-//   - LogAbsent and IndexAlone: an index has no log. LogAbsent fails the run, whereas IndexAlone is only
-//     mentioned.
-//   - LogUnreadable and LogDamaged: an index couldn't be compared with all of its log.
-//   - OffsetIndexAbsent: a .timeindex couldn't be verified, because its segment has no .index.
-//   - EndsOnly: only the beginning and the end of an index were checked.
-//   - BaseInferred: the index was renamed, so its base offset was inferred from its own entries.
+// This file has the rules that decide whether a run has read enough of each log and index. For example, a log that was
+// never opened is NotRead, which fails the run, if the command reads all logs. It is NotNeeded if the command only
+// selects some segments. "The answer" is the command's result.
 
 // Scope says which files a command is going to read. The store compares it with the files that are
 // actually opened, and gives each file a Reading, which says whether it was read and why not. With
@@ -36,8 +24,9 @@ type Scope struct {
 	// Offsets, if not nil, are the only ones on which the answer depends.
 	Offsets *offsets.Span
 
-	// AsBroker means that the answer is the one that a broker gives, so stray files are not
-	// opened. They only count if they may have offsets that their partition lacks.
+	// AsBroker means that the answer is the one that a broker gives. Stray files (segment files or archives that
+	// aren't regular files of a partition) are then not opened. They only count if they may have offsets that their
+	// partition lacks.
 	AsBroker bool
 	// Writes means that the command's job is to write something for each log. Where there is no
 	// log, it has done all that can be done, so that doesn't fail the run.
@@ -93,7 +82,7 @@ type logFacts struct {
 
 func (sc *Scope) logReading(log logFacts) Reading {
 	switch {
-	case !sc.Logs && log.lacksIndex:
+	case !sc.Logs && log.lacksIndex: // a command that only reads indexes has nothing to read for this log
 		return IndexAbsent
 	case !sc.Logs:
 		return NotNeeded
@@ -115,7 +104,7 @@ type indexFacts struct {
 	expendable bool      // as in logFacts
 	// besideNamedLog means that the user named only the log of the segment.
 	besideNamedLog bool
-	baseInferred   bool // the file was renamed, and its base offset is inferred
+	baseInferred   bool // the file was renamed, so its base offset is inferred from its entries
 	noOffsetIndex  bool // the segment has no .index
 }
 
@@ -131,22 +120,22 @@ func (sc *Scope) indexReading(index indexFacts) Reading {
 			return LogUnreadable
 		}
 		return NotRead
-	case use == IndexesOptional: // the other cases don't affect the answer; only baseInferred, below, does
+	case use == IndexesOptional: // the command can do without the index, so the faults below don't count
 	case index.state == unreadable:
 		return Unreadable
-	case likeDumpLog && index.noOffsetIndex:
+	case likeDumpLog && index.noOffsetIndex: // a .timeindex can't be verified without the .index
 		return OffsetIndexAbsent
 	case use == IndexEndsVerified:
-		return EndsOnly
+		return EndsOnly // only the beginning and the end of the index were checked
 	case index.log == unreadable:
 		return LogUnreadable
 	case index.log == damaged:
-		return LogDamaged
+		return LogDamaged // the index couldn't be compared with all of its log
 	}
 	if index.baseInferred {
 		return BaseInferred
 	}
-	return Whole
+	return Whole // the file was read completely
 }
 
 // orphanFacts are the facts that decide the reading of an index without its log.
@@ -161,6 +150,8 @@ type orphanFacts struct {
 	mayBeLeftOver bool
 }
 
+// orphanReading returns LogAbsent if the missing log fails the run, IndexAlone if it is only worth mentioning, and
+// NotNeeded if it doesn't matter.
 func (sc *Scope) orphanReading(orphan orphanFacts) Reading {
 	onlyListed := orphan.named && sc.useOf(orphan.kind) == IndexesListed
 	switch {

@@ -10,16 +10,16 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// The methods in this file record what the simulated broker does with each file. A load is one simulated startup
-// of a partition. It changes only l.dir, an in-memory model of the partition directory, and never the disk.
+// The methods in this file record what the simulated broker does with each file. A load is one simulated startup of a
+// partition. It changes only l.dir, an in-memory model of the partition directory, and never the disk.
 //
-// A file's origin is its name before startup, or "" if the simulated broker has created it. A split divides a .log
-// into pieces, so s.log.from is the position in the original file at which a segment's log begins.
+// A file's origin is its name before startup, or "" if the simulated broker has created it. l.logs has one decision
+// for each .log, by its origin; p always stands for such a decision. p.raise sets the action and its reason, unless p
+// already has an action that comes later in this list:
 //
-// l.logs has the decision for each .log, by its origin; p always stands for such a decision. p.raise sets the
-// action and its reason, unless p already has an action with a greater effect: Truncate replaces Recover, but not
-// Delete. If a .swap file replaces a log, p.above is the offset after the replacement's last record. Only the old
-// log's records from that offset on count as lost.
+//	Keep, Recover, RebuildIndex, Rename, Split, Truncate, Empty, Remove, Delete
+//
+// Remove is for a file that isn't part of the log, or no longer, whereas Delete is for a segment of the log.
 
 // decide records what happens to a file that isn't a log. If the caller has left Lost or Position unset, they get
 // the values that mean "none".
@@ -64,7 +64,8 @@ func (l *load) renameFile(from, to, reason string) error {
 	f := l.dir.files[from]
 	if old := l.dir.files[to]; old != nil {
 		if p := l.logs[old.origin]; p != nil {
-			// The old log's records count as lost from the end of the new log on.
+			// Find the end of the new log. Only the old log's records from that offset on (p.above) count as lost: if
+			// the old log has 100 to 199 and the new one ends at 149, the loss is 150 to 199.
 			s := &segment{l: l, log: f}
 			end := int64(math.MinInt64)
 			err := s.walk(0, f.size, func(_ *logsegment.Headers, b *recordbatch.Batch) (bool, error) {
@@ -89,8 +90,8 @@ func (l *load) renameFile(from, to, reason string) error {
 	return nil
 }
 
-// removeReplaced deletes a file because a .swap file replaces it. by is the name of that .swap file, which covers
-// the offsets less than below.
+// removeReplaced deletes a file because a .swap file replaces it. by is the name of that .swap file, and below the
+// offset after its last record. Only records from there on count as lost.
 func (l *load) removeReplaced(name, by string, below int64) {
 	f := l.dir.files[name]
 	l.removeFile(name, reasonReplaced)
@@ -122,6 +123,7 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 	case r.Failure != nil: // the caller handles the exception
 	case r.Truncated() > 0:
 		p.raise(Truncate, "")
+		// The log may be a piece of a file that the broker has split. s.log.from is its position in that file.
 		p.Position = s.log.from + r.ValidBytes
 		p.next = r.NextOffset
 		if r.Caught != nil {
@@ -131,7 +133,8 @@ func (l *load) recordRecovery(s *segment, r *logsegment.Result, reason string) {
 		if r.Caught != nil && strings.HasSuffix(r.Caught.Class, ".InvalidRecordException") {
 			p.Reason = "control-malformed"
 		}
-	case reason != reasonUnflushed && reason != reasonSwap: // a missing or bad index caused the recovery
+	case reason != reasonUnflushed && reason != reasonSwap:
+		// Neither an unclean shutdown nor a .swap file caused the recovery, so a missing or bad index did.
 		p.raise(RebuildIndex, reason)
 	default:
 		p.raise(Recover, reason)

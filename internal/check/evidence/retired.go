@@ -13,17 +13,17 @@ import (
 // of it. Startup sets the directory aside in both cases, but only the second is a loss.
 //
 // This file tells the two apart with the help of two replayed copies of the KRaft metadata log (type Cluster): the
-// newest one available, Dir.Cluster, and the broker's own, which shows what it knew when it stopped. Their method
-// Retired reports whether a replayed record has deleted or reassigned a replica. In a stateBuilder, p is the partition
-// directory, dir its log dir, ID its topic id, and Topic the topic in the metadata, or nil.
+// newest one available, and the broker's own, which shows what it knew when it stopped.
 
 // retirement returns the severity for a directory that the metadata doesn't assign to its broker.
 // It is a note if the cluster has retired the replica (deleted or reassigned it on purpose), an
 // error if the metadata rules that out, and a warning if it is unknown.
 func (a *stateBuilder) retirement() finding.Severity {
+	// a.p is the partition directory, a.ID its topic id, and a.dir its log dir.
 	d, newest := a.dir, a.dir.Cluster
 	replica := cluster.Replica{Topic: a.ID, Partition: a.p.Dir.Partition, Node: d.Node()}
 	own := d.brokersCopy()
+	// Retired reports whether a replayed record has deleted or reassigned the replica.
 	seenBeforeStop := own != nil && own.Retired(replica)
 	if newest.Retired(replica) || seenBeforeStop {
 		return finding.Info
@@ -42,7 +42,7 @@ func (a *stateBuilder) retirement() finding.Severity {
 	case !a.line(logdir.KindHighWatermarks, "").listed:
 		return finding.Error // the high watermark checkpoint has no entry for it, so the broker has never served it
 	case a.Topic != nil:
-		return finding.Info // the topic still exists, so other brokers have the partition
+		return finding.Info // the metadata still has the topic, so other brokers have the partition
 	}
 	return finding.Warning
 }

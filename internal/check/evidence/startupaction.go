@@ -11,15 +11,12 @@ import (
 	"github.com/kafsck/kafsck/internal/topics"
 )
 
-// At startup, a KRaft broker deletes the partitions that the metadata doesn't assign to it, or renames
-// them to -stray. This file predicts that. It is harmless if the partition was deleted or moved on
-// purpose ("retired"), but not if the metadata was lost. A "copy" is one node's metadata log. It
-// is Whole if it has no damage. a.Topic is the metadata's entry for the directory's topic, or nil if there is none.
+// At startup, a KRaft broker deletes the partitions that the metadata doesn't assign to it, or renames them to -stray.
+// This file predicts that. It is harmless if the partition was deleted or moved on purpose ("retired"), but not if the
+// metadata was lost.
 //
-// a.p is the partition directory, and a.p.Dir its parsed name, whose Marker is a suffix such as -delete. a.ID
-// is the topic id in its partition.metadata, and a.Start and a.End are the bounds of its offsets. a.dir is the
-// log dir: it is Live if a broker is running on it, and its Cluster is the copy of the metadata that applies to
-// it. The Broker field of a finding says what the broker will do.
+// A stateBuilder collects the facts about one partition directory, a.p, in the log dir a.dir. a.ID is the topic id in
+// its partition.metadata, and a.Topic is the metadata's entry for that topic, or nil.
 
 // findStartupAction finds out what the next startup does with the directory
 // (LogManager.loadLog, isStrayReplica).
@@ -27,7 +24,7 @@ func (a *stateBuilder) findStartupAction() {
 	if !a.p.HasName || a.p.Dir.Topic == logdir.MetadataTopic || !a.hasBatches() {
 		return
 	}
-	switch a.p.Dir.Marker {
+	switch a.p.Dir.Marker { // the suffix of the directory's name
 	case logdir.Stray:
 		a.reportStrayDir()
 	case logdir.Delete:
@@ -73,7 +70,8 @@ func (a *stateBuilder) reportBecomesStray(why string) {
 	case finding.Warning:
 		f.Message += "; the broker's own metadata log would show whether the topic was deleted"
 	}
-	// The files also fit a broker that has gone back to ZooKeeper, to which none of this applies.
+	// The files also fit a broker that has gone back to ZooKeeper, to which none of this applies. So an error is
+	// lowered to a warning.
 	if a.dir.Broker.ModeGuessed {
 		f.Severity, f.Broker = min(f.Severity, finding.Warning), "unless the migration to KRaft was reverted (pass --config to check that), "+f.Broker
 	}
@@ -119,6 +117,7 @@ func (a *stateBuilder) strayReason() string {
 	d := a.dir
 	node := d.Node()
 	switch {
+	// d.Cluster is the replayed metadata log that applies to this log dir. Live means that its broker is running.
 	case d.Cluster == nil || d.Live || node < 0:
 		return ""
 	case a.p.TopicID().Absent() && !d.Broker.Release.Before(3, 7):
@@ -146,12 +145,12 @@ func (d *Dir) knowsTopics() bool {
 		return false
 	}
 	if !c.Whole {
-		// A damaged copy only counts if it belongs to the only controller, and its only damage is what a crash
-		// leaves at the end of a .log, with no record after it (IntactOffset == LastOffset). That controller
-		// truncates the end and continues with what is before it, so this is the metadata that the cluster will
-		// have.
+		// A damaged copy of the metadata log only counts if it belongs to the only controller, and its only damage is
+		// what a crash leaves at the end of a .log. That controller truncates the end and continues with what is
+		// before it, so this is the metadata that the cluster will have.
 		ofOnlyController := c.NodeID != nil && slices.Equal(d.Broker.Voters, []int32{*c.NodeID})
-		return ofOnlyController && len(c.Damage) == 1 && c.IntactOffset == c.LastOffset &&
+		noRecordAfterDamage := c.IntactOffset == c.LastOffset
+		return ofOnlyController && len(c.Damage) == 1 && noRecordAfterDamage &&
 			filepath.Ext(c.Damage[0].File) == logdir.KindLog.String() && c.Damage[0].Code.IsTail()
 	}
 	if d.emptiedVoter() {
@@ -172,7 +171,7 @@ func (d *Dir) emptiedVoter() bool {
 	// kafka-storage.sh format leaves no list of voters for a static quorum. So on a log dir that no broker has
 	// run on (no HasHistory), other controllers may exist even though none is known.
 	mayHavePeers := len(d.Broker.Voters) > 1 || !d.HasHistory()
-	isEmpty := c.Whole && !c.HasRun()
+	isEmpty := c.Whole && !c.HasRun() // Whole means undamaged
 	return mayHavePeers && isEmpty && d.onlyOwnCopy()
 }
 

@@ -6,17 +6,14 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// This file gives the result of an index check for a single entry. A slot is the number of an entry in
-// its file, from 0. Offsets, Times and Txns are the checks of an .index, a .timeindex and a .txnindex.
-//
-// Each check is given the batches of the log, and its End method completes it. All three embed slots, whose states
-// has the result for each compared slot. codes translates the state of a wrong entry into the code under which
-// kafsck reports that fault in this kind of index.
+// This file gives the result of an index check for a single entry. Offsets, Times and Txns are the checks of an
+// .index, a .timeindex and a .txnindex. Each compares the entries with the batches of the log, and keeps the results
+// in an embedded slots. A slot is the number of an entry in its file, from 0.
 
 // Entry is the verdict on one entry, with the batch that decided it. The zero value means that the entry wasn't
 // checked. BatchBase and BatchLast are only set if HasBatch is.
 type Entry struct {
-	Status    EntryStatus
+	Status    EntryStatus  // Right, Wrong, Stale or Unchecked
 	Code      finding.Code // of a wrong one
 	Why       string       // what is wrong with it
 	HasBatch  bool
@@ -26,9 +23,10 @@ type Entry struct {
 
 // Checker is the common interface of the checks of the three kinds.
 type Checker interface {
-	// Entry returns the verdict on a slot after End. Slots that were not
-	// compared are unchecked.
+	// Entry returns the verdict on a slot, once the check has seen the whole log. Slots that were not compared are
+	// unchecked.
 	Entry(slot int) Entry
+	// Count returns the totals for the whole index.
 	Count() Count
 }
 
@@ -40,6 +38,7 @@ func (s *slots) entry(slot int, batch func(slot int) (first, last int64, ok bool
 	}
 	e := Entry{Status: s.states[slot].status()}
 	if e.Status == Wrong {
+		// The slot's state says what is wrong. Each kind of index reports that fault under its own code.
 		e.Code, e.Why = codes[s.Kind].faults[s.states[slot]], why(slot)
 	}
 	e.BatchBase, e.BatchLast, e.HasBatch = batch(slot)

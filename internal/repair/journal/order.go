@@ -13,11 +13,9 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// A repair may be killed after any step (the change of one file or directory), and a broker may then
-// start on the half-repaired files. This file orders the steps with that in mind: by phase, then by
-// directory, and within a partition by turn, segment and kind of file. A step's Before and After are the
-// old and the new file, each as a list that has one node, or a directory's nodes. Before is empty if the step creates
-// the file, and After if it removes the file. A step's location is the number of a log dir and a path within it.
+// A repair may be killed after any step (the change of one file or directory), and a broker may then start on the
+// half-repaired files. This file orders the steps with that in mind: by phase, then by directory, and within a
+// partition by turn, segment and kind of file.
 
 // phase orders the steps of all log directories. A fault that keeps a broker from starting also keeps
 // it from truncating a damaged log, so such faults are repaired last.
@@ -51,14 +49,12 @@ const (
 	turnDerived               // all other files, such as producer snapshots
 )
 
-// The order of the files of a segment. A broker rebuilds all indexes if the .index is
-// missing, so a new one comes last. fileBlankIndex is an extra step that empties the old .index before its
-// log gets shorter.
+// The order of the files of one segment.
 const (
-	fileBlankIndex = iota
+	fileBlankIndex = iota // an extra step that empties the old .index before its log gets shorter
 	fileLog
-	fileOther
-	fileIndex
+	fileOther // .timeindex and .txnindex
+	fileIndex // comes last, because a broker rebuilds all indexes as long as the .index is missing
 )
 
 // rank is the place of a step in the order.
@@ -75,13 +71,16 @@ func (a rank) compare(b rank) int {
 		cmp.Compare(a.turn, b.turn), cmp.Compare(a.segment, b.segment), cmp.Compare(a.file, b.file))
 }
 
-// ordered sorts steps, so that a broker that starts between two of them loses no
-// more than it would have lost before the first.
+// ordered sorts steps, so that a broker that starts between two of them loses no more than it would have lost before
+// the first.
+//
+// A step's location is the number of a log dir and a path within it. Its Before and After list the old and the new
+// file, or all files of a directory. Before is empty if the step creates the file, and After if it removes it.
 func (j *Journal) ordered(steps []step) []step {
 	logs := make(map[location]step)      // the steps for .log files
 	shortened := make(map[location]bool) // the partitions in which a .log gets shorter
 	for _, s := range steps {
-		if s.location == s.log() {
+		if isLog := s.location == s.log(); isLog {
 			logs[s.location] = s
 			shortened[s.top()] = shortened[s.top()] || s.After.Size() < s.Before.Size()
 		}
@@ -130,8 +129,11 @@ func splitLogs(logs map[location]step) map[location]bool {
 	split := make(map[location]bool)
 	var partition location
 	// The loop goes from the highest base offset down. oldFollows means that it has passed a step for an existing log
-	// of the partition. newFollows means that it has passed a new log since the last such step. In the example, both
-	// are true when it reaches segment 0.
+	// of the partition. newFollows means that it has since passed a new log, which is therefore in the middle:
+	//
+	//	segment 18, existing   sets oldFollows
+	//	segment 6, new         sets newFollows
+	//	segment 0, existing    is split, because newFollows is set
 	var oldFollows, newFollows bool
 	for _, s := range descending {
 		if s.top() != partition {
@@ -172,8 +174,8 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	existsAfter := len(s.After) > 0
 	partition, inPartition := logdir.ParsePartitionDir(r.dir.Name)
 	movesReplicaDir := s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata()
-	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse isn't replaced in
-	// phaseLogStarts, but later with the other checkpoints, in phaseLogDir.
+	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse is replaced late, with the other
+	// checkpoints in phaseLogDir.
 	switch {
 	case kind == logdir.KindCleanShutdown && existsBefore && existsAfter:
 		r.phase = phaseEpoch

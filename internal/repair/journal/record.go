@@ -33,9 +33,9 @@ const Version = 1
 // The names in the journal's directory.
 const (
 	fileName   = logdir.RepairJournal
-	oldName    = "old"
-	stagedName = "staged"
-	newName    = "new" // in the directory of a round
+	oldName    = "old"    // has a directory for each round, with the files that it replaced
+	stagedName = "staged" // has the new files until they are put into place
+	newName    = "new"    // in the directory of a round; has the new files that wait for disk space
 )
 
 // The types of records.
@@ -50,10 +50,10 @@ const (
 type record struct {
 	Type    string   `json:"type"`
 	Version int      `json:"version,omitempty"`
-	Dir     string   `json:"dir,omitempty"` // where the journal was begun
+	Dir     string   `json:"dir,omitempty"` // the directory in which the journal was created
 	LogDirs []string `json:"log_dirs,omitempty"`
 	Round   *round   `json:"round,omitempty"`
-	Taken   int      `json:"taken,omitempty"`
+	Taken   int      `json:"taken,omitempty"` // the number of finished steps
 }
 
 // round is a list of steps that are prepared together.
@@ -72,8 +72,8 @@ type round struct {
 	number   int  // counts from 1
 	prepared bool // the first step has been recorded, so all files that the round needs were ready
 	taken    int  // how many steps are finished and not undone
-	// yieldsLock means that the disk has no inode left for the last file that an undo restores. The .lock that
-	// this run created is then removed first, to free one.
+	// yieldsLock is set for an undo on a disk that has no inode left for the last file to restore. The undo then frees
+	// an inode by removing the log dir's .lock, which this run has created.
 	yieldsLock bool
 }
 
