@@ -49,9 +49,9 @@ func nameOf(line *described.Partition) logdir.PartitionDir {
 	return logdir.PartitionDir{Topic: line.Topic, Partition: line.Number, Canonical: true}
 }
 
-// knowsMetadataOf reports whether kafsck has all the metadata that a node has fetched. It does if that node's
+// hasIntactMetadataOf reports whether kafsck has all the metadata that a node has fetched. It does if that node's
 // copy of the metadata log, for the cluster of p, was given and has lost nothing.
-func (c *Cluster) knowsMetadataOf(p *Partition, node int32) bool {
+func (c *Cluster) hasIntactMetadataOf(p *Partition, node int32) bool {
 	copies, _ := c.Store.Clusters() // the report names those that can't be read
 	return slices.ContainsFunc(copies, func(copied *evidence.Cluster) bool { return isCurrentCopyOf(copied, p.ClusterID, node) })
 }

@@ -76,13 +76,13 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 }
 
 // ledLast reports whether a replica's broker was the last leader. That needs the broker's own, undamaged copy of
-// the metadata log (knowsMetadataOf): after the end of an older copy, the broker might have followed another
+// the metadata log (hasIntactMetadataOf): after the end of an older copy, the broker might have followed another
 // leader, and truncated its log.
 func (p *Partition) ledLast(r *Replica) bool {
 	// A -future directory is only the unfinished target of a move between log dirs.
 	isOwnLog := !r.Backup && !r.Future() && r.Node == p.lastLeader
 	ledByOther := p.RunningLeader >= 0
-	return isOwnLog && !ledByOther && p.cluster.knowsMetadataOf(p, r.Node) && p.metadataIsCurrent()
+	return isOwnLog && !ledByOther && p.cluster.hasIntactMetadataOf(p, r.Node) && p.metadataIsCurrent()
 }
 
 // learnLeader adds what is newer than the metadata of a stopped broker: a log dir that is in
@@ -208,7 +208,7 @@ func (p *Partition) sinceStopOf(r *Replica) *election.State {
 		runningLeader: p.RunningLeader,
 		replicas:      p.Assigned,
 		voters:        p.Local()[0].Dir.Evidence.Broker.Voters,
-		available:     func(node int32) bool { return p.cluster.knowsMetadataOf(p, node) },
+		available:     func(node int32) bool { return p.cluster.hasIntactMetadataOf(p, node) },
 	}
 	if p.Described || sources.coverShutdownOf(r.Node) {
 		return p.newest
@@ -253,7 +253,7 @@ func (p *Partition) metadataIsCurrent() bool {
 }
 
 // hasMetadataOf reports whether a node's own copy of the metadata log, or a digest's summary of it, was given.
-// Unlike knowsMetadataOf, it doesn't require that the copy has lost nothing.
+// Unlike hasIntactMetadataOf, it doesn't require that the copy has lost nothing.
 func (c *Cluster) hasMetadataOf(node int32) bool {
 	if b := c.Digest(node); b != nil {
 		return b.Metadata != nil

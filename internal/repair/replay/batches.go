@@ -173,7 +173,7 @@ func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind
 		replicaWillFollow := t.before.Standing == Unknown || t.before.Standing == Behind
-		supplies := mayLead && replicaWillFollow && l.reach() > b.last // reach is where l ends or diverges
+		supplies := mayLead && replicaWillFollow && l.validEnd() > b.last // validEnd is where l ends or diverges
 		return supplies || l.Standing == Preferred
 	})
 }

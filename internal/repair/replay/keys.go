@@ -312,8 +312,8 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 	if !dropsValue || h.latest.tombstone || k.givenUp(h.beforeRepair.offset, h.beforeRepair.offset) {
 		return nil
 	}
-	// reach is the offset at which a log ends or diverges.
-	notLonger := func(l *log) bool { return l.reach() <= k.horizon }
+	// validEnd is the offset at which a log ends or diverges.
+	notLonger := func(l *log) bool { return l.validEnd() <= k.horizon }
 	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted. A
 	// longer input proves nothing, because the key's later record lets its cleaner remove the value.
 	if k.inputLacking(h.beforeRepair, notLonger) != nil {
@@ -330,7 +330,7 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 // and missed the tombstone.
 func (k *keys) checkKept(r record) *Refusal {
 	witness := k.inputLacking(r, everyInput)
-	last := min(k.lastGap, k.result.reach()-1) // the last offset at which the tombstone could have been
+	last := min(k.lastGap, k.result.validEnd()-1) // the last offset at which the tombstone could have been
 	roomForTombstone := last > r.offset
 	mayBeDeleted := !r.tombstone && witness != nil && roomForTombstone
 	if !mayBeDeleted || k.givenUp(r.offset, last) {

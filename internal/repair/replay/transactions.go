@@ -273,7 +273,7 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
 	// A log's reach is its end, or the offset at which it diverges. If that is past the horizon, the broker has
 	// batches left to fetch.
-	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.reach() > x.horizon })
+	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.validEnd() > x.horizon })
 	laterOffsetsGivenUp := x.givenUp(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {
 	// The plan leaves it open on purpose, or the broker may still fetch the marker. An undecided transaction has
@@ -287,7 +287,7 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
 	// highest of those. For example, if t has the offsets 10-12 and the last gap is at 40, only damage between
 	// 10 and 40 could hide the marker.
-	lastPossibleMarker := max(t.last, min(x.result.reach()-1, x.lastGap))
+	lastPossibleMarker := max(t.last, min(x.result.validEnd()-1, x.lastGap))
 	// The transaction is really open if an input has it open too, and has no damage that could hide the marker.
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]
