@@ -43,10 +43,12 @@ func TestString(t *testing.T) {
 		"no offsets":                   nil,
 		"offset 3":                     {{3, 3}},
 		"offsets 3-5":                  {{3, 5}},
-		"4 offsets between 3 and 9":    {{3, 5}, {9, 9}},
+		"offsets 3-5 and 9":            {{3, 5}, {9, 9}},
+		"offsets 1, 3-5 and 8-9":       {{1, 1}, {3, 5}, {8, 9}},
+		"6 offsets between 1 and 9":    {{1, 1}, {3, 5}, {7, 7}, {9, 9}},
 		"any records from offset 3 on": {{3, -1}},
 		// The offsets 6 to 8 are not among them.
-		"offsets 3-5 and any records from offset 9 on": {{3, 5}, {9, -1}},
+		"offsets 3-5, and any records from offset 9 on": {{3, 5}, {9, -1}},
 	} {
 		if got := spans.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)

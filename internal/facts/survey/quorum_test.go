@@ -47,7 +47,7 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, "caught up"},
 		{"another voter has stopped since", func(r *refetch) { r.stopped = oneOf(1, 3) }, "stopped now"},
 		{"nobody has asked for the topics", func(r *refetch) { r.topicsConfirmed = false }, "add the list of topics"},
-		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "has no topic"},
+		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "lists no partition of node 1"},
 	} {
 		r := refetch{
 			node: 1, own: ownLog(outputTime, 100), voters: nodes(1, 2, 3), stopped: oneOf(1), topicsConfirmed: true,

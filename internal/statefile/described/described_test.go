@@ -102,15 +102,15 @@ func TestTheWayOfSavingChangesNothing(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	for want, output := range map[string]string{
-		"no partition is described":                                      "",
-		`which failed: "Error while executing topic command : Timed out`: "Error while executing topic command : Timed out waiting for a node assignment.\n",
-		"line 1: a-0: the line is cut short":                             "Topic: a Partition: 0 Leader: 1",
-		`line 1: a-0: isr: "x" isn't a number`:                           "Topic: a Partition: 0 Leader: 1 Replicas: 1 Isr: 1,x",
-		"the leader 2 isn't one of the replicas":                         "Topic: a Partition: 0 Leader: 2 Replicas: 1 Isr: 1",
-		`"../a" isn't the name of a topic`:                               "Topic: ../a Partition: 0 Leader: 1 Replicas: 1 Isr: 1",
-		"line 5: orders-0 is described twice":                            current + strings.Replace(current, "Leader: 12", "Leader: 3", 1),
-		"line 4: topic orders has two ids":                               current + strings.Replace(current, "3D5k", "4D5k", 1),
-		"4 MiB for a line":                                               strings.Repeat("x", int(limit.AnswerLine.Bytes())+1),
+		"no partition is described": "",
+		`only that tool's error "Error while executing topic command : Timed out`: "Error while executing topic command : Timed out waiting for a node assignment.\n",
+		"line 1: a-0: the line is cut short":                                      "Topic: a Partition: 0 Leader: 1",
+		`line 1: a-0: isr: "x" isn't a number`:                                    "Topic: a Partition: 0 Leader: 1 Replicas: 1 Isr: 1,x",
+		"the leader 2 isn't one of the replicas":                                  "Topic: a Partition: 0 Leader: 2 Replicas: 1 Isr: 1",
+		`"../a" isn't the name of a topic`:                                        "Topic: ../a Partition: 0 Leader: 1 Replicas: 1 Isr: 1",
+		"line 5: orders-0 is described twice":                                     current + strings.Replace(current, "Leader: 12", "Leader: 3", 1),
+		"line 4: topic orders has two ids":                                        current + strings.Replace(current, "3D5k", "4D5k", 1),
+		"4 MiB for a line":                                                        strings.Repeat("x", int(limit.AnswerLine.Bytes())+1),
 	} {
 		if _, err := Read(strings.NewReader(output + "\n")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
