@@ -85,7 +85,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "not fully checked"
 	case hasErrors && exit == ExitOK: // the user has accepted all the errors with --baseline
 		return "nothing new"
-	case hasErrors && s.tooNew == int64(s.checked.Errors):
+	case hasErrors && s.tooNew == s.checked.Errors:
 		return "too new for this Kafka release"
 	case hasErrors:
 		return "damaged"
