@@ -279,9 +279,8 @@ func (result *digestResult) confirm(ctx context.Context, files []*logdir.Partiti
 	first := Offset(-1)
 	last := Offset(-1)
 	o := Options{From: result.first, To: result.last, Tell: func(r *Range) error {
-		matches := r.Kind == Identical || r.Kind == SameRecords
 		elsewhere := int64(r.LastOffset) < result.first || int64(r.FirstOffset) > result.last
-		if matches || elsewhere {
+		if r.Matches() || elsewhere {
 			return nil
 		}
 		if first < 0 {
