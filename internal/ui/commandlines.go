@@ -1,0 +1,84 @@
+package ui
+
+import (
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file lays out the commands of a suggested step, so that the operator can paste them into a shell.
+
+const (
+	// continued ends a line whose command goes on in the next line.
+	continued = ` \`
+	// canContinueLines is false on Windows, whose shells don't agree on how a line continues.
+	canContinueLines = runtime.GOOS != "windows"
+)
+
+// spellings returns the paths as the user typed them. For a segment's file, it adds the segment's
+// log and directory, so that commands spell those the same way.
+func (p *Printer) spellings() []string {
+	paths := slices.Clone(p.Paths)
+	for _, path := range p.Paths {
+		if logdir.ParseName(filepath.Base(path)).Kind.IsSegment() {
+			log := strings.TrimSuffix(path, filepath.Ext(path)) + logdir.KindLog.String()
+			paths = append(paths, log, filepath.Dir(path))
+		}
+	}
+	return paths
+}
+
+// CommandLines returns the commands of a step after a prefix, with paths as the user
+// typed them. On a narrow terminal they take several lines, and can still be pasted.
+func (p *Printer) CommandLines(prefix string, s advice.Step) []string {
+	var words []string
+	for i, c := range s.Commands {
+		if i > 0 {
+			words = append(words, "&&")
+		}
+		words = append(words, c.Quoted(p.spellings()...)...)
+	}
+	width := p.width - len(continued)
+	if !canContinueLines {
+		width = 0
+	}
+	indent := prefix[:len(prefix)-len(strings.TrimLeft(prefix, " "))] + "  "
+	lines := text.Fill(prefix, indent, words, width)
+	for i := range len(lines) - 1 {
+		lines[i] += continued
+	}
+	return lines
+}
+
+// chainedCommands is like CommandLines, but begins a new line for each command, which makes long commands easier to
+// tell apart:
+//
+//	next: first command \
+//	      && second command
+func (p *Printer) chainedCommands(label string, s advice.Step) (lines []string) {
+	if !canContinueLines {
+		return p.CommandLines(label, s)
+	}
+	prefix := label
+	for i, command := range s.Commands {
+		if i > 0 {
+			lines[len(lines)-1] += continued
+			prefix = strings.Repeat(" ", text.Width(label)) + "&& "
+		}
+		lines = append(lines, p.CommandLines(prefix, advice.Do("", command))...)
+	}
+	return lines
+}
+
+// separateCommands returns the commands of a step one below the other, for the operator to run one by one.
+func (p *Printer) separateCommands(indent string, s advice.Step) (lines []string) {
+	for _, command := range s.Commands {
+		lines = append(lines, p.CommandLines(indent, advice.Do("", command))...)
+	}
+	return lines
+}
