@@ -1,0 +1,75 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's target
+// describes its log after the repair. In it, Unconfirmed are the records that only a former leader has, and Stale are
+// those that only the compacted part of another copy has. p.accepted means that the operator gave --accept-loss.
+
+// obstacle returns the decision that must be made before the targets are written, or nil. It uses only the
+// summaries of the copies; rehearse reads the batches.
+func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision, error) {
+	if c := p.Conflict; c != nil { // intact batches differ, and the leader epochs don't decide
+		return p.conflict(c.Replica, c.Reason), nil
+	}
+	if disputed := p.Where(p.Disputed); disputed != nil && !p.accepted {
+		return p.disputed(disputed[0]), nil
+	}
+	for _, r := range p.local() {
+		if p.MayLeadEmpty(r.Replica) && !r.leftToStart && !r.changes() {
+			return p.mayLeadEmpty(r), nil
+		}
+	}
+	for _, r := range changed {
+		switch {
+		case r.target.Unconfirmed != nil:
+			return p.unconfirmedRecords(r, changed), nil
+		case r.target.Stale != nil && p.onlyUnproved(r):
+			return p.unproved(r), nil
+		// The metadata names the brokers with a replica (Assigned), and one of them wasn't given. It may be complete,
+		// which would avoid mixing compacted logs.
+		case r.target.Stale != nil && !p.AllSeen() && p.Assigned != nil:
+			return p.unseenReplica(r, r.target.Stale), nil
+		case r.target.Stale != nil: // the operator must choose whose compacted part to use
+			return p.baseDecision(ctx, r)
+		case len(r.Listing.Swapped()) > 0:
+			return p.refused(r, &refusal{kind: CheckFailed, reason: "the log cleaner was interrupted, and its .swap files would replace the repaired segments"}), nil
+		case p.mayBeUnmounted(r):
+			return p.plan.emptyLogDir(r), nil
+		}
+	}
+	// fetch asks the operator to bring the needed segments here from other machines.
+	return cmp.Or(p.unacceptedLoss(changed), p.fetch(changed)), nil
+}
+
+// unacceptedLoss returns the decision about a loss that may still be avoided, or nil.
+func (p *partition) unacceptedLoss(changed []*replica) *Decision {
+	lost := p.losses(changed)
+	// Some copy has each offset, so the loss only comes from basing the log on the copy that the operator prefers.
+	onlyByPreference := p.Prefer != nil && p.Verdict.Lost == nil
+	if lost == nil || p.accepted || onlyByPreference {
+		return nil
+	}
+	first := changed[0]
+	beforeActiveSegment := len(first.Segments) > 0 && lost[0].First < first.Segments[len(first.Segments)-1].Base
+	fixesMore := slices.ContainsFunc(changed, func(r *replica) bool { return r.needsRecords() || r.Damaged() })
+	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
+	// replica that wasn't given, or in remote storage.
+	switch d := cmp.Or(p.inIgnoredLogs(changed, lost), p.spareElsewhere(lost)); {
+	case d != nil:
+		return d
+	case !p.AllSeen():
+		return p.unseenReplica(first, lost)
+	case p.Tiered() && beforeActiveSegment:
+		return p.unseenBucket(first, lost)
+	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
+	// fixes nothing else, or if records are gone without such bytes, as in a deleted segment.
+	case !fixesMore, outsideDamage(lost, p.Verdict.Copies) != nil:
+		return p.lostRecords(first, lost)
+	}
+	return nil
+}

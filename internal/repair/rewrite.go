@@ -1,0 +1,110 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kafsck/kafsck/internal/facts/survey"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/merge"
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file makes the step that rewrites a log, and works out what that step gives up. A replica's target describes its
+// log after the repair as pieces. Each piece is a range of offsets From one copy of the partition, or a hole if no copy
+// has them. p.Verdict is the result of comparing all copies.
+
+// rewrite adds the step that gives a replica its target.
+func (p *partition) rewrite(r *replica) {
+	t := r.target
+	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()}
+	var from []string
+	for _, s := range t.Writes {
+		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
+		for _, piece := range s.Pieces {
+			if piece.From == nil {
+				continue
+			}
+			source := piece.Segment
+			// Estimate the size of the piece from its share of the offsets in its source segment.
+			step.Bytes += int64(float64(source.Size) * float64(piece.Count()) / float64(source.End-source.Base))
+			if title := p.ReplicaOf(piece.From).Title(); piece.From != &r.Copy && !slices.Contains(from, title) {
+				step.Sources = append(step.Sources, piece.From.Path)
+				from = append(from, title)
+			}
+		}
+	}
+	for _, base := range t.Removes {
+		step.Files = append(step.Files, logdir.FileName(base, logdir.KindLog))
+	}
+	slices.Sort(step.Files)
+	step.Files = slices.Compact(step.Files)
+	step.Text = p.rewriteText(r, from)
+	r.rewrites = true
+	p.addStep(r, step)
+}
+
+// rewriteText says what the target changes. from names its sources.
+func (p *partition) rewriteText(r *replica, from []string) string {
+	t := r.target
+	var does []string
+	if t.Dropped != nil {
+		does = append(does, fmt.Sprintf("drop %s of another leader", t.Dropped))
+	}
+	// Base is the copy that supplies the compacted part, which ends at CleanedEnd.
+	switch base := p.ReplicaOf(t.Base); {
+	case base != r.Replica && base.CleanedEnd() > 0:
+		does = append(does, "copy the compacted part of "+base.Title()+" as a whole")
+	case base != r.Replica:
+		does = append(does, "copy the log of "+base.Title())
+	}
+	if t.Gains != nil {
+		does = append(does, fmt.Sprintf("restore %s from %s", t.Gains, cmp.Or(text.List(from, "and"), "the checksums")))
+	}
+	if lost := p.losses([]*replica{r}); lost != nil {
+		does = append(does, "rewrite the log, leaving out "+lost.String())
+	}
+	if len(r.markers) > 0 {
+		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")
+	}
+	if r.Found(survey.HangsCoordinator) {
+		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
+	}
+	return cmp.Or(strings.Join(does, ", "), "remove bytes that hold no record")
+}
+
+// losses returns the offsets that rewriting these replicas gives up. The last span has Last = −1 if the log may
+// have gone on past the highest known offset, and a rewrite now ends it there.
+func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
+	closesEnd := false
+	for _, r := range changed {
+		lost = lost.Plus(r.target.Lost.Intersect(offsets.Union(r.writtenHoles()...)))
+		if r.EndLost() && r.target.End == p.Verdict.End {
+			closesEnd = true
+		}
+	}
+	if closesEnd && p.Verdict.TailLost && !p.openEnd {
+		lost = append(lost, offsets.Span{First: p.Verdict.End, Last: -1})
+	}
+	return lost
+}
+
+// writtenHoles returns the holes in the segments that are written for a replica.
+func (r *replica) writtenHoles() (spans []offsets.Span) {
+	for _, s := range r.target.Writes {
+		spans = append(spans, holes(s.Pieces)...)
+	}
+	return spans
+}
+
+func holes(pieces []merge.Piece) (spans []offsets.Span) {
+	for _, piece := range pieces {
+		if piece.From == nil {
+			spans = append(spans, piece.Span)
+		}
+	}
+	return spans
+}
