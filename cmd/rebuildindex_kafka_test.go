@@ -178,10 +178,3 @@ func nthFile(t *testing.T, root, pattern string, n int) string {
 	}
 	return names[n]
 }
-
-func overwrite(t *testing.T, root, name string, data []byte) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(root, name), data, 0o644); err != nil {
-		t.Fatal(err)
-	}
-}

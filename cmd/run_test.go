@@ -130,3 +130,10 @@ func TestComplainSaysEachOfJoinedErrors(t *testing.T) {
 		}
 	}
 }
+
+func overwrite(t *testing.T, root, name string, data []byte) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(root, name), data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+}

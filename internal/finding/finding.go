@@ -92,6 +92,10 @@ func (f *Finding) Records() int64 {
 	return records
 }
 
+// NeedsNewerRelease reports whether the finding is an error about intact batches that the named Kafka release can't
+// read. No repair helps then.
+func NeedsNewerRelease(f *Finding) bool { return f.Detail.TooNew && f.Severity == Error }
+
 // IsZero reports whether no field is set.
 func (d *Detail) IsZero() bool { return reflect.ValueOf(d).Elem().IsZero() }
 

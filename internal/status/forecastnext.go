@@ -46,7 +46,7 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 // beforeStart returns the advice of recovery if the broker may not start yet.
 func (f *Forecast) beforeStart() advice.Step {
 	const notYet = "don't start the broker yet: "
-	if f.tooOldRelease() != "" { // the step has its own reason
+	if f.needsNewerRelease { // the step has its own reason
 		return f.Next
 	}
 	if f.waitsForUnread() {
@@ -124,4 +124,4 @@ func (f *Forecast) waitsForUnread() bool {
 }
 
 // Overrules reports whether Advice replaces the advice of the repair plan, together with its Question and Costs.
-func (f *Forecast) Overrules() bool { return f.tooOldRelease() != "" || f.waitsForUnread() }
+func (f *Forecast) Overrules() bool { return f.needsNewerRelease || f.waitsForUnread() }

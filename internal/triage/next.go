@@ -34,6 +34,9 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	if len(findings) == 0 {
 		return denserIndexes(s, all)
 	}
+	if slices.ContainsFunc(findings, finding.NeedsNewerRelease) {
+		return NewerRelease(s)
+	}
 	// An index is rebuilt from its log, so any other damage comes first.
 	firstOther := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
 	onlyIndexes := firstOther < 0
@@ -71,6 +74,15 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
+}
+
+// NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
+// because such a release also makes intact files look damaged.
+func NewerRelease(s *store.Store) advice.Step {
+	return advice.Step{
+		Why:         "don't start Kafka " + s.Version().Name() + " on these logs: they have intact batches in a format that is too new for it",
+		Instruction: "install the Kafka release that wrote these logs, or a newer one",
+	}
 }
 
 // OnOwnFiles returns the step for findings in a copy that kafsck can't change, such as an archive.

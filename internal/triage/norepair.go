@@ -121,10 +121,6 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	name := logdir.ParseName(filepath.Base(f.File))
 	inLogBytes := name.Kind == logdir.KindLog && f.Position >= 0
 	switch {
-	case f.Detail.TooNew:
-		step := advice.Do("don't start that release on these files; use the release that wrote them")
-		step.Why = "these batches are intact, but their format is too new for the release in --kafka-version"
-		return step
 	case f.Code == finding.MetadataGap:
 		step := advice.Do("on the broker that these files came from, see how to restore the metadata log (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).With(advice.Placeholder("LOGDIR")))

@@ -30,7 +30,7 @@ func (s *shownFindings) add(f *finding.Finding) {
 		s.checked.Count(f)
 		isNewRisk := f.Detail.RecordsAtRisk && !f.Detail.Baseline
 		s.atRisk = s.atRisk || isNewRisk
-		if f.Detail.TooNew && f.Severity == finding.Error {
+		if finding.NeedsNewerRelease(f) {
 			s.tooNew++
 		}
 		return

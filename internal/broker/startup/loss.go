@@ -59,6 +59,7 @@ func (l *load) listChanges() error {
 			return err
 		}
 		plan.Lost.Add(p.Lost)
+		plan.FormatTooNew = plan.FormatTooNew || p.FormatTooNew
 		plan.Decisions = append(plan.Decisions, p.Decision)
 	}
 	for _, d := range others {
@@ -190,12 +191,15 @@ func (l *load) countLoss(p *logDecision) error {
 	return nil
 }
 
-// newestMagic returns the newest message format that a release before 0.11 can read.
+// newestMagic returns the newest message format that a release can read.
 func newestMagic(v kafkaversion.Version) int8 {
-	if v.Before(0, 10) {
+	switch {
+	case v.Before(0, 10):
 		return 0
+	case v.Before(0, 11):
+		return 1
 	}
-	return 1
+	return 2
 }
 
 // lossCounter counts the lost records of a log.
@@ -206,6 +210,7 @@ type lossCounter struct {
 	lost        Loss
 	firstDamage finding.Code // the kind of damage at the position from, if there is any
 	firstMagic  int8         // the format of the batch at that position, if it is intact
+	newestMagic int8         // the newest format among the intact batches that were counted
 	decoder     recordbatch.Decoder
 }
 
@@ -276,6 +281,7 @@ func (c *lossCounter) batch(b *recordbatch.Batch, intact bool) {
 		}
 	}
 	x.Records += records
+	c.newestMagic = max(c.newestMagic, b.Magic)
 	x.IntactBatches++
 	x.IntactRecords += records
 	x.offsets(first, b.LastOffset())

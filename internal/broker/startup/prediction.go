@@ -171,6 +171,8 @@ type Prediction struct {
 	// PastEnd is what remains in the newest segment at or past LogEnd: fetches
 	// from there fail, and new records get the same offsets.
 	PastEnd Loss
+	// FormatTooNew means that records are Lost or PastEnd because the release doesn't know the format of their batches.
+	FormatTooNew bool
 	// Epochs are the leader epochs afterwards; EpochsBefore is their number
 	// before.
 	Epochs       []statefile.EpochEntry
