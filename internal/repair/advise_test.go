@@ -100,3 +100,19 @@ func TestManyLaggingPartitionsCatchUpByAPattern(t *testing.T) {
 	o.partitions = append(o.partitions, o.partitions[0])
 	mentions(t, o.CatchUp().Line(), "*", true)
 }
+
+// The only replica that may lead is gone, and the follower lacks one segment.
+func TestOnlyRecordsThatNoCopyHasAreCalledLost(t *testing.T) {
+	for base, lost := range map[int64]int64{2: 1, 3: 3, 6: 2} {
+		const picture = "ab|c|def|gh"
+		o := kraft(t, picture, picture).inSync(0).remove("0/t-0", segmentFile(1, base, ".log")).plan()
+		remedies, objections := o.Remedies()
+		equal(t, "remedies", len(remedies), 2)
+		for _, remedy := range remedies {
+			equal(t, "the lost records", remedy.Records, lost)
+			equal(t, "the broker that has them", remedy.Holder, nobody)
+			equal(t, "the decision", remedy.WaitsFor, o.decision())
+		}
+		equal(t, "startup loses more", firstOf(t, objections).Refutes, true)
+	}
+}
