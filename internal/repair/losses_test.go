@@ -37,23 +37,6 @@ func TestOutsideDamage(t *testing.T) {
 	}
 }
 
-func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
-	s := kraft(t, "ab|cd|ef|g").rename(segmentFile(0, 2, ".log"), segmentFile(0, 2, ".log.gz"))
-	d := s.plans("lost-records? 0/t-0").offers(byHand, fromBackup, giveUp).recommends(byHand).decision()
-	mentions(t, d.Recommended().Instruction, "more such", false)
-	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
-	equal(t, "files", len(d.IgnoredLogs), 2)
-	mentions(t, d.Recommended().Instruction, "1 more", true)
-}
-
-func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
-	p, r := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan().replica(0)
-	rows[offsets.Span, bool]{
-		"the end is lost":            {offsets.Span{First: 3, Last: -1}, true},
-		"one earlier offset is lost": {offsets.Span{First: 1, Last: 1}, false},
-	}.check(t, func(lost offsets.Span) bool { return p.inIgnoredLogs([]*replica{r}, offsets.Spans{lost}) != nil })
-}
-
 func TestAnEmptyLogDirSharesNoOtherDecision(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	_, r := o.replica(0)

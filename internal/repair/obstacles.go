@@ -59,7 +59,7 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	fixesMore := slices.ContainsFunc(changed, func(r *replica) bool { return r.needsRecords() || r.Damaged() })
 	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
 	// replica that wasn't given, or in remote storage.
-	switch d := cmp.Or(p.inIgnoredLogs(changed, lost), p.spareElsewhere(lost)); {
+	switch d := cmp.Or(p.inMisnamedLogs(changed, lost), p.spareElsewhere(lost)); {
 	case d != nil:
 		return d
 	case !p.AllSeen():

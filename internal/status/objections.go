@@ -160,10 +160,10 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 // missingRecords calls records lost only if no replica is left that may have them.
 func missingRecords(p *repair.Remedy, name, records string) string {
 	switch {
-	// WaitsFor is the decision that the repair needs from the operator. Its IgnoredLogs are logs that the broker
-	// doesn't load, but that may have the records.
-	case p.WaitsFor != nil && len(p.WaitsFor.IgnoredLogs) > 0:
-		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.IgnoredLogs[0])
+	// WaitsFor is the decision that the repair needs from the operator. Its MisnamedLog is a file that the broker
+	// can't read as it is, but that may have the records.
+	case p.WaitsFor != nil && p.WaitsFor.MisnamedLog != "":
+		return fmt.Sprintf("%s lacks %s that may be in %s", name, records, p.WaitsFor.MisnamedLog)
 	case p.Action == advice.ToRebuildMetadata: // its advice already considers the other nodes
 		// The log may have lost far more, but the records that a snapshot covers aren't counted.
 		return fmt.Sprintf("%s lacks %s that no snapshot covers", name, records)

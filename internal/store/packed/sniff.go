@@ -62,6 +62,25 @@ func Sniff(fsys *logdir.FS, name string) Content {
 	return Other
 }
 
+// Compression returns the format in which a file is compressed, such as "gzip", whatever its name. It returns ""
+// for any other file, and for one that can't be read.
+func Compression(fsys *logdir.FS, name string) string {
+	f, _, err := fsys.OpenFile(name)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	const headSize = 512 // enough to rule out a tar header
+	head, _ := io.ReadAll(io.NewSectionReader(f, 0, headSize))
+	if c := codecOf(head); c != nil {
+		return c.name
+	}
+	if isZip(head) {
+		return "zip"
+	}
+	return ""
+}
+
 // zipHasSegments reports whether any member of a zip archive is named like a segment. It is true if
 // they can't be listed.
 func zipHasSegments(r io.ReaderAt, size int64) bool {

@@ -1,0 +1,82 @@
+package repair
+
+import (
+	"archive/zip"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/recordbatch/batchtest"
+)
+
+func TestARenamedSegmentIsRestoredBeforeAnythingIsGivenUp(t *testing.T) {
+	s := kraft(t, "ab|cd|ef|g").rename(segmentFile(0, 2, ".log"), segmentFile(0, 2, ".log.gz"))
+	d := s.plans("lost-records? 0/t-0").offers(byHand, fromBackup, giveUp).recommends(byHand).decision()
+	mentions(t, d.Recommended().Instruction, "more such", false)
+	d = s.rename(segmentFile(0, 4, ".log"), segmentFile(0, 4, ".log.gz")).plan().decision()
+	equal(t, "the file", d.MisnamedLog, batchtest.FileName(2, ".log.gz"))
+	mentions(t, d.Recommended().Instruction, "1 more", true)
+}
+
+func TestARenamedSegmentMayHaveAnUnknownEnd(t *testing.T) {
+	p, r := zooKeeper(t, "ab|c").write(segmentFile(0, 9, ".log.gz"), garbage).plan().replica(0)
+	rows[offsets.Span, bool]{
+		"the end is lost":            {offsets.Span{First: 3, Last: -1}, true},
+		"one earlier offset is lost": {offsets.Span{First: 1, Last: 1}, false},
+	}.check(t, func(lost offsets.Span) bool { return p.inMisnamedLogs([]*replica{r}, offsets.Spans{lost}) != nil })
+}
+
+func compress(s *scene, format, content string) string {
+	var out strings.Builder
+	if format == "zip" {
+		archive := zip.NewWriter(&out)
+		s.Must(archive.AddFS(fstest.MapFS{"segment.log": {Data: []byte(content)}}))
+		s.Must(archive.Close())
+		return out.String()
+	}
+	w := gzip.NewWriter(&out)
+	_, err := io.WriteString(w, content)
+	s.Must(errors.Join(err, w.Close()))
+	return out.String()
+}
+
+func TestACompressedSegmentIsDecompressedWhateverItsName(t *testing.T) {
+	for _, format := range []string{"gzip", "zip"} {
+		for _, extension := range []string{".log", ".log.gz", ".log.1"} {
+			for _, base := range []int64{3, 6} {
+				t.Run(fmt.Sprint(format, "/", base, extension), func(t *testing.T) {
+					s := kraft(t, "abc|def|ghi")
+					log := segmentFile(0, base, ".log")
+					s.write(log, compress(s, format, s.content(log))).rename(log, segmentFile(0, base, extension))
+					o := s.plan().offers(byHand, fromBackup, giveUp).recommends(byHand)
+					equal(t, "losses", len(o.Losses), 0)
+					mentions(t, o.decision().Recommended().Instruction, "decompress the "+format, true)
+				})
+			}
+		}
+	}
+}
+
+func TestASegmentWithTooHighANumberGetsItsNameBack(t *testing.T) {
+	for _, base := range []int64{4, 8} {
+		for wrong := base + 1; wrong < base+4; wrong++ {
+			t.Run(fmt.Sprint(base, " as ", wrong), func(t *testing.T) {
+				s := kraft(t, "abcd|efgh|ijkl").rename(segmentFile(0, base, ".log"), segmentFile(0, wrong, ".log"))
+				o := s.plan().recommends(byHand)
+				equal(t, "losses", len(o.Losses), 0)
+				mentions(t, o.decision().Recommended().Instruction, " to "+batchtest.FileName(base, ".log"), true)
+			})
+		}
+	}
+}
+
+func TestADamagedBaseOffsetIsNoReasonToRenameASegment(t *testing.T) {
+	s := kraft(t, "abcd|efgh|ijkl").remove(segmentFile(0, 4, ".*"))
+	s.Edit(0, 8, func(batch []byte) { batch[7] = 5 }) // the offset now lies in the deleted segment
+	equal(t, "the file", s.plan().decision().MisnamedLog, "")
+}
