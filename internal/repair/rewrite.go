@@ -61,11 +61,18 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 	case base != r.Replica:
 		does = append(does, "copy the log of "+base.Title())
 	}
-	if t.Gains != nil {
-		does = append(does, fmt.Sprintf("restore %s from %s", t.Gains, cmp.Or(text.List(from, "and"), "the checksums")))
+	switch {
+	case t.Gains != nil && len(from) > 0:
+		does = append(does, fmt.Sprintf("restore %s from %s", t.Gains, text.List(from, "and")))
+	case t.Gains != nil:
+		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", t.Gains))
 	}
 	if lost := p.losses([]*replica{r}); lost != nil {
-		does = append(does, "rewrite the log, leaving out "+lost.String())
+		change := "rewrite the log"
+		if r.Absent() {
+			change = "create the missing directory"
+		}
+		does = append(does, change+", leaving out "+lost.String())
 	}
 	if len(r.markers) > 0 {
 		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")
@@ -73,7 +80,7 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 	if r.Found(survey.HangsCoordinator) {
 		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
 	}
-	return cmp.Or(strings.Join(does, ", "), "remove bytes that hold no record")
+	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
 }
 
 // losses returns the offsets that rewriting these replicas gives up. The last span has Last = −1 if the log may

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/kafsck/kafsck/internal/stream/limit"
@@ -101,6 +102,9 @@ func isJavaSpace(r rune) bool {
 // quoted shortens and quotes text for a message.
 func quoted(text string) string {
 	const most = 80
+	if len(text) > 1 && strings.Trim(text, "\x00") == "" { // a crash often leaves a file of zeros
+		return fmt.Sprintf("(%d zero bytes)", len(text))
+	}
 	if len(text) > most {
 		return fmt.Sprintf("%q… (%d bytes)", text[:most], len(text))
 	}

@@ -147,7 +147,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 		}
 	}
 	if n < snapshotHeaderSize {
-		return info, snapshotFault(int64(n), ErrSnapshotSize, fmt.Errorf("%d bytes, the header alone has %d", n, snapshotHeaderSize), bufferUnderflow)
+		return info, snapshotFault(int64(n), ErrSnapshotSize, fmt.Errorf("the file has %d bytes, but its header alone needs %d", n, snapshotHeaderSize), bufferUnderflow)
 	}
 	info.StoredCRC = binary.BigEndian.Uint32(head[2:])
 	info.Count = int32(binary.BigEndian.Uint32(head[snapshotCRCStart:]))

@@ -63,9 +63,9 @@ func (a *stateBuilder) endsTransaction(g gap) (finding.Claim, bool) {
 	// The caller has collected Unended while it read the log. Each is a producer snapshot after a gap, according
 	// to which a transaction has ended, although the log has no marker for it. That proves nothing while a broker
 	// is running (Live), or while the cleaner's .swap files are waiting to replace segments.
-	for _, claim := range a.known.Unended {
-		if claim.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
-			return claim, true
+	for _, evidence := range a.known.Unended {
+		if evidence.LastOffset == g.last() && !a.dir.Live && len(a.swaps) == 0 {
+			return evidence, true
 		}
 	}
 	return finding.Claim{}, false

@@ -153,7 +153,7 @@ func (s *Segment) about(b *Batch, code finding.Code, format string, args ...any)
 }
 
 // MisplacedLast returns a finding if the batch in a window is the last one of the partition, and its base offset
-// is too high. No later batch can show that, so intact.TrueOffset judges by where producer snapshots and
+// is too high. No later batch can show that, so intact.TrueOffset goes by where producer snapshots and
 // checkpoints say that the log ended, or by whether one flipped bit explains the gap. A jump in the producer's
 // sequence numbers shows instead that the gap is real.
 //

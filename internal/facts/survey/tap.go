@@ -81,8 +81,8 @@ func (s *batchTap) givenUpIn(path string) offsets.Spans {
 // forgetSums frees the sums of a partition's replicas in the given log dirs (InDirs). It keeps them if the
 // comparison (Verdict) has found a damaged replica, because the repair may then call Alike.
 func (p *Partition) forgetSums() {
-	harmed := func(r *Replica) bool { return p.Verdict != nil && p.Verdict.Damaged(&r.Copy) }
-	if slices.ContainsFunc(p.Replicas, harmed) {
+	damaged := func(r *Replica) bool { return p.Verdict != nil && p.Verdict.Damaged(&r.Copy) }
+	if slices.ContainsFunc(p.Replicas, damaged) {
 		return
 	}
 	for _, r := range p.InDirs {

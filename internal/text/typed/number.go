@@ -92,7 +92,7 @@ func Size(s string) (bytes int64, note string, err error) {
 		return 0, "", errForm
 	}
 	if prefix != "" && letterOnly {
-		note = fmt.Sprintf("taken as %s, as df counts; %s%sB counts in thousands", text.Count(bytes, "byte"), number, strings.ToUpper(prefix))
+		note = fmt.Sprintf("taken as %s (powers of 1024); for powers of 1000, write %s%sB", text.Count(bytes, "byte"), number, strings.ToUpper(prefix))
 	}
 	return bytes, note, err
 }
