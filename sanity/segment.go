@@ -141,7 +141,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.log.v2 = s.log.v2 || cur.magic >= 2
 	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state.
 	if p.snapshotDue(cur.base) {
-		p.snapshots(cur.base)
+		p.snapshots(s.offsetReachedAt(cur, next))
 	}
 	s.order(cur, next) // compares the offsets with both neighbors
 	p.epochs.batch(s, cur, next)

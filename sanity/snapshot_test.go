@@ -1,6 +1,7 @@
 package sanity
 
 import (
+	"fmt"
 	"io/fs"
 	"testing"
 
@@ -123,4 +124,13 @@ func TestNoSnapshotAfterACleanShutdown(t *testing.T) {
 	expect(t, "without producers", "p", "!"+code, none, cleanShutdown)
 	expect(t, "with a producer", "a", code, none, cleanShutdown)
 	expect(t, "in a quick check", "a", code, none, cleanShutdown, quickly)
+}
+
+func TestAWrongBaseOffsetIsNotBlamedOnASnapshot(t *testing.T) {
+	for offset := range int64(8) {
+		for _, bit := range []int{1, 4, 12, 32, 50} {
+			wrong := offset ^ 1<<bit
+			expect(t, fmt.Sprint(offset, " as ", wrong), "iii|iii|iii", "error|!snapshot-mismatch", movedTo(offset, wrong))
+		}
+	}
 }
