@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
@@ -199,24 +200,44 @@ func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T)
 	}
 }
 
-func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
+func TestOnlyDamagedRefusesADamagedLog(t *testing.T) {
 	for _, c := range []struct {
 		name, segment string
 		change        func(broker)
-		want          error
+		spared        bool
 	}{
-		{"valid indexes", "...", func(broker) {}, nil},
-		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
-		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
-		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
-		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
+		{"valid indexes", "...", func(broker) {}, true},
+		{"valid indexes with a transaction", "ta.", func(broker) {}, true},
+		{"no offset index", "...", func(b broker) { b.remove("*.index") }, false},
+		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, false},
+		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, false},
 	} {
 		b := draw(t, c.segment)
 		b.breakChecksum(0)
 		c.change(b)
 		plan := b.plans(rebuild.Options{OnlyDamaged: true})[0]
-		if !errors.Is(plan.Err, c.want) || plan.Spared != (c.want == nil) {
+		if !errors.Is(plan.Err, rebuild.ErrDamaged) || plan.Spared != c.spared {
 			t.Errorf("%s: spared: %t, error: %v", c.name, plan.Spared, plan.Err)
+		}
+	}
+}
+
+func TestOnlyDamagedReportsTheSameDamageAsAFullRebuild(t *testing.T) {
+	for segment := range 2 {
+		b := draw(t, "...", "...")
+		log := b.file(segment, ".log")
+		intact := read(t, log)
+		for at := 1; at < len(intact); at += 7 {
+			flipped := slices.Clone(intact)
+			flipped[at] ^= 0x40
+			for _, data := range [][]byte{flipped, intact[:at], slices.Concat(intact, make([]byte, at))} {
+				b.write(log, data)
+				want := b.plans(rebuild.Options{})[segment].Err
+				got := b.plans(rebuild.Options{OnlyDamaged: true})[segment].Err
+				if errors.Is(got, rebuild.ErrDamaged) != errors.Is(want, rebuild.ErrDamaged) {
+					t.Errorf("segment %d, byte %d: got %v, want %v", segment, at, got, want)
+				}
+			}
 		}
 	}
 }

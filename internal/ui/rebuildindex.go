@@ -104,15 +104,14 @@ type rebuildView struct {
 	segments int
 	compared int // segments whose files were compared with rebuilt ones
 	unread   int // segments that passed the check of --quick
-	spared   int // segments that kept their indexes, although their logs could not be read to the end
 	refused  int // segments that could not be rebuilt
 	skipped  int // refused segments whose files were not compared either
 	failed   int // errors that came without a plan for a segment
 
 	// Why segments were refused.
-	refusedAsDamaged bool
-	outDirUsed       bool              // --out-dir already has one of the files
-	tooSmall         *rebuild.Settings // the settings with which an index didn't fit, or nil
+	prefixHelps bool              // --damaged=prefix would give a segment new indexes
+	outDirUsed  bool              // --out-dir already has one of the files
+	tooSmall    *rebuild.Settings // the settings with which an index didn't fit, or nil
 
 	// Each of the files is counted as one of correct, unverified, optional and needed.
 	files      int
@@ -152,9 +151,6 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	}
 	if plan.Unread {
 		v.unread++
-	}
-	if plan.Spared {
-		v.spared++
 	}
 	for _, note := range plan.Notes { // they come first, because they explain the settings
 		v.Note("note: %s: %s", plan.Log, note)
@@ -335,7 +331,9 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		switch {
 		case errors.Is(plan.Err, rebuild.ErrDamaged):
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
-			v.refusedAsDamaged = v.refusedAsDamaged || d != nil // snapshots are refused without a Damage
+			if d != nil && !plan.Spared { // snapshots are refused without a Damage
+				v.prefixHelps = true
+			}
 		case errors.Is(plan.Err, rebuild.ErrFull):
 			v.tooSmall = &plan.Settings
 		case errors.Is(plan.Err, fs.ErrExist) && v.options.OutDir != "":
@@ -366,9 +364,6 @@ func (v *rebuildView) summary() {
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
-	}
-	if v.spared > 0 {
-		v.Wrap("", "  ", fmt.Sprintf("the check of %s stopped early, because the log may be damaged", text.Count(v.spared, "segment")))
 	}
 	if v.unread > 0 {
 		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
@@ -518,8 +513,8 @@ func (v *rebuildView) examineLog() advice.Step {
 		step.Instruction = "find out how to repair it"
 		step.Why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
 	}
-	if v.refusedAsDamaged {
-		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, add the flag --damaged=prefix")}
+	if v.prefixHelps {
+		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, run rebuild-index again with --damaged=prefix")}
 	}
 	return step
 }
@@ -549,7 +544,7 @@ func (v *rebuildView) allClear() {
 		v.Line("nothing was checked: there is no log")
 	case v.unread > 0:
 		v.Line("no index looks damaged")
-	case v.coverage.Worst() >= store.Partial, v.spared > 0:
+	case v.coverage.Worst() >= store.Partial:
 		v.Line("no index is damaged, as far as it could be checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
