@@ -121,7 +121,7 @@ type rebuildView struct {
 	needed     int // the old file must be replaced, or is missing
 
 	written    int
-	unneeded   int // files that were written although the old ones were not damaged
+	unneeded   int // files that were written, or would be after a dry run, although the old ones were not damaged
 	replaced   int // the unneeded files that took the place of an old one
 	backups    bool
 	damagedLog string // the first partition with a damaged log
@@ -223,7 +223,8 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	if x.Written != "" {
 		v.written++
 	}
-	if x.Written != "" && !needed {
+	wouldWrite := v.isDryRun() && v.options.WritesInPlace(x)
+	if (x.Written != "" || wouldWrite) && !needed {
 		v.unneeded++
 		if x.Before != nil {
 			v.replaced++
@@ -439,9 +440,12 @@ func countIs(n int, state string) string {
 // printWritten says which files the run has changed.
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
-	isDryRun := !v.options.InPlace && v.options.OutDir == ""
-	if v.replaced > 0 && v.options.InPlace && !v.options.OnlyDamaged && v.unverified == 0 {
-		v.Fit("replaced %s, because the rebuilt version has different entries (for example, a different interval); to keep undamaged files, add --only-damaged", text.Count(v.replaced, "undamaged file"))
+	if v.replaced > 0 && v.options.OutDir == "" && v.unverified == 0 {
+		verb := "replaced"
+		if v.isDryRun() {
+			verb = "would replace"
+		}
+		v.Fit("%s %s, because the rebuilt version has different entries (for example, a different interval); to keep undamaged files, add --only-damaged", verb, text.Count(v.replaced, "undamaged file"))
 	}
 	switch {
 	case v.backups:
@@ -450,13 +454,16 @@ func (v *rebuildView) printWritten() {
 		v.Line("wrote %s to the directory %s, and left the original files unchanged", files, text.Quote(v.options.OutDir))
 	case v.written > 0:
 		v.Line("wrote %s", files)
-	case !isDryRun:
+	case !v.isDryRun():
 		v.Line("no file was written")
+	case v.unneeded > 0:
+		v.Fit("this was a dry run, so no file was changed; --in-place would write %s", text.Count(v.needed+v.unneeded, "file"))
 	case v.needed > 0 || len(v.sparse) > 0:
 		v.Line("this was a dry run, so no file was changed")
 	}
-
 }
+
+func (v *rebuildView) isDryRun() bool { return !v.options.InPlace && v.options.OutDir == "" }
 
 func (v *rebuildView) wholeRun() triage.RebuildRun {
 	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
