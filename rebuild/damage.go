@@ -7,6 +7,7 @@ import (
 	"github.com/kafsck/kafsck/internal/broker/logsegment"
 	"github.com/kafsck/kafsck/internal/broker/startup"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/kafkaversion"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -27,22 +28,44 @@ var causes = []struct {
 	{recordbatch.ErrGarbage, "the bytes there are not a batch"},
 }
 
-// causeAt says what is wrong with the batch at a position of the log. It returns "" if the framing
-// and the checksum are valid, or if the batch can't be read.
-func (s *scan) causeAt(position int64) string {
-	o := recordbatch.Options{From: position, Base: s.segment.BaseOffset}
+// diagnose finds out what is wrong with the batch at which a release stops reading the log. It leaves d.cause
+// empty if the format, the framing and the checksum are valid, or if the batch can't be read.
+func (s *scan) diagnose(d *Damage, release kafkaversion.Version) {
+	o := recordbatch.Options{From: d.Position, Base: s.segment.BaseOffset}
 	var first error
-	for _, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
+	for b, err := range recordbatch.NewScanner(s.source, s.source.size, o).Batches() {
 		first = err
+		d.TooNew = err == nil && b.Magic > startup.NewestMagic(release)
 		break
+	}
+	if d.TooNew {
+		d.cause = "the batch there is intact, but its format is too new for Kafka " + release.Name()
 	}
 	for _, c := range causes {
 		if errors.Is(first, c.fault) {
-			return c.words
+			d.cause = c.words
+			return
 		}
 	}
-	return ""
 }
+
+// refusal returns the error for a log that isn't indexed because of d.
+func (d *Damage) refusal(log string) error {
+	if d.TooNew {
+		return &tooNewError{log, d}
+	}
+	return fmt.Errorf("%s: %w at %v", log, ErrDamaged, d)
+}
+
+// tooNewError is ErrDamaged for an intact log, which only the chosen release treats as damaged.
+type tooNewError struct {
+	log    string
+	damage *Damage
+}
+
+func (e *tooNewError) Error() string { return fmt.Sprintf("%s: %v", e.log, e.damage) }
+
+func (e *tooNewError) Unwrap() error { return ErrDamaged }
 
 // reason says what is wrong at the position of the damage.
 func (d *Damage) reason() string {

@@ -9,6 +9,7 @@ type RebuildRun struct {
 	// Failed means that the exit code isn't 0.
 	Failed     bool
 	LogDamaged bool // some .log is damaged
+	TooNew     bool // some .log has intact batches that the chosen Kafka release can't read
 	// TooLarge means that a new index didn't fit into segment.index.bytes. OutDirUsed means that the output
 	// directory already had one of the files.
 	TooLarge   bool
@@ -35,12 +36,15 @@ const (
 	CopyBack              // copy the files from --out-dir into their partitions
 	MakeRoom              // run again, with flags that let the index fit
 	OtherOutDir           // run again, with an empty output directory
+	UpgradeKafka          // see NewerRelease
 )
 
 // FollowUp chooses the next step.
 func (r RebuildRun) FollowUp() FollowUp {
 	writable := !r.Archived && !r.ReadOnly
 	switch {
+	case r.TooNew:
+		return UpgradeKafka
 	case r.LogDamaged:
 		return ExamineLog
 	// The files couldn't be replaced in place, but another run can write them to an output directory.

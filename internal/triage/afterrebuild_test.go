@@ -14,6 +14,7 @@ func TestTheNextStepAfterARebuild(t *testing.T) {
 		"the files were replaced":         {RebuildRun{Needed: true, InPlace: true, Written: true}, CheckAgain},
 		"they were written elsewhere":     {RebuildRun{Needed: true, ToOutDir: true, Written: true}, WriteFiles},
 		"the originals are read-only":     {RebuildRun{Needed: true, ToOutDir: true, Written: true, ReadOnly: true}, CopyBack},
+		"the release is too old":          {RebuildRun{Failed: true, LogDamaged: true, TooNew: true}, UpgradeKafka},
 		"a log is damaged":                {RebuildRun{Failed: true, LogDamaged: true}, ExamineLog},
 		"a read-only disk refuses them":   {RebuildRun{Failed: true, InPlace: true, Refused: true, ReadOnly: true}, WriteFiles},
 		"a refusal for another reason":    {RebuildRun{Failed: true, InPlace: true, Refused: true, Needed: true}, NoFollowUp},

@@ -73,7 +73,7 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 	if p.Quiet {
 		return
 	}
-	if step := v.next(flags); step.IsZero() {
+	if step := v.next(s, flags); step.IsZero() {
 		v.allClear()
 	} else {
 		p.Next(step)
@@ -125,6 +125,7 @@ type rebuildView struct {
 	replaced   int // the unneeded files that took the place of an old one
 	backups    bool
 	damagedLog string // the first partition with a damaged log
+	tooNew     bool   // the chosen release can't read the format of some log
 
 	neededFiles []string
 	neededExist bool     // some of the needed files exist; otherwise all are missing
@@ -170,6 +171,9 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	if len(plan.Lost) > 0 {
 		v.Show(plan.Lost...)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
+	}
+	if plan.Damage != nil && plan.Damage.TooNew {
+		v.tooNew = true
 	}
 	v.printLogProblem(plan)
 }
@@ -344,6 +348,9 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		v.Note("note: %s: position %d: a broker is writing there, or has preallocated the space, so the last %s are not indexed", plan.Log, d.Position, text.Count(d.Left, "byte"))
 	case d != nil && d.Tail:
 		v.Note("note: %s: the last %s are not a complete batch, which is common after a crash, so they are not indexed", plan.Log, text.Count(d.Left, "byte"))
+	case d != nil && d.TooNew:
+		v.Exit(ExitDamage)
+		v.Note("note: %s: the last %s are not indexed, from %v", plan.Log, text.Count(d.Left, "byte"), d)
 	case d != nil:
 		v.Exit(ExitDamage)
 		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
@@ -475,6 +482,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		Refused:    v.refused+v.failed > 0,
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
+		TooNew:     v.tooNew,
 		TooLarge:   v.tooSmall != nil,
 		OutDirUsed: v.outDirUsed,
 		Sparse:     len(v.sparse) > 0,
@@ -484,8 +492,10 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 }
 
 // next fills in the paths and flags of the step that package triage has chosen.
-func (v *rebuildView) next(flags []advice.Word) advice.Step {
+func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	switch v.wholeRun().FollowUp() {
+	case triage.UpgradeKafka:
+		return triage.NewerRelease(s)
 	case triage.ExamineLog:
 		return v.examineLog()
 	case triage.MakeRoom:

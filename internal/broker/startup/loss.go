@@ -184,15 +184,15 @@ func (l *load) countLoss(p *logDecision) error {
 		unknown := finding.BatchBadSize
 		if l.options.Version.Before(0, 11) {
 			unknown = finding.BatchBadMagic // intact, but in a later format
-			p.FormatTooNew = c.firstMagic > newestMagic(l.options.Version)
+			p.FormatTooNew = c.firstMagic > NewestMagic(l.options.Version)
 		}
 		p.Reason = string(cmp.Or(c.firstDamage, unknown))
 	}
 	return nil
 }
 
-// newestMagic returns the newest message format that a release can read.
-func newestMagic(v kafkaversion.Version) int8 {
+// NewestMagic returns the newest message format that a release can read.
+func NewestMagic(v kafkaversion.Version) int8 {
 	switch {
 	case v.Before(0, 10):
 		return 0

@@ -33,7 +33,7 @@ func (l *load) findPastEnd() error {
 	o := recordbatch.Options{File: l.dir.abs(s.log.name), Base: max(s.base, 0)}
 	err = c.scan(l.ctx, recordbatch.NewScanner(r, s.log.size, o), s.log.size)
 	l.prediction.PastEnd = c.lost
-	if c.newestMagic > newestMagic(l.options.Version) {
+	if c.newestMagic > NewestMagic(l.options.Version) {
 		l.prediction.FormatTooNew = true
 	}
 	return err
