@@ -54,6 +54,7 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 		sparse = slices.ContainsFunc(checked.Findings, func(f finding.Finding) bool { return f.Code == finding.IndexSparse })
 		if plan.Damage == nil && checked.Offsets != nil && checked.Offsets.Outlives() { // it has entries past the log
 			plan.Notes = append(plan.Notes, "the old index shows that the log was longer; rebuilding the index doesn't bring the missing records back")
+			markPastLog(plan, checked)
 		}
 	}
 	for i := range plan.Files {
@@ -65,6 +66,18 @@ func (run *partitionRun) checkOld(plan *Plan, segment logdir.Segment) error {
 		}
 	}
 	return nil
+}
+
+// markPastLog marks the indexes whose last entries the check has skipped, because the log was cut before them.
+func markPastLog(plan *Plan, checked *sanity.Indexes) {
+	for i := range plan.Files {
+		switch x := &plan.Files[i]; {
+		case x.Kind == indexfile.Time && checked.Times != nil:
+			x.PastLog = checked.Times.Count().Unchecked > 0
+		case x.Kind == indexfile.Txn && checked.Txns != nil:
+			x.PastLog = checked.Txns.Count().Unchecked > 0
+		}
+	}
 }
 
 // markIfDamaged sets x.Damaged if the old file is wrong, or is missing although a broker needs it.

@@ -1,5 +1,11 @@
 package triage
 
+import (
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+)
+
 // RebuildRun is the outcome of rebuild-index, as far as it decides what the user should do next.
 type RebuildRun struct {
 	// InPlace and ToOutDir say where the run was to write. A dry run has neither.
@@ -10,6 +16,7 @@ type RebuildRun struct {
 	Failed     bool
 	LogDamaged bool // some .log is damaged
 	TooNew     bool // some .log has intact batches that the chosen Kafka release can't read
+	LeftOut    bool // the run fails because of files that it didn't check
 	// TooLarge means that a new index didn't fit into segment.index.bytes. OutDirUsed means that the output
 	// directory already had one of the files.
 	TooLarge   bool
@@ -27,16 +34,17 @@ type FollowUp uint8
 
 // The follow-ups.
 const (
-	NoFollowUp   FollowUp = iota
-	ExamineLog            // an index can't be rebuilt from a damaged log
-	WriteFiles            // run again, with flags that let it write
-	CheckAgain            // verify the new files before the broker starts
-	WriteDenser           // rebuild the sparse indexes with more entries
-	UseOriginals          // run it on the broker's own files
-	CopyBack              // copy the files from --out-dir into their partitions
-	MakeRoom              // run again, with flags that let the index fit
-	OtherOutDir           // run again, with an empty output directory
-	UpgradeKafka          // see NewerRelease
+	NoFollowUp     FollowUp = iota
+	ExamineLog              // an index can't be rebuilt from a damaged log
+	WriteFiles              // run again, with flags that let it write
+	CheckAgain              // verify the new files before the broker starts
+	WriteDenser             // rebuild the sparse indexes with more entries
+	UseOriginals            // run it on the broker's own files
+	CopyBack                // copy the files from --out-dir into their partitions
+	MakeRoom                // run again, with flags that let the index fit
+	OtherOutDir             // run again, with an empty output directory
+	UpgradeKafka            // see NewerRelease
+	ExamineLeftOut          // see ForLeftOutOfRebuild
 )
 
 // FollowUp chooses the next step.
@@ -54,6 +62,8 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return MakeRoom
 	case r.OutDirUsed:
 		return OtherOutDir
+	case r.LeftOut:
+		return ExamineLeftOut
 	case r.Failed:
 		return NoFollowUp
 	case r.InPlace && r.Written:
@@ -68,4 +78,21 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return CopyBack
 	}
 	return WriteFiles
+}
+
+// ForLeftOutOfRebuild is like ForLeftOut, but also has a step for a .log that is missing from a broker's log dir,
+// because rebuild-index doesn't find out whether its records are lost.
+func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
+	if step := ForLeftOut(s, c); !step.IsZero() {
+		return step
+	}
+	for _, t := range c.LeftOut() {
+		if t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) {
+			status := advice.Kafsck("status").With(s.SettingFlags()...).Paths(logdir.Parent(t.First))
+			step := advice.Do("find out whether records are lost", status)
+			step.Why = "a .log is missing, and a new index can't fix that"
+			return step
+		}
+	}
+	return advice.Step{}
 }

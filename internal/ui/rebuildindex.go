@@ -55,11 +55,10 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		return
 	}
 	if v.segments == 0 && p.Code() != ExitOK {
-		const foundDamage = false
-		if v.failed == 0 && v.coverage.Fails(foundDamage) { // the run only fails because of the files that it left out
+		if v.failed == 0 && v.failsForLeftOut() {
 			p.Note("nothing was rebuilt: an index is built from its .log, and kafsck found none that it can use")
 			if !p.Quiet {
-				p.closeWith(triage.ForLeftOut(s, v.coverage))
+				p.closeWith(triage.ForLeftOutOfRebuild(s, v.coverage))
 			}
 		}
 		return
@@ -113,10 +112,11 @@ type rebuildView struct {
 	outDirUsed  bool              // --out-dir already has one of the files
 	tooSmall    *rebuild.Settings // the settings with which an index didn't fit, or nil
 
-	// Each of the files is counted as one of correct, unverified, optional and needed.
+	// Each of the files is counted as one of correct, unverified, pastLog, optional and needed.
 	files      int
 	correct    int // the old file isn't damaged, although it may differ from the rebuilt one
 	unverified int // the old file differs from the rebuilt one, and its log is too damaged to check it
+	pastLog    int // the old file has entries for records that its log no longer has
 	optional   int // there is no old file, and a broker needs none
 	needed     int // the old file must be replaced, or is missing
 
@@ -216,6 +216,8 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 		v.neededExist = v.neededExist || x.Before != nil
 	case x.Before == nil:
 		v.optional++
+	case x.PastLog:
+		v.pastLog++
 	case plan.Damage != nil && !plan.Damage.InUse && !plan.Damage.Tail:
 		v.unverified++
 	default:
@@ -230,7 +232,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	wouldWrite := v.isDryRun() && v.options.WritesInPlace(x)
 	if (x.Written != "" || wouldWrite) && !needed {
 		v.unneeded++
-		if x.Before != nil {
+		if x.Before != nil && !x.PastLog {
 			v.replaced++
 		}
 		v.printSuggestedInterval()
@@ -421,6 +423,9 @@ func (v *rebuildView) checkedFiles() string {
 	if v.unverified > 0 {
 		states = append(states, text.Number(v.unverified)+" could only be checked up to the damage in the log")
 	}
+	if v.pastLog > 0 {
+		states = append(states, countIs(v.pastLog, "pointing past the end of the log"))
+	}
 	if v.optional > 0 {
 		states = append(states, countIs(v.optional, "absent but not needed"))
 	}
@@ -472,6 +477,12 @@ func (v *rebuildView) printWritten() {
 
 func (v *rebuildView) isDryRun() bool { return !v.options.InPlace && v.options.OutDir == "" }
 
+// failsForLeftOut reports whether the files that the run has left out are enough to fail it.
+func (v *rebuildView) failsForLeftOut() bool {
+	const foundDamage = false
+	return v.coverage.Fails(foundDamage)
+}
+
 func (v *rebuildView) wholeRun() triage.RebuildRun {
 	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
 	return triage.RebuildRun{
@@ -483,6 +494,7 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
 		TooNew:     v.tooNew,
+		LeftOut:    v.failsForLeftOut(),
 		TooLarge:   v.tooSmall != nil,
 		OutDirUsed: v.outDirUsed,
 		Sparse:     len(v.sparse) > 0,
@@ -498,6 +510,8 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 		return triage.NewerRelease(s)
 	case triage.ExamineLog:
 		return v.examineLog()
+	case triage.ExamineLeftOut:
+		return triage.ForLeftOutOfRebuild(s, v.coverage)
 	case triage.MakeRoom:
 		return v.makeRoom()
 	case triage.OtherOutDir:
@@ -651,12 +665,12 @@ func (v *rebuildView) damagedPaths(partitions []string) []string {
 	return triage.PathsToIndex(p, p.Path, names)
 }
 
-// checkAgain returns the status command to run after a rebuild. If the rebuild read only some of
-// the logs, the command gets --quick, so that it doesn't read all of them either.
+// checkAgain returns the status command to run after a rebuild. It only gets --quick if the user has chosen that
+// for the rebuild, because a quick check doesn't compare all entries of a closed segment with its log.
 func (v *rebuildView) checkAgain() advice.Command {
 	status, paths := advice.Kafsck("status"), v.Paths
 	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
-	if namesLogs || v.options.Quick {
+	if v.options.Quick {
 		status = status.Args("--quick")
 	}
 	if namesLogs || len(v.partitions) == 1 {

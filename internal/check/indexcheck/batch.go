@@ -1,6 +1,9 @@
 package indexcheck
 
-import "math"
+import (
+	"fmt"
+	"math"
+)
 
 // The caller reads a segment's log and describes each batch as a Batch, and finally the whole log as an End. This
 // package compares the entries of the .index, .timeindex and .txnindex with those descriptions. Many fields say
@@ -79,6 +82,14 @@ func (e *End) excuses(offset int64) bool {
 		}
 	}
 	return false
+}
+
+// describeOffsetPast returns the message for an entry whose offset is past the end of the log.
+func (e *End) describeOffsetPast(offset int64) string {
+	if e.Size == 0 || e.LastOffset < 0 {
+		return fmt.Sprintf("the entry has offset %d, but the log has no records", offset)
+	}
+	return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, e.LastOffset)
 }
 
 // clamp returns n as an int32, or the nearest int32.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file tells the operator what a wrong index entry does to consumers (Finding.Broker). It
@@ -145,12 +146,15 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 // some entry of the file breaks lookups, and h is then the harm to describe.
 func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
+	if x.logEnd.Size == 0 || x.Outlives() {
+		f.Broker = "lookups find no records for these entries in this log, and a new index can't change that"
+	}
 	if harmful {
 		offsets := fmt.Sprintf("offsets %d to %d", h.low, h.high)
 		if h.low == h.high {
 			offsets = fmt.Sprintf("offset %d", h.low)
 		}
-		f.Broker = "lookups of " + offsets + " " + x.failure(&x.entries[h.slot])
+		f.Broker = "lookups of " + offsets + " " + x.failure(&x.entries[h.slot]) + x.harmBeyond(h)
 		// If the harmful entry is one of this finding's own, the finding gets the offsets of the failing lookups.
 		// The finding may cover several entries. If its first one alone leads to another offset, Detail keeps that.
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
@@ -177,6 +181,32 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 		}
 		f.Broker = lost
 	}
+}
+
+// totalHarm counts the offsets whose lookups fail because of any entry. They are between low and high.
+type totalHarm struct{ offsets, low, high int64 }
+
+func (x *Offsets) sumHarm() totalHarm {
+	total := totalHarm{low: math.MaxInt64}
+	for slot, s := range x.states {
+		if !s.wrong() {
+			continue
+		}
+		if low, high := x.misdirected(slot); low <= high {
+			total.offsets += high - low + 1
+			total.low = min(total.low, low)
+			total.high = max(total.high, high)
+		}
+	}
+	return total
+}
+
+// harmBeyond returns a clause about all failing lookups, or "" if h already covers them.
+func (x *Offsets) harmBeyond(h harm) string {
+	if x.harm.low == h.low && x.harm.high == h.high {
+		return ""
+	}
+	return fmt.Sprintf("; in total, this index misdirects the lookups of %s between %d and %d", text.Count(x.harm.offsets, "offset"), x.harm.low, x.harm.high)
 }
 
 // failure describes a fetch that starts at the position of a wrong entry.

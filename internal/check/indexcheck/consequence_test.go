@@ -60,6 +60,10 @@ func TestConsequenceOfAWrongTimeEntry(t *testing.T) {
 }
 
 func TestConsequenceOfPreallocatedSpace(t *testing.T) {
+	runOffsetRows(t, []indexRow{
+		{"the newest .index", "..", pairs{{19, 100}, {}}, closed, "", "rolls early"},
+		{"a rolled .index", "..", pairs{{19, 100}, {}}, rolled, "", "8 bytes of zeros|!rolls early"},
+	})
 	entries := pairs{{1000, 9}, {}}
 	runTimeRows(t, []indexRow{
 		{"active", ".", entries, active, "", "info|trims it at the next roll"},

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/text"
 	"github.com/kafsck/kafsck/recordbatch"
 	"github.com/kafsck/kafsck/recordbatch/batchtest"
 )
@@ -88,6 +91,11 @@ func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
 				t.Fatalf("%x: slot %d: %q, but %d offsets are lost", data, f.Slot, f.Broker, len(lost))
 			} else if named {
 				harmful++
+				all := slices.Sorted(maps.Keys(lost))
+				total := fmt.Sprintf("%s between %d and %d", text.Count(len(all), "offset"), all[0], all[len(all)-1])
+				if int64(len(all)) > high-low+1 && !strings.Contains(f.Broker, total) {
+					t.Fatalf("%x: %q, want %s", data, f.Broker, total)
+				}
 			} else {
 				harmless++
 			}

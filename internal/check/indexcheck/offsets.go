@@ -5,6 +5,7 @@ import (
 
 	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file checks that each entry of an .index points at the batch with its offset. A slot is the number of an
@@ -38,6 +39,8 @@ type Offsets struct {
 	size      int32 // of the last batch, bytes
 	end       int64 // of the last batch
 	damageEnd int64 // end of the last damaged range
+
+	harm totalHarm // set by End
 
 	Batches      int        // intact ones
 	Displaced    int64      // entries that are wrong because of damage of the log
@@ -198,6 +201,7 @@ func (x *Offsets) Damage(from, to int64) {
 		}
 	}
 	x.damageEnd = max(x.damageEnd, to)
+	x.size = 0 // the size of a damaged batch is unknown
 }
 
 // End checks the remaining entries, and compares the entries with each other. end describes the whole log. Its
@@ -236,6 +240,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	x.markShiftedSeries(end)
 	all := x.report(end, x.describe)
 	// Add to each finding which lookups the wrong entries lead astray, and how that affects consumers.
+	x.harm = x.sumHarm()
 	x.consequences(all, x.misdirected, x.explain)
 	return all
 }
@@ -340,6 +345,7 @@ func (x *Offsets) steps(yield func(Spacing) bool) {
 	before := -1
 	for i, s := range x.states {
 		if s != right && s != rightLater {
+			before = -1 // a distance across this entry would span two intervals
 			continue
 		}
 		if e := &x.entries[i]; before >= 0 {
@@ -385,8 +391,7 @@ func (x *Offsets) shift(slot int) int64 {
 }
 
 // markShiftedSeries looks for series of entries whose positions are wrong by the same
-// number of bytes: that many bytes were inserted into the log, or removed from
-// it.
+// number of bytes, as they are after bytes were inserted into the log or removed from it.
 func (x *Offsets) markShiftedSeries(end *End) {
 	// Each series has the slots from first to i, and its positions are too small by the number of bytes in by.
 	for i := 0; i < len(x.states); i++ {
@@ -416,11 +421,13 @@ func (x *Offsets) markShiftedSeries(end *End) {
 	}
 }
 
+// describeShift names no cause, because an index of a similar log looks the same as one whose log has changed.
 func describeShift(position int32, by int64) string {
-	if by > 0 {
-		return fmt.Sprintf("all positions from %d on are %d bytes too small: bytes were inserted into the log before it", position, by)
+	amount := text.Count(by, "byte") + " too small"
+	if by < 0 {
+		amount = text.Count(-by, "byte") + " too large"
 	}
-	return fmt.Sprintf("all positions from %d on are %d bytes too large: bytes were removed from the log before it", position, -by)
+	return fmt.Sprintf("position %d is %s, and so is the position of the next entry", position, amount)
 }
 
 // why describes what is wrong with an entry.
@@ -435,7 +442,7 @@ func (x *Offsets) why(slot int) string {
 		if e.offset < 0 {
 			return fmt.Sprintf("the relative offset is %d, below the segment's base offset", e.offset)
 		}
-		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
+		return end.describeOffsetPast(offset)
 	case outsideLog:
 		if e.position < 0 {
 			return fmt.Sprintf("the position is %d, which is negative", e.position)

@@ -57,7 +57,7 @@ func TestWrongOffsetEntryIsDescribed(t *testing.T) {
 		{"a negative offset", "...", pairs{{-1, 100}}, rolled, "", "below the segment's base"},
 		{"position 0", "...", pairs{{9, 0}}, rolled, "", "first batch"},
 		{"a negative position", "...", pairs{{9, -1}}, rolled, "", "negative"},
-		{"an empty log", "", pairs{{9, 100}}, closed, "beyond-log", "!without the log|!clean shutdown"},
+		{"an empty log", "", pairs{{9, 100}}, closed, "beyond-log", "!without the log|!clean shutdown|find no records"},
 	})
 }
 
@@ -65,7 +65,7 @@ func TestShiftedPositions(t *testing.T) {
 	const three = "position-not-a-batch position-not-a-batch position-not-a-batch"
 	displaced := End{Displaced: true}
 	runOffsetRows(t, []indexRow{
-		{"inserted bytes", "....", pairs{{19, 93}, {29, 193}}, rolled, "", "7 bytes too small"},
+		{"inserted bytes", "....", pairs{{19, 93}, {29, 193}}, rolled, "", "7 bytes too small|!inserted|!all positions"},
 		{"removed bytes, with first offsets", "....", pairs{{10, 107}, {20, 207}}, rolled, "", "7 bytes too large"},
 		{"different distances", "....", pairs{{19, 93}, {29, 194}}, rolled, "", "no batch starts"},
 		{"offsets that no batch ends with", "....", pairs{{15, 93}, {25, 193}}, rolled, "", "no batch starts"},
@@ -114,6 +114,17 @@ func TestDistancesBetweenOffsets(t *testing.T) {
 		}
 		if low, high := x.Interval(); (Spacing{low, high}) != c.interval {
 			t.Errorf("%s: the interval is %d to %d", c.name, low, high)
+		}
+	}
+}
+
+func TestDamageInTheLogDoesNotContradictTheInterval(t *testing.T) {
+	for at := range 10 {
+		log := drawnLog(strings.Repeat(".", at) + "xx" + strings.Repeat(".", 9-at))
+		x := offsetsOf(t, pairs{{29, 200}, {49, 400}, {69, 600}, {89, 800}, {109, 1000}}.offsets())
+		log.check(x, rolled)
+		if low, high := x.Interval(); low != 100 || high != 199 {
+			t.Errorf("%s: the interval is %d to %d", log, low, high)
 		}
 	}
 }

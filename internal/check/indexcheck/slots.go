@@ -356,7 +356,7 @@ func (s *slots) sizeFindings(end *End) (all []finding.Finding) {
 	} else if l.Preallocated() {
 		f := s.at(codes[s.Kind].preallocated, l.Tail.First, l.Tail.First+l.Tail.Slots-1)
 		f.Detail.Count = 0
-		f.Message = fmt.Sprintf("%s, then zeros for %d more", text.Count(l.Entries, "entry"), l.Tail.Slots)
+		f.Message = fmt.Sprintf("the file has %s, followed by %s of zeros", text.Count(l.Entries, "entry"), text.Count(l.Tail.Slots*width, "byte"))
 		f.Broker = preallocated(s.Kind, end)
 		all = append(all, f)
 	}
@@ -378,5 +378,9 @@ func preallocated(kind indexfile.Kind, end *End) string {
 	if kind == indexfile.Time {
 		return "retention may delete the segment, because the broker reads the zeros as a last entry from 1970" + remains
 	}
-	return "the broker reads the zeros as entries; lookups that hit them scan from the segment's start, and the segment rolls early because the index looks full" + remains
+	effect := "the broker reads the zeros as entries; lookups that hit them scan from the segment's start"
+	if end.Newest {
+		effect += ", and the segment rolls early because the index looks full"
+	}
+	return effect + remains
 }

@@ -229,7 +229,7 @@ func (x *Times) why(slot int) string {
 	case s == offsetRange && e.offset < 0:
 		return fmt.Sprintf("the relative offset is %d, below the segment's base offset", e.offset)
 	case s == offsetRange:
-		return fmt.Sprintf("the entry has offset %d, but the log ends with offset %d", offset, end.LastOffset)
+		return end.describeOffsetPast(offset)
 	case s == notRising:
 		if before := x.slots.lastValidBefore(slot); before >= 0 {
 			b := &x.entries[before]
@@ -238,7 +238,9 @@ func (x *Times) why(slot int) string {
 		return fmt.Sprintf("timestamp %d of offset %d is out of order", e.timestamp, offset)
 	case hasBatch && e.timestamp != e.largest:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but its batch has %d", e.timestamp, offset, e.largest)
-	case hasBatch && e.before >= e.timestamp:
+	case hasBatch && e.before == e.timestamp:
+		return fmt.Sprintf("the entry has timestamp %d for offset %d, but should point to an earlier batch, which is the first with that timestamp", e.timestamp, offset)
+	case hasBatch && e.before > e.timestamp:
 		return fmt.Sprintf("the entry has timestamp %d for offset %d, but an earlier batch has %d", e.timestamp, offset, e.before)
 	}
 	return fmt.Sprintf("no batch holds offset %d", offset)
