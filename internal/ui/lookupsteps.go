@@ -30,7 +30,7 @@ func stepsText(p *Printer, in *lookup.Partition, r *lookup.Result) {
 				why = "the only segment"
 			case i > 0:
 				why = "searched next, because the previous segment has no record at or after the target"
-			case len(r.Unread) > 0:
+			case len(r.Unread) > 0 && r.MissingLog == "":
 				why = fmt.Sprintf("the last segment with a base offset ≤ %d, apart from those that kafsck didn't read", r.Target.Offset)
 			}
 			lookupStep(p, "segment", "%s is %s", text.Quote(filepath.Base(w.Segment.Log.Path)), why)
@@ -139,6 +139,8 @@ func searchText[E any](p *Printer, label, target string, s *lookup.Search[E], en
 	switch {
 	case s.State == lookup.IndexLies:
 		lookupStep(p, "", "the search found slot %d, but that entry is wrong, so kafsck scans from position 0 instead", s.Slot)
+	case s.State == lookup.IndexAtDamage:
+		lookupStep(p, "", "the search found slot %d, but damage in the log makes that entry unusable, so kafsck scans from position 0 instead", s.Slot)
 	case s.Slot < 0:
 		lookupStep(p, "", "no entry is at or before %s, so the search continues from the start of the segment", target)
 	default:

@@ -1,6 +1,8 @@
 package lookup
 
 import (
+	"github.com/kafsck/kafsck/indexfile"
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/sanity"
 )
@@ -18,6 +20,34 @@ func (l *lookup) reportIndexFaults() {
 			l.report(f)
 		}
 	}
+}
+
+// rejectEntry reports why an entry doesn't fit the log, and returns which of the two is at fault.
+func (l *lookup) rejectEntry(kind indexfile.Kind, slot int) IndexState {
+	l.reportIndexFaults()
+	check := l.checkOf(kind)
+	if check == nil {
+		return IndexLies
+	}
+	offsets := l.checkedIndexes().Offsets
+	logWasCut := offsets != nil && offsets.Outlives()
+	leadsToDamage := check.Entry(slot).Status != indexcheck.Wrong && l.logDamaged()
+	if logWasCut || leadsToDamage {
+		return IndexAtDamage
+	}
+	return IndexLies
+}
+
+// checkOf returns the check of one index of the open segment, or nil if it can't be checked.
+func (l *lookup) checkOf(kind indexfile.Kind) indexcheck.Checker {
+	switch x := l.checkedIndexes(); {
+	case x == nil:
+	case kind == indexfile.Offset && x.Offsets != nil:
+		return x.Offsets
+	case kind == indexfile.Time && x.Times != nil:
+		return x.Times
+	}
+	return nil
 }
 
 // checkedIndexes checks the indexes of the open segment, once. It returns nil with

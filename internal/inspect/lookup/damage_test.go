@@ -271,3 +271,29 @@ func TestManyDamagesAreCounted(t *testing.T) {
 		t.Errorf("%d findings count %d damages", len(r.Findings), counted)
 	}
 }
+
+// Wherever a batch is damaged, exactly the lookups of its record are affected, and no index is blamed.
+func TestDamageIsNeitherAGapNorAWrongEntry(t *testing.T) {
+	for name, spoil := range map[string]func(batch []byte){
+		"zeros":       func(b []byte) { clear(b) },
+		"length":      func(b []byte) { b[8] = 0x7f },
+		"magic":       func(b []byte) { b[16] = 9 },
+		"base offset": func(b []byte) { b[3] = 1 },
+		"record":      func(b []byte) { b[batchBytes-2] ^= 1 },
+	} {
+		for damaged := range int64(4) {
+			log := logOf(batchAt(0), batchAt(1), batchAt(2), batchAt(3))
+			spoil(log[damaged*batchBytes:][:batchBytes])
+			dir := twoSegments(t, files{"0.log": log})
+			for offset := range int64(8) {
+				for _, target := range []Target{{Offset: offset}, byTime(10 * offset)} {
+					_, r := find(t, dir, target, Options{})
+					blamesIndex := r.MetWrongEntry() || r.Misled != nil
+					if r.Damage().AffectsResult() != (offset == damaged) || blamesIndex {
+						t.Errorf("%s of batch %d, %+v: effect %d, blames an index: %v, %q", name, damaged, target, r.Damage(), blamesIndex, codesOf(r))
+					}
+				}
+			}
+		}
+	}
+}

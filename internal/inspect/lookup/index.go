@@ -121,7 +121,10 @@ func (l *lookup) reportMissing(kind indexfile.Kind) {
 		return // the log cleaner renames the files of a segment one by one, so the index may still have its old name
 	}
 	f := finding.At(missingCodes[kind], l.open.segment.Log.Path)
-	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead, which is only slower", kind.Suffix())
+	f.Message = fmt.Sprintf("the segment has no %s, so kafsck scans the log instead", kind.Suffix())
+	if kind == indexfile.Offset { // a missing .timeindex can change a broker's answer
+		f.Message += ", which is only slower"
+	}
 	l.report(f)
 }
 
@@ -180,15 +183,11 @@ func (x *index[E]) excludeStale(l *lookup, fits func(E) bool) {
 	if fits(last) {
 		return
 	}
-	var count indexcheck.Count
-	switch checked := l.checkedIndexes(); {
-	case checked != nil && x.kind == indexfile.Offset && checked.Offsets != nil:
-		count = checked.Offsets.Count()
-	case checked != nil && x.kind == indexfile.Time && checked.Times != nil:
-		count = checked.Times.Count()
-	default:
+	check := l.checkOf(x.kind)
+	if check == nil {
 		return
 	}
+	count := check.Count()
 	current := min(x.entries, count.Entries-count.Stale)
 	x.entries, x.stale = current, x.entries-current
 	if current == 0 {
@@ -264,8 +263,7 @@ func (l *lookup) startPosition(s *Search[indexfile.OffsetEntry], target int64) i
 	if s.Entry.Offset <= target && l.offsetFits(s.Entry) {
 		return int64(s.Entry.Position)
 	}
-	s.State = IndexLies
-	l.reportIndexFaults()
+	s.State = l.rejectEntry(indexfile.Offset, s.Slot)
 	return 0
 }
 

@@ -72,6 +72,9 @@ type lookup struct {
 	result    Result
 	reported  map[fault][]int // the indexes in result.Findings of each kind of finding; nil until needed
 
+	// overstated are the segments whose .timeindex exceeds every timestamp of the log. Only MaxTimestamp sets it.
+	overstated []Considered
+
 	open    *segmentFiles // the segment that is being searched
 	decoder recordbatch.Decoder
 }

@@ -52,11 +52,13 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	w.Offset = l.searchOffset(target) // the result of the search in the .index
 	w.StartPosition = l.startPosition(&w.Offset, target)
 	w.EndPosition = w.StartPosition
+	w.lastSkipped = w.StartPosition
 	last = s.BaseOffset - 1
 	err = l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
 		w.countBatch(b)
 		last = max(last, b.LastOffset())
 		if b.LastOffset() < target {
+			w.lastSkipped = b.Position
 			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err

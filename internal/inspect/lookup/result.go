@@ -42,12 +42,16 @@ type Result struct {
 	// Unread names files of segments that were not read, and that may have a better answer. With
 	// any of them, Found and Why only describe the other segments.
 	Unread []string
+	// MissingLog is the path of a .log that doesn't exist, if Unread only names an index that is left of it.
+	MissingLog string
 	// Lost means that the answer skips records that are proven to be lost. Findings describes that loss.
 	Lost bool
 
 	// Missed is set only if Why is NoTimeInside. It is the first record at or after the target time,
 	// which a broker doesn't find because it searches only one segment.
 	Missed *Missed
+	// Misled is set if a broker doesn't get to Found, because a .timeindex makes it choose wrongly.
+	Misled *Misled
 
 	// LogEnd is the offset after the last batch, if it was needed for Why; else −1.
 	LogEnd int64
@@ -75,15 +79,6 @@ func (r *Result) MetWrongEntry() bool {
 	return slices.ContainsFunc(r.Walks, func(w Walk) bool {
 		wrongTime := w.Time != nil && w.Time.State == IndexLies
 		return wrongTime || w.Offset.State == IndexLies
-	})
-}
-
-// MetDamagedLog reports whether the lookup found an error in the log of a segment that it searched.
-func (r *Result) MetDamagedLog() bool {
-	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
-		isItsLog := func(w Walk) bool { return w.Segment.Log.Path == f.File }
-		isDamage := f.Severity == finding.Error && f.Position >= 0 && !f.Code.Unchecked()
-		return isDamage && slices.ContainsFunc(r.Walks, isItsLog)
 	})
 }
 
@@ -125,6 +120,8 @@ type Considered struct {
 	Timestamp int64
 	Source    TimeSource
 	Chosen    bool
+
+	brokerTimestamp int64 // what a broker uses instead of Timestamp, if it trusts the .timeindex
 }
 
 // IndexState describes how an index was used.
@@ -138,6 +135,7 @@ const (
 	IndexUnreadable            // it could not be read, or is larger than a broker can map
 	IndexLies                  // its entry is wrong: the scan started at 0
 	IndexIgnored               // Options.NoIndex
+	IndexAtDamage              // the log is damaged where its entry leads: the scan started at 0
 )
 
 // Search describes a search in an index.
@@ -186,6 +184,8 @@ type Walk struct {
 	// does not end below it. It is before the found batch if compaction removed the
 	// records in between. −1 means that there is no such batch.
 	FetchPosition int64
+
+	lastSkipped int64 // the position of the last batch that was before the target, or else StartPosition
 }
 
 // maxScanned is how many positions a walk stores.

@@ -81,16 +81,19 @@ func (l *lookup) logEnd() (int64, error) {
 
 // maxTimestamp returns the largest timestamp of all segments, or 0 if none has any.
 func (l *lookup) maxTimestamp() (largest int64, err error) {
+	var all []Considered
 	for i := range l.partition.Segments {
 		c, err := l.largestTimestamp(&l.partition.Segments[i], math.MaxInt64)
 		if err != nil {
 			return 0, err
 		}
+		all = append(all, c)
 		// For a segment without timestamps, largestTimestamp falls back on the file's modification time.
 		if c.Source != FromModTime {
 			largest = max(largest, c.Timestamp)
 		}
 	}
+	l.overstated = slices.DeleteFunc(all, func(c Considered) bool { return c.brokerTimestamp <= largest })
 	return largest, nil
 }
 

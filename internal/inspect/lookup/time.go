@@ -42,7 +42,7 @@ func (l *lookup) byTime() error {
 			l.result.Why = NoTimeInside // the chosen segment has no such record, and a broker tries no other
 			return l.findMissed(p.Segments[i+1:])
 		}
-		return nil
+		return l.compareWithBroker()
 	}
 	l.result.Why, l.result.LargestTimestamp = NoSuchTime, largest
 	return nil
@@ -90,8 +90,10 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 		return c, err
 	}
 	from, indexed := int64(0), false
+	c.brokerTimestamp = l.brokerTimestamp(indexfile.NoTimestamp)
 	if x := l.timeIndex(); x.state == IndexUsed {
 		e, err := x.reader.Entry(x.entries - 1)
+		c.brokerTimestamp = l.brokerTimestamp(e.Timestamp)
 		switch {
 		case err != nil:
 			x.reportUnreadable(l, err)
@@ -116,8 +118,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 	// The segment is closed if another one follows it, or if the broker was shut down cleanly.
 	closed := listing.NextBaseOffset(s.BaseOffset) >= 0 || listing.Closed()
 	if indexed && closed && c.Timestamp >= target {
-		// The log has a later timestamp than its .timeindex. For a closed segment, a broker trusts the
-		// index, and would wrongly skip the segment.
+		// The log has a later timestamp than its .timeindex, which is only normal in an active segment.
 		l.reportIndexFaults()
 	}
 	if c.Timestamp >= 0 && l.timeIndex().state == IndexMissing {
@@ -143,8 +144,7 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 	// An entry below the log start offset doesn't decide where the scan begins, so it isn't checked.
 	startsAtEntry := search.Used() && search.Entry.Offset >= l.lowestOffset()
 	if startsAtEntry && !l.probe().TimeFits(search.Entry, w.StartPosition) {
-		l.reportIndexFaults()
-		search.State = IndexLies // the entry contradicts the log
+		search.State = l.rejectEntry(indexfile.Time, search.Slot)
 		w.FromOffset, w.StartPosition = max(s.BaseOffset, l.lowestOffset()), 0
 	}
 	if err := l.scanTime(&w, target); err != nil {
@@ -158,9 +158,11 @@ func (l *lookup) walkTime(s *logdir.Segment, target int64) error {
 // w, and sets w.FetchPosition to the first batch whose largest timestamp reaches the target.
 func (l *lookup) scanTime(w *Walk, target int64) error {
 	w.EndPosition, w.FetchPosition = w.StartPosition, -1
+	w.lastSkipped = w.StartPosition
 	err := l.scanHeaders(w.StartPosition, func(b *recordbatch.Batch) (bool, error) {
 		w.countBatch(b)
 		if b.MaxTimestamp < target {
+			w.lastSkipped = b.Position
 			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err

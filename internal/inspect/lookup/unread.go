@@ -1,6 +1,26 @@
 package lookup
 
-import "github.com/kafsck/kafsck/internal/offsets"
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/offsets"
+)
+
+// missingLog returns the value of Result.MissingLog for the files that weren't read.
+func (p *Partition) missingLog(unread []string) string {
+	if len(unread) != 1 || !logdir.ParseName(filepath.Base(unread[0])).Kind.IsIndex() {
+		return ""
+	}
+	log := logdir.SiblingPath(unread[0], logdir.KindLog)
+	isListed := slices.ContainsFunc(p.Segments, func(s logdir.Segment) bool { return s.Log.Path == log })
+	isUnusable := slices.ContainsFunc(p.listing.Issues, func(i logdir.Issue) bool { return i.Path == log }) // such as a broken link
+	if isListed || isUnusable {
+		return ""
+	}
+	return log
+}
 
 // passedOver returns the offsets at which a record would have changed the result of a lookup. The caller uses
 // them to warn about files that kafsck didn't read, such as a .log.gz: if one of them may have such an offset,

@@ -1,0 +1,71 @@
+package lookup
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+)
+
+// Damage is how damage in a log affects the result of a lookup.
+type Damage uint8
+
+// The effects.
+const (
+	NoDamage       Damage = iota
+	DamageOnTheWay        // the result is right, but a broker has to read past damage to get there
+	DamageAtTarget        // the target is where no batch is readable; Found, if any, comes after that
+	DamageInFound         // the search has ended at a damaged batch
+)
+
+// AffectsResult reports whether the lookup might have given another result without the damage.
+func (d Damage) AffectsResult() bool { return d >= DamageAtTarget }
+
+// Damage returns the worst effect of the damage that the lookup has met. It is derived from the findings, because
+// a running broker may explain some of them after the search.
+func (r *Result) Damage() Damage {
+	worst := NoDamage
+	for _, c := range r.Considered {
+		timeIsUnreadable := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
+		if timeIsUnreadable && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
+			worst = DamageAtTarget
+		}
+	}
+	for i := range r.Walks {
+		var found *Found
+		if i == len(r.Walks)-1 {
+			found = r.Found
+		}
+		worst = max(worst, r.damageIn(&r.Walks[i], found))
+	}
+	return worst
+}
+
+// damageIn returns the effect of damage on a walk. found is nil if the walk found nothing.
+func (r *Result) damageIn(w *Walk, found *Found) Damage {
+	end := int64(math.MaxInt64)
+	if found != nil {
+		end = found.BatchPosition
+	}
+	batchHasTarget := found != nil && !r.Target.ByTime && found.BatchBaseOffset <= r.Target.Offset
+	brokerMeetsDamage := w.Offset.State != IndexIgnored && r.damagedBetween(w.Segment, int64(w.Offset.Entry.Position), end)
+	switch {
+	case found != nil && r.damagedBetween(w.Segment, end, end+found.BatchSize):
+		return DamageInFound
+	case !batchHasTarget && r.damagedBetween(w.Segment, w.lastSkipped, end):
+		return DamageAtTarget
+	case brokerMeetsDamage, w.Offset.State == IndexAtDamage:
+		return DamageOnTheWay
+	}
+	return NoDamage
+}
+
+// damagedBetween reports whether the lookup found an error between two positions of a segment's log.
+func (r *Result) damagedBetween(s *logdir.Segment, from, to int64) bool {
+	return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
+		isDamage := f.Severity == finding.Error && f.Position >= 0 && !f.Code.Unchecked()
+		overlaps := f.Position < to && f.EndPosition > from
+		return f.File == s.Log.Path && isDamage && overlaps
+	})
+}

@@ -1,0 +1,87 @@
+package lookup
+
+import (
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/indexcheck"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/sanity"
+)
+
+// A lookup by time chooses its segment by the timestamps in the logs, but a broker only reads the last slot of each
+// .timeindex. This file detects when the two choices differ.
+
+// Misled describes a .timeindex that makes a broker search the wrong segment, so that it misses the record.
+type Misled struct {
+	File string // the .timeindex, which may be missing
+	// Skips means that the broker skips this segment, which has the record. Otherwise it searches this
+	// segment for a timestamp that isn't there.
+	Skips bool
+}
+
+// brokerTimestamp returns what a broker takes for the largest timestamp of the open segment, unless it rebuilds
+// the indexes (LogSegment.largestTimestamp). lastEntry is the timestamp of the last entry, or −1.
+func (l *lookup) brokerTimestamp(lastEntry int64) int64 {
+	switch {
+	case l.timeIndex().zeros > 0:
+		return 0
+	case lastEntry < 0 && l.result.Target.Special != MaxTimestamp:
+		return l.open.segment.Log.ModTime.UnixMilli()
+	}
+	return lastEntry
+}
+
+// compareWithBroker sets Result.Misled if a broker doesn't get to the record that was found.
+func (l *lookup) compareWithBroker() error {
+	r := &l.result
+	if l.options.NoIndex || r.Damage() == DamageInFound { // the timestamp of a damaged batch proves nothing
+		return nil
+	}
+	for _, c := range slices.Concat(r.Considered, l.overstated) {
+		brokerChooses := c.brokerTimestamp >= r.Target.Timestamp
+		if brokerChooses == c.Chosen || !l.partition.trustsIndexes(c.Segment) {
+			continue
+		}
+		if err := l.reportMisled(c); err != nil || r.Misled != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// trustsIndexes reports whether a broker uses the indexes of a segment as they are on disk.
+func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
+	replacedAtStartup := s.Index == nil || s.Log.File.Suffix == logdir.Swap
+	return !replacedAtStartup && sanity.IndexUse(p.listing, s) == indexcheck.Trusted
+}
+
+// reportMisled checks a segment about which a broker decides differently, and reports its .timeindex if that is at
+// fault. It isn't if the log has lost the records, or was written before Kafka had time indexes.
+func (l *lookup) reportMisled(c Considered) error {
+	x, err := sanity.CheckWholeSegment(l.ctx, l.partition.store, l.partition.listing, c.Segment, 1) // 1 worker
+	if err != nil {
+		return err
+	}
+	file := logdir.SiblingPath(c.Segment.Log.Path, logdir.KindTimeIndex)
+	faults := slices.DeleteFunc(x.Faults(), func(f finding.Finding) bool { return f.File != file })
+	// The check doesn't look for a missing last entry beside a damaged log, but the record that was found proves it.
+	provedByRecord := c.Chosen && len(x.Damage) > 0
+	isUnreadable := c.Segment.TimeIndex != nil && x.Times == nil
+	if isUnreadable || len(faults) == 0 && !provedByRecord {
+		return nil
+	}
+	l.result.Misled = &Misled{File: file, Skips: c.Chosen}
+	for _, f := range append(faults, x.Damage...) {
+		if f.Code != finding.TimeIndexMissing {
+			l.report(f)
+			continue
+		}
+		// The search has already reported the missing file, as a warning about the log.
+		for _, i := range l.reported[fault{f.Code, c.Segment.Log.Path}] {
+			l.result.Findings[i].Severity = finding.Error
+			l.result.Findings[i].Broker = f.Broker
+		}
+	}
+	return nil
+}
