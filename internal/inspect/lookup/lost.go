@@ -22,6 +22,8 @@ func offsetBeforeAnswer(r *Result) (offset int64, ok bool) {
 	switch {
 	case r.Found == nil && byOffset:
 		return r.Target.Offset, true
+	case r.Why == NoSuchTime && len(r.Considered) > 0: // the newest segment was scanned to its end
+		return r.Considered[len(r.Considered)-1].end, true
 	case r.Found == nil: // the answer may have been in records that are lost after the end
 		return r.LogEnd, r.LogEnd >= 0
 	case r.Found.BatchPosition > 0: // the answer is in the middle of a segment

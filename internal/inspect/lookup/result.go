@@ -122,6 +122,7 @@ type Considered struct {
 	Chosen    bool
 
 	brokerTimestamp int64 // what a broker uses instead of Timestamp, if it trusts the .timeindex
+	end             int64 // the offset after the last batch that was scanned
 }
 
 // IndexState describes how an index was used.

@@ -85,7 +85,7 @@ func (l *lookup) lowestOffset() int64 {
 // entry (Kafka's LogSegment.largestTimestamp and loadLargestTimestamp). For a log without timestamps, it returns
 // the file's modification time. The result's Source says which of the three it was.
 func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, error) {
-	c := Considered{Segment: s, Timestamp: -1, Source: FromLog}
+	c := Considered{Segment: s, Timestamp: -1, Source: FromLog, end: s.BaseOffset}
 	if _, err := l.openSegment(s); err != nil {
 		return c, err
 	}
@@ -109,6 +109,7 @@ func (l *lookup) largestTimestamp(s *logdir.Segment, target int64) (Considered, 
 		}
 	}
 	err := l.scanHeaders(from, func(b *recordbatch.Batch) (bool, error) {
+		c.end = b.LastOffset() + 1
 		if b.MaxTimestamp > c.Timestamp {
 			c.Timestamp, c.Source = b.MaxTimestamp, FromLog
 		}

@@ -51,6 +51,13 @@ func TestTimeAfterAllRecords(t *testing.T) {
 	}
 }
 
+func TestTimeInALostNewestSegment(t *testing.T) {
+	dir := twoSegments(t, files{"4.log": nil, "4.index": nil, "4.timeindex": nil})
+	if _, r := find(t, dir, byTime(50), Options{}); !r.Lost || codesOf(r) != "records-missing" {
+		t.Errorf("got %+v", r)
+	}
+}
+
 func TestTimeEntryIsCheckedOnlyIfTheScanStartsAtIt(t *testing.T) {
 	for _, c := range []struct {
 		name     string
