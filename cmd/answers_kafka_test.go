@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
 	"github.com/kafsck/kafsck/internal/dev/oracle"
@@ -21,12 +22,13 @@ import (
 )
 
 // TestDamageThatChangesKafkasAnswers damages one file of a partition that a real broker has
-// written, and asks Kafka's own classes what has changed. Four laws must hold:
+// written, and asks Kafka's own classes what has changed. Five laws must hold:
 //
 //  1. If clients get other answers, sanity-check exits with 3.
 //  2. If sanity-check has an error about the content of the file, index and dump exit with 3 too.
 //  3. After rebuild-index --only-damaged of a damaged index, clients get the old answers again.
 //  4. Each word by which Kafka's dump tool shows the damage is in the output of dump too.
+//  5. If a damaged index changes the answer for a timestamp, lookup exits with 3. Otherwise it doesn't say so.
 func TestDamageThatChangesKafkasAnswers(t *testing.T) {
 	for release, partitions := range closedPartitions(t) {
 		t.Run(release, func(t *testing.T) {
@@ -95,7 +97,13 @@ func runTrial(t *testing.T, k *oracle.Client, random *rand.Rand, seed uint64, so
 		t.Helper()
 		t.Errorf("seed %d, %s/%s, %s: %s", seed, filepath.Base(source), filepath.Base(file), how, fmt.Sprintf(format, args...))
 	}
-	changed := differentAnswers(before, answers())
+	after := answers()
+	changed := differentAnswers(before, after)
+	if filepath.Ext(file) != ".log" {
+		if err := checkLookups(t, partition, timestamps, before["lookups"], after["lookups"]); err != nil {
+			fail("%v", err)
+		}
+	}
 	said, _, code := run(t, "sanity-check", "-f", "json", partition)
 	if len(changed) > 0 && code != exitDamage {
 		fail("%v changed, but sanity-check exits with %d\n%s", changed, code, said)
@@ -129,6 +137,22 @@ func runTrial(t *testing.T, k *oracle.Client, random *rand.Rand, seed uint64, so
 		}
 	}
 	return len(changed) > 0
+}
+
+// checkLookups runs lookup for each timestamp, and compares its verdict with Kafka's answers before and after the
+// damage. after is empty if the partition no longer loads.
+func checkLookups(t *testing.T, partition string, timestamps []int64, before, after []string) error {
+	for i, answer := range after {
+		at := time.UnixMilli(timestamps[i]).UTC().Format(time.RFC3339Nano)
+		said, _, code := run(t, "lookup", "-f", "json", "--timestamp", at, partition)
+		changed := answer != before[i]
+		missed := changed && code != exitDamage
+		falseAlarm := !changed && bytes.Contains(said, []byte(`"misled":`))
+		if missed || falseAlarm {
+			return fmt.Errorf("for %s, Kafka answered %s and now answers %s, but lookup exits with %d\n%s", at, before[i], answer, code, said)
+		}
+	}
+	return nil
 }
 
 func differentAnswers(a, b map[string][]string) (kinds []string) {
