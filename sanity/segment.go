@@ -9,7 +9,6 @@ import (
 	"github.com/kafsck/kafsck/internal/check/indexcheck"
 	"github.com/kafsck/kafsck/internal/check/logcheck"
 	"github.com/kafsck/kafsck/internal/finding"
-	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
@@ -180,15 +179,6 @@ func (s *segmentCheck) stop() {
 		reached = s.held.end
 	}
 	s.partition.report.summary.Bytes -= s.size - reached
-}
-
-// activeIndexesUntrimmed reports whether the indexes of the newest segment may still be preallocated,
-// because a running broker or the next recovery has yet to trim them.
-func (p *partitionCheck) activeIndexesUntrimmed() bool {
-	// The metadata log isn't trimmed at a clean shutdown, and doesn't need it. The same is true for a directory whose
-	// name ends in -delete or -stray (SetAside).
-	topic, marker := p.p.Dir.Topic, p.p.Dir.Marker
-	return p.env.live || !p.env.closedCleanly || topic == logdir.MetadataTopic || marker.SetAside()
 }
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }

@@ -14,45 +14,6 @@ import (
 // Times compares a .timeindex with its log, and Offsets does the same for an .index. Both are given every
 // batch, and then their End method is called. An entry is "right" if it agrees with the log.
 
-// Use is what a broker is going to do with the indexes of a segment.
-type Use uint8
-
-// The uses.
-const (
-	// Trusted indexes are read as they are.
-	Trusted Use = iota
-	// Rebuilt indexes belong to a rolled segment that recovery reads after a crash.
-	Rebuilt
-	// Active indexes belong to the newest segment of a broker that runs or has crashed.
-	Active
-	// Copied indexes belong to the newest segment outside a log dir, where nothing shows how the broker
-	// was stopped.
-	Copied
-)
-
-// SegmentState is what decides the Use of a segment's indexes.
-type SegmentState struct {
-	Newest bool
-	// Growing means that no clean shutdown has closed the newest segment of the partition.
-	Growing bool
-	// Unflushed means that the broker has crashed, and the segment ends after the recovery point.
-	Unflushed bool
-	InLogDir  bool
-}
-
-// Use returns what a broker is going to do with the indexes.
-func (s SegmentState) Use() Use {
-	switch {
-	case s.Newest && s.Growing && s.InLogDir:
-		return Active
-	case s.Newest && s.Growing:
-		return Copied
-	case s.Unflushed:
-		return Rebuilt
-	}
-	return Trusted
-}
-
 // MissingTimesSeverity returns the severity for a segment of format v2 that has timestamps, but
 // no .timeindex. A broker replaces that file by an empty one, unless the .index is missing too:
 // then it rebuilds both.

@@ -53,7 +53,8 @@ func (l *lookup) compareWithBroker() error {
 // trustsIndexes reports whether a broker uses the indexes of a segment as they are on disk.
 func (p *Partition) trustsIndexes(s *logdir.Segment) bool {
 	replacedAtStartup := s.Index == nil || s.Log.File.Suffix == logdir.Swap
-	return !replacedAtStartup && sanity.IndexUse(p.listing, s) == indexcheck.Trusted
+	state := indexcheck.StateOf(p.listing, p.listing.NextBaseOffset(s.BaseOffset), p.listing.Running())
+	return !replacedAtStartup && state.Use() == indexcheck.Trusted
 }
 
 // reportMisled checks a segment about which a broker decides differently, and reports its .timeindex if that is at
@@ -68,7 +69,8 @@ func (l *lookup) reportMisled(c Considered) error {
 	// The check doesn't look for a missing last entry beside a damaged log, but the record that was found proves it.
 	provedByRecord := c.Chosen && len(x.Damage) > 0
 	isUnreadable := c.Segment.TimeIndex != nil && x.Times == nil
-	if isUnreadable || len(faults) == 0 && !provedByRecord {
+	isAtFault := len(faults) > 0 || provedByRecord
+	if isUnreadable || !isAtFault {
 		return nil
 	}
 	l.result.Misled = &Misled{File: file, Skips: c.Chosen}
