@@ -11,7 +11,7 @@ import (
 )
 
 // decisionTitle is the coloured word with which a decision begins, and the words between that and its path.
-type decisionTitle struct{ label, link string }
+type decisionTitle struct{ label, beforePath string }
 
 var (
 	asChoice  = decisionTitle{"decide", "what to do about"}
@@ -28,7 +28,8 @@ func (p *Printer) decisionChoices(d *repair.Decision) {
 	}
 }
 
-// lastResorts shows the remaining choices of the decisions whose first choices are in the question above.
+// lastResorts is printed after the question, which tells the operator how to query the running cluster. That may
+// resolve some decisions without a loss. For each of those, lastResorts lists the choices that remain if it doesn't.
 func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 	for _, d := range plan.Decisions {
 		others := d.ChoicesBesideQuestion()
@@ -46,7 +47,7 @@ func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 // decisionSituation shows what has to be decided, without the choices.
 func (p *Printer) decisionSituation(d *repair.Decision, title decisionTitle) {
 	p.Line("")
-	p.Wrap(p.paint(yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.link, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
+	p.Wrap(p.paint(yellow, title.label)+" ", "  ", fmt.Sprintf("%s %s (%s):", title.beforePath, d.Path, cmp.Or(string(d.Code), string(d.Kind))))
 	p.Wrap("  ", "  ", d.Situation)
 	p.copies(d.Copies)
 	if !d.Look.IsZero() { // a command whose output helps to decide

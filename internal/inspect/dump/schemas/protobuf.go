@@ -26,10 +26,10 @@ const (
 
 // protobufState is the part of a writer for Protobuf.
 type protobufState struct {
-	schema   *protoSchema
-	spans    []span // of all messages that are open
-	dynamic  bool   // an enclosing message will be written again by dynamicpb
-	unpacked int    // bytes of JSON that it will write for the contents of Any values
+	schema      *protoSchema
+	spans       []span // of all messages that are open
+	inRewritten bool   // the current message, or one around it, will be written again by dynamicpb
+	unpacked    int    // bytes of JSON that it will write for the contents of Any values
 }
 
 // span is one value on the wire: a number, or the bytes from start to end.
@@ -51,41 +51,53 @@ func (s *protoSchema) decode(w *writer, indexes []int64) (string, *Error) {
 	return m.name, w.message(m, span{start: int32(w.at), end: int32(len(w.data))})
 }
 
-// message writes the message that is in the bytes of whole.
+// message writes the message that is in the bytes of whole. It first writes the plain fields, which also checks them.
+// If the message needs the libraries, their JSON then replaces that text. Of nested messages that need them, only the
+// outermost is rewritten, because its JSON includes the others.
 func (w *writer) message(m *protoMessage, whole span) *Error {
-	p, start := &w.protobuf, len(w.out)
-	open := len(p.spans)
-	inside := p.dynamic // an enclosing message goes to dynamicpb, and includes this one
-	defer func() { p.spans, p.dynamic = p.spans[:open], inside }()
+	p := &w.protobuf
+	start := len(w.out)
+	outerSpans := len(p.spans)
+	outerIsRewritten := p.inRewritten
+	defer func() {
+		p.spans = p.spans[:outerSpans]
+		p.inRewritten = outerIsRewritten
+	}()
 	spans, replaced, err := w.split(m, whole)
-	if err != nil || m.name == "google.protobuf.Timestamp" && w.timestamp(spans) {
+	if err != nil {
 		return err
 	}
-	dynamic := (replaced || m.wellKnown) && whole.end-whole.start <= maxDynamic
-	p.dynamic = inside || dynamic
-	if dynamic && m.name == "google.protobuf.Any" {
-		if err := w.tryAny(spans, inside); err != nil && inside {
+	// Timestamps are so common that they are written without the libraries where possible.
+	if m.name == "google.protobuf.Timestamp" {
+		if written := w.timestamp(spans); written {
+			return nil
+		}
+	}
+	needsLibraries := replaced || m.wellKnown
+	isRewritten := needsLibraries && whole.end-whole.start <= maxDynamic
+	p.inRewritten = outerIsRewritten || isRewritten
+	if isRewritten && m.name == "google.protobuf.Any" {
+		if err := w.tryAny(spans, outerIsRewritten); err != nil && outerIsRewritten {
 			return err
 		} else if err != nil {
-			dynamic = false // the content is invalid or too large, so write only the Any's plain fields
+			isRewritten = false // the content is invalid or too large, so write only the Any's plain fields
 		}
 	}
 	if err := w.fields(m, spans); err != nil {
 		return err
 	}
-	if dynamic && !inside {
+	if isRewritten && !outerIsRewritten {
 		w.rewrite(m, w.data[whole.start:whole.end], start)
 	}
 	return nil
 }
 
-// tryAny walks the content of an Any whose type is known, so that it is within the
-// limits before protojson unpacks it. With keep, its text counts toward the limit of
-// the message around it.
-func (w *writer) tryAny(spans []span, keep bool) *Error {
+// tryAny checks that the content of an Any is within the limits before protojson unpacks it. To do so, it writes the
+// content, and discards the text again. With outerIsRewritten, that text counts toward the limit of the outer message.
+func (w *writer) tryAny(spans []span, outerIsRewritten bool) *Error {
 	var last [2]span // type_url and value
 	for _, s := range spans {
-		last[s.field%2] = s
+		last[s.field%2] = s // a schema may have its own definition of Any, with more than two fields
 	}
 	url := w.data[last[0].start:last[0].end]
 	m := w.protobuf.schema.messages[protoreflect.FullName(url[bytes.LastIndexByte(url, '/')+1:])]
@@ -93,11 +105,11 @@ func (w *writer) tryAny(spans []span, keep bool) *Error {
 		return nil
 	}
 	start, depth := len(w.out), w.depth
-	err := w.open('[')
+	err := w.open('[') // the Any counts as a level of nesting
 	if err == nil {
 		err = w.message(m, last[1])
 	}
-	if keep {
+	if outerIsRewritten {
 		w.protobuf.unpacked += len(w.out) - start
 	}
 	w.out, w.depth = w.out[:start], depth
@@ -211,7 +223,7 @@ func (w *writer) fields(m *protoMessage, spans []span) *Error {
 			n++
 		}
 		// dynamicpb merges the values of a message field that occurs twice, so the other one may have the required field.
-		if n == 0 && f.required && !w.protobuf.dynamic {
+		if n == 0 && f.required && !w.protobuf.inRewritten {
 			return w.fail("the required field is missing").in(f.name)
 		}
 		if n == 0 && f.optional {
@@ -226,6 +238,7 @@ func (w *writer) fields(m *protoMessage, spans []span) *Error {
 	return nil
 }
 
+// field writes the name and the value of a field, and a comma after it (w.next). w.close removes the last comma.
 func (w *writer) field(f *protoField, spans []span) (err *Error) {
 	w.literal(f.label)
 	switch {
