@@ -24,12 +24,25 @@ var meanings = []Explained{
 // Placeholders returns the placeholders in the commands of a step, in the order of their first use.
 func (s Step) Placeholders() (used []Explained) {
 	for _, command := range s.Commands {
-		for _, word := range command {
-			i := slices.IndexFunc(meanings, func(m Explained) bool { return word == Placeholder(m.Name) })
-			if i >= 0 && !slices.Contains(used, meanings[i]) {
-				used = append(used, meanings[i])
+		for i := range command {
+			if meaning, ok := command.meaningAt(i); ok && !slices.Contains(used, meaning) {
+				used = append(used, meaning)
 			}
 		}
 	}
 	return used
+}
+
+// meaningAt explains word i of a command, if it is a placeholder.
+func (c Command) meaningAt(i int) (Explained, bool) {
+	// Unlike --out-dir, this flag doesn't say what goes into the directory.
+	if c[i] == Out && i > 0 && c[i-1] == Literal("--keep-in") {
+		return Explained{Name: "OUT", Means: "a new directory for the old files, outside of every log dir"}, true
+	}
+	for _, meaning := range meanings {
+		if c[i] == Placeholder(meaning.Name) {
+			return meaning, true
+		}
+	}
+	return Explained{}, false
 }

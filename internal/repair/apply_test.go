@@ -36,9 +36,9 @@ func TestARefusedPartitionStillLeavesTheELR(t *testing.T) {
 	type after struct{ refetched, leavesELR bool }
 	eligible := planned{refetched: true, leavesELR: true}
 	rows[*replica, after]{
-		"startup truncates an eligible leader": {&replica{leftToStart: true, planned: eligible}, after{true, true}},
-		"startup truncates a follower":         {&replica{leftToStart: true, planned: planned{refetched: true}}, after{true, false}},
-		"startup only cuts a torn tail":        {&replica{leftToStart: true}, after{}},
+		"startup truncates an eligible leader": {&replica{leftToStartup: true, planned: eligible}, after{true, true}},
+		"startup truncates a follower":         {&replica{leftToStartup: true, planned: planned{refetched: true}}, after{true, false}},
+		"startup only cuts a torn tail":        {&replica{leftToStartup: true}, after{}},
 		"it is no longer moved away":           {&replica{planned: eligible}, after{}},
 	}.check(t, func(r *replica) after {
 		p := partition{plan: new(Plan), replicas: []*replica{r}}

@@ -90,17 +90,17 @@ func (s *Step) repeats(earlier *Step) bool {
 func (a *Applied) add(after *Plan) {
 	a.Steps = append(a.Steps, after.Steps...)
 	a.Losses = withLosses(a.Losses, after.Losses)
-	// The first plan may have left a replica's damage for the next startup to truncate (leftToStart), after which the
+	// The first plan may have left a replica's damage for the next startup to truncate (leftToStartup), after which the
 	// broker fetches the rest (refetched). Neither applies once this round has rewritten the log, so the amount that
 	// the brokers must fetch is measured again.
 	anyRewritten := false
 	for _, p := range a.partitions {
 		for _, r := range p.local() {
 			rewritesLog := func(s *Step) bool { return s.Kind == WriteLog && s.Path == r.Path }
-			if r.leftToStart && slices.ContainsFunc(after.Steps, rewritesLog) {
-				r.leftToStart = false
+			if r.leftToStartup && slices.ContainsFunc(after.Steps, rewritesLog) {
+				r.leftToStartup = false
 				r.refetched = false
-				a.LeftToStart--
+				a.LeftToStartup--
 				anyRewritten = true
 			}
 		}

@@ -43,9 +43,9 @@ func TestAReplicaThatAFollowUpFillsIsNotFetchedAgain(t *testing.T) {
 	s := zooKeeper(t, "abc").zero(0, 1).leaders(ledByOther)
 	applied := &Applied{Plan: s.plan().Plan}
 	applied.add(&Plan{Steps: []*Step{{Kind: Rebuild, Path: s.Replica(0)}, {Kind: WriteLog, Path: "other"}}})
-	equal(t, "left to startup", applied.LeftToStart, 1)
+	equal(t, "left to startup", applied.LeftToStartup, 1)
 	applied.add(&Plan{Steps: []*Step{{Kind: WriteLog, Path: s.Replica(0)}}})
-	equal(t, "left to startup", applied.LeftToStart, 0)
+	equal(t, "left to startup", applied.LeftToStartup, 0)
 	equal(t, "refetches", len(applied.Refetches), 0)
 }
 

@@ -16,12 +16,12 @@ import (
 
 func TestATornTailIsLeftToStartup(t *testing.T) {
 	o := kraft(t, "ab").tear(segmentFile(0, 0, ".log")).plans("startup")
-	equal(t, "left to startup", o.LeavesAllToStart(), true)
+	equal(t, "left to startup", o.LeavesAllToStartup(), true)
 }
 
 func TestATornTailBesideABadIndexIsLeftToStartup(t *testing.T) {
 	o := zooKeeper(t, "ab|c").tear(segmentFile(0, 2, ".log")).badIndex(0, 0).plans("rebuild 0/t-0", "startup")
-	equal(t, "left to startup", o.LeavesAllToStart(), false)
+	equal(t, "left to startup", o.LeavesAllToStartup(), false)
 }
 
 func TestZerosAtTheEndAreOnlyTruncatedAfterACrash(t *testing.T) {

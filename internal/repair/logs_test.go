@@ -16,7 +16,7 @@ func TestHealthyReplicasNeedNothing(t *testing.T) {
 		o.runs(step, "")
 	}
 	equal(t, "damage", o.LeavesDamage(), false)
-	equal(t, "left to startup", o.LeavesAllToStart(), false)
+	equal(t, "left to startup", o.LeavesAllToStartup(), false)
 	equal(t, "scope", o.Scope(), "")
 	equal(t, "costs", len(o.Costs()), 0)
 }

@@ -20,7 +20,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 		return p.disputed(disputed[0]), nil
 	}
 	for _, r := range p.local() {
-		if p.MayLeadEmpty(r.Replica) && !r.leftToStart && !r.changes() {
+		if p.MayLeadEmpty(r.Replica) && !r.leftToStartup && !r.changes() {
 			return p.mayLeadEmpty(r), nil
 		}
 	}

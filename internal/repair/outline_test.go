@@ -47,7 +47,7 @@ func (o outline) is(want ...string) outline {
 	for _, loss := range o.Losses {
 		got = append(got, fmt.Sprintf("lose %d..%d", loss.First, loss.Last))
 	}
-	for range o.LeftToStart {
+	for range o.LeftToStartup {
 		got = append(got, "startup")
 	}
 	for _, f := range o.Refetches {

@@ -125,7 +125,7 @@ func reasonOf(p *repair.Remedy) (reason string, refutes bool) {
 	switch {
 	// The message about Graylog's read offset only has two offsets, so add Broker, which says what harm they do.
 	case p.Code == finding.JournalReadOffset && p.Finding.Broker != "":
-		return p.Finding.Message + " → " + p.Finding.Broker, true
+		return p.Finding.Message + ". " + p.Finding.Broker, true
 	// OfBroker means that the log dir doesn't suit its broker, for example because of a wrong id.
 	case p.OfBroker(), p.Code == finding.MetaPropertiesConflict, p.Code == finding.RemoteUnreachable:
 		return p.Finding.Message, true

@@ -95,7 +95,7 @@ func renameSegments(s *store.Store, p *logdir.Partition) advice.Step {
 
 func addMissingLogs() advice.Step {
 	step := advice.Do("put the missing .log files back beside the other files, and run this command again")
-	step.Why = "a check needs the .log files. Copies often lack them, for example because of *.log in a .gitignore"
+	step.Why = "kafsck needs the .log of each segment. Copies often lack them, for example because of *.log in a .gitignore"
 	return step
 }
 

@@ -576,7 +576,7 @@ func (v *rebuildView) allClear() {
 	case v.unread > 0:
 		v.Line("no index looks damaged")
 	case v.coverage.Worst() >= store.Partial:
-		v.Line("no index is damaged, as far as it could be checked")
+		v.Line("no index is damaged among those that were checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
 	default:

@@ -203,7 +203,7 @@ func (f forecastView) remarks() (all []forecastRemark) {
 		all = append(all, forecastRemark{"warning", forgottenText(&f.Forgotten), page.Warned})
 	}
 	for _, m := range f.Replica.State.Missing {
-		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + "; the evidence is in " + proof(&m), page.Damaged})
+		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + "; they existed according to " + proof(&m), page.Damaged})
 	}
 	for _, a := range f.After {
 		all = append(all, forecastRemark{"then", f.afterText(a), page.Warned})

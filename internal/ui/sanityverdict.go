@@ -97,11 +97,11 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 		return "no damage in what was read"
 	}
 	verdict := "healthy"
-	if leftOut == store.Asked || r.Tally.Hidden > 0 { // flags excluded some files or findings
+	switch {
+	case r.Tally.HiddenErrors > 0:
+		verdict += " only because your flags hide errors"
+	case leftOut == store.Asked || r.Tally.Hidden > 0: // flags excluded some files or findings
 		verdict += " within your selection"
-	}
-	if r.Tally.HiddenErrors > 0 {
-		verdict += " (but not outside it)"
 	}
 	switch {
 	case s.atRisk:

@@ -283,7 +283,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name (the log once had them, according to %s)",
 			lost, ignored[0], m.furthestEvidence())
 	default:
-		f.Message = fmt.Sprintf("%s; the evidence is in %s", lost, m.furthestEvidence())
+		f.Message = fmt.Sprintf("%s; they existed according to %s", lost, m.furthestEvidence())
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {

@@ -38,7 +38,7 @@ const (
 func CheckVersion(saved []byte) error {
 	var found int
 	if _, err := fmt.Fscanf(bytes.NewReader(saved), header, &found); err == nil && found > version {
-		return fmt.Errorf("carve progress of version %d, but this kafsck reads up to version %d: use a newer kafsck, or remove the file to search again", found, version)
+		return fmt.Errorf("this file of saved progress has version %d, but this kafsck reads up to version %d: use a newer kafsck, or remove the file to search again", found, version)
 	}
 	return nil
 }
