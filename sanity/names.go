@@ -82,7 +82,7 @@ func (p *partitionCheck) names() {
 			f.Message = fmt.Sprintf("the offset in the name must have 20 digits: %020d", e.File.BaseOffset)
 			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
-				f.Broker = "the broker creates an empty log with the right name, and consumers never get the records of this file"
+				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and consumers never get the records of this file"
 				if p.c.isForBroker(p.p.LogDir()) {
 					f.Severity = finding.Error
 				} else {

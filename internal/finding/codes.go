@@ -9,7 +9,8 @@ var Codes = func() []Code {
 	return all
 }()
 
-var entries = func() map[Code]*Explanation {
+// explanationByCode indexes the tables in the explain_*.go files, which chapters lists.
+var explanationByCode = func() map[Code]*Explanation {
 	m := make(map[Code]*Explanation)
 	for _, c := range chapters {
 		for i := range c.Explanations {
@@ -19,10 +20,10 @@ var entries = func() map[Code]*Explanation {
 	return m
 }()
 
-// row returns the explanation of the code. An unknown code, for example from a newer kafsck's
-// bundle, has no class and no effect, but still counts as a reason not to start the broker.
+// row returns the code's row in those tables. A report that a newer kafsck has saved may have an unknown code. To be
+// safe, that counts as an error after which the logs may be incomplete, so that kafsck doesn't advise a startup.
 func (c Code) row() *Explanation {
-	if e, known := entries[c]; known {
+	if e, known := explanationByCode[c]; known {
 		return e
 	}
 	return &Explanation{Code: c, Severity: Error, precondition: NeedsCompleteLogs}
@@ -31,7 +32,7 @@ func (c Code) row() *Explanation {
 // ParseCode returns the code with this name; false if there is none.
 func ParseCode(name string) (Code, bool) {
 	c := Code(name)
-	_, known := entries[c]
+	_, known := explanationByCode[c]
 	return c, known
 }
 

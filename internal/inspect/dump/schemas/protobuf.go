@@ -18,6 +18,8 @@ import (
 // message itself with protowire, which finds the faults and gives the same JSON for an ordinary message.
 // It uses the libraries only for well-known types, and for messages in which a later value of a field
 // replaces an earlier one.
+//
+// A writer reads the Protobuf bytes in w.data from position w.at, and appends their JSON to w.out.
 
 const (
 	maxDynamic = 256 << 10 // the largest message for dynamicpb, which needs hundreds of times that much memory
@@ -29,7 +31,7 @@ type protobufState struct {
 	schema      *protoSchema
 	spans       []span // of all messages that are open
 	inRewritten bool   // the current message, or one around it, will be written again by dynamicpb
-	unpacked    int    // bytes of JSON that it will write for the contents of Any values
+	unpacked    int    // bytes of JSON that the libraries will write for the contents of Any values
 }
 
 // span is one value on the wire: a number, or the bytes from start to end.
@@ -291,23 +293,24 @@ func (w *writer) packed(f *protoField, whole span) (err *Error) {
 func (w *writer) entry(m *protoMessage, whole span) *Error {
 	spans, _, err := w.split(m, whole)
 	var pair [2]span
-	key, open := len(w.out), len(w.protobuf.spans)-len(spans)
+	keyPosition := len(w.out)
+	outerSpans := len(w.protobuf.spans) - len(spans)
 	for i, s := range spans {
 		if err == nil && i > 0 && spans[i-1].field == s.field { // a value that a later one replaces must be valid too
 			err = w.value(&m.fields[s.field], pair[s.field])
-			w.out = w.out[:key]
+			w.out = w.out[:keyPosition]
 		}
 		pair[s.field] = s
 	}
-	w.protobuf.spans = w.protobuf.spans[:open]
+	w.protobuf.spans = w.protobuf.spans[:outerSpans]
 	if err == nil {
 		err = w.value(&m.fields[0], pair[0])
 	}
 	if err != nil {
 		return err
 	}
-	if w.out[key] != '"' { // a JSON key must be a string, even if the map's key is a number
-		w.out = append(slices.Insert(w.out, key, '"'), '"')
+	if w.out[keyPosition] != '"' { // a JSON key must be a string, even if the map's key is a number
+		w.out = append(slices.Insert(w.out, keyPosition, '"'), '"')
 	}
 	w.literal(":")
 	return w.item(&m.fields[1], pair[1])
