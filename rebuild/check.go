@@ -145,17 +145,21 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 	return nil
 }
 
-// withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged would not have
-// replaced any of its indexes anyway. A damaged log stays an error, because its indexes can't be checked past the
-// damage. s is the result of reading the log.
+// withdrawRefusal clears the error of a segment that can't be rebuilt, if Options.OnlyDamaged
+// would not have replaced any of its indexes anyway. A segment is refused if its log is damaged, if the entries don't
+// fit into the index, or if the transactions before it are unknown. s is the result of reading its log.
 func (run *partitionRun) withdrawRefusal(plan *Plan, s *scan) {
+	refused := errors.Is(plan.Err, ErrDamaged) || errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions)
 	lacksTxnIndex := s.segment.TxnIndex == nil && s.result.Txn.Entries() > 0
 	needsNewIndex := s.segment.Index == nil || lacksTxnIndex || len(plan.Findings) > 0
-	if !run.o.OnlyDamaged || needsNewIndex {
+	releaseTooOld := plan.Damage != nil && plan.Damage.TooNew // the options are at fault, and not the log
+	if !run.o.OnlyDamaged || !refused || needsNewIndex || releaseTooOld {
 		return
 	}
-	plan.Spared = errors.Is(plan.Err, ErrDamaged)
-	if errors.Is(plan.Err, ErrFull) || errors.Is(plan.Err, ErrUnknownTransactions) {
-		plan.Err = nil
+	if plan.Damage != nil {
+		plan.Spared = true // the indexes were left alone, although they could not be checked completely
+		plan.Notes = append(plan.Notes, fmt.Sprintf("the log can't be read past %v. Its indexes were checked up to there, and left unchanged", plan.Damage))
 	}
+	plan.Err = nil
+	plan.Damage = nil
 }

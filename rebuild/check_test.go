@@ -200,23 +200,23 @@ func TestLostRecordsAreReportedOnlyForAFaultyIndexOfAnUndamagedLog(t *testing.T)
 	}
 }
 
-func TestOnlyDamagedRefusesADamagedLog(t *testing.T) {
+func TestOnlyDamagedRefusesADamagedLogOnlyIfAnIndexIsNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name, segment string
 		change        func(broker)
-		spared        bool
+		want          error
 	}{
-		{"valid indexes", "...", func(broker) {}, true},
-		{"valid indexes with a transaction", "ta.", func(broker) {}, true},
-		{"no offset index", "...", func(b broker) { b.remove("*.index") }, false},
-		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, false},
-		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, false},
+		{"valid indexes", "...", func(broker) {}, nil},
+		{"valid indexes with a transaction", "ta.", func(broker) {}, nil},
+		{"no offset index", "...", func(b broker) { b.remove("*.index") }, rebuild.ErrDamaged},
+		{"no transaction index", "ta.", func(b broker) { b.remove("*.txnindex") }, rebuild.ErrDamaged},
+		{"a wrong index", "...", func(b broker) { b.spoil(b.file(0, ".index")) }, rebuild.ErrDamaged},
 	} {
 		b := draw(t, c.segment)
 		b.breakChecksum(0)
 		c.change(b)
 		plan := b.plans(rebuild.Options{OnlyDamaged: true})[0]
-		if !errors.Is(plan.Err, rebuild.ErrDamaged) || plan.Spared != c.spared {
+		if !errors.Is(plan.Err, c.want) || plan.Spared != (c.want == nil) {
 			t.Errorf("%s: spared: %t, error: %v", c.name, plan.Spared, plan.Err)
 		}
 	}
@@ -233,9 +233,10 @@ func TestOnlyDamagedReportsTheSameDamageAsAFullRebuild(t *testing.T) {
 			for _, data := range [][]byte{flipped, intact[:at], slices.Concat(intact, make([]byte, at))} {
 				b.write(log, data)
 				want := b.plans(rebuild.Options{})[segment].Err
-				got := b.plans(rebuild.Options{OnlyDamaged: true})[segment].Err
-				if errors.Is(got, rebuild.ErrDamaged) != errors.Is(want, rebuild.ErrDamaged) {
-					t.Errorf("segment %d, byte %d: got %v, want %v", segment, at, got, want)
+				got := b.plans(rebuild.Options{OnlyDamaged: true})[segment]
+				reported := got.Spared || errors.Is(got.Err, rebuild.ErrDamaged)
+				if reported != errors.Is(want, rebuild.ErrDamaged) {
+					t.Errorf("segment %d, byte %d: spared: %t, error: %v, want %v", segment, at, got.Spared, got.Err, want)
 				}
 			}
 		}

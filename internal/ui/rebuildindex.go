@@ -103,6 +103,7 @@ type rebuildView struct {
 	segments int
 	compared int // segments whose files were compared with rebuilt ones
 	unread   int // segments that passed the check of --quick
+	spared   int // segments that kept their indexes, although their logs could not be read to the end
 	refused  int // segments that could not be rebuilt
 	skipped  int // refused segments whose files were not compared either
 	failed   int // errors that came without a plan for a segment
@@ -152,6 +153,10 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 	}
 	if plan.Unread {
 		v.unread++
+	}
+	if plan.Spared {
+		v.spared++
+		v.damagedLog = cmp.Or(v.damagedLog, v.partition)
 	}
 	for _, note := range plan.Notes { // they come first, because they explain the settings
 		v.Note("note: %s: %s", plan.Log, note)
@@ -338,7 +343,7 @@ func (v *rebuildView) printLogProblem(plan *rebuild.Plan) {
 		switch {
 		case errors.Is(plan.Err, rebuild.ErrDamaged):
 			v.damagedLog = cmp.Or(v.damagedLog, v.partition)
-			if d != nil && !plan.Spared { // snapshots are refused without a Damage
+			if d != nil { // snapshots are refused without a Damage
 				v.prefixHelps = true
 			}
 		case errors.Is(plan.Err, rebuild.ErrFull):
@@ -374,6 +379,9 @@ func (v *rebuildView) summary() {
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
+	}
+	if v.spared > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end", text.Count(v.spared, "segment")))
 	}
 	if v.unread > 0 {
 		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
