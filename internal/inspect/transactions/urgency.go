@@ -1,0 +1,36 @@
+package transactions
+
+import "math"
+
+// Urgency decides which partition gets the advice if several have one. After a crash, many partitions have an open
+// transaction that its coordinator will soon end, and these must not hide the one that hangs.
+type Urgency struct {
+	// proven means that the files show a fault, and not just an open transaction.
+	proven bool
+	// began is the timestamp at which the first open transaction began, or math.MaxInt64 if that is unknown.
+	began int64
+}
+
+// Urgency returns how urgently the partition needs attention.
+func (r *Report) Urgency() Urgency {
+	u := Urgency{proven: r.Faulty(), began: math.MaxInt64}
+	if len(r.OpenList) == 0 {
+		return u
+	}
+	oldest := r.OpenList[0]
+	if lacksMarker := oldest.Decided != nil; lacksMarker { // its coordinator has already ended it
+		u.proven = true
+	}
+	if hasTimestamp := oldest.AgeMs != nil; hasTimestamp {
+		u.began = oldest.Began
+	}
+	return u
+}
+
+// Exceeds reports whether u is more urgent than other. A proven fault comes first, and then the older transaction.
+func (u Urgency) Exceeds(other Urgency) bool {
+	if u.proven != other.proven {
+		return u.proven
+	}
+	return u.began < other.began
+}

@@ -1,0 +1,26 @@
+package transactions
+
+import "testing"
+
+func TestTheMostUrgentPartitionGetsTheAdvice(t *testing.T) {
+	openSince := func(began int64, decided *State) *Report {
+		return &Report{OpenList: []*Transaction{{Began: began, AgeMs: new(int64(0)), Decided: decided}}}
+	}
+	mostUrgentFirst := []struct {
+		name   string
+		report *Report
+	}{
+		{"a recent transaction that lacks its marker", openSince(900, new(Committed))},
+		{"a ghost", &Report{GhostList: []Ghost{{}}}},
+		{"an old open transaction", openSince(100, nil)},
+		{"a recent open transaction", openSince(900, nil)},
+		{"an open transaction without a timestamp", &Report{OpenList: []*Transaction{{}}}},
+	}
+	for i, a := range mostUrgentFirst {
+		for j, b := range mostUrgentFirst {
+			if got := a.report.Urgency().Exceeds(b.report.Urgency()); got != (i < j) {
+				t.Errorf("%s is more urgent than %s: %t", a.name, b.name, got)
+			}
+		}
+	}
+}
