@@ -18,6 +18,8 @@ import (
 type report struct {
 	findings []*finding.Finding
 	summary  Summary
+	// nested means that the findings move on to another report, which completes their messages.
+	nested bool
 	// places caches the places of findings[:placed], for has.
 	places map[place]bool
 	placed int
@@ -92,6 +94,9 @@ func (r *report) finish() []*finding.Finding {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Position, b.Position),
 			cmp.Compare(a.Slot, b.Slot), cmp.Compare(a.Code, b.Code))
 	})
+	if r.nested {
+		return r.findings
+	}
 	for _, f := range r.findings {
 		// If a finding stands for several faults, its message describes the first. Others appends how many more
 		// there are. For index entries, the message is also kept without that addition.
