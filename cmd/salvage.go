@@ -85,7 +85,7 @@ of its records.
 			f.name(&o.As, "as", "the `NAME` of the resulting partition, such as orders-3")
 			f.setting(&segmentBytes, "segment-bytes", "segment.bytes: roll segments at `N` bytes (default: the topic's)").between(1, math.MaxInt32)
 			f.bool(&o.Resume, "resume", "continue an interrupted run in the same DIR")
-			f.bool(&o.Heal, "heal", "repair damaged batches if the repair can be proved, and keep the intact records of the others")
+			f.bool(&o.Heal, "heal", "repair damaged batches if the repair can be proved, and from the others keep the records that look intact")
 			f.bool(&o.Decode, "decode", "decode every batch, and leave out those that consumers can't read even though the checksum is right")
 			choice(f, &o.Undecided, "undecided", "the `OUTCOME` for a transaction whose marker may be lost, if no file shows how it ended: abort or commit", salvage.Abort, salvage.Commit)
 			f.offsets(&records, "records", "print the records with offsets `N-M`, N or N- instead")

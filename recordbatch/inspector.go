@@ -80,7 +80,7 @@ func (insp *inspector) zeroRun(position int64) (Item, error) {
 		return Item{}, err
 	}
 	if from == insp.end {
-		return region(position, insp.end, ErrZeroTail, "%d bytes are zeros", insp.end-position), nil
+		return region(position, insp.end, ErrZeroTail, "the last %d bytes are zeros", insp.end-position), nil
 	}
 	// A batch may itself begin with zeros, at most eleven: the high bytes of a small
 	// base offset and length.

@@ -12,6 +12,7 @@ var meanings = []Explained{
 	{Name: "HOST:PORT", Means: "the address of a running broker"},
 	{Name: "ZOOKEEPER-CONNECT", Means: "the broker's zookeeper.connect"},
 	{Name: "BACKUP", Means: "a directory that has copies of the partition directories"},
+	{Name: "OTHER-DIR", Means: "the partition's directory from another broker or a backup"},
 	{Name: "FETCHED", Means: "a new directory for the copies"},
 	{Name: "SAVED", Means: "a new directory for the unused replicas, outside of every log dir"},
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},

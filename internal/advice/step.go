@@ -27,6 +27,9 @@ type Step struct {
 	// InQuestion is set if the step is also part of the Question, the advice on how to find out whether other
 	// brokers lead. Output that shows the Question leaves such a step out, so that it doesn't appear twice.
 	InQuestion bool
+	// Safer are alternatives that lose less, but need something that the operator may not have, such as a backup.
+	// They are printed above the step, because people work through a screen from the top.
+	Safer []Step
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
 	More []Step

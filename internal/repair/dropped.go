@@ -21,11 +21,13 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	move := advice.MoveAway(path)
 	copyOut := advice.Salvage([]string{path})
 	metadataIsDamaged := func(other *Decision) bool { return other.Kind == Metadata }
+	whenToCopy := "if you need the records"
 	switch {
 	case d.Code == finding.PartitionDelete:
 		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
 	case d.Code == finding.PartitionStray && slices.ContainsFunc(plan.Decisions, metadataIsDamaged):
 		d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
+		whenToCopy = "only if it is still stray with intact metadata, and you need the records"
 	}
 	alreadyRenamed := d.Code != finding.PartitionStray
 	if alreadyRenamed && !dir.Evidence.Live {
@@ -35,7 +37,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 		return
 	}
 	d.Choices = []advice.Step{move.WithInstruction("then move the directory out of the log dir")}
-	d.recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
+	d.recommend(advice.ToSave, copyOut.WithInstruction(whenToCopy+", copy them out"))
 	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir"
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/repair"
+	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file chooses the advice with which kafsck recovery ends. A Forecast embeds the report of kafsck status:
@@ -40,6 +41,9 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 	}
 	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
 	step.Why = "the broker can start, but this forecast only covers the damage that startup notices"
+	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out
+		step.Why = "the selected partitions would load, but this forecast covers neither the other partitions nor damage that startup doesn't notice"
+	}
 	return step
 }
 
@@ -60,8 +64,10 @@ func (f *Forecast) beforeStart() advice.Step {
 	cause := f.Cause()
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
+	case cause != nil && cause.Action == advice.ToWait:
+		step.Why = "the broker is running, and it isn't safe to restart it as it is: " + f.Reason + ". kafsck can only plan a repair while the broker is stopped"
 	case ofPartition && rebuildsMissingIndex(cause):
-		step.Why = f.Reason + ". Since Kafka 2.3, a broker rebuilds it at startup. Don't start an older broker yet, because it may use an empty index instead"
+		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
 	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended
 		step.Why = "startup would finish deleting each directory that ends in -delete. Don't start the broker until you know that this is intended"
 	case ofPartition && cause.Stops && cause.Code == finding.LoadFails: // the title of this code gives no reason
@@ -70,7 +76,7 @@ func (f *Forecast) beforeStart() advice.Step {
 		step.Why = "although the logs would load, " + step.Why
 	}
 	if detail := f.Next.Why; detail != "" {
-		step.Why += "; " + detail
+		step.Why += ". " + text.Capitalized(detail)
 	}
 	if step.IsZero() {
 		step.Instruction = "check again when this is resolved"

@@ -68,6 +68,11 @@ func (c *Coverage) Add(o Coverage) {
 	}
 }
 
+// Has reports whether the run has left out any file for this reason.
+func (c Coverage) Has(reason Reading) bool {
+	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })
+}
+
 // Fails reports whether the run must fail for not having checked what it was asked to. damage says
 // whether the run found damage. If so, only a reason of weight Failed counts, because a missing
 // log, for example, is usually a part of that damage.

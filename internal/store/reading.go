@@ -60,7 +60,7 @@ var readingRows = [readings]readingRow{
 	LogAbsent:          {"log-absent", false, Unproven, "index", "without a .log"},
 	NoLog:              {"no-log", false, Unproven, "partition", "without a .log"},
 	LogUnreadable:      {"log-unreadable", false, Unproven, "index", "beside a .log that kafsck can't read"},
-	OffsetIndexAbsent:  {"offset-index-absent", true, Unproven, "time index", "whose entries can't be compared with the log until you restore or rebuild the missing .index"},
+	OffsetIndexAbsent:  {"offset-index-absent", true, Unproven, "time index", "that can't be compared with the log without its .index (kafsck rebuild-index creates that)"},
 	IndexAlone:         {"index-alone", false, Incomplete, "index", "without a .log"},
 	IndexAbsent:        {"index-absent", false, Incomplete, "log", "with a missing index"},
 	OnlyIfNamed:        {"not-unpacked", false, Incomplete, "file", "that kafsck skips unless you give its path"},
@@ -70,8 +70,8 @@ var readingRows = [readings]readingRow{
 	ChecksumsOnly:      {"checksums-only", true, Partial, "log", "whose records were not decoded"},
 	EndsOnly:           {"ends-only", true, Partial, "index", "(like Kafka's tool, this tests only the start and the end of the file; --verify-index-only checks every entry)"},
 	BaseInferred:       {"base-inferred", true, Partial, "index", "whose base offset is inferred from its own entries"},
-	NotChosen:          {"not-chosen", false, Asked, "file", "that you didn't choose"},
-	PartitionNotChosen: {"partition-not-chosen", false, Asked, "partition", "that you didn't choose"},
+	NotChosen:          {"not-chosen", false, Asked, "file", "that your flags exclude"},
+	PartitionNotChosen: {"partition-not-chosen", false, Asked, "partition", "that your flags exclude"},
 }
 
 // String returns the name in JSON.

@@ -124,5 +124,5 @@ func (u *unpacker) notes() []string {
 	if len(u.inPlace) == 0 {
 		return nil
 	}
-	return []string{"a broker ignores compressed files, but kafsck reads these as if they were decompressed: " + firstFew(u.inPlace)}
+	return []string{"kafsck reads these compressed files, but a broker would ignore them until you decompress them: " + firstFew(u.inPlace)}
 }

@@ -17,6 +17,7 @@ type RebuildRun struct {
 	LogDamaged bool // some .log is damaged
 	TooNew     bool // some .log has intact batches that the chosen Kafka release can't read
 	LeftOut    bool // the run fails because of files that it didn't check
+	LogMissing bool // some index has lost its .log, which doesn't fail a run that writes
 	// TooLarge means that a new index didn't fit into segment.index.bytes. OutDirUsed means that the output
 	// directory already had one of the files.
 	TooLarge   bool
@@ -68,6 +69,8 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return NoFollowUp
 	case r.InPlace && r.Written:
 		return CheckAgain
+	case !r.Needed && r.LogMissing:
+		return ExamineLeftOut
 	case !r.Needed && r.Sparse && writable:
 		return WriteDenser
 	case !r.Needed:

@@ -51,21 +51,20 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 	}
 	// A tail is an incomplete batch or zeros at the end of a log. RecordsAtRisk means that a broker would delete or
 	// never serve intact records.
-	mattersAtStartup := f.Code.IsTail() || f.Detail.RecordsAtRisk
 	switch {
 	case f.Code == finding.FileName && f.Detail.RecordsAtRisk && p != nil && !s.FS().ReadOnly(p.Path):
 		if step := renameSegments(s, p); len(step.Commands) > 0 {
 			return step
 		}
-	case mattersAtStartup && isUsedByBroker(d):
+	case f.Detail.RecordsAtRisk && isUsedByBroker(d):
+		return status(logDirsWith(s, d)...).WithInstruction("before you start the broker, find out how to keep those records (this changes nothing)")
+	case f.Code.IsTail() && isUsedByBroker(d):
 		return status(logDirsWith(s, d)...)
 	case f.Code.IsTail() && p != nil && p.HasName: // the directory is named like orders-0
 		// partitionsOf returns the directories with findings in the same kind of file as f: in logs, or in other files.
 		return status(partitionsOf(warnings, f)...)
 	case f.Code == finding.PartitionDelete:
-		step := advice.Salvage([]string{f.File}).WithInstruction("if you still need its records, copy them before the broker starts")
-		step.Why = "if the partition was deleted on purpose, there is nothing to do"
-		return step
+		return saveDeleted(warnings)
 	case f.Code == finding.FileUnread:
 		step := advice.Do("then check the file by itself", advice.Kafsck("sanity-check").With(s.SettingFlags()...).Paths(f.File))
 		step.Why = "the result says nothing about the unread file. If it is a damaged archive, get a new copy of it"
@@ -74,6 +73,20 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 		return addMissingLogs()
 	}
 	return advice.Explain(string(f.Code)).WithInstruction("read whether this warning needs any action")
+}
+
+// saveDeleted returns the step that copies the records out of all -delete directories, because the next startup
+// removes them all.
+func saveDeleted(warnings []*finding.Finding) advice.Step {
+	var dirs []string
+	for _, f := range warnings {
+		if f.Code == finding.PartitionDelete {
+			dirs = append(dirs, f.File)
+		}
+	}
+	step := advice.Salvage(dirs).WithInstruction("if you still need the records, copy them before the broker starts")
+	step.Why = "if the deletion was intended, there is nothing to do"
+	return step
 }
 
 // renameSegments returns the step that gives a partition's segment files the names that a broker opens. It
@@ -130,16 +143,12 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		return salvageLooseLog(s, errs, f)
 	case p == nil: // the remedies below need a partition
 	case inLogBytes && !allEmpty(s, partitionsOf(errs, f)):
-		step := advice.Salvage(partitionsOf(errs, f), SalvageFlags(errs)...)
-		if hasNoIntactBatch(f) {
-			step.Why = "there is no intact batch in " + f.File + ". To restore its records, add --from with another replica or a backup to the command below"
-		}
-		return step.WithInstruction("before a broker starts on these files, copy the intact records to a new directory")
+		return salvageCopies(p, errs, f)
 	// IgnoredLogs are compressed or renamed segments that may still have the records.
 	case f.Code == finding.RecordsMissing && p.HasName && !p.Dir.IsMetadata() && len(p.IgnoredLogs(f.Offset, f.LastOffset)) == 0:
-		step := advice.Salvage([]string{p.Path}, advice.Literal("--from"), advice.Placeholder("OTHER-DIR"))
+		step := advice.SalvageWithOtherCopy(p.Path)
 		step.Why = "only another replica or a backup of this partition can have the lost records"
-		return step.WithInstruction("with its directory as OTHER-DIR, merge both into a new copy")
+		return step
 	case name.Kind == logdir.KindLeaderEpochCheckpoint:
 		step := advice.Salvage([]string{p.Path}).WithInstruction("write a repaired copy of the partition, to use in place of " + filepath.Base(p.Path))
 		step.Why = "kafsck can rebuild leader-epoch-checkpoint from the batches"
@@ -149,6 +158,23 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	}
 	step := advice.Explain(string(f.Code)).WithInstruction("read which one fits your case")
 	step.Why = "the right remedy depends on more than these files show"
+	return step
+}
+
+// salvageCopies returns the step for the partitions with damaged logs. f is the worst of the errors, and is in p.
+func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
+	paths := partitionsOf(errs, f)
+	step := advice.Salvage(paths, SalvageFlags(errs)...)
+	step.Instruction = "before a broker starts on these files, copy the intact records to a new directory"
+	if !hasNoIntactBatch(f) {
+		return step
+	}
+	step.Why = "there is no intact batch in " + f.File
+	step.Instruction = "before a broker starts on these files, copy the records of the other logs to a new directory"
+	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // salvage then reports what --heal would recover
+		step.Instruction = "find out whether the damaged bytes can be corrected"
+	}
+	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
 	return step
 }
 

@@ -96,7 +96,8 @@ func (r recoveryView) describe(f forecastView) forecastSection {
 		s.row(x.word, x.text)
 	}
 	if snapshot := f.snapshotBeforeMissing(); snapshot != "" {
-		s.row("note", fmt.Sprintf("the log is cut off at offset %d, but the metadata snapshot %s still covers everything before the missing offsets", f.LogEnd, snapshot))
+		s.row("note", fmt.Sprintf("the log ends at offset %d, but the metadata snapshot %s still covers %s",
+			f.LogEnd, snapshot, offsetRange(f.LogEnd, f.Replica.State.Missing[0].First-1)))
 	}
 	s.decisions(f, r.all)
 	if p.Lost.IntactBatches > 0 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/salvage"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
@@ -20,6 +21,9 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 	}
 	if s.Directory != "" {
 		v.Fit("  written to %s", text.Quote(s.Directory))
+	}
+	if name, ok := logdir.ParsePartitionDir(s.Partition); ok && name.Topic == logdir.MetadataTopic && name.Marker == logdir.Stray {
+		v.Fit("  the name ends in -stray, so that a broker doesn't load this copy of the old cluster's metadata")
 	}
 	v.sources(s)
 	v.losses(s, details.gaps)
@@ -58,7 +62,7 @@ func (v *SalvageView) sources(s *salvage.Summary) {
 	if s.LacksRecords() {
 		hint = " (to salvage one, add it with --from)"
 	}
-	v.Fit("  skipped %s that a broker wouldn't load%s%s", text.Count(len(s.Unused), "file"), hint, text.Quote(names))
+	v.Fit("  skipped %s%s%s", text.Count(len(s.Unused), "leftover or renamed file"), hint, text.Quote(names))
 }
 
 // losses says what the result lacks.
@@ -85,7 +89,7 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:
-		v.Fit("  missing from the result: any records after offset %d, because the end of the log is damaged", s.LogEndOffset-1)
+		v.Fit("  the end of the log is damaged, so if there were any records after offset %d, they are missing from the result", s.LogEndOffset-1)
 	}
 	if s.Unreadable > 0 {
 		v.Fit("  %s could not be read from disk", text.Size(s.Unreadable))
@@ -121,11 +125,11 @@ func emptyOffsets(s *salvage.Summary, n int64) string {
 	}
 	switch {
 	case s.UnreadLog:
-		return "perhaps missing: " + count + ", whose records may be in the file that could not be read"
+		return "no record for " + count + "; the file that could not be read may have them"
 	case s.Compacted:
 		return "not counted as missing: " + count + " without a record, which is normal in a compacted topic"
 	}
-	return "perhaps missing: " + count + " without a record; kafsck can't tell whether compaction is the cause"
+	return "no record for " + count + "; that is normal if the topic is compacted, and otherwise a loss"
 }
 
 // caveats says which records may be wrong or hidden from consumers, and which are stored elsewhere.

@@ -106,7 +106,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	switch {
 	case s.atRisk:
 		verdict += " (no file is damaged), but intact records are at risk"
-	case s.checked.Warnings > 0:
+	case s.checked.Warnings > 0 && r.Tally.HiddenErrors == 0:
 		verdict += ", with warnings"
 	}
 	return verdict

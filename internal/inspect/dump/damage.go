@@ -140,7 +140,7 @@ func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 	}
 	segment := log.Segment()
 	if !slices.ContainsFunc(segment.Indexes(), r.store.IsNamed) {
-		r.sink.out.Note("note: %s checks no index when it is given a .log. To check the indexes of %s, give the .index and the .timeindex to --verify-index-only", flag, log.Path)
+		r.sink.out.Note("note: %s checks no index when it is given a .log. To check the indexes of %s, name its .index and .timeindex instead", flag, log.Path)
 	}
 }
 

@@ -83,9 +83,9 @@ func (l *Lock) errIfHeldByBroker() error {
 	case err != nil:
 		return err
 	case holder.Held && holder.PID != 0:
-		return fmt.Errorf("%s: %w (process %d)", l.file.Name(), ErrHeld, holder.PID)
+		return fmt.Errorf("%s: %w (process %d); stop the broker, and try again", l.file.Name(), ErrHeld, holder.PID)
 	case holder.Held:
-		return fmt.Errorf("%s: %w", l.file.Name(), ErrHeld)
+		return fmt.Errorf("%s: %w; stop the broker, and try again", l.file.Name(), ErrHeld)
 	}
 	return nil
 }

@@ -32,15 +32,15 @@ var (
 	Baseline         = Limit{"a baseline", 256}
 	BaselineLine     = Limit{"a line of a baseline", 1}
 	BundleManifest   = Limit{"the manifest of a bundle", 64}
-	BundleMember     = Limit{"a stored answer in a bundle", 256}
-	BundleLine       = Limit{"a line of a stored answer", 4}
+	BundleMember     = Limit{"a command's output in a bundle", 256}
+	BundleLine       = Limit{"a line of output in a bundle", 4}
 	Digest           = Limit{"a digest", 512}
 	Inventory        = Limit{"the unpacked inventory in a digest", 128}
 	Leaders          = Limit{"the output of kafka-topics.sh", 128}
 	Quorum           = Limit{"the output of kafka-metadata-quorum.sh", 4}
 	AnswerLine       = Limit{"a line in the output of Kafka's tools", 4}
 	ScrubState       = Limit{"the state of a scrub", 512}
-	CarveState       = Limit{"the state of a carve", 512}
+	CarveState       = Limit{"the progress file of --carve", 512}
 	RepairJournal    = Limit{"the journal of a repair", 512}
 )
 

@@ -66,7 +66,7 @@ func Size(s string) (bytes int64, note string, err error) {
 	if n, err := Number(s); err == nil || errors.Is(err, errTooLarge) {
 		return n, "", err
 	}
-	errForm := errors.New("expected a number of bytes, as in 50GB or 64MiB")
+	errForm := errors.New("expected a number of bytes, as in 4096, 50GB or 64MiB")
 	m := sizeForm.FindStringSubmatch(strings.ToLower(strings.TrimSpace(s)))
 	if m == nil {
 		return 0, "", errForm

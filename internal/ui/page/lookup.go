@@ -16,7 +16,7 @@ func BrokerWarning(r *lookup.Result) string {
 	case r.Misled != nil:
 		effect := "searches that segment for a timestamp that isn't there, and misses this record"
 		if r.Misled.Skips {
-			effect = "takes that segment for older than it is and skips it, so it returns another offset or none"
+			effect = "reads too low a timestamp from the end of that file, and skips the segment"
 		}
 		return fmt.Sprintf("a broker gives a different answer. Until %s is rebuilt, the broker %s", text.Quote(filepath.Base(r.Misled.File)), effect)
 	case r.MetWrongEntry():

@@ -70,7 +70,7 @@ func (r *Report) addSummary(s *summary) {
 // addException adds the exception at which Kafka's tool stops, if there is one.
 func (r *Report) addException(thrown *indexfile.KafkaError) {
 	if thrown != nil {
-		r.Stderr = append(r.Stderr, "Kafka's dump tool stops with "+thrown.Error())
+		r.Stderr = append(r.Stderr, "Kafka's dump tool would stop with "+thrown.Error())
 	}
 }
 

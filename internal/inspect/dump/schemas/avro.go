@@ -144,7 +144,7 @@ func (w *writer) avroFixed(t *avroType) *Error {
 }
 
 func (w *writer) avroEnum(t *avroType) *Error {
-	symbol, err := w.choice(t, "symbol")
+	symbol, err := w.choice(t, "enum symbol")
 	if err == nil {
 		w.literal(symbol.label)
 	}
@@ -152,7 +152,7 @@ func (w *writer) avroEnum(t *avroType) *Error {
 }
 
 func (w *writer) avroUnion(t *avroType) *Error {
-	branch, err := w.choice(t, "branch")
+	branch, err := w.choice(t, "union branch")
 	if err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ var avroCases = []struct{ schema, data, want string }{
 	{`"float"`, "\xcd\xcc\xcc\x3d", "0.1"},
 	{`{"type":"record","name":"a-b.R","fields":[{"name":"x y","type":"int","default":"wrong"}]}`, "\x02left over", `{"x y":1}`},
 	{`{"type":"array","items":"int"}`, long(-2) + "\x04\x02\x04\x02\x06\x00", "[1,2,3]"},
-	{tree, "\x00\x00\x00\x00\x00\x02" + "\x00\x00\x0e", "value, byte 13, field kids[0].e: there is no symbol 7: the schema has 2"},
+	{tree, "\x00\x00\x00\x00\x00\x02" + "\x00\x00\x0e", "value, byte 13, field kids[0].e: there is no enum symbol 7: the schema has 2"},
 	{tree, "\x00\x00\x00\x02" + long(1<<40), "value, byte 9, field u: the length is 1099511627776, and 0 bytes are left"},
 	{tree, "\x00", "value, byte 6, field ok: the data ends too early"},
 	{tree, strings.Repeat("\x00\x00\x00\x00\x00\x02", maxDepth), "limit of 500 levels"},

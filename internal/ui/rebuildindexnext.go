@@ -1,0 +1,218 @@
+package ui
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/text"
+	"github.com/kafsck/kafsck/internal/triage"
+)
+
+// This file builds the advice with which kafsck rebuild-index ends. The fields of v sum up the run: a file is
+// "needed" if the old one is damaged or missing, and byInterval groups the partitions with such files by the
+// index.interval.bytes that their intact indexes suggest. v.Paths are the paths that the user typed.
+
+func (v *rebuildView) wholeRun() triage.RebuildRun {
+	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
+	return triage.RebuildRun{
+		InPlace:    v.options.InPlace,
+		ToOutDir:   v.options.OutDir != "",
+		Needed:     v.needed > 0,
+		Written:    v.written > 0,
+		Refused:    v.refused+v.failed > 0,
+		Failed:     v.Code() != ExitOK,
+		LogDamaged: v.damagedLog != "",
+		TooNew:     v.tooNew,
+		LeftOut:    v.failsForLeftOut(),
+		LogMissing: v.coverage.Has(store.LogAbsent),
+		TooLarge:   v.tooSmall != nil,
+		OutDirUsed: v.outDirUsed,
+		Sparse:     len(v.sparse) > 0,
+		ReadOnly:   v.readOnly,
+		Archived:   v.FromArchive || onlyInArchives,
+	}
+}
+
+// next fills in the paths and flags of the step that package triage has chosen.
+func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
+	switch v.wholeRun().FollowUp() {
+	case triage.UpgradeKafka:
+		return triage.NewerRelease(s)
+	case triage.ExamineLog:
+		return v.examineLog()
+	case triage.ExamineLeftOut:
+		return triage.ForLeftOutOfRebuild(s, v.coverage)
+	case triage.MakeRoom:
+		return v.makeRoom()
+	case triage.OtherOutDir:
+		step := advice.Do("repeat the command with a new directory for --out-dir")
+		step.Why = "kafsck doesn't overwrite files in the output directory"
+		return step
+	case triage.WriteFiles:
+		return v.writeStep(flags)
+	case triage.CheckAgain:
+		return advice.Do("check the result before you start the broker", v.checkAgain())
+	case triage.WriteDenser:
+		step := advice.RebuildSparseIndex()
+		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
+		step.Why = "no index is damaged, but some have so few entries that lookups are slow"
+		return step
+	case triage.UseOriginals:
+		step := advice.Do("run kafsck rebuild-index with --only-damaged --in-place on the broker's own files")
+		step.Why = "kafsck can't change compressed or archived files, so the originals still need the rebuild"
+		return step
+	case triage.CopyBack:
+		return v.copyBack()
+	}
+	return advice.Step{}
+}
+
+func (v *rebuildView) examineLog() advice.Step {
+	step := advice.Do("find out how to repair the log", advice.Kafsck("status", "--full").Paths(v.damagedLog))
+	step.Why = "the log itself is damaged, and a new index can't fix that"
+	if v.onlySnapshots() {
+		step.Instruction = "find out how to repair it"
+		step.Why = "snapshots are rebuilt by replaying the log, so the damage must be repaired first"
+	}
+	if v.prefixHelps {
+		step.More = []advice.Step{advice.Do("if you only need an index of the part before the damage, run rebuild-index again with --damaged=prefix")}
+	}
+	return step
+}
+
+// makeRoom returns the step after a new index didn't fit into segment.index.bytes.
+func (v *rebuildView) makeRoom() advice.Step {
+	// The option Fit already accepts too many entries. With it, an index only fails if the limit has no room for a
+	// single one.
+	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
+		step := advice.Do("repeat the command with a larger --max-index-size")
+		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
+		return step
+	}
+	step := advice.Do("repeat the command with --only-damaged")
+	step.Why = "with --only-damaged, kafsck keeps the valid indexes, and replaces the damaged ones by files that a broker can load in spite of this limit"
+	step.More = []advice.Step{advice.Do("to rebuild the valid indexes too, you must raise segment.index.bytes")}
+	return step
+}
+
+// isUnpacked reports whether a file is neither compressed nor in an archive.
+func (v *rebuildView) isUnpacked(path string) bool { return !v.fsys.InArchive(path) }
+
+// allClear reports that no index needs a rebuild, and how far that was checked.
+func (v *rebuildView) allClear() {
+	switch {
+	case v.Code() != ExitOK: // the errors have been printed
+	case v.segments == 0:
+		v.Line("nothing was checked: there is no log")
+	case v.unread > 0:
+		v.Line("no index looks damaged")
+	case v.coverage.Worst() >= store.Partial:
+		v.Line("no index is damaged among those that were checked")
+	case len(v.options.Kinds) > 0:
+		v.Line("no index of these kinds is damaged")
+	default:
+		v.Line("no index is damaged, so there is nothing to do")
+	}
+}
+
+// copyBack returns the commands that put the files of --out-dir in place. cp keeps the owner
+// and the ACL of a file that it overwrites.
+func (v *rebuildView) copyBack() advice.Step {
+	step := advice.Change("once its disk is writable, copy the new files into it as the broker's user")
+	step.Why = "the partition still has the old files, because it is read-only"
+	for _, partition := range v.partitions {
+		if files := v.outFiles[partition]; files != nil {
+			step.Commands = append(step.Commands, advice.Run("cp").Paths(files...).Paths(partition))
+		}
+	}
+	return step
+}
+
+// writeStep returns the rebuild-index command that writes the files which this run found necessary.
+func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
+	step := advice.RebuildIndex()
+	switch allSnapshots := v.options.Snapshots && !v.options.OnlyDamaged; {
+	case v.readOnly && allSnapshots:
+		step = advice.Do("write the files to another disk", advice.Kafsck("rebuild-index", "--out-dir").With(advice.Out))
+	case v.readOnly:
+		step = advice.RebuildIndexElsewhere()
+	case allSnapshots:
+		step = advice.Change("write the rebuilt files", advice.Kafsck("rebuild-index", "--in-place"))
+	case v.needed > 0 && !v.neededExist && !v.options.Snapshots:
+		step = step.WithInstruction("create the missing indexes")
+	}
+	if v.addsInterval() {
+		step.Instruction += " to match the intact ones"
+	}
+	command := step.Commands[0].With(flags...)
+	step.Commands = v.withIntervals(command)
+	return step
+}
+
+// oneRunOnly reports whether one command must cover all partitions, because separate ones would all
+// write to the same output directory.
+func (v *rebuildView) oneRunOnly() bool { return v.readOnly && len(v.partitions) > 1 }
+
+// addsInterval reports whether a suggested command has another interval than this run.
+func (v *rebuildView) addsInterval() bool {
+	isSuggestion := func(interval int64) bool { return interval != noSuggestion }
+	return !v.oneRunOnly() && slices.ContainsFunc(slices.Collect(maps.Keys(v.byInterval)), isSuggestion)
+}
+
+// withIntervals completes a command with the paths and the suggested interval. Partitions
+// that suggest different intervals get a command each.
+func (v *rebuildView) withIntervals(command advice.Command) (commands []advice.Command) {
+	if v.oneRunOnly() || len(v.byInterval) == 0 {
+		return []advice.Command{command.Paths(v.Paths...)}
+	}
+	for _, interval := range slices.Sorted(maps.Keys(v.byInterval)) {
+		next := slices.Clone(command)
+		paths := v.byInterval[interval]
+		if interval != noSuggestion {
+			next = next.Flag("--interval", text.Int(interval))
+		}
+		if len(v.byInterval) == 1 {
+			paths = v.damagedPaths(paths)
+		}
+		commands = append(commands, next.Paths(paths...))
+	}
+	return commands
+}
+
+// damagedPaths returns only the logs whose indexes are damaged, as the advice of sanity-check does.
+// For several partitions, or if flags select among them, it returns the paths that the user typed.
+func (v *rebuildView) damagedPaths(partitions []string) []string {
+	if len(partitions) > 1 || v.options.Snapshots || v.filtered {
+		return v.Paths
+	}
+	p, err := v.fsys.Partition(partitions[0])
+	if err != nil || v.segments < len(p.Logs()) || len(p.Logs()) == 0 { // single logs were named
+		return v.Paths
+	}
+	var names []string
+	for _, file := range v.neededFiles {
+		names = append(names, filepath.Base(file))
+	}
+	return triage.PathsToIndex(p, p.Path, names)
+}
+
+// checkAgain returns the status command to run after a rebuild. It only gets --quick if the user has chosen that
+// for the rebuild, because a quick check doesn't compare all entries of a closed segment with its log.
+func (v *rebuildView) checkAgain() advice.Command {
+	status, paths := advice.Kafsck("status"), v.Paths
+	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
+	if v.options.Quick {
+		status = status.Args("--quick")
+	}
+	if namesLogs || len(v.partitions) == 1 {
+		paths = v.partitions
+		v.Paths = slices.Concat(v.Paths, paths) // paths in v.Paths are printed as they are spelled there
+	} else if len(paths) == 0 { // the log dirs came from --config
+		paths = []string{logdir.Parent(v.partition)}
+	}
+	return status.Paths(paths...)
+}

@@ -1,0 +1,128 @@
+package ui
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/text"
+)
+
+// This file prints the totals with which kafsck rebuild-index ends. The fields of v count segments and files. A file
+// is "needed" if the old one is damaged or missing, and "unneeded" if the run writes it all the same. A segment is
+// "refused" if its indexes could not be rebuilt, and also "skipped" if they weren't compared with the log either.
+
+func (v *rebuildView) summary() {
+	var sources []string
+	for _, source := range slices.Sorted(maps.Keys(v.sources)) {
+		sources = append(sources, fmt.Sprintf("from %s for %s", settingSource(source, v.configPath), text.Count(v.sources[source], "partition")))
+	}
+	switch {
+	case v.files == 0: // nothing was built, so the settings don't matter
+	case len(v.partitions) == 1:
+		v.printSettings()
+	case v.unneeded > 0, v.Format == Table: // partitions with a damaged file have already printed their settings
+		v.Wrap("", "  ", "in total, using index.interval.bytes "+text.List(sources, "and"))
+	}
+	if v.files > 0 {
+		v.Wrap("", "  ", v.checkedFiles())
+	}
+	if v.spared > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end", text.Count(v.spared, "segment")))
+	}
+	if v.unread > 0 {
+		v.Wrap("", "  ", fmt.Sprintf("%s passed the quick check, which can miss a wrong entry; for a full check, leave out --quick", v.unreadSegments()))
+	}
+	if v.refused > 0 {
+		v.Wrap("", "  ", v.refusedSegments())
+	}
+	hasUnchecked := v.refused == 0 && v.Code() == ExitFailed
+	if v.failed > 0 || hasUnchecked {
+		v.Wrap("", "  ", "the result is incomplete: fix what is reported above, and run this again")
+	}
+	v.printWritten()
+}
+
+// refusedSegments says what could not be done, in words that don't contradict the count of the checked files.
+func (v *rebuildView) refusedSegments() string {
+	noneCompared := v.skipped == v.refused
+	switch {
+	case v.onlySnapshots():
+		return fmt.Sprintf("could not rebuild the snapshots of %s, for the reason given above", text.Count(v.refused, "partition"))
+	case v.outDirUsed && v.skipped == 0:
+		return fmt.Sprintf("could not write the new indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
+	case noneCompared && v.compared > 0:
+		return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "other segment"))
+	}
+	return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
+}
+
+// unreadSegments counts the segments whose logs --quick didn't read.
+func (v *rebuildView) unreadSegments() string {
+	if v.compared > 0 {
+		return text.Count(v.unread, "other segment")
+	}
+	return text.Count(v.unread, "segment")
+}
+
+// checkedFiles says in what state the existing files were.
+func (v *rebuildView) checkedFiles() string {
+	noun := "index file"
+	if v.options.Snapshots {
+		noun = "file"
+	}
+	var states []string
+	if v.correct > 0 {
+		states = append(states, countIs(v.correct, "correct"))
+	}
+	if v.unverified > 0 {
+		states = append(states, text.Number(v.unverified)+" could only be checked as far as the log is readable")
+	}
+	if v.pastLog > 0 {
+		states = append(states, countIs(v.pastLog, "pointing past the end of the log"))
+	}
+	if v.optional > 0 {
+		states = append(states, countIs(v.optional, "absent but not needed"))
+	}
+	switch {
+	case v.needed > 0 && v.written > 0:
+		states = append(states, text.Number(v.needed)+" had to be rebuilt")
+	case v.needed > 0:
+		states = append(states, text.Number(v.needed)+" must be rebuilt")
+	}
+	if v.onlySnapshots() { // they belong to a partition, not to one of its segments
+		return fmt.Sprintf("checked %s: %s", text.Count(v.files, "producer snapshot"), text.List(states, "and"))
+	}
+	return fmt.Sprintf("checked %s of %s: %s", text.Count(v.files, noun), text.Count(v.compared, "segment"), text.List(states, "and"))
+}
+
+// countIs returns, for example, "1 is correct" or "2 are correct".
+func countIs(n int, state string) string {
+	if n == 1 {
+		return "1 is " + state
+	}
+	return text.Number(n) + " are " + state
+}
+
+// printWritten says which files the run has changed.
+func (v *rebuildView) printWritten() {
+	files := text.Count(v.written, "file")
+	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
+		v.Fit("replaced %s, because a rebuild chooses other entries. That is harmless, and --only-damaged avoids it", text.Count(v.replaced, "undamaged file"))
+	}
+	switch {
+	case v.backups:
+		v.Line("wrote %s; each old file is kept as NAME.bak-<UTC time>", files)
+	case v.written > 0 && v.options.OutDir != "":
+		v.Line("wrote %s to the directory %s, and left the original files unchanged", files, text.Quote(v.options.OutDir))
+	case v.written > 0:
+		v.Line("wrote %s", files)
+	case !v.isDryRun():
+		v.Line("no file was written")
+	case v.unneeded > 0:
+		v.Fit("this was a dry run, so no file was changed; --in-place would write %s, because without --only-damaged it writes every file that differs from a rebuild",
+			text.Count(v.needed+v.unneeded, "file"))
+	case v.needed > 0 || len(v.sparse) > 0:
+		v.Line("this was a dry run, so no file was changed")
+	}
+}
