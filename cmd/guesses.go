@@ -116,7 +116,7 @@ func isListed(flag *pflag.Flag) bool { return flag != nil && !flag.Hidden }
 // checkDryRun refuses --dry-run together with a flag that writes.
 func (r *request) checkDryRun() error {
 	if i := slices.IndexFunc(writingFlags, r.changed); r.dryRun && i >= 0 {
-		return fmt.Errorf("--dry-run contradicts --%s, which writes: leave one of them out", writingFlags[i])
+		return fmt.Errorf("--dry-run contradicts --%s, which changes files immediately. Use only one of the two", writingFlags[i])
 	}
 	return nil
 }

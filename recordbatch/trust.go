@@ -23,7 +23,7 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	if trueEnd >= 0 {
 		return region(b.Position, trueEnd, ErrBadSize, "length %d; the checksum is right for length %d", length, trueEnd-b.Position-LogOverhead), nil
 	}
-	mismatch := fmt.Sprintf("the stored checksum is %d, but the data has %d", b.CRC, b.ComputedCRC)
+	mismatch := fmt.Sprintf("the stored checksum is %d, but the computed one is %d", b.CRC, b.ComputedCRC)
 	damagedBatch := Item{Batch: *b, Err: batchError(b, ErrChecksum, "%s", mismatch)}
 	// The usual case: the next batch begins where the length says, so the damage is inside this batch.
 	if plausible(b, head) {

@@ -95,7 +95,7 @@ func (p *prober) decode(b *recordbatch.Batch, out *probe) {
 		if r.Legacy {
 			checkTime = checkTime && r.Magic == 1
 			if !r.Valid() && b.Codec() != recordbatch.CodecNone {
-				f := out.fault(p, b, finding.BatchCRCMismatch, "message %d inside the wrapper: the stored checksum is %d, but the data has %d", out.records-1, r.CRC, r.ComputedCRC)
+				f := out.fault(p, b, finding.BatchCRCMismatch, "message %d inside the wrapper: the stored checksum is %d, but the computed one is %d", out.records-1, r.CRC, r.ComputedCRC)
 				f.Offset, f.LastOffset = r.Offset, r.Offset
 				f.Detail.Record = cmp.Or(f.Detail.Record, new(int(out.records-1)))
 			}

@@ -71,7 +71,7 @@ var ErrNotKafka = errors.New("not a directory of a Kafka broker")
 // If path is a symbolic link, it is followed.
 func (fsys *FS) Open(path string) (*Target, error) {
 	if path == "" {
-		return nil, errors.New("a path is empty: give a file, a partition directory or a log directory")
+		return nil, errors.New("a path is an empty string, perhaps from an extra comma or an unset variable: give a file, a partition directory or a log directory")
 	}
 	info, err := fsys.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -15,7 +15,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, "gives up "+plan.lossText()+", because kafsck found no intact copy (to use a backup, add --from DIR)")
+		costs = append(costs, "accepts the loss of "+plan.lossText()+", because kafsck found no intact copy (to use a backup, add --from DIR)")
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {
@@ -37,9 +37,9 @@ func (plan *Plan) lossText() string {
 			others++
 		}
 	}
-	line := fmt.Sprintf("%s in %s", first, name)
+	line := fmt.Sprintf("records in %s (%s)", name, first)
 	if others > 0 {
-		line += ", and records in " + text.Count(others, "more partition")
+		line += " and in " + text.Count(others, "more partition")
 	}
 	return line
 }

@@ -41,7 +41,7 @@ func (p *partition) offerToKeepOne(d *Decision) {
 	}
 	reason := "as a last resort, keep only the copy of " + kept.Title() + ", and rebuild the other replicas from it"
 	if lost := elsewhere.Minus(kept.Known()); lost != nil {
-		reason += fmt.Sprintf(". This gives up %s, which only other copies have", lost)
+		reason += fmt.Sprintf(". This loses %s, which only other copies have", lost)
 	}
 	if p.Compacted() {
 		reason += ". Keys may lose their latest values, and deleted keys may come back"

@@ -54,7 +54,7 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 		instruction += ". The directory has " + text.Count(len(logs)-1, "more such file")
 	}
 	restore := advice.Change(instruction)
-	giveUp := p.acceptLoss("only if neither that file nor a backup has the records, give them up")
+	giveUp := p.acceptLoss("only if neither that file nor a backup has the records, accept their loss")
 	return &Decision{
 		Kind:           Lost,
 		Path:           r.Path,
@@ -77,7 +77,7 @@ func (m misnamedLog) remedy(dir string) (brief, instruction string) {
 	case m.compression != "":
 		return "decompress the segment", fmt.Sprintf("decompress the %s file %s. The name of the result must be %s", m.compression, path, segmentName)
 	case m.rightName != "":
-		return "rename the segment", fmt.Sprintf("rename %s to %s, and likewise any indexes that have the same wrong number", path, m.rightName)
+		return "rename the segment", fmt.Sprintf("rename %s to %s, and also rename any indexes that have the same wrong number", path, m.rightName)
 	}
 	return "rename the segment", fmt.Sprintf("rename %s, so that its name is %s", path, segmentName)
 }

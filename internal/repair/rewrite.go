@@ -72,7 +72,7 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 		if r.Absent() {
 			change = "create the missing directory"
 		}
-		does = append(does, change+", giving up "+lost.String())
+		does = append(does, change+" without "+lost.String())
 	}
 	if len(r.markers) > 0 {
 		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")

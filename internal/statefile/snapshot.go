@@ -170,7 +170,7 @@ func ScanProducerSnapshot(r io.ReaderAt, size int64, visit func(ProducerEntry) e
 	if info.StoredCRC == info.ComputedCRC {
 		return info, nil
 	}
-	cause := fmt.Errorf("the stored checksum is %d, but the data has %d", info.StoredCRC, info.ComputedCRC)
+	cause := fmt.Errorf("the stored checksum is %d, but the computed one is %d", info.StoredCRC, info.ComputedCRC)
 	if info.TrailingBytes > 0 {
 		cause = fmt.Errorf("%w, %d extra bytes after the last entry", cause, info.TrailingBytes)
 		info.StaleTail = info.StoredCRC == crcOfEntries

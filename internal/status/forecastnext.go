@@ -40,9 +40,9 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return advice.Do("start the broker")
 	}
 	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
-	step.Why = "the broker can start, but this forecast only covers the damage that startup notices"
+	step.Why = "startup would succeed, but it doesn't check every file"
 	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out
-		step.Why = "the selected partitions would load, but this forecast covers neither the other partitions nor damage that startup doesn't notice"
+		step.Why = "the selected partitions would load, but the other partitions were not checked"
 	}
 	return step
 }
@@ -65,7 +65,7 @@ func (f *Forecast) beforeStart() advice.Step {
 	ofPartition := cause != nil && cause.Replica != nil
 	switch loadsWithoutLoss := !f.Damage && f.Unknown == nil; {
 	case cause != nil && cause.Action == advice.ToWait:
-		step.Why = "the broker is running, and it isn't safe to restart it as it is: " + f.Reason + ". kafsck can only plan a repair while the broker is stopped"
+		step.Why = "the broker is running now, but its next startup wouldn't be safe: " + f.Reason + ". kafsck can only plan a repair while the broker is stopped"
 	case ofPartition && rebuildsMissingIndex(cause):
 		step.Why = f.Reason + ". Kafka 2.3 or newer rebuilds it at startup, but an older broker may use an empty index, so it is safer to rebuild it first"
 	case ofPartition && cause.Code == finding.PartitionDelete: // this is usually intended

@@ -172,5 +172,5 @@ func missingRecords(p *repair.Remedy, name, records string) string {
 	case !p.AllSeen: // it isn't known whether there are more replicas
 		return fmt.Sprintf("%s lacks %s that another broker may have", name, records)
 	}
-	return fmt.Sprintf("%s has lost %s, which you must restore from a backup or give up", name, records)
+	return fmt.Sprintf("%s has lost %s; restore them from a backup, or accept the loss", name, records)
 }

@@ -87,7 +87,7 @@ func NewerRelease(s *store.Store) advice.Step {
 
 // OnOwnFiles returns the step for findings in a copy that kafsck can't change, such as an archive.
 func OnOwnFiles(why string) advice.Step {
-	step := advice.Do("to get advice on a repair, run this command on the broker's own files")
+	step := advice.Do("to get advice on a repair, run kafsck again on the broker's own files")
 	step.Why = why
 	return step
 }

@@ -46,7 +46,7 @@ func makeReadable() advice.Step {
 // forWarning returns the step for f, one of the warnings. p and d are its partition and its log dir, and may be nil.
 func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*finding.Finding, f *finding.Finding) advice.Step {
 	status := func(paths ...string) advice.Step {
-		return advice.Do("before you start the broker, see whether that is safe (this changes nothing)",
+		return advice.Do("before you start the broker, check whether startup is safe (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).Paths(paths...))
 	}
 	// A tail is an incomplete batch or zeros at the end of a log. RecordsAtRisk means that a broker would delete or
@@ -108,7 +108,7 @@ func renameSegments(s *store.Store, p *logdir.Partition) advice.Step {
 
 func addMissingLogs() advice.Step {
 	step := advice.Do("put the missing .log files back beside the other files, and run this command again")
-	step.Why = "kafsck needs the .log of each segment. Copies often lack them, for example because of *.log in a .gitignore"
+	step.Why = "kafsck needs the .log of each segment. They are often left out of a copy, for example because of *.log in a .gitignore"
 	return step
 }
 
@@ -124,7 +124,7 @@ func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *fi
 	})
 	if elsewhere >= 0 {
 		code := string(errs[elsewhere].Code)
-		step.More = append(step.More, advice.Explain(code).WithInstruction("that doesn't fix "+code+". For its remedy, read"))
+		step.More = append(step.More, advice.Explain(code).WithInstruction("that doesn't fix "+code+". To find out how, run"))
 	}
 	return step
 }
@@ -137,7 +137,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 	case f.Code == finding.MetadataGap:
 		step := advice.Do("on the broker that these files came from, see how to restore the metadata log (this changes nothing)",
 			advice.Kafsck("status").With(s.SettingFlags()...).With(advice.Placeholder("LOGDIR")))
-		step.Why = "the remedy depends on the rest of the log dir, and on the other controllers"
+		step.Why = "the right fix depends on the rest of the log dir, and on the other controllers"
 		return step
 	case isInLooseLog(s, f):
 		return salvageLooseLog(s, errs, f)
@@ -157,7 +157,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 		return advice.MoveAway(f.File).WithInstruction("move this file out of the partition directory")
 	}
 	step := advice.Explain(string(f.Code)).WithInstruction("read which one fits your case")
-	step.Why = "the right remedy depends on more than these files show"
+	step.Why = "the right fix depends on more than these files show"
 	return step
 }
 
@@ -165,7 +165,7 @@ func remedyForCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding,
 func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Finding) advice.Step {
 	paths := partitionsOf(errs, f)
 	step := advice.Salvage(paths, SalvageFlags(errs)...)
-	step.Instruction = "before a broker starts on these files, copy the intact records to a new directory"
+	step.Instruction = "don't start a broker on these files. Write a repaired copy with all intact records, and use that instead"
 	if !hasNoIntactBatch(f) {
 		return step
 	}

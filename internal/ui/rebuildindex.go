@@ -191,7 +191,7 @@ func (v *rebuildView) printSuggestedInterval() {
 		return
 	}
 	v.printSettings()
-	v.Wrap("  ", "  ", fmt.Sprintf("(the existing indexes seem to use %d; either value works, and --interval %[1]d keeps theirs)", *v.settings.Suggested))
+	v.Wrap("  ", "  ", fmt.Sprintf("(the existing indexes seem to use %d; both values work, but to keep %[1]d, add --interval %[1]d)", *v.settings.Suggested))
 	v.intervalPrinted = true
 }
 

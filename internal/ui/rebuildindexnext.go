@@ -146,7 +146,7 @@ func (v *rebuildView) writeStep(flags []advice.Word) advice.Step {
 		step = step.WithInstruction("create the missing indexes")
 	}
 	if v.addsInterval() {
-		step.Instruction += " to match the intact ones"
+		step.Instruction += " with the interval of the intact ones"
 	}
 	command := step.Commands[0].With(flags...)
 	step.Commands = v.withIntervals(command)

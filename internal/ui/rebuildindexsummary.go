@@ -38,7 +38,7 @@ func (v *rebuildView) summary() {
 	}
 	hasUnchecked := v.refused == 0 && v.Code() == ExitFailed
 	if v.failed > 0 || hasUnchecked {
-		v.Wrap("", "  ", "the result is incomplete: fix what is reported above, and run this again")
+		v.Wrap("", "  ", "the result is incomplete, because of the files that are reported above")
 	}
 	v.printWritten()
 }
@@ -108,7 +108,7 @@ func countIs(n int, state string) string {
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
 	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
-		v.Fit("replaced %s, because a rebuild chooses other entries. That is harmless, and --only-damaged avoids it", text.Count(v.replaced, "undamaged file"))
+		v.Fit("replaced %s, because a rebuild spaces the entries differently. That is harmless, and --only-damaged avoids it", text.Count(v.replaced, "undamaged file"))
 	}
 	switch {
 	case v.backups:
@@ -120,7 +120,7 @@ func (v *rebuildView) printWritten() {
 	case !v.isDryRun():
 		v.Line("no file was written")
 	case v.unneeded > 0:
-		v.Fit("this was a dry run, so no file was changed; --in-place would write %s, because without --only-damaged it writes every file that differs from a rebuild",
+		v.Fit("this was a dry run, so no file was changed; --in-place would write %s, including some that need no repair (--only-damaged skips those)",
 			text.Count(v.needed+v.unneeded, "file"))
 	case v.needed > 0 || len(v.sparse) > 0:
 		v.Line("this was a dry run, so no file was changed")

@@ -11,7 +11,7 @@ import (
 const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
 
 // whyDeleteSuffix explains the temporary name in the commands that install a directory.
-const whyDeleteSuffix = "The new directory is copied under a temporary name that ends in -delete, and only renamed once it is complete."
+const whyDeleteSuffix = "The new directory is copied under a temporary name that ends in -delete, so that Kafka would remove an incomplete copy. It is then renamed."
 
 // End says what to do with the result.
 func (v *SalvageView) End(r *salvage.Result) {
@@ -103,7 +103,7 @@ func (v *SalvageView) install(steps []advice.Step) {
 	}
 	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", text.Quote(v.request.For))
 	v.Fit("If other brokers have replicas, install the result there too, or a leader with the old log will undo the salvage. " +
-		"For each of them, repeat this command with that broker's log dir in --for, and a new --out-dir.")
+		"For each such broker, run kafsck salvage again with its log dir in --for, and a new --out-dir.")
 	v.Fit("Each command below installs one partition, and moves the old one to the output directory (%s).", text.Quote(v.request.OutDir))
 	v.Fit(whyDeleteSuffix)
 	v.Fit("%s all brokers with a replica are stopped, put the new directories in place:", label)

@@ -39,7 +39,7 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 
 // sources says what the other replicas contributed, and which files weren't read.
 func (v *SalvageView) sources(s *salvage.Summary) {
-	why := " (they replace the damaged records, and add those that the original lacks)"
+	why := ", because they are damaged or missing in the original"
 	if s.Conflicts > 0 { // they may also replace intact records
 		why = ""
 	}
@@ -89,7 +89,7 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:
-		v.Fit("  the end of the log is damaged, so if there were any records after offset %d, they are missing from the result", s.LogEndOffset-1)
+		v.Fit("  the end of the log is damaged, so anything after offset %d is missing from the result", s.LogEndOffset-1)
 	}
 	if s.Unreadable > 0 {
 		v.Fit("  %s could not be read from disk", text.Size(s.Unreadable))
@@ -157,6 +157,6 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 	}
 	if s.LogStartOffset > 0 && s.FirstOffset >= 0 && s.FirstOffset < s.LogStartOffset {
 		v.Fit("  caution: the records below the log start offset %d had been deleted, but are in the result. "+
-			"Consumers can read them again on a broker that doesn't know this log start offset, such as a new one", s.LogStartOffset)
+			"If you install the result on a new broker, consumers can read them again", s.LogStartOffset)
 	}
 }

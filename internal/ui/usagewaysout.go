@@ -21,7 +21,7 @@ func (p *Printer) usageWaysOut(u Usage) {
 	steps = append(steps, growingSteps(u)...)
 	if u.MayHaveOtherLeaders() {
 		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start on the full disk, move away replicas that other brokers lead. "+
-			"This only buys time, because the broker fetches them again. To list the replicas that are safe to move"))
+			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
 	obstacles := u.Obstacles()
 	shown := min(len(obstacles), 2) // more wouldn't fit one screen
@@ -36,7 +36,7 @@ func (p *Printer) usageWaysOut(u Usage) {
 		p.commentStep(fmt.Sprintf("%d. ", i+1), step)
 	}
 	if more := len(obstacles) - shown; more > 0 {
-		p.comment(fmt.Sprintf("Add --all to see %s.", text.Count(more, "more suggestion")))
+		p.comment(fmt.Sprintf("To see %s, run kafsck usage with --all.", text.Count(more, "more suggestion")))
 	}
 }
 
@@ -89,9 +89,9 @@ func obstacleInstruction(o *usage.Obstacle, topics string) string {
 	goal := "free space in " + topics
 	switch o.Reason {
 	case usage.Retention:
-		return "lower the retention of " + topics + " once the broker is running"
+		return "lower the retention of " + topics + " once the broker is running. Kafka then deletes the older records on all replicas"
 	case usage.Forever:
-		return "set a limit for the unlimited retention of " + topics + " once the broker is running"
+		return "to let Kafka delete old records, limit the retention of " + topics + " once the broker is running"
 	case usage.RetentionUnknown:
 		return "check on the running broker whether you can lower the retention of " + topics
 	case usage.ActiveSegment:

@@ -77,7 +77,7 @@ const compactedEarlier = "the topic was compacted earlier"
 // earlier, even if cleaner-offset-checkpoint doesn't list it: the replica may have fetched the
 // gaps after the policy was changed, or the checkpoint may have been deleted.
 func (a *stateBuilder) weighUncompacted(g gap) (evidence []finding.Claim, caveat string) {
-	evidence = []finding.Claim{g.evidence(", and the topic isn't compacted now")}
+	evidence = []finding.Claim{g.evidence(", and cleanup.policy=delete leaves no gaps")}
 	if a.cleanersTraces(g, 0).compacted {
 		return evidence, compactedEarlier
 	}

@@ -39,7 +39,7 @@ func (f *fit) readOffset() {
 			if end > 0 {
 				orLower = " (or lower, if recovery truncates the log)"
 			}
-			f.reportError(finding.JournalReadOffset, file.Path, "Graylog skips the new messages up to its read offset, and deletes them unprocessed",
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog would treat the new messages up to its read offset as processed, and delete them",
 				"Graylog's read offset, %d, is past the last message in the journal. The next new message gets offset %d%s", file.Value, end, orLower)
 		}
 	}

@@ -283,7 +283,7 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name (the log once had them, according to %s)",
 			lost, ignored[0], m.furthestEvidence())
 	default:
-		f.Message = fmt.Sprintf("%s; they existed according to %s", lost, m.furthestEvidence())
+		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.furthestEvidence())
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
@@ -325,6 +325,20 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.furthestEvidence(), why)
 	f.Broker = "the broker doesn't notice; compare with another replica to see whether the records exist"
 	a.Findings = append(a.Findings, f)
+}
+
+// visibleCause returns a clause about the segment that should hold the offsets, if its .log is gone or empty.
+func (a *stateBuilder) visibleCause(m *Missing) string {
+	i, found := slices.BinarySearchFunc(a.p.Segments, m.First, func(s logdir.Segment, offset int64) int { return cmp.Compare(s.BaseOffset, offset) })
+	switch {
+	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
+		return ""
+	case a.p.Segments[i].Log == nil:
+		return ", because the segment's .log is missing"
+	case a.p.Segments[i].Log.Size == 0:
+		return ", because the segment's .log is empty"
+	}
+	return ""
 }
 
 func (m *Missing) finding(code finding.Code) finding.Finding {

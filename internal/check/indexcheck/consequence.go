@@ -206,7 +206,7 @@ func (x *Offsets) harmBeyond(h harm) string {
 	if x.harm.low == h.low && x.harm.high == h.high {
 		return ""
 	}
-	return fmt.Sprintf("; in total, this index misdirects the lookups of %s between %d and %d", text.Count(x.harm.offsets, "offset"), x.harm.low, x.harm.high)
+	return fmt.Sprintf("; in total, this index gives a wrong result for %s between %d and %d", text.Count(x.harm.offsets, "offset"), x.harm.low, x.harm.high)
 }
 
 // failure describes a fetch that starts at the position of a wrong entry.
@@ -267,7 +267,7 @@ func (x *Times) explain(f *finding.Finding, h harm, harmful bool) {
 	case !x.states[last].wrong() || x.searched() > len(x.states) || x.key(last) == x.largest:
 		// The broker gets the right largest timestamp, or reads the zeros that zeroTail reports.
 	case x.key(last) < 0:
-		parts = append(parts, "retention and lookups by time use the file's modification time")
+		parts = append(parts, "the broker uses the .log file's modification time for retention and for lookups by timestamp")
 	case x.key(last) < x.largest:
 		parts = append(parts, fmt.Sprintf("retention uses %d as the time of the last record and may delete the segment early, and lookups of later times skip it", x.key(last)))
 	default:

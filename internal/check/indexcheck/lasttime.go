@@ -73,7 +73,7 @@ func (x *Times) LastTime(use Use, offsets *Offsets) *finding.Finding {
 	case use == Rebuilt:
 		f.Broker = "the broker was not shut down cleanly, so it rebuilds this index at the next startup"
 	case last < 0:
-		f.Broker = "retention and lookups by time use the file's modification time, so lookups may skip the segment, and retention may delete it early"
+		f.Broker = "the broker uses the .log file's modification time for retention and for lookups by timestamp, so lookups may skip the segment, and retention may delete it early"
 	default:
 		f.Broker = "lookups of times after the last entry skip the segment, and retention may delete it early"
 	}

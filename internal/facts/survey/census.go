@@ -324,7 +324,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
 	case !d.New || d.HasRecords():
-		state = "there are no checkpoint files in " + d.Path + ", so its disk may have been replaced"
+		state = "there are no checkpoint files in the log dir " + d.Path + ", so its disk may have been replaced"
 	case d.Evidence.Meta == nil: // there is no meta.properties
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():
