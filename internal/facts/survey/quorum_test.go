@@ -40,8 +40,8 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 		{"its files name no voter", func(r *refetch) { r.own, r.voters = nil, nil }, ""},
 		{"the output of another cluster", func(r *refetch) { r.voters = nodes(1, 8, 9) }, "another cluster"},
 		{"saved while it ran", func(r *refetch) { r.quorum = quorumOf(running(2), running(3), running(1)) }, "running"},
-		{"saved before its last record", func(r *refetch) { r.own = ownLog(outputTime+1, 100) }, "older"},
-		{"the leader has less than it", func(r *refetch) { r.own = ownLog(outputTime, 101) }, "shorter"},
+		{"saved before its last record", func(r *refetch) { r.own = ownLog(outputTime+1, 99) }, "older"},
+		{"the leader lacks its last record", func(r *refetch) { r.own = ownLog(outputTime, 100) }, "shorter"},
 		{"the output is cut after the leader", func(r *refetch) { r.quorum = quorumOf(running(2)) }, "only 1 of 3 voters:"},
 		{"a cut that leaves a majority", func(r *refetch) { r.quorum = quorumOf(running(2), running(3)) }, ""},
 		{"another voter is down", func(r *refetch) { r.quorum = quorumOf(running(2), down(3), down(1)) }, "caught up"},
@@ -50,7 +50,7 @@ func TestWhatKeepsANodeFromFetchingTheMetadataLog(t *testing.T) {
 		{"the cluster has none of its topics", func(r *refetch) { r.topicsConfirmed, r.leadersGiven = false, true }, "lists no partition of node 1"},
 	} {
 		r := refetch{
-			node: 1, own: ownLog(outputTime, 100), voters: nodes(1, 2, 3), stopped: oneOf(1), topicsConfirmed: true,
+			node: 1, own: ownLog(outputTime, 99), voters: nodes(1, 2, 3), stopped: oneOf(1), topicsConfirmed: true,
 			quorum: quorumOf(running(2), running(3), down(1)),
 		}
 		if c.change != nil {
