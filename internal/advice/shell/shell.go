@@ -23,8 +23,7 @@ func Word(s string) string {
 }
 
 // posixWord leaves a plain word as it is, and puts printable text in single quotes. Anything else is written with
-// octal escapes that printf expands, so a<TAB>b becomes "$(printf 'a\011b')". A % is escaped too, because printf
-// would take it for a conversion.
+// octal escapes that printf expands, so a<TAB>b becomes "$(printf 'a\011b')".
 func posixWord(s string) string {
 	switch {
 	case s != "" && strings.Trim(s, plain) == "":
@@ -34,7 +33,10 @@ func posixWord(s string) string {
 	}
 	var b strings.Builder
 	for i := range len(s) {
-		if c := s[i]; strings.IndexByte(plain, c) >= 0 && c != '%' {
+		c := s[i]
+		looksLikeOption := i == 0 && c == '-'
+		specialToPrintf := c == '%' || looksLikeOption
+		if strings.IndexByte(plain, c) >= 0 && !specialToPrintf {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, `\%03o`, c)

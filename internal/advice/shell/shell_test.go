@@ -31,7 +31,7 @@ func TestPosixWord(t *testing.T) {
 		}
 		shells++
 		for _, s := range []string{
-			"", "orders-0", "a b", "it's", `$HOME "x" \n`, "~", "*", "a\nb", "\x1b[2Jx%s", "t\tt'", "\xff\x80", "käse", "\u202egnp.exe", "-x", "a;b&c|d>e<f(g)h{i}!#",
+			"", "orders-0", "a b", "it's", `$HOME "x" \n`, "~", "*", "a\nb", "\x1b[2Jx%s", "t\tt'", "\xff\x80", "käse", "\u202egnp.exe", "-x", "-a\tb", "a;b&c|d>e<f(g)h{i}!#",
 		} {
 			word := posixWord(s)
 			if strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsPrint(r) }) {
