@@ -74,8 +74,11 @@ of its records.
   kafsck salvage orders-3 --records 100-200 --format ndjson`,
 		group:   groupRepair,
 		formats: []ui.Format{"ndjson"},
-		paths:   pathRules{optional: true, archives: true, replays: true, needAll: true, extensions: logExtensions},
-		shared:  withSelection | withSettings | withAllowNewer,
+		// A PATH is optional because --carve can be the only source, and it may be an archive. Nothing is salvaged
+		// unless all PATHs can be opened (needAll). The command replays the metadata log anyway, so the store needn't
+		// read it separately.
+		paths:  pathRules{optional: true, archives: true, replays: true, needAll: true, extensions: logExtensions},
+		shared: withSelection | withSettings | withAllowNewer,
 		flags: func(f *flagSet) {
 			f.path(&o.OutDir, "out-dir", "write into this new or empty `DIR`")
 			f.path(&o.For, "for", "make partition directories that can be moved into the existing log dir `LOGDIR`")
@@ -92,6 +95,7 @@ of its records.
 			f.bool(&committed, "committed", "with --records: only what a read_committed consumer gets")
 		},
 		check: func(r *request) error {
+			// Typed has the settings that were given as flags. If this one is nil, the topic's own value applies.
 			r.Typed.SegmentBytes = segmentBytes
 			again = retypedSalvage(r)
 			if r.format == "ndjson" {

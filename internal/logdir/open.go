@@ -111,7 +111,7 @@ func (fsys *FS) Open(path string) (*Target, error) {
 	if baseName(path) == RemoteIndexCacheDir {
 		return nil, fmt.Errorf("%s: %w: indexes of remote segments belong to no partition here; give the files one by one", path, ErrNotKafka)
 	}
-	// If there are log directories further down, the error names them.
+	// If there are log directories further down, the error names them. Find returns path itself if there are none.
 	if found, err := fsys.Find(path); err != nil || found[0] != path {
 		return nil, cmp.Or(err, ParentDirError(path, found))
 	}
@@ -143,7 +143,8 @@ func (fsys *FS) entryOf(path string, info fs.FileInfo) *Entry {
 	return e
 }
 
-// Adopt returns a target like t whose files are read through this FS.
+// Adopt returns a target like t whose files are read through this FS, so that its options, such as a rate limit, also
+// apply to a target that was opened elsewhere. It doesn't list the directory again.
 func (fsys *FS) Adopt(t *Target) *Target {
 	adopted := &Target{Path: t.Path}
 	switch {

@@ -37,8 +37,9 @@ func (b *budget) spend(cost int64) bool {
 
 func (b *budget) exceeded() bool { return b.bytesLeft < 0 }
 
-// scanCost estimates how many bytes are read to look at the batch at the start of data. Each of the four kinds of
-// repair reads the batch, and a short range is also tried as a single batch.
+// scanCost estimates how many bytes are read to look at the batch at the start of data. Four repairs each read it
+// once: for its length or magic byte, a flipped bit, converted line endings, and single records. If data is short, all
+// of it is also checksummed as one batch, in case the length field is wrong.
 func scanCost(data []byte) int64 {
 	n := recordbatch.HeaderSize
 	if size, ok := declaredSize(data); ok {

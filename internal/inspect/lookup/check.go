@@ -22,7 +22,8 @@ func (l *lookup) reportIndexFaults() {
 	}
 }
 
-// rejectEntry reports why an entry doesn't fit the log, and returns which of the two is at fault.
+// rejectEntry reports why entry number slot doesn't fit the log. It returns IndexLies if the entry is wrong, and
+// IndexAtDamage if the log is damaged or truncated where the entry leads.
 func (l *lookup) rejectEntry(kind indexfile.Kind, slot int) IndexState {
 	l.reportIndexFaults()
 	check := l.checkOf(kind)
@@ -30,6 +31,7 @@ func (l *lookup) rejectEntry(kind indexfile.Kind, slot int) IndexState {
 		return IndexLies
 	}
 	offsets := l.checkedIndexes().Offsets
+	// An otherwise valid .index with entries past the end of the log (Outlives) shows that the log was once longer.
 	logWasCut := offsets != nil && offsets.Outlives()
 	leadsToDamage := check.Entry(slot).Status != indexcheck.Wrong && l.logDamaged()
 	if logWasCut || leadsToDamage {

@@ -5,7 +5,8 @@ import "github.com/kafsck/kafsck/internal/finding"
 // zooKeeperReasons are about a cluster that keeps its metadata in ZooKeeper.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// In a text, " … " separates parts that must all occur in the entry. Why is the explanation and the advice for the
+// operator, and Possible lists several causes, the commonest first. A Routine message occurs in healthy clusters too.
 var zooKeeperReasons = []Reason{
 	{
 		Kind:  CauseOutsideLogDirs,
@@ -50,9 +51,10 @@ var zooKeeperReasons = []Reason{
 		},
 	},
 	{
-		Kind:               CauseOutsideLogDirs,
-		Title:              "ZooKeeper lacks a path that Kafka expects",
-		Why:                "zookeeper.connect has another chroot than before, the topic or broker is gone, or ZooKeeper has lost its data. In the last case restore it before you start brokers.",
+		Kind:  CauseOutsideLogDirs,
+		Title: "ZooKeeper lacks a path that Kafka expects",
+		Why:   "zookeeper.connect has another chroot than before, the topic or broker is gone, or ZooKeeper has lost its data. In the last case restore it before you start brokers.",
+		// The message says what failed but not why, so a more specific reason for the same entry wins.
 		causeIsInException: true,
 		recognisedBy: []finding.Message{
 			{Exception: "NoNodeException"},

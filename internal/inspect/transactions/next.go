@@ -8,9 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// NextStep returns the advice that kafsck transactions prints for a partition, or the zero Step. Ghosts
-// come first: they are transactions that a producer snapshot wrongly lists as open. Forgotten transactions are
-// the opposite. archived means that the files are in an archive, where they can't be repaired.
+// NextStep returns the advice that kafsck transactions prints for a partition, or the zero Step. archived means that
+// the files are in an archive, where they can't be repaired.
 func (r *Report) NextStep(archived bool) advice.Step {
 	var oldestOpen *Transaction
 	if r.Open > 0 {
@@ -19,6 +18,8 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	// Decided is the outcome according to the coordinator's log.
 	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
 	switch {
+	// A producer snapshot lists finished transactions as open (Ghosts), or the broker won't know after startup of
+	// transactions that are open in the log (Forgotten).
 	case r.Ghosts+r.Forgotten > 0 && !archived:
 		return r.stepToRebuildSnapshots()
 	case outcomeUnknown && r.Damaged:

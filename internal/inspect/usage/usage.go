@@ -31,8 +31,8 @@ type scan struct {
 	report  Report
 	seen    map[any]bool // files with several hard links that have already been counted
 	errs    []error
-	// disproved has the first log dir of each broker that evidently runs with other settings than
-	// kafsck has seen, because it has kept a segment that retention would have deleted by those.
+	// disproved has the brokers that evidently run with a longer retention than kafsck assumes, because they have kept
+	// a segment that should have been deleted. A broker is identified by its first log dir.
 	disproved map[*logdir.Dir]bool
 }
 
@@ -61,8 +61,8 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 			s.measureOtherFiles(t.Dir)
 		}
 	}
-	// On a disproved broker, the data that has only expired by the broker's settings no longer counts as safe to
-	// delete. This waits until all partitions are measured, because any one of them may supply the disproof.
+	// If kafsck has the wrong retention settings for a broker, data that has only expired by those isn't safe to
+	// delete. This waits until all partitions are measured, because any of them may have the overdue segment.
 	for _, u := range s.report.Partitions {
 		if s.disproved[u.broker] {
 			u.distrustBrokerRetention()

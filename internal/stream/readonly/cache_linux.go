@@ -45,6 +45,7 @@ type guard struct {
 	droppedEnd      int64           // all stretches below this were dropped
 }
 
+// newGuard returns nil for a file that is too small to be worth the queries. A nil guard does nothing.
 func newGuard(f *os.File, size int64) *guard {
 	if size < largeRead {
 		return nil
@@ -52,8 +53,7 @@ func newGuard(f *os.File, size int64) *guard {
 	return &guard{file: f, size: size}
 }
 
-// before queries which parts of the file are cached, up to some distance after a
-// read.
+// before is called before a read of n bytes. It notes which blocks aren't cached yet, up to lookAhead past the read.
 func (g *guard) before(position int64, n int) {
 	if g == nil {
 		return
@@ -85,7 +85,7 @@ func (g *guard) before(position int64, n int) {
 	}
 }
 
-// after drops blocks well before the end of a read.
+// after is called after a read that ended at position. It drops the blocks more than keepBehind before that.
 func (g *guard) after(position int64) {
 	if g == nil || position < keepBehind {
 		return

@@ -6,15 +6,15 @@ import (
 	"strconv"
 )
 
-// control is a type of control record whose value is a message.
+// control is a type of control record whose value is encoded by one of Kafka's message schemas.
 type control struct {
 	name   string
 	text   string // the text before the JSON in the output of Kafka's dump tool
 	schema *Schema
 }
 
-// controls are the types of control records of the metadata quorum, by the id in
-// their key. 0 and 1 end transactions, and have other values.
+// controls are the types of control records of the metadata quorum, by the id in their key. The ids 0 and 1 are the
+// ABORT and COMMIT markers of transactions, whose values aren't decoded here.
 var controls = map[int16]control{
 	2: {"LEADER_CHANGE", " LeaderChange: ", Named(common, "LeaderChangeMessage")},
 	3: {"SNAPSHOT_HEADER", " SnapshotHeader ", Named(common, "SnapshotHeaderRecord")},
@@ -38,8 +38,8 @@ func Named(table []Schema, name string) *Schema {
 // name and number of others. After an error, at which Kafka's tool would crash,
 // nothing is appended.
 //
-// Like Kafka, it reads every value as version 0, and writes it as the version in
-// its first field (ControlRecordUtils, DumpLogSegments).
+// To match that tool's output, it decodes every value with the layout of version 0, but prints the fields of the
+// version that the value declares (ControlRecordUtils, DumpLogSegments).
 func ControlText(dst []byte, typeID int16, value []byte) ([]byte, error) {
 	c, ok := controls[typeID]
 	if !ok {
@@ -55,8 +55,8 @@ func ControlText(dst []byte, typeID int16, value []byte) ([]byte, error) {
 	return m.AppendJSON(append(dst, c.text...)), nil
 }
 
-// ReadControl reads the value of a control record of the types 2 to 6. The version
-// is at its start.
+// ReadControl reads the value of a control record of the types 2 to 6. Unlike ControlText, it decodes the version that
+// the first two bytes declare, and rejects an unknown version and leftover bytes.
 func ReadControl(typeID int16, value []byte) (Message, error) {
 	c, ok := controls[typeID]
 	if !ok {

@@ -35,8 +35,8 @@ type Versions struct{ Begin, End int32 }
 // Has reports whether version v is in the range.
 func (r Versions) Has(v int16) bool { return int32(v) >= r.Begin && int32(v) < r.End }
 
-// A range that reaches the first or the last version of its message also includes
-// all versions beyond, as in Kafka's readers.
+// first and last are the bounds of an open-ended range. If a field is in the oldest or the newest known version of its
+// message, Kafka's readers also expect it in all versions beyond that one, and so do the tables.
 const (
 	first = -1 << 15
 	last  = 1 << 15
@@ -59,7 +59,8 @@ type Field struct {
 	Name  string // as in Kafka's JSON
 	Kind  Kind
 	Array bool // a length and elements of Kind
-	In    Versions
+	// In holds the versions that have the field.
+	In Versions
 	// Nullable holds the versions in which the value may be null.
 	Nullable Versions
 	// Tagged holds the versions in which the field is in the tagged section, with
@@ -76,8 +77,8 @@ type Field struct {
 	MapKey bool
 	// Fields are those of an Object.
 	Fields []Field
-	// Closed is the name of the Object's type if Kafka's reader refuses to read it
-	// in versions above the message's last.
+	// Closed is set if Kafka refuses to read the Object in a version newer than the schema knows, as it does for
+	// structs that are defined inline. It is the name of the Object's type, for the error message.
 	Closed string
 }
 

@@ -8,9 +8,10 @@ import (
 	"github.com/kafsck/kafsck/indexfile"
 )
 
-// The page of a segment draws the log as a row of "items". An item is one batch or, in a log with very
-// many batches, a group of neighbouring ones. This file adds the entries of the .index. A usual entry
-// costs one bit (a mark on its item), and an "odd" entry is listed with its offset and position.
+// The --html page of a segment draws the log as a row of "items". An item is one batch or, in a log with very many
+// batches, a group of neighbouring ones. This file adds the entries of the .index, within the page's size limit. A
+// usual entry has the position and the last offset of a batch, which the page already knows, so it costs one bit. An
+// "odd" entry has another offset, such as the first of its batch, and must be listed in full.
 
 const (
 	maxOdd   = 4000 // the maximum number of entries that a page lists individually
@@ -21,9 +22,8 @@ const (
 type drawnIndex struct {
 	entries   int
 	fileBytes int64
-	// marks has a bit for each item: it is set if an entry leads to its first batch
-	// with its last offset. In a log of many batches, the entry may lead anywhere
-	// into the item.
+	// marks has a bit for each item, which is set if the batch has a usual entry. If the items are groups, it is set
+	// if any entry points into the group.
 	marks []byte
 	odd   [][2]int64 // other entries: relative offset, position
 	more  int        // number of entries left out of odd
