@@ -82,8 +82,7 @@ Examples:
 `,
 }
 
-// files lets the shell complete names of files with one of the extensions, and
-// of directories.
+// files lets the shell complete the names of directories, and of files with one of the extensions, if any are given.
 func files(extensions []string) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		if extensions == nil {
@@ -93,11 +92,12 @@ func files(extensions []string) cobra.CompletionFunc {
 	}
 }
 
-// words completes one of a few words, also after a comma.
+// words completes the last item of a comma-separated value from list: "a,b" becomes "a,beta". As usual in cobra, a
+// word in list may be followed by a tab and its description.
 func words(list []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		before := typed[:strings.LastIndexByte(typed, ',')+1]
-		escaped := before != "" // bash escapes the value, and then ignores words with a description
+		escaped := before != "" // bash escapes a value with a comma, and then ignores words with a description
 		var chosen []string
 		for _, word := range list {
 			if escaped {
@@ -116,12 +116,12 @@ func asksForCompletions(word string) bool {
 	return strings.HasPrefix(word, cobra.ShellCompRequestCmd)
 }
 
-// registerCompletions tells cobra how to complete the flags of a new command, and of those below it.
-// Cobra keeps them in a global map, which holds the whole tree of commands until the program ends.
+// registerCompletions tells cobra how to complete the flags of a command and its subcommands. Run only calls it when a
+// shell asks for completions, because cobra's global map of them keeps the whole command tree in memory.
 func registerCompletions(c *cobra.Command) {
 	register := func(flag *pflag.Flag) {
 		v, hasValue := flag.Value.(*flagValue)
-		isSynonym := hasValue && v.flag != flag
+		isSynonym := hasValue && v.flag != flag // a second name that shares the value of another flag
 		if !hasValue || isSynonym || v.complete == nil {
 			return
 		}

@@ -40,8 +40,8 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	if found && end < b.EndPosition() && !garbage {
 		return region(b.Position, end, ErrBadSize, "length %d points into later batches", length), nil
 	}
-	// An intact batch at the end of b that isn't the next batch of the log is
-	// inside a record.
+	// endOfDamage skips batches that are only the value of a record, as in a topic that stores segments. If it has
+	// skipped an intact batch at the end of b, the length points into such a value, and can't be trusted.
 	inRecord, err := insp.intactAtPosition(b.EndPosition())
 	if err != nil {
 		return Item{}, err
@@ -61,6 +61,7 @@ func (insp *inspector) badChecksum(b *Batch, head []byte) (Item, error) {
 	case garbage:
 		return region(b.Position, end, ErrGarbage, "%d bytes are not a batch", end-b.Position), nil
 	}
+	// The header looks real, but nothing confirms its length, so the damage extends to the next intact batch.
 	item := region(b.Position, end, ErrChecksum, "%s", mismatch)
 	item.Err.Offset = b.Offset
 	return item, nil
@@ -83,7 +84,8 @@ func (insp *inspector) logContinuesAfter(b *Batch) (bool, error) {
 	if err != nil || next.Size == 0 || next.Offset <= b.Offset || next.Offset-b.Offset >= 1<<31 {
 		return false, err
 	}
-	// If bytes are missing, a batch inside a record may be here by chance.
+	// If bytes of b are missing, its length may by chance lead to a batch that is only the value of a record. end is
+	// −1 if the batch there belongs to the log itself.
 	end, err := insp.endIfInsideRecord(b.Position, b.EndPosition())
 	return end < 0, err
 }
@@ -125,6 +127,8 @@ func (insp *inspector) endByChecksum(b *Batch) (int64, error) {
 			return probe.EndPosition(), err
 		}
 	}
+	// No single bit explains it, so try the length that leads to the next intact batch. That is only done up to
+	// maxLoaded, the size of the largest batch that a scan holds in memory.
 	end, err := insp.nextIntact(b.Position + 1)
 	probe := *b
 	probe.Size = end - b.Position

@@ -32,7 +32,7 @@ func (s *Segment) ModTime() time.Time {
 	return latest
 }
 
-// File returns where the entry of a kind is stored, or nil.
+// File returns the address of the field for a kind of file, or nil if the kind is neither a log nor an index.
 func (s *Segment) File(kind Kind) **Entry {
 	switch kind {
 	case KindLog:
@@ -59,16 +59,16 @@ type Partition struct {
 	Segments    []Segment // by base offset, as a number
 	Snapshots   []Entry   // all producer snapshots in use, by number
 	Checkpoints []Entry   // KRaft checkpoints in use, by offset and epoch
-	Leftovers   []Entry   // all files with a suffix, by name
-	Other       []Entry   // names that are unknown here or have no offset
+	Leftovers   []Entry   // all files with a suffix such as .deleted or .swap, by name
+	Other       []Entry   // unknown names, names without an offset, duplicates, and files of tiered storage
 
 	LeaderEpochs *Entry
 	Metadata     *Entry // partition.metadata
 	QuorumState  *Entry
 
-	Issues []Issue
+	Issues []Issue // problems that the listing found, such as an unreadable entry or a subdirectory
 
-	in *folder
+	in *folder // the caches and open files that all entries of this listing share
 }
 
 // Files returns all files of the partition, by name.
@@ -161,7 +161,7 @@ func (p *Partition) sort(e *Entry, segments map[int64]*Segment) {
 		p.Metadata = e
 	case n.Kind == KindQuorumState:
 		p.QuorumState = e
-	case !n.HasOffset || n.RemoteID != "":
+	case !n.HasOffset || n.RemoteID != "": // only the files of tiered storage have a RemoteID
 		p.Other = append(p.Other, *e)
 	case n.Kind == KindProducerSnapshot:
 		p.Snapshots = append(p.Snapshots, *e)
@@ -222,7 +222,7 @@ func (p *Partition) Interrupted(base int64) bool {
 	})
 }
 
-// Logs returns the logs of all segments, by base offset. View.Logs also knows .swap files.
+// Logs returns the logs of all segments, by base offset. Unlike View.Logs, it ignores .swap files.
 func (p *Partition) Logs() []Entry { return Logs(p.Segments) }
 
 // Logs returns the logs of segments.

@@ -7,10 +7,11 @@ import (
 	"slices"
 )
 
-// OnNewDisk returns the directory in which to write results. That is path itself, unless path is
-// the root of a new file system, which contains only lost+found. Then it is the subdirectory name.
+// OnNewDisk returns the directory in which to write results, which is usually path itself. If path is the root of a
+// new file system, it returns path/name, because a broker doesn't accept lost+found in a log dir. Such a root contains
+// only lost+found, and perhaps name from an earlier run.
 func OnNewDisk(path, name string) string {
-	entries, _ := os.ReadDir(path) // Open reports the error
+	entries, _ := os.ReadDir(path) // the caller gets the error when it opens the directory
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == name })
 	if len(entries) == 1 && entries[0].Name() == "lost+found" && entries[0].IsDir() {
 		return filepath.Join(path, name)

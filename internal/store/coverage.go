@@ -21,8 +21,8 @@ type Coverage struct {
 type Tally struct {
 	Reading Reading
 	Count   int64
-	First   string // the smallest path, so that the order of the workers doesn't show
-	Cause   string // why First was left out, if the reading doesn't say it
+	First   string // the smallest path, so that the output doesn't depend on which worker finishes first
+	Cause   string // why First was left out, if Reading alone doesn't explain it
 	// Fails means that one of the files fails a run that finds no damage: its reason has the weight Unproven (see
 	// Coverage.Worst), and the user hasn't accepted the omission with a baseline or --ignore.
 	Fails bool
@@ -73,9 +73,9 @@ func (c Coverage) Has(reason Reading) bool {
 	return slices.ContainsFunc(c.LeftOut(), func(t Tally) bool { return t.Reading == reason })
 }
 
-// Fails reports whether the run must fail for not having checked what it was asked to. damage says
-// whether the run found damage. If so, only a reason of weight Failed counts, because a missing
-// log, for example, is usually a part of that damage.
+// Fails reports whether the run must fail for not having checked what it was asked to. damage says whether the run
+// found damage. If so, the run reports that instead, because a missing log, for example, is usually a part of the
+// damage. A reason of weight Failed, such as an unreadable path, counts either way.
 func (c Coverage) Fails(damage bool) bool {
 	unproven := slices.ContainsFunc(c.tallies[:], func(t Tally) bool { return t.Fails })
 	return c.Worst() == Failed || unproven && !damage

@@ -10,14 +10,15 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/cluster"
 )
 
-// The objects of cluster in JSON.
+// These are the JSON objects of kafsck cluster, which replays a KRaft metadata log and prints the resulting state. A
+// clusterObject describes the log, one object follows for each item of the state, and the summary comes last.
 type (
 	clusterObject struct {
 		Type            string                 `json:"type"`
 		Path            string                 `json:"path"`
 		ClusterID       *string                `json:"clusterId"`
 		NodeID          *int32                 `json:"nodeId"`
-		Checkpoint      *cluster.Checkpoint    `json:"checkpoint"`
+		Checkpoint      *cluster.Checkpoint    `json:"checkpoint"` // the snapshot at which the replay began
 		LastOffset      int64                  `json:"lastOffset"`
 		LastEpoch       int32                  `json:"lastEpoch"`
 		LastTimestamp   int64                  `json:"lastTimestamp"`
@@ -26,8 +27,8 @@ type (
 		KRaftVersion    int16                  `json:"kraftVersion"`
 		NextProducerID  int64                  `json:"nextProducerId"`
 		QuorumState     *statefile.QuorumState `json:"quorumState"`
-		OpenTransaction *string                `json:"openTransaction"`
-		Pending         int                    `json:"pending"`
+		OpenTransaction *string                `json:"openTransaction"` // the name of an unfinished transaction
+		Pending         int                    `json:"pending"`         // its records, which weren't applied
 	}
 	featureObject struct {
 		Type    string `json:"type"`
@@ -82,8 +83,8 @@ type (
 	}
 	clusterSummaryObject struct {
 		Type       string `json:"type"`
-		Records    int64  `json:"records"`
-		Skipped    int64  `json:"skipped"`
+		Records    int64  `json:"records"` // the records applied, including the snapshot's
+		Skipped    int64  `json:"skipped"` // the records that can't be decoded, or have a newer type
 		Brokers    int    `json:"brokers"`
 		Topics     int    `json:"topics"`
 		Partitions int    `json:"partitions"`

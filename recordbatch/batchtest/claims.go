@@ -43,9 +43,9 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 			b := falseHeader(i, claim)
 			switch b[PosMagic] = byte(i % 4); i % 4 {
 			case 0:
-				copy(b[17:], "\x00\xff\xff\xff\xff") // no key
+				copy(b[17:], "\x00\xff\xff\xff\xff") // the bytes after the magic: no attributes, no key
 			case 1:
-				copy(b[17:], "\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff")
+				copy(b[17:], "\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff") // timestamp 0, no key
 			}
 			return b
 		})
@@ -69,7 +69,8 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 		}
 		return log
 	},
-	// A header of a legacy message at two of every three positions.
+	// Runs of the bytes 2, 1 and 0. Since 1 and 0 are the magics of legacy messages, two of every three positions
+	// could begin such a message.
 	"everywhere": func(size, _ int) []byte {
 		period := bytes.Repeat([]byte{2}, 18)
 		period = append(append(period, bytes.Repeat([]byte{1}, 18)...), make([]byte, 18)...)
@@ -78,8 +79,8 @@ var ClaimLogs = map[string]func(size, claim int) []byte{
 	},
 }
 
-// claimStride is the distance between the false headers of a claimLog that
-// has only one false header and one tiny batch in turn. A multiple of it leads from one false header to another.
+// claimStride is the distance between false headers that alternate with tiny batches; PosRecords is the size of a
+// header. A claim that is a multiple of it ends exactly at another false header.
 var claimStride = PosRecords + len(tiny(0).Encode())
 
 // claimLog returns a log of about size bytes. Before every batch but the first

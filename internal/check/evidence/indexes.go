@@ -76,8 +76,8 @@ func (a *stateBuilder) offsetIndexPastEnd(s *logdir.Segment, end End) (offset in
 		} else {
 			a.withFile(s.Log, compareWithLog)
 		}
-		// If other files confirm the end of the log, the index only counts if its first entry points into this
-		// log.
+		// If other files confirm the end of the log, an index without any entry that points into this log probably
+		// belongs to another segment.
 		if ok && s.Log != nil && a.endIsConfirmed(s, end) {
 			first, err := entries.Entry(0)
 			ok = err == nil && int64(first.Position) < end.Position
@@ -105,11 +105,11 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 		offset, ok := indexcheck.LastTimedOffset(times)
 		// An index keeps its preallocated zeros until the broker rolls the segment or stops cleanly.
 		untrimmed, _ := times.IsZero(times.Slots() - 1)
-		// The time index ends within the log, and there is a producer snapshot at the log's end offset (rolledAt),
-		// as a broker writes when it rolls a segment.
+		// The broker rolled the segment where the log ends now: the time index ends within the log, and there is a
+		// producer snapshot at the log's end offset (rolledAt).
 		rolledAtEnd := ok && offset < end.Next && a.rolledAt(end.Next)
-		// Or the segment was the active one at a crash: its time index is untrimmed, and the log dir has no
-		// clean-shutdown marker.
+		// Or the segment was the active one at a crash, so its own .index would be untrimmed like its time index.
+		// OffsetPast only accepts a trimmed .index, which must then be another segment's.
 		activeAtCrash := untrimmed && newest && !a.p.LogDir().Clean()
 		agrees = rolledAtEnd || activeAtCrash
 	})

@@ -11,9 +11,10 @@ import (
 )
 
 // Random damage can change a checksum in the same way as one flipped bit. That is more likely in a larger batch, so
-// these limits apply in addition to the general one.
+// these limits apply in addition to maxBatchSize, the limit for any batch that is repaired.
 const (
-	// maxUncompressedSize is the limit for an uncompressed v2 batch, whose damaged records often still decode.
+	// maxUncompressedSize is the limit for an uncompressed v2 batch. Its records often decode even if they are
+	// damaged, so decoding them is less likely to expose a wrong repair.
 	maxUncompressedSize = 1 << 20
 	// maxLegacySize is the limit for a message of format 0 or 1. Above it, two flipped bits can give the same
 	// checksum as one.
@@ -26,14 +27,15 @@ var (
 	backwardsLegacy = crcback.New(crc32.IEEETable)
 )
 
-// repairOneBit repairs the one flipped bit that explains a wrong checksum.
+// repairOneBit returns a corrected copy of the batch at the start of data, if one flipped bit explains its wrong
+// checksum. The caller only accepts the copy if its records decode.
 func repairOneBit(data []byte, _ *budget) (Batch, bool) {
 	size, ok := declaredSize(data)
 	if !ok {
 		return Batch{}, false
 	}
 	fixed := append([]byte(nil), data[:size]...)
-	magic := int8(0)
+	magic := int8(0) // also stands for format 1, whose checksum works the same way
 	limit := maxLegacySize
 	if data[recordbatch.MagicPosition] == 2 && size >= recordbatch.HeaderSize {
 		magic = 2

@@ -21,14 +21,15 @@ import (
 // Partition directory or a log dir (Dir).
 func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 	report, err := b.addFindings(ctx, t)
-	// report is the source of the output of status, and forecast of recovery. For a log dir they are the same.
+	// The output of status is made from report, and the output of recovery from forecast. For a log dir, one reading
+	// of the files serves both.
 	forecast := report
 	if err == nil && t.Partition != nil {
 		// For a single partition, recovery assumes that the broker has crashed and status doesn't, so each
 		// needs its own reading.
 		var o facts.Options
 		if b.result.Findings.Errors > 0 {
-			o.Depth = facts.Full
+			o.Depth = facts.Full // by default, status reads only parts of large logs, and could miss these errors
 		}
 		if report, err = status.Read(ctx, b.store, repair.Options{}, o); err != nil {
 			return err
@@ -37,7 +38,7 @@ func (b *builder) addCheckResults(ctx context.Context, t *logdir.Target) error {
 		if err != nil {
 			return err
 		}
-		forecast = status.Unplanned(found)
+		forecast = status.Unplanned(found) // a report without a repair plan, which recovery doesn't need
 	}
 	if err != nil {
 		return err

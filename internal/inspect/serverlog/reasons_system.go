@@ -8,6 +8,9 @@ const giveVolume = "Give it to the broker's user with chown -R (1001 for Bitnami
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// A code is the finding that a check of the files reports for a cause, and Code belongs to the commonest cause.
+// A reason without a nextCommand suggests the default command for its Kind and Code.
 var systemReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
@@ -83,7 +86,7 @@ var systemReasons = []Reason{
 			{finding.OwnerMismatch, "The directory or its .lock belongs to root, as a new volume does. " + giveVolume},
 			{Text: "The volume is read-only or full, or its file system has no locks."},
 		},
-		causeIsInException: true,
+		causeIsInException: true, // the message says what failed, and the exception below it says why
 		nextCommand:        showOwner,
 		recognisedBy:       anyText("Disk error while locking directory"),
 	},

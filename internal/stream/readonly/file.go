@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 )
 
-// largeRead is the size from which a read is worth a query to the file system.
-// Scans read much more at once, searches much less.
+// largeRead is the size from which a read is worth the extra system calls that look for holes and cached pages. A scan
+// of a whole file reads much more at once, and a search much less.
 const largeRead = 64 << 10
 
 // File is a file that is open for reading. Its methods may be called from
@@ -23,7 +23,7 @@ type File struct {
 	guard  *guard // drops the pages that large reads bring into the page cache; may be nil
 	size   int64  // when the file was opened
 
-	bytes, reads *atomic.Int64 // may be nil
+	bytes, reads *atomic.Int64 // the counters given to Count; may be nil
 }
 
 // Open opens a file or a disk read-only and returns its current size. Anything else
@@ -56,8 +56,8 @@ func Open(path string) (*File, int64, error) {
 // Count adds what is read from now on to two counters.
 func (f *File) Count(bytes, reads *atomic.Int64) { f.bytes, f.reads = bytes, reads }
 
-// Pad completes a read that reached the end of the file after n bytes. It adds
-// zeros up to size, which the file had before.
+// Pad completes a read that reached the end of the file after n bytes, because a running broker has trimmed the file's
+// preallocated zeros since it was opened. It supplies those zeros up to size, the file's earlier size.
 func Pad(p []byte, n int, position, size int64) (int, error) {
 	if available := max(0, min(int64(len(p)), size-position)); available > int64(n) {
 		clear(p[n:available])
