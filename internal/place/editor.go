@@ -13,7 +13,7 @@ import (
 
 // EditorOptions describe what an [Editor] may change.
 type EditorOptions struct {
-	// Own reports whether the caller uses a name in the editor's own directory.
+	// Own reports whether a name in the editor's own directory is one that the caller writes, such as its journal.
 	Own func(name string) bool
 	// Fault, if not nil, is called before each write and instead of each sync. If it returns an
 	// error, the operation fails with that error. It is for tests.
@@ -49,6 +49,7 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 		return nil, err
 	}
 	if err = e.LockRest(); err == nil {
+		// The directory must be separate from the Sources. Resume allows it to have the files of an earlier run.
 		e.own, err = Open(dir, Options{Sources: logDirs, Own: o.Own, Resume: true, private: true})
 	}
 	if err != nil {
@@ -61,8 +62,8 @@ func OpenEditor(dir string, logDirs []string, o EditorOptions) (*Editor, error) 
 // Close releases all locks.
 func (e *Editor) Close() error { return errors.Join(e.own.Close(), e.releaseMade()) }
 
-// LockRest locks the log directories that still have no .lock, for example because the disk was
-// full.
+// LockRest creates and locks each missing .lock. It is no error if a disk is too full for the file, so a repair calls
+// LockRest again after it has freed space.
 func (e *Editor) LockRest() (err error) {
 	for logDir, locks := range e.createdLocks {
 		if locks == nil && err == nil {
@@ -75,7 +76,8 @@ func (e *Editor) LockRest() (err error) {
 // MadeLock reports whether the .lock of a log directory is the editor's own file.
 func (e *Editor) MadeLock(logDir string) bool { return e.createdLocks[logDir] != nil }
 
-// Unlock releases and removes a .lock that the editor created. LockRest creates it again.
+// Unlock releases and removes a .lock that the editor created, so that the last step of an undo can use its inode on
+// a disk without free ones. LockRest creates it again.
 func (e *Editor) Unlock(logDir string) error {
 	locks := e.createdLocks[logDir]
 	e.createdLocks[logDir] = nil
@@ -164,7 +166,7 @@ func (e *Editor) RemoveAll(path string) error {
 	return e.in(filepath.Dir(path), func(r rooted) error {
 		return e.do("remove", path, func() error {
 			for _, n := range tree {
-				if n.Mode.IsDir() && n.Mode&0o200 == 0 {
+				if n.Mode.IsDir() && n.Mode&0o200 == 0 { // a read-only directory can't be emptied
 					_ = r.Chmod(n.In(name), 0o700) // if this fails, RemoveAll fails too
 				}
 			}
@@ -196,7 +198,7 @@ func (e *Editor) Record(name string, position int64, content []byte) error {
 	})
 }
 
-// SetAccess gives these nodes of a directory their owners and modes, in this order.
+// SetAccess gives files and directories in dir the owners and modes that nodes lists for them, in this order.
 // It skips those that don't exist.
 func (e *Editor) SetAccess(dir string, nodes []Node) error {
 	return e.in(dir, func(r rooted) error {

@@ -20,7 +20,8 @@ type Locks []*brokerlock.Lock
 var lockFiles sync.Mutex
 
 // LockLogDirs takes the lock of each log directory as a broker does. If a broker is
-// running, the error is [brokerlock.ErrHeld]. Other directories are ignored.
+// running, the error is [brokerlock.ErrHeld]. A path is skipped if it isn't a log directory, or if its missing
+// .lock can't be created.
 func LockLogDirs(paths ...string) (Locks, error) {
 	var locks Locks
 	for _, path := range paths {
@@ -96,9 +97,9 @@ func (r rooted) holdLock() (*brokerlock.Lock, error) {
 	return l, nil
 }
 
-// createLock creates .lock in a log directory, and reports whether it did. A killed
-// run leaves the file, so it only gets its name once the broker can open it. For that,
-// it gets the owner and the permissions of one of the broker's files, the model.
+// createLock creates .lock in a log directory, and reports whether it did. If kafsck is killed, the file stays, and
+// the broker must be able to open it. So the file is created under a temporary name, gets the owner and permissions
+// of one of the broker's files (the model), and is only then linked as .lock.
 func (r rooted) createLock() bool {
 	model, ok := r.findBrokerFile()
 	if !ok || runtime.GOOS == "windows" { // kafsck takes no lock on Windows
@@ -128,8 +129,8 @@ func (r rooted) createLock() bool {
 }
 
 // findBrokerFile describes a file that a broker wrote in its log directory, or reports
-// false for any other directory. The checkpoints come first: the directory and its
-// meta.properties often belong to root.
+// false for any other directory. It prefers a checkpoint, which logdir.Kinds lists before meta.properties, because
+// the directory and its meta.properties often belong to root.
 func (r rooted) findBrokerFile() (Node, bool) {
 	for _, kind := range logdir.Kinds() {
 		// bootstrap.checkpoint is written by the tool that formats the directory, not by the broker.

@@ -16,11 +16,11 @@ var (
 	deleteStates  = [...]string{"DELETE_PARTITION_MARKED", "DELETE_PARTITION_STARTED", "DELETE_PARTITION_FINISHED"}
 )
 
-// appendRemote appends a record about tiered storage like toString of Kafka's class
-// for it, or the reason why Kafka can't create an object of that class.
+// appendRemote appends a record of __remote_log_metadata (tiered storage) as kafka-dump-log.sh prints it. That tool
+// parses the message, constructs a Java object from it, and prints the object's toString, or the error of either step.
 func (d *Decoded) appendRemote(dst []byte) []byte {
-	kafkaError := d.kafkaError
-	if d.printed != nil { // the message was parsed, so only the constructor can still fail
+	kafkaError := d.kafkaError // the tool's error if it can't parse the message
+	if d.printed != nil {      // this is the parsed message, so only the constructor can still fail
 		kafkaError = constructorError(d.Type, d.printed)
 	}
 	if kafkaError != "" {

@@ -13,7 +13,7 @@ import (
 // "refused" if its indexes could not be rebuilt, and also "skipped" if they weren't compared with the log either.
 
 func (v *rebuildView) summary() {
-	var sources []string
+	var sources []string // where each partition's index.interval.bytes came from
 	for _, source := range slices.Sorted(maps.Keys(v.sources)) {
 		sources = append(sources, fmt.Sprintf("from %s for %s", settingSource(source, v.configPath), text.Count(v.sources[source], "partition")))
 	}
@@ -27,7 +27,7 @@ func (v *rebuildView) summary() {
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
 	}
-	if v.spared > 0 {
+	if v.spared > 0 { // these segments keep their old indexes
 		v.Wrap("", "  ", fmt.Sprintf("checked in part: %s whose log can't be read to its end", text.Count(v.spared, "segment")))
 	}
 	if v.unread > 0 {
@@ -36,6 +36,8 @@ func (v *rebuildView) summary() {
 	if v.refused > 0 {
 		v.Wrap("", "  ", v.refusedSegments())
 	}
+	// v.failed counts the errors other than refusals. If the run fails although no segment was refused, something
+	// else was left unchecked.
 	hasUnchecked := v.refused == 0 && v.Code() == ExitFailed
 	if v.failed > 0 || hasUnchecked {
 		v.Wrap("", "  ", "the result is incomplete, because of the files that are reported above")
@@ -49,9 +51,9 @@ func (v *rebuildView) refusedSegments() string {
 	switch {
 	case v.onlySnapshots():
 		return fmt.Sprintf("could not rebuild the snapshots of %s, for the reason given above", text.Count(v.refused, "partition"))
-	case v.outDirUsed && v.skipped == 0:
+	case v.outDirUsed && v.skipped == 0: // --out-dir already has a file of the same name
 		return fmt.Sprintf("could not write the new indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
-	case noneCompared && v.compared > 0:
+	case noneCompared && v.compared > 0: // "other", because checkedFiles hasn't counted these segments
 		return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "other segment"))
 	}
 	return fmt.Sprintf("could not rebuild the indexes of %s, for the reason given above", text.Count(v.refused, "segment"))
@@ -107,6 +109,8 @@ func countIs(n int, state string) string {
 // printWritten says which files the run has changed.
 func (v *rebuildView) printWritten() {
 	files := text.Count(v.written, "file")
+	// v.replaced counts the unneeded files that took the place of an old one. That includes unverified files, whose
+	// log is too damaged to check them, so they can't be called undamaged.
 	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
 		v.Fit("replaced %s, because a rebuild spaces the entries differently. That is harmless, and --only-damaged avoids it", text.Count(v.replaced, "undamaged file"))
 	}
@@ -122,7 +126,7 @@ func (v *rebuildView) printWritten() {
 	case v.unneeded > 0:
 		v.Fit("this was a dry run, so no file was changed; --in-place would write %s, including some that need no repair (--only-damaged skips those)",
 			text.Count(v.needed+v.unneeded, "file"))
-	case v.needed > 0 || len(v.sparse) > 0:
+	case v.needed > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}
 }

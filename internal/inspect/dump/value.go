@@ -16,7 +16,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text/javatext"
 )
 
-// Decoder converts keys and values to text. It corresponds to a class that
+// Decoder converts keys and values to text for kafsck dump. It corresponds to a class that
 // implements Kafka's Decoder.
 type Decoder struct {
 	append func(dst, b []byte) []byte
@@ -24,7 +24,8 @@ type Decoder struct {
 	// the texts of its parts add up to the whole text. It is nil if the value
 	// can't be split.
 	cut func(b []byte, at int) int
-	// verbatim means that a pattern matches the text exactly if it matches the bytes.
+	// verbatim means that the text is the bytes themselves, apart from invalid UTF-8. A search or a format string
+	// can then use the bytes without converting them.
 	verbatim bool
 }
 
@@ -147,7 +148,7 @@ func quoted(t Decoder) Decoder {
 	return Decoder{cut: t.cut, append: func(dst, b []byte) []byte { return quoteFrom(t.append(dst, b), len(dst)) }}
 }
 
-// quoteFrom escapes such characters in dst from a position on.
+// quoteFrom escapes the control and other invisible characters in dst[start:].
 func quoteFrom(dst []byte, start int) []byte {
 	if !slices.ContainsFunc(dst[start:], func(c byte) bool { return c < ' ' || c >= 0x7f }) {
 		return dst

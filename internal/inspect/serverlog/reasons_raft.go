@@ -6,6 +6,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// Some messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). They rank
+// below a message that names the cause.
 var raftReasons = []Reason{
 	{
 		Kind:         CauseInLogDirs,

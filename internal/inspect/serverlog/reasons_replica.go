@@ -2,10 +2,13 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// replicaReasons are about logs that are intact, and differ from those of other nodes.
+// replicaReasons are about replication: fetching, leader changes, and intact logs that differ between nodes.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// Some messages only say what failed (causeIsInException), or in which part of Kafka (namesOnlyComponent). They rank
+// below a message that names the cause.
 var replicaReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,
@@ -80,13 +83,13 @@ var replicaReasons = []Reason{
 		Kind:               CauseInLogDirs,
 		Title:              "a follower has stopped fetching a partition",
 		Why:                "The follower stays out of sync until the leader changes or the broker restarts. Without an exception, the follower only had an old leader epoch, which is harmless.",
-		askUserFor:         theStackTrace,
+		askUserFor:         theStackTrace, // appended to Why if the entry has no exception
 		causeIsInException: true,
 		recognisedBy: anyText(
 			"Partition … marked as failed",
 			"Unexpected error occurred while processing data for partition",
 			"Error while processing data for partition",
-			"rror processing data for partition",
+			"rror processing data for partition", // matches both "Error" and "error"
 			"Unexpected error occurred during truncation",
 			"Failed to truncate … at offset",
 		),

@@ -14,14 +14,15 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Result is the result of Read.
+// Result is the cluster's state (Image) after a replay of the KRaft metadata log, and how far that replay got.
 type Result struct {
 	*Image
 	Path       string // path of the partition directory, or of the given file
 	ClusterID  *string
 	NodeID     *int32
 	Checkpoint *Checkpoint // from which the image starts; nil if it starts empty
-	// BrokerConfigs are the dynamic configs of brokers as the checkpoint has them.
+	// BrokerConfigs are the dynamic configs of brokers as the checkpoint has them, without later changes. Since
+	// Kafka 4.1, these are the ones that a broker applies while it loads its logs.
 	BrokerConfigs map[Resource]map[string]string
 	// LastOffset is the offset of the last record read, −1 for none, with its epoch and
 	// timestamp. The files don't show whether a quorum had committed it.
@@ -40,7 +41,7 @@ type Result struct {
 	QuorumState     *statefile.QuorumState // nil if there is none
 }
 
-// Checkpoint is a KRaft checkpoint.
+// Checkpoint is a KRaft snapshot: a .checkpoint file with the state of the metadata log up to EndOffset.
 type Checkpoint struct {
 	File      string `json:"file"`
 	EndOffset int64  `json:"endOffset"` // exclusive
@@ -120,6 +121,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 	var intact []Checkpoint
 	var newest *checkpoint // the newest intact one; no other image is needed
 	for _, entry := range slices.Backward(source.Checkpoints) {
+		// Older checkpoints are only read to report their damage.
 		if l.startupOnly && newest != nil {
 			break
 		}
@@ -153,6 +155,7 @@ func (l *loader) load(ctx context.Context, source *topiclog.Source) error {
 			}
 		}
 	}
+	// A checkpoint doesn't name the quorum's leader, so look for the last election among the batches that are skipped.
 	if l.startupOnly {
 		errs = append(errs, log.applyLastElection(ctx, source.Logs))
 	}

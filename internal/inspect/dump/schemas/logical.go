@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/avro"
 )
 
-// logical is what the number or the bytes of an Avro type mean. If a value is out of range for its
-// logical type, the plain number or bytes are written instead.
+// logical is an Avro logical type, such as date, with which kafsck dump writes a number or bytes as a readable JSON
+// string. If a value is out of range for its logical type, the plain number or bytes are written instead.
 type logical struct {
 	kind logicalKind
 	// For a decimal, scale is the number of digits after the point. For a time, it is the number of units in
@@ -32,7 +32,7 @@ const (
 )
 
 const (
-	maxDecimal = 1000 // bytes and scale; printing a larger one takes too long
+	maxDecimal = 1000 // the limit for a decimal's size in bytes and for its scale; more takes too long to print
 	day        = 24 * 60 * 60
 	// The seconds of the years 1 to 9999, which RFC 3339 can express.
 	firstSecond, lastSecond = -62135596800, 253402300799
@@ -92,7 +92,8 @@ func (w *writer) moment(seconds, fraction int64, l logical) {
 	}
 	w.out = append(append(w.out, '"'), text...)
 	if point := len(w.out); l.scale > 1 {
-		w.out = strconv.AppendInt(w.out, l.scale+fraction, 10) // a 1, then the digits with their zeros
+		// Adding the scale pads the fraction with zeros: 7 ms gives 1007, which becomes .007.
+		w.out = strconv.AppendInt(w.out, l.scale+fraction, 10)
 		w.out[point] = '.'
 	}
 	if l.kind == timestamp {
@@ -118,7 +119,7 @@ func (w *writer) logicalBytes(b []byte, l logical) *Error {
 // decimal writes a big-endian two's complement with scale digits after the point.
 func (w *writer) decimal(b []byte, scale int) {
 	w.literal(`"`)
-	digits := len(w.out) + int(b[0]>>7) // after the sign
+	digits := len(w.out) + int(b[0]>>7) // where the digits will begin, after any minus sign
 	if len(b) <= 8 {
 		n := int64(int8(b[0]))
 		for _, c := range b[1:] {

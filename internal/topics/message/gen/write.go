@@ -15,7 +15,7 @@ import (
 type writer struct {
 	*bytes.Buffer
 	schema
-	valid [2]int // first and last version
+	valid [2]int // first and last version, whereas a generated Versions excludes its end
 }
 
 func (w *writer) write() error {
@@ -162,7 +162,7 @@ func (w *writer) versions(s string) (string, error) {
 	return "Versions{" + begin + ", " + end + "}", nil
 }
 
-// versions parses "3", "1-4", "2+", "none".
+// versions parses "3", "1-4" or "2+" into the first and last version. "none" gives the empty range {1, 0}.
 func versions(s string) ([2]int, error) {
 	if s == "" || s == "none" {
 		return [2]int{1, 0}, nil
