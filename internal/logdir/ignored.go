@@ -32,8 +32,9 @@ func (p *Partition) mayFillGap(base, first, last int64) bool {
 	for _, log := range p.Logs() {
 		at := log.File.BaseOffset
 		nameIsTaken := at == base && log.Size > 0
-		// A file whose base offset is below the gap can only fill it if the gap begins at the log start offset. That
-		// isn't the case if another log begins before the gap, or at it.
+		// A file that begins below the gap only counts if it would be the oldest segment. For example, 100.log.gz can
+		// fill the gap from a log start offset of 150 up to 200.log. But 0.log.gz can't fill the gap of an empty
+		// 100.log, because its records end where that segment begins.
 		precedesGap := base < first && at != base && at <= first
 		if nameIsTaken || precedesGap {
 			return false

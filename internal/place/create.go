@@ -21,7 +21,8 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return f, err
 	}
-	// The file has its name before its owner here, so give it the read permissions of group and others at once.
+	// Without unnamed files, the broker may see the file while it still has the wrong owner. So create it with
+	// the read permissions that group and others will have in the end.
 	if f, err = r.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600|access.file.Mode&0o044); err != nil {
 		return nil, err
 	}
@@ -31,10 +32,10 @@ func (r rooted) create(name string, access Access) (*os.File, error) {
 	return f, nil
 }
 
-// createDir creates a directory below a log directory or a partition. A broker fails on a
-// directory that it can't write, and no system can create one without a name. But a broker ignores
-// directories inside a partition, so the new one is created there as temp, and moved once it has
-// its access.
+// createDir creates a directory below a log directory or a partition. A broker fails on a directory that it can't
+// write, and unlike a file, a directory can't be created without a name. But a broker ignores directories inside a
+// partition, so the new one is created in any existing partition under the name temp, and moved once it has its
+// access. If that isn't possible, it is created under its final name.
 func (r rooted) createDir(name, temp string, access Access) error {
 	const forAll = 0o755 // it is empty, and a broker must be able to delete it
 	createdAt := name

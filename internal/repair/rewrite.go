@@ -17,10 +17,10 @@ import (
 // log after the repair as pieces. Each piece is a range of offsets From one copy of the partition, or a hole if no copy
 // has them. p.Verdict is the result of comparing all copies.
 
-// rewrite adds the step that gives a replica its target.
+// rewrite adds the step of the repair plan that replaces a replica's log with its target.
 func (p *partition) rewrite(r *replica) {
 	t := r.target
-	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()}
+	step := &Step{Kind: WriteLog, Restored: t.Gains.Count()} // Gains are the offsets that the replica gets back
 	var from []string
 	for _, s := range t.Writes {
 		step.Files = append(step.Files, logdir.FileName(s.Base, logdir.KindLog))
@@ -51,7 +51,7 @@ func (p *partition) rewrite(r *replica) {
 func (p *partition) rewriteText(r *replica, from []string) string {
 	t := r.target
 	var does []string
-	if t.Dropped != nil {
+	if t.Dropped != nil { // the replica's diverged records
 		does = append(does, fmt.Sprintf("drop %s of another leader", t.Dropped))
 	}
 	// Base is the copy that supplies the compacted part, which ends at CleanedEnd.
@@ -77,22 +77,26 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 	if len(r.markers) > 0 {
 		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")
 	}
+	// Earlier versions of kafsck marked a loss with an empty batch, on which Kafka before 4.0 can hang.
 	if r.Found(survey.HangsCoordinator) {
 		does = append(does, "replace the empty batch at which the transaction coordinator hangs")
 	}
 	return cmp.Or(strings.Join(does, ", "), "remove bytes that are no part of the log, such as garbage or repeated batches")
 }
 
-// losses returns the offsets that rewriting these replicas gives up. The last span has Last = −1 if the log may
-// have gone on past the highest known offset, and a rewrite now ends it there.
+// losses returns the offsets that rewriting these replicas gives up. If an unknown number of records at the end of
+// the log is given up too, the last span has Last = −1: {100, −1} means everything from offset 100 on.
 func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 	closesEnd := false
 	for _, r := range changed {
 		lost = lost.Plus(r.target.Lost.Intersect(offsets.Union(r.writtenHoles()...)))
+		// The old log may have continued after its last intact batch, and the new one ends at the highest known offset.
 		if r.EndLost() && r.target.End == p.Verdict.End {
 			closesEnd = true
 		}
 	}
+	// That is only a loss if the copies together can't rule out later records (TailLost). The end isn't given up
+	// while the operator still has to decide the outcome of open transactions there (openEnd).
 	if closesEnd && p.Verdict.TailLost && !p.openEnd {
 		lost = append(lost, offsets.Span{First: p.Verdict.End, Last: -1})
 	}

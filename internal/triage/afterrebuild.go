@@ -44,11 +44,12 @@ const (
 	CopyBack                // copy the files from --out-dir into their partitions
 	MakeRoom                // run again, with flags that let the index fit
 	OtherOutDir             // run again, with an empty output directory
-	UpgradeKafka            // see NewerRelease
-	ExamineLeftOut          // see ForLeftOutOfRebuild
+	UpgradeKafka            // use a Kafka release that can read the logs
+	ExamineLeftOut          // check the files that the run skipped, or whether a missing .log means lost records
 )
 
-// FollowUp chooses the next step.
+// FollowUp chooses the next step. TooNew comes before LogDamaged, because a release that is too old also makes
+// intact files look damaged.
 func (r RebuildRun) FollowUp() FollowUp {
 	writable := !r.Archived && !r.ReadOnly
 	switch {
@@ -80,11 +81,11 @@ func (r RebuildRun) FollowUp() FollowUp {
 	case r.ReadOnly && r.ToOutDir:
 		return CopyBack
 	}
-	return WriteFiles
+	return WriteFiles // after a dry run or --out-dir, the broker's own files still need the rebuild
 }
 
-// ForLeftOutOfRebuild is like ForLeftOut, but also has a step for a .log that is missing from a broker's log dir,
-// because rebuild-index doesn't find out whether its records are lost.
+// ForLeftOutOfRebuild returns the step that checks the files which rebuild-index has left out, or the zero Step. If an
+// index has lost its .log, it suggests kafsck status, because rebuild-index doesn't find out whether records are lost.
 func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
 	if step := ForLeftOut(s, c); !step.IsZero() {
 		return step

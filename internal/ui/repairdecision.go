@@ -10,6 +10,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file prints the decisions of kafsck repair: the problems that it leaves to the operator, for example because a
+// fix would give up records.
+
 // decisionTitle is the coloured word with which a decision begins, and the words between that and its path.
 type decisionTitle struct{ label, beforePath string }
 
@@ -20,7 +23,7 @@ var (
 
 // decisionChoices shows the recommendation, and then the choices to which it refers.
 func (p *Printer) decisionChoices(d *repair.Decision) {
-	if d.Advice != "" && !d.AdviceIsLastChoice {
+	if d.Advice != "" && !d.AdviceIsLastChoice { // otherwise it would only repeat the last choice
 		p.Wrap("  recommendation: ", "    ", d.Advice)
 	}
 	for _, choice := range p.repairChoices(d) {
@@ -28,8 +31,8 @@ func (p *Printer) decisionChoices(d *repair.Decision) {
 	}
 }
 
-// lastResorts is printed after the question, which tells the operator how to query the running cluster. That may
-// resolve some decisions without a loss. For each of those, lastResorts lists the choices that remain if it doesn't.
+// lastResorts prints the choices that remain if querying the running cluster doesn't resolve a decision without a
+// loss. question has the instructions for that query, which the caller has already printed.
 func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
 	for _, d := range plan.Decisions {
 		others := d.ChoicesBesideQuestion()

@@ -8,7 +8,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// repairRemainder says what the brokers still have to fetch after the steps.
+// repairRemainder prints what kafsck repair leaves to replication: the partitions that each log dir's broker must
+// fetch from their leaders after startup, and whether the disk has room for them.
 func (p *Printer) repairRemainder(plan *repair.Plan) {
 	if plan.Refetches == nil {
 		return
@@ -17,7 +18,7 @@ func (p *Printer) repairRemainder(plan *repair.Plan) {
 	for _, f := range plan.Refetches {
 		p.Wrap("  ", "    ", fmt.Sprintf("%s: %s; %s", f.LogDir, someNames(f.Partitions), refetchedAmount(f)))
 	}
-	p.choice("  - ", plan.CaughtUp())
+	p.choice("  - ", plan.CaughtUp()) // the command that shows when the fetching is done
 }
 
 func someNames(names []string) string {
@@ -35,7 +36,7 @@ func refetchedAmount(f *repair.Refetch) string {
 	case f.Unsized > 0:
 		amount = "more than " + text.Size(f.Bytes)
 	}
-	if f.Free < 0 {
+	if f.Free < 0 { // the free space is unknown
 		return amount
 	}
 	free := text.Size(f.Free) + " are free"
@@ -55,7 +56,7 @@ type refetchJSON struct {
 	Partitions []string         `json:"partitions"`
 	Bytes      int64            `json:"bytes"`
 	Unsized    int              `json:"unsizedReplicas"`
-	Free       jsonvalue.Offset `json:"freeBytes"`
+	Free       jsonvalue.Offset `json:"freeBytes"` // a size; the type turns −1 (unknown) into null
 	Fits       repair.Fit       `json:"fits"`
 }
 

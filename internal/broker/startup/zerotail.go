@@ -8,9 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// blameZeroTail returns failure, the error with which reading a log has stopped where a batch should begin. If the
-// log has only zeros from that position to its size, it first makes that the Reason of the Failure. The broker's
-// exception doesn't show this, because it is the same for zeros in the middle of a log.
+// blameZeroTail gives a more specific reason to the failure of a simulated startup that found no batch at position.
+// If the rest of the log is all zeros, it replaces the general reasonFails with LogZeroTail, which the user then sees
+// as the cause. It has to read the log, because the broker throws the same exception for zeros in the middle of a log.
+// It always returns failure.
 func (l *load) blameZeroTail(failure error, log io.ReaderAt, position, size int64) error {
 	f, isFailure := errors.AsType[*Failure](failure)
 	if !isFailure || f.Reason != reasonFails || position >= size {

@@ -20,13 +20,14 @@ type End struct {
 	Next int64
 	// Position is the first byte after that batch.
 	Position int64
-	// Producers means that the first batch, or one of the last ones, has a producer id.
+	// Producers means that the first batch, or one of the last ones, has a producer id. Only then does it matter
+	// if the partition has no producer snapshot.
 	Producers bool
 	// Damage is the damage near the end of the log.
 	Damage []*recordbatch.CorruptError
 
 	// emptyPlaceholder means that the last batch is one without records that kafsck repair wrote to mark lost
-	// offsets.
+	// offsets. In __transaction_state, such a batch can make a coordinator before Kafka 4.0 hang.
 	emptyPlaceholder bool
 }
 

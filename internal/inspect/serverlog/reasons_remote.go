@@ -11,7 +11,7 @@ var remoteReasons = []Reason{
 		Kind:               CauseOutsideLogDirs,
 		Title:              "the broker can't use its remote storage",
 		Why:                "Check the plugin, its credentials and the topic __remote_log_metadata. An interrupted read took longer than the fetch may wait. Local segments stay until they are copied, so the disk may fill.",
-		causeIsInException: true,
+		causeIsInException: true, // these messages only say what failed, so a more specific reason takes precedence
 		recognisedBy: []finding.Message{
 			{Exception: "RemoteStorageException"},
 			{Exception: "RemoteResourceNotFoundException"},

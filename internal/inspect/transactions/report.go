@@ -37,13 +37,13 @@ type Transaction struct {
 	FromSnapshot *string `json:"fromSnapshot"`
 	// Abort is the command that ends an open transaction, unless it is Decided as committed.
 	Abort *string `json:"abort"`
-	// Decided is how an open transaction ended according to its coordinator's log: this replica lacks
-	// the marker. It is null if that log isn't available, or shows no end.
+	// Decided is the outcome in the coordinator's log of a transaction that is only open because this replica lacks
+	// its marker. It is null if that log isn't available, or shows no outcome.
 	Decided *State `json:"decided"`
 }
 
 // Ghost is a transaction that the broker considers open because of a producer
-// snapshot, although the log contradicts it.
+// snapshot, although the log has no such open transaction. File is that snapshot.
 type Ghost struct {
 	Type          string `json:"type"` // ghost
 	Partition     string `json:"partition"`

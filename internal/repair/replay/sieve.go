@@ -2,6 +2,9 @@ package replay
 
 // sieve is a Bloom filter of hashes, so it has false positives but no false negatives. The four
 // bits of a hash are in one word, so that a lookup needs only one memory access.
+//
+// The check of a repaired, compacted log adds the hash of each key that has a value, so that it can skip the
+// tombstones that delete nothing. A false positive only makes it examine one more key.
 type sieve []uint64
 
 // newSieve returns a sieve with 16 bits per hash, which gives about 0.5 % false positives. Its size

@@ -13,8 +13,11 @@ import (
 )
 
 var (
+	// epochWithUnit matches 1769850000s, @1769850000 and 1769850000.5. The default unit is seconds.
 	epochWithUnit = regexp.MustCompile(`^@?(\d{9,}(?:\.\d+)?) *(s|ms|us|ns)?$`)
-	dateAndTime   = regexp.MustCompile(`^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T _](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)?` +
+	// dateAndTime captures the date (groups 1-3), hh:mm (4), :ss with its fraction (5), the name of the zone (6), and
+	// the hours and minutes of the zone's offset (7, 8).
+	dateAndTime = regexp.MustCompile(`^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T _](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)?` +
 		` *(Z|UTC|GMT)?(?:([-+]\d\d):?(\d\d)?(?: [A-Z]+)?)?$`)
 	errTime = errors.New("expected a time: epoch milliseconds, 2026-01-31T09:00:00Z, 2026-01-31 09:00 +01:00, 2026-01-31, or 2h for two hours ago")
 )
@@ -23,7 +26,7 @@ var (
 // and GMT are refused, because they are ambiguous: CST alone has three meanings.
 var namedMonthLayouts = []string{"Mon Jan _2 15:04:05 UTC 2006", "Mon Jan _2 15:04:05 GMT 2006", time.RFC1123Z, "Mon, 02 Jan 2006 15:04:05 GMT"}
 
-// Time parses a time and returns epoch milliseconds. A number alone is always
+// Time parses a time that the user typed, and returns epoch milliseconds. An integer alone is always
 // milliseconds, because a record may carry any timestamp; it gets a note if it looks
 // like another unit. A time without a zone is in UTC, as for Kafka's tools. A period
 // counts back from now.

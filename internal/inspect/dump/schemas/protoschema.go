@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 )
 
-// protoSchema is a compiled Protobuf schema.
+// protoSchema is a compiled Protobuf schema from a Schema Registry. kafsck dump uses it to print records as JSON.
 type protoSchema struct {
 	top      []*protoMessage // the top-level messages of the file
 	messages map[protoreflect.FullName]*protoMessage
@@ -37,8 +37,8 @@ type protoMessage struct {
 	fields     []protoField
 	numbers    []protowire.Number // ascending
 	byNumber   []*protoField      // in the order of numbers
-	nested     []*protoMessage    // as the descriptor has them
-	written    []*protoMessage    // as the text has them: without the entries of map<> fields
+	nested     []*protoMessage    // the nested messages, including a generated entry type for each map<> field
+	written    []*protoMessage    // only those that the schema's text declares; choose needs both lists
 }
 
 type protoField struct {
@@ -46,10 +46,12 @@ type protoField struct {
 	index       int
 	kind        protoreflect.Kind
 	wire        protowire.Type
-	oneof       uint64 // one bit for all fields of a oneof
+	oneof       uint64 // a bit that all fields of a oneof share, to notice when one replaces another; else 0
 	message     *protoMessage
 	enum        protoreflect.EnumDescriptor
 
+	// optional means that an absent field is left out of the JSON. utf8 means that a string must be valid UTF-8, as
+	// proto3 requires.
 	list, isMap, required, optional, utf8 bool
 }
 
@@ -81,7 +83,7 @@ func compileProtobuf(sources []source) (codec, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A schema that only passes on one public import stands for that file.
+	// If the schema has nothing but one "import public", records refer to the messages of the imported file.
 	for file.Messages().Len() == 0 && file.Imports().Len() == 1 && file.Imports().Get(0).IsPublic {
 		file = file.Imports().Get(0)
 	}

@@ -21,13 +21,13 @@ type Batch struct {
 // Rule holds the settings of a broker, in bytes.
 type Rule struct {
 	Interval int64 `json:"interval"` // index.interval.bytes
-	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never rolled. It is no Kafka offset: the type
-	// only makes −1 null in JSON.
+	// SegmentBytes is segment.bytes. If it isn't positive, the segment is never rolled. Although it is a size, it has
+	// the type Offset, so that −1 is written as null in JSON.
 	SegmentBytes jsonvalue.Offset `json:"segmentBytes"`
 }
 
-// Appender appends batches to segments as a broker does, from an empty partition on.
-// It doesn't store them.
+// Appender works out where a broker would roll segments and add index entries, starting from an empty partition.
+// kafsck index --simulate uses it to try other settings on a log's batches. It only counts, and stores no batch.
 type Appender struct {
 	rule Rule
 
@@ -35,9 +35,9 @@ type Appender struct {
 	base        int64 // base offset of the segment
 	size        int64
 	since       int64 // bytes since the last entry
-	entries     int64
+	entries     int64 // in the .index
 	timeEntries int64
-	maxTime     int64
+	maxTime     int64 // largest timestamp in the segment, or −1
 	lastTime    int64 // timestamp of the last time entry
 }
 
