@@ -98,6 +98,7 @@ func (run *partitionRun) markIfDamaged(plan *Plan, x *Index) error {
 	case plan.Fault(x) != nil: // one of plan.Findings is about this file
 		x.Damaged = true
 	case x.Kind == indexfile.Txn:
+		// Its own segment shows no fault, but it may still lack an aborted transaction.
 		return run.checkInPartition(plan, x)
 	case run.isActive(plan.BaseOffset):
 		// At startup, a broker resizes the active indexes to MaxIndexSize, and fails if the entries don't fit.

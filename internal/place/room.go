@@ -30,13 +30,13 @@ func (u Use) WithMargin() Use {
 
 // Meter predicts whether changes fit on their file systems. It measures each directory once.
 type Meter struct {
-	// Space, if not nil, measures a file system in place of the system.
+	// Space, if not nil, replaces the call that asks the operating system for the free space at a path.
 	Space func(path string) (logdir.Space, error)
 	// Reserve also counts the room that only root may use.
 	Reserve bool
 
 	disks map[string]disk // by directory
-	err   error
+	err   error           // from failed measurements; Check returns it
 }
 
 // disk is a file system, and a directory on it that exists.
@@ -70,7 +70,7 @@ func (m *Meter) at(dir string) disk {
 // SameDisk reports whether two directories are on one file system.
 func (m *Meter) SameDisk(a, b string) bool { return m.at(a).ID == m.at(b).ID }
 
-// Takes returns the least room that a copy takes.
+// Takes returns the least room needed to create the files and directories of c.Tree at c.Path.
 func (m *Meter) Takes(c Copy) Use {
 	u := Use{dir: filepath.Dir(c.Path)}
 	for _, n := range c.Tree {
@@ -124,7 +124,7 @@ func (m *Meter) Check(uses []Use) error {
 		switch needs := peak[d.ID]; {
 		case needs.bytes > d.Free:
 			return refuse(d.dir, "its disk has %s free, and needs %s more; make room on that disk first", text.Size(d.Free), text.Size(needs.bytes-d.Free))
-		case d.Inodes > 0 && needs.inodes > d.FreeInodes:
+		case d.Inodes > 0 && needs.inodes > d.FreeInodes: // Inodes is 0 if their number isn't limited
 			return refuse(d.dir, "its disk needs %s; make room on that disk first", text.Count(needs.inodes-d.FreeInodes, "more free inode"))
 		}
 	}

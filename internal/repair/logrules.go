@@ -21,8 +21,8 @@ type logForecast struct {
 	// wrongRecords means that it has intact records that the operator rejects, or committed records that startup
 	// would truncate because the last leader lacks them.
 	wrongRecords bool
-	// harmful means that startup doesn't remove all damage without a loss. damageStays means that
-	// some damage isn't even removed by truncation.
+	// harmful means that some damage either costs records at startup, or stays in the log. damageStays is the
+	// second case: startup neither repairs that damage nor truncates the log there.
 	harmful, damageStays bool
 	// holes are the offsets that are damaged or missing.
 	holes offsets.Spans
@@ -71,10 +71,11 @@ type fill struct {
 	// needsFetch means that some batches are on another machine.
 	needsFetch bool
 	// leavesHoles means that some offsets are in no copy. mixesCompacted means that other copies have some only
-	// in their compacted parts. takesUnconfirmed means that some come from a copy whose records a later leader
-	// may have replaced.
+	// in their compacted parts, and mixing those parts can bring back deleted keys. takesUnconfirmed means that
+	// some come from a copy whose records a later leader may have replaced.
 	leavesHoles, mixesCompacted, takesUnconfirmed bool
-	// The last records are lost in this replica, and in every copy that had them.
+	// ownEndLost means that this replica may have had records after its last intact batch. allEndsLost means that
+	// the partition may have had records after the highest log end of all copies.
 	ownEndLost, allEndsLost bool
 	// Intact batches differ between the copies, or the last leader lacks committed records.
 	conflict, disputed bool
@@ -89,6 +90,7 @@ type fill struct {
 
 // isEnough reports whether the fill gives a complete log without a decision.
 func (f fill) isEnough() bool {
+	// Either alone is no obstacle: another copy has this replica's lost end, or this replica never had the lost end.
 	endLost := f.ownEndLost && f.allEndsLost
 	complete := !f.leavesHoles && !f.mixesCompacted && !f.takesUnconfirmed && !endLost
 	agreed := !f.conflict && !f.disputed

@@ -24,15 +24,15 @@ type Scope struct {
 	// Offsets, if not nil, are the only ones on which the answer depends.
 	Offsets *offsets.Span
 
-	// AsBroker means that the answer is the one that a broker gives. Stray files (segment files or archives that
-	// aren't regular files of a partition) are then not opened. They only count if they may have offsets that their
-	// partition lacks.
+	// AsBroker means that the answer is the one that a broker gives, as for lookup. Stray files (loose or renamed
+	// segments and archives, unrelated to Kafka's -stray) are then not opened, because a broker doesn't load them.
+	// They only count as left out if they may have offsets that their partition lacks.
 	AsBroker bool
 	// Writes means that the command's job is to write something for each log. Where there is no
 	// log, it has done all that can be done, so that doesn't fail the run.
 	Writes bool
-	// InPlace means that it writes beside the files that it reads. It doesn't open
-	// stray files that are packed, or that somebody has put into a broker's log dir.
+	// InPlace means that it writes beside the files that it reads, as rebuild-index --in-place does. It skips stray
+	// files that are compressed or archived, which it can't repair, and those in a log dir, which aren't the broker's.
 	InPlace bool
 }
 

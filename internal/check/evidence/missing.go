@@ -198,8 +198,9 @@ func (a *stateBuilder) tail(m *Missing, next int64) {
 // ends at 108 and the leader's cleaner has left nothing before 138, an epoch begins at 138.
 func (a *stateBuilder) mayHaveCrashedBeforeGap() bool {
 	watermarkEntry := a.line(logdir.KindHighWatermarks, "the high watermark was %d")
-	// This needs a crash (no clean-shutdown marker), a log whose end is undamaged, an entry for the partition in
-	// the checkpoint of the high watermarks, and a topic that may be compacted.
+	// This needs a crash (no clean-shutdown marker) and a topic that may be compacted. Damage at the end of the log
+	// would confirm a loss. The caller has found no high watermark past the end, which only shows something if the
+	// checkpoint lists the partition.
 	crashed := !a.dir.Clean && !a.endsInDamage() && watermarkEntry.listed
 	return crashed && a.newest() != nil && a.dir.setup.Compaction(a.p).Policy != PolicyDelete
 }

@@ -8,17 +8,17 @@ import (
 
 // This file gives the result of an index check for a single entry. Offsets, Times and Txns are the checks of an
 // .index, a .timeindex and a .txnindex. Each compares the entries with the batches of the log, and keeps the results
-// in an embedded slots. A slot is the number of an entry in its file, from 0.
+// in its embedded slots struct. A slot is the number of an entry in its file, from 0.
 
 // Entry is the verdict on one entry, with the batch that decided it. The zero value means that the entry wasn't
 // checked. BatchBase and BatchLast are only set if HasBatch is.
 type Entry struct {
-	Status    EntryStatus  // Right, Wrong, Stale or Unchecked
-	Code      finding.Code // of a wrong one
+	Status    EntryStatus  // Right, Wrong, Unchecked, or Stale (left over from before a truncation)
+	Code      finding.Code // the finding code of a Wrong entry
 	Why       string       // what is wrong with it
 	HasBatch  bool
-	BatchBase int64 // offsets
-	BatchLast int64
+	BatchBase int64 // the first offset of the batch
+	BatchLast int64 // its last offset
 }
 
 // Checker is the common interface of the checks of the three kinds.

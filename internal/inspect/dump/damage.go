@@ -23,10 +23,10 @@ type logDamage struct {
 	file kafkatool.File
 
 	// The goroutine that scans the log writes these fields.
-	walk         *logcheck.Walk
-	lastIntact   int64 // position of the last batch without a fault
-	beforeFault  int64 // position of the batch before the first fault, or −1 if there is no fault
-	invalidShown bool  // a batch with a wrong checksum was printed
+	walk         *logcheck.Walk // checks the offsets of consecutive batches, and turns damage into findings
+	lastIntact   int64          // position of the last batch without a fault
+	beforeFault  int64          // position of the batch before the first fault, or −1 if there is no fault
+	invalidShown bool           // the dump has printed "isvalid: false", so the report needn't repeat it
 
 	// firstReported is the position of the first damage that the dump has reported, or −1.
 	firstReported int64
@@ -90,7 +90,8 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 	if r.Format != Text || r.OnlyDamaged || r.searches() { // a search selects records by their content
 		return nil
 	}
-	// Run the model of Kafka's tool only from the earliest place at which that tool would complain.
+	// Run the model of Kafka's tool only from the earliest place at which that tool would complain. Include the
+	// batch before the first fault, because the tool compares each offset with the previous one.
 	from := d.firstReported
 	if from >= 0 && d.beforeFault >= 0 {
 		from = min(from, d.beforeFault)
@@ -129,7 +130,7 @@ func trimsIndexes(p *logdir.Partition, base int64) bool {
 	return p.NextBaseOffset(base) >= 0 || trimmedAtShutdown
 }
 
-// noteUncheckedIndexes says that a flag for indexes does nothing for a named log. Kafka's tool
+// noteUncheckedIndexes says that a flag for indexes does nothing if the user gave only a .log. Kafka's tool
 // silently ignores it.
 func (r *run) noteUncheckedIndexes(log *logdir.Entry) {
 	flag := "--verify-index-only"

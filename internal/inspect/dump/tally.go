@@ -10,27 +10,27 @@ import (
 
 // A batch doesn't store its uncompressed size, and decompressing a log costs many times as
 // much as reading it. So a tally decompresses the first sampleHead bytes of a log, and then
-// one byte in sampleShare. Any other batch is assumed to compress like the last one of its
-// codec that was measured.
+// enough batches to cover 1/sampleShare of the compressed bytes. Any other batch is assumed to
+// compress like the last one of its codec that was measured.
 const (
 	sampleHead  = 256 << 10
 	sampleShare = 128
 )
 
-// tally adds the batches of one log to its figures.
+// tally sums up the batches of one log in Figures, the totals that dump shows with --summary or --format table.
 type tally struct {
 	*Figures
-	exact   bool // decompress every batch
+	exact   bool // decompress every batch (--deep-iteration)
 	decoder recordbatch.Decoder
 
 	compressed int64                         // bytes of all compressed batches so far
 	measured   int64                         // bytes of those that were decompressed
-	ratios     map[recordbatch.Codec]float64 // of the last batch that was measured
+	ratios     map[recordbatch.Codec]float64 // uncompressed size / stored size of the last measured batch
 }
 
 // observe passes on the chunks of a scan, and counts their intact batches.
 func (t *tally) observe(ctx context.Context, chunks iter.Seq2[*recordbatch.Chunk, error]) iter.Seq2[*recordbatch.Chunk, error] {
-	t.decoder.Within(ctx)
+	t.decoder.Within(ctx) // share the run's limits on memory and decompression
 	t.ratios = map[recordbatch.Codec]float64{}
 	return func(yield func(*recordbatch.Chunk, error) bool) {
 		for chunk, err := range chunks {

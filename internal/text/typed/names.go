@@ -6,8 +6,10 @@ import (
 	"strings"
 )
 
-// Split returns the items of a list, without the spaces around them. A comma within
-// the brackets of a pattern separates nothing.
+// This file handles the names and patterns by which the user selects topics or groups, as in --topic 'orders,logs-*'.
+
+// Split returns the items of a comma-separated list, without the spaces around them. It doesn't split within the
+// brackets of a pattern, so "a,b[1,2]" has two items.
 func Split(list string) (items []string) {
 	from, inBrackets := 0, false
 	for i, r := range list {
@@ -24,8 +26,9 @@ func Split(list string) (items []string) {
 // Match reports whether a name is the pattern or matches it. Patterns have *, ? and
 // [a-z]; a slash is a character like any other.
 func Match(pattern, name string) bool {
+	// Hide the slashes, because the wildcards of path.Match don't match them.
 	noSlash := func(s string) string { return strings.ReplaceAll(s, "/", "\x00") }
-	ok, _ := path.Match(noSlash(pattern), noSlash(name)) // a malformed pattern is only a name
+	ok, _ := path.Match(noSlash(pattern), noSlash(name)) // a malformed pattern can still match literally
 	return ok || pattern == name
 }
 

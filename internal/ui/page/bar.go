@@ -6,6 +6,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
+// This file draws a partition as an SVG bar for the HTML reports of sanity-check and recovery. The bar shows where the
+// logs are damaged, and which parts broker startup would remove.
+
 // RangeKind is what happens to a part of a log.
 type RangeKind string
 
@@ -37,7 +40,7 @@ type bar struct {
 	Text  string // for screen readers
 }
 
-// box is a rectangle of a bar.
+// box is a rectangle of a bar, which is 28 units high. Class is its CSS class, and Title its tooltip.
 type box struct {
 	X, Width, Y, Height float64
 	Class, Title        string
@@ -45,7 +48,7 @@ type box struct {
 
 const (
 	barWidth = 1000
-	// maxBoxes is how many logs are drawn separately.
+	// maxBoxes is the number of logs up to which every log is drawn, with a gap between neighbours.
 	maxBoxes = 400
 	// visibleWidth is the minimum width of a range, however small.
 	visibleWidth = 3.0
@@ -75,13 +78,14 @@ func newBar(logs []Log) bar {
 		l := &logs[i]
 		x, width := float64(begin)*scale, float64(l.Size)*scale
 		begin += max(l.Size, 0)
-		// If there are very many logs, those without a range are only drawn if they
-		// are wide enough to see.
+		// If there are very many logs, skip a narrow one without ranges that begins less than one unit after
+		// the last log that was drawn.
 		invisible := width < barWidth/float64(maxBoxes*2) && x < drawn+1
 		if len(logs) > maxBoxes && len(l.Ranges) == 0 && invisible {
 			continue
 		}
 		drawn = x
+		// First draw the whole log as intact ("sound"): at least 0.6 wide, 18 high, and centred vertically.
 		b.Boxes = append(b.Boxes, box{x, max(width-gap, 0.6), 5, 18, "sound", fmt.Sprintf("%s, %s", l.Name, text.Size(l.Size))})
 		if len(l.Ranges) > 0 {
 			troubled++
@@ -91,7 +95,7 @@ func newBar(logs []Log) bar {
 			w := max(float64(to-from)*scale, visibleWidth)
 			at := min(x+float64(from)*scale, barWidth-w)
 			if r.Kind != RangeDamaged {
-				// Removed parts are no longer drawn as intact.
+				// Erase the log's box here with the background colour, because the range's box is too flat to cover it.
 				b.Boxes = append(b.Boxes, box{at, w, 5, 18, "gone", ""})
 			}
 			h := heights[r.Kind]

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// State is the state of a part, in rising order of severity.
+// State is the severity of a Part or a Note. Higher values are worse.
 type State uint8
 
 // The states.
@@ -23,9 +23,8 @@ func (s State) String() string {
 	return [...]string{"sound", "noted", "warned", "unknown", "damaged"}[s]
 }
 
-// Incident is a report on partitions, with the verdict first. Memory is bounded for
-// any number of findings: it keeps only as many of the worst partitions and
-// findings as people read, and counts the others.
+// Incident is the page that sanity-check and recovery write with --format html: the verdict, and then the partitions.
+// To bound its memory, it keeps only the worst partitions and findings, and counts the others.
 type Incident struct {
 	Title   string
 	Path    string   // the path that was checked
@@ -37,13 +36,14 @@ type Incident struct {
 	// Legend explains the colours of the bars on this page.
 	Legend Legend
 
-	parts    [Damaged + 1][]Part
-	counts   [Damaged + 1]int
-	notes    int
+	parts    [Damaged + 1][]Part // the parts to show, by State
+	counts   [Damaged + 1]int    // counts all added parts by State, including those left out
+	notes    int                 // the number of notes in parts
 	harmless []harmless
 }
 
-// harmless are similar notes that need no action.
+// harmless counts the notes with the same Word and Code that need no action. The page lists them once, in a section
+// of their own, and not under each part.
 type harmless struct {
 	Note
 	Count int
@@ -78,11 +78,12 @@ type Note struct {
 	Command                        string
 }
 
+// The limits on what the page shows.
 const (
-	maxParts     = 300  // with problems, for each state
-	maxQuiet     = 500  // without problems
-	maxPartNotes = 60   // per part
-	maxNotes     = 2000 // for all parts
+	maxParts     = 300  // parts with problems, for each state
+	maxQuiet     = 500  // parts without problems, for each state
+	maxPartNotes = 60   // notes per part
+	maxNotes     = 2000 // notes of all parts; beyond that, each part keeps only its worst
 )
 
 // fold counts a harmless note together with similar ones, and reports whether it did.
@@ -144,7 +145,7 @@ type incidentPage struct {
 	*Incident
 	Loud, Quiet []partView // the parts with problems, and those without
 	LeftOut     int        // parts with problems that are not shown
-	QuietMore   int
+	QuietMore   int        // parts without problems that are not shown
 	Parts       int
 	Harmless    []harmless
 }

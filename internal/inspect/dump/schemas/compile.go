@@ -11,10 +11,12 @@ import (
 	"unicode/utf8"
 )
 
-// codec is a compiled schema.
+// This file compiles a schema from a schema registry, so that kafsck dump can print keys and values as JSON.
+
+// codec decodes the keys or values that were written with one schema.
 type codec interface {
-	// decode writes the JSON of w.data from w.at on, and returns the name of its
-	// type. indexes choose a message of a Protobuf schema.
+	// decode appends w.data[w.at:] to w.out as JSON, and returns the name of its type. A Protobuf schema can define
+	// several messages, and indexes, from Confluent's framing of the data, say which one this is.
 	decode(w *writer, indexes []int64) (name string, err *Error)
 }
 
@@ -22,13 +24,15 @@ type codec interface {
 type source struct{ name, text string }
 
 // A compiled schema takes about this much memory: a fixed part, which includes the
-// well-known imports, and some bytes for each byte of its text.
+// well-known imports of Protobuf, and some bytes for each byte of its text. The cache of
+// compiled schemas uses this estimate to decide when to evict one.
 const (
 	compiledBase   = 32 << 10
 	avroGrowth     = 16
 	protobufGrowth = 64
 )
 
+// compile returns the codec for one version of a subject, or the error, with an estimate of its memory.
 func (r *Registry) compile(s *stored) *compiled {
 	c := &compiled{size: compiledBase}
 	if s.Format == formatJSON {
@@ -57,9 +61,9 @@ func (r *Registry) compile(s *stored) *compiled {
 // comes after those that it refers to.
 type closure struct {
 	registry *Registry
-	seen     map[string]bool
+	seen     map[string]bool // by the name of the reference
 	sources  []source
-	size     int
+	size     int // bytes of all schema texts
 }
 
 func (c *closure) add(name string, s *stored) error {
@@ -72,6 +76,8 @@ func (c *closure) add(name string, s *stored) error {
 			continue // the first reference of a name wins, as in the registry
 		}
 		c.seen[ref.Name] = true
+		// A context is a namespace of the registry, such as "eu" in ":.eu:orders-value". A reference without one
+		// stays in the context of s.
 		named := parseSubject(ref.Subject)
 		named.context = cmp.Or(named.context, s.subject.context)
 		versions := c.registry.versions[named]
