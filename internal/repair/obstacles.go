@@ -6,28 +6,34 @@ import (
 	"slices"
 )
 
-// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's target
-// describes its log after the repair. In it, Unconfirmed are the records that only a former leader has, and Stale are
-// those that only the compacted part of another copy has. p.accepted means that the operator gave --accept-loss.
+// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's
+// target describes its log after the repair, and p.accepted means that the operator gave --accept-loss.
 
-// obstacle returns the decision that must be made before the targets are written, or nil. It uses only the
-// summaries of the copies; rehearse reads the batches.
+// obstacle returns the decision that must be made before the logs of the changed replicas are rewritten, or nil. It
+// goes by the summaries of the copies. Obstacles that only show in the batches are left to the trial run, rehearse.
 func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision, error) {
 	if c := p.Conflict; c != nil { // intact batches differ, and the leader epochs don't decide
 		return p.conflict(c.Replica, c.Reason), nil
 	}
+	// Startup would truncate committed records of a disputed replica, because a later leader didn't have them.
 	if disputed := p.Where(p.Disputed); disputed != nil && !p.accepted {
 		return p.disputed(disputed[0]), nil
 	}
 	for _, r := range p.local() {
+		// A replica whose directory is gone could be elected with an empty log. That needs a decision, unless the plan
+		// already has the broker fetch the records (leftToStartup), or restores them itself (changes).
 		if p.MayLeadEmpty(r.Replica) && !r.leftToStartup && !r.changes() {
 			return p.mayLeadEmpty(r), nil
 		}
 	}
 	for _, r := range changed {
 		switch {
+		// Only a replica that was out of sync has these records, and a later leader may have overwritten them.
 		case r.target.Unconfirmed != nil:
 			return p.unconfirmedRecords(r, changed), nil
+		// Stale offsets are only in the compacted part of another copy. They aren't simply copied, because a mix of
+		// compacted logs can bring back deleted keys. In this first case, r shows no damage and may have lost nothing:
+		// the other copy may just have missed the tombstones.
 		case r.target.Stale != nil && p.onlyUnproved(r):
 			return p.unproved(r), nil
 		// The metadata names the brokers with a replica (Assigned), and one of them wasn't given. It may be complete,
@@ -38,6 +44,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 			return p.baseDecision(ctx, r)
 		case len(r.Listing.Swapped()) > 0:
 			return p.refused(r, &refusal{kind: CheckFailed, reason: "the log cleaner was interrupted, and its .swap files would replace the repaired segments"}), nil
+		// An empty log dir may be a mount point without its disk, unless --fill confirms that the disk is new.
 		case p.mayBeUnmounted(r):
 			return p.plan.emptyLogDir(r), nil
 		}

@@ -7,8 +7,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Shortfall adds up the summaries of a run whose result lacks records, to choose how another run can recover them.
-// The zero value means that nothing is missing.
+// Shortfall adds up what the result of kafsck salvage lacks, so that its output can suggest how to recover more: with
+// --heal, which corrects damaged batches, with --from, which adds a source, or from another replica. The zero value
+// means that nothing is missing.
 type Shortfall struct {
 	partitions int      // all that were salvaged
 	incomplete bool     // at least one lacks records
@@ -26,6 +27,7 @@ func (f *Shortfall) Add(s *Summary) {
 		return
 	}
 	f.incomplete = true
+	// If the end of the log is damaged, the number of lost records is unknown, so --heal may not recover them all.
 	f.beyondHeal = f.beyondHeal || s.TailDamaged || s.LostOffsets > s.Healable.Records
 	f.healable.Batches += s.Healable.Batches
 	f.healable.Records += s.Healable.Records
@@ -66,7 +68,8 @@ func (f *Shortfall) Retry(again advice.Command, archived bool) advice.Step {
 	return step
 }
 
-// Carve returns the step that saves the batches of segments with a wrong name, or the zero Step.
+// Carve returns the step that saves the batches of segments with a wrong name, or the zero Step. Salvage has left them
+// out because their offsets don't fit that name. --carve finds batches in any file, whatever its name.
 func (f *Shortfall) Carve() advice.Step {
 	if len(f.misnamed) == 0 {
 		return advice.Step{}

@@ -33,8 +33,10 @@ func (s *Store) oldestRelease() (oldest kafkaversion.Version) {
 	return oldest
 }
 
-// oldestWriter returns the oldest release that can have written a log dir, or the zero Version
-// if it has no meta.properties. KRaft counts as the newest: its tools haven't changed.
+// oldestWriter estimates the oldest release that can have written a log dir, or returns the zero Version if it has no
+// valid meta.properties. KRaft counts as the newest release, because the suggested commands are the same for all
+// releases with KRaft. With ZooKeeper, meta.properties exists since 0.9, has a cluster id since 2.4, and partitions
+// have topic ids since 2.8.
 func oldestWriter(d *logdir.Dir) kafkaversion.Version {
 	meta := d.Meta()
 	switch {
@@ -46,10 +48,10 @@ func oldestWriter(d *logdir.Dir) kafkaversion.Version {
 		return kafkaversion.Version{2, 8}
 	case meta.Value.ClusterID == nil:
 		return kafkaversion.Version{0, 9}
-	case len(d.Partitions) == 0: // a new disk would have no topic id in any release
+	case len(d.Partitions) == 0: // without partitions, the lack of topic ids is no sign of a release before 2.8
 		return kafkaversion.Version{2, 8}
 	}
-	return kafkaversion.Version{2, 4} // the first release that stores the cluster id in meta.properties
+	return kafkaversion.Version{2, 4}
 }
 
 func hasTopicIDs(d *logdir.Dir) bool {

@@ -16,7 +16,8 @@ func (p *Printer) Conclude(s *store.Store) {
 	p.conclude(s, func() advice.Step { return nextAfterCheck(s, p.faults, s.Coverage()) })
 }
 
-// conclude only calls next if it prints a step, because choosing one reads files.
+// conclude reports the files that were left out, and prints the step that next returns. An archive gets no step,
+// because no command can change its files. next is only called if needed, because choosing a step reads files.
 func (p *Printer) conclude(s *store.Store, next func() advice.Step) {
 	p.LeftOut(s)
 	if p.JSON() || p.FromArchive || p.Quiet {
@@ -35,7 +36,8 @@ func nextAfterCheck(s *store.Store, findings []*finding.Finding, c store.Coverag
 	return triage.ForLeftOut(s, c)
 }
 
-// ConcludeDump is like Conclude, but only suggests a step for files that were left out if they alone fail the run.
+// ConcludeDump is Conclude for kafsck dump. It only suggests how to check the files that were left out if they are the
+// reason why the run fails. That is so if it fails although no error was printed (p.complained).
 func (p *Printer) ConcludeDump(s *store.Store) {
 	p.conclude(s, func() advice.Step {
 		if p.hasFailed() && !p.complained {
@@ -55,9 +57,9 @@ func (p *Printer) LeftOut(s *store.Store) {
 	}
 }
 
-// exitByCoverage fails the run if it left out files that it should have read. It must be called
-// after all findings were counted, because an omission such as a missing log is usually part of the damage, if
-// there is any.
+// exitByCoverage fails the run if it left out files that it should have read. Call it after all findings were counted.
+// If the run found damage, an omission such as a missing log is usually part of that damage, so the exit code stays
+// ExitDamage.
 func (p *Printer) exitByCoverage(c store.Coverage) {
 	if foundDamage := p.code == ExitDamage; c.Fails(foundDamage) {
 		p.Exit(ExitFailed)

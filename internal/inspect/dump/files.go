@@ -28,6 +28,8 @@ func (r *run) filesOf(v *logdir.View) []logdir.Entry {
 		case e.File.Suffix == logdir.Backup, r.Committed:
 		case isObsolete(v, &e):
 			r.obsolete = append(r.obsolete, e.Path)
+		// What remains, such as a KRaft snapshot, has no place in the partition's log. So it is left out if records
+		// are selected by offset or with --tail.
 		case !r.needsOffsets(): // for example, a search also looks into KRaft snapshots
 			files = append(files, e)
 		}

@@ -11,9 +11,11 @@ import (
 	"strings"
 )
 
-// Logs returns the logs at a path, each as its files, the oldest first. A file is one log. In a
-// folder, or in its subfolder logs, it finds the logs of the broker and of the log cleaner. If
-// there is no server.log, it returns all logs.
+// Logs returns the text logs that kafsck explain reads at a path. Each log is a list of its rotated files, the oldest
+// first, such as [server.log.1 server.log]. If path is a file, it is the only log.
+//
+// In a folder with a server.log, only that log and log-cleaner.log are chosen; otherwise all logs are. If the folder
+// has no server.log but has logs in its subfolder "logs", as a Kafka installation does, that subfolder is used.
 func Logs(path string) ([][]string, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return [][]string{{path}}, nil //nolint:nilerr // the read reports it
@@ -45,6 +47,7 @@ func Logs(path string) ([][]string, error) {
 // and server-2026-01-05.log.
 var rotation = regexp.MustCompile(`(?:[-.]20\d\d-?\d\d-?\d\d.*|\.(?:log|out|txt|json)\b.*)$`)
 
+// logsIn groups the paths of the text logs in a directory by their name without the rotation, such as "server".
 func logsIn(dir string) (map[string][]string, error) {
 	entries, err := os.ReadDir(dir)
 	byName := map[string][]string{}
