@@ -210,6 +210,7 @@ type recordHead struct {
 // if no producer writes such a record.
 func parseRecordHead(b []byte) (h recordHead, ok bool) {
 	length, at := varint(b, 0)
+	// b[at] is the record's attributes, which are always 0. After an invalid varint, at is beyond len(b).
 	if length < minRecord || at >= len(b) || b[at] != 0 {
 		return h, false
 	}
@@ -225,7 +226,7 @@ func parseRecordHead(b []byte) (h recordHead, ok bool) {
 }
 
 // recordLengthsAddUp reports whether the lengths inside the record at position add up to
-// its size. If the record has headers, it must also be followed by another
+// its size. If the record has headers, or is in a disk image, it must also be followed by another
 // record, a batch or the end of the file.
 func (insp *inspector) recordLengthsAddUp(position int64, h *recordHead) (bool, error) {
 	var buffer [5]byte
@@ -238,7 +239,9 @@ func (insp *inspector) recordLengthsAddUp(position int64, h *recordHead) (bool, 
 	if n > len(b) || size < -1 || end >= position+h.size {
 		return false, nil
 	}
-	if end+1 == position+h.size && !insp.image { // in a disk image, other files may follow
+	// One byte is left for the header count, so there are no headers. In a disk image that isn't enough evidence,
+	// because the following sectors may belong to other files.
+	if end+1 == position+h.size && !insp.image {
 		return true, nil
 	}
 	if end, err = insp.headersEnd(end); err != nil || end != position+h.size {
@@ -265,7 +268,7 @@ func (insp *inspector) valueEndsAt(position int64, allowEOF bool) (bool, error) 
 const maxHeaders = 4 << 10
 
 // headersEnd returns the end of the headers whose count is at position, or −1
-// if there are none.
+// if the bytes there aren't valid record headers, or exceed maxHeaders.
 func (insp *inspector) headersEnd(position int64) (int64, error) {
 	var buffer [maxHeaders]byte
 	b, err := insp.peek(buffer[:1], position)

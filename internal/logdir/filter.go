@@ -13,11 +13,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
-// Filter chooses partitions of a log directory, and segments of a partition.
-// The zero value chooses everything.
+// Filter chooses partitions of a log directory, and segments of a partition, as the flags --topic, --partition,
+// --newest and --modified-since ask. The zero value chooses everything.
 type Filter struct {
-	// Topic is one or more patterns with *, ? and [a-z], separated by commas. No
-	// name of a topic has such characters.
+	// Topic is one or more patterns with *, ? and [a-z], separated by commas. Kafka allows none of these special
+	// characters in a topic name, so a plain name only matches itself.
 	Topic string
 	// Partitions are the numbers chosen; none means all.
 	Partitions []int32
@@ -89,7 +89,8 @@ func hasPartition(refs []PartitionRef, name string) bool {
 }
 
 // Match reports whether a partition directory is chosen. The pattern is compared
-// with the topic in the directory's name, which may have been shortened.
+// with the topic in the directory's name. In a -delete or -stray directory, Kafka may have shortened that topic to keep
+// the name within 255 characters.
 func (f *Filter) Match(dir PartitionDir) bool {
 	if !f.ChoosesPartitions() {
 		return true

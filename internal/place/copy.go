@@ -24,11 +24,12 @@ import (
 // An Editor makes the changes: e.in opens a directory (a rooted) and syncs it afterwards, and e.do runs one operation
 // and names it in errors. n.In(top) is the path of a node if its tree is at top.
 
-// Source is the content of a new file: the first bytes of the file at Path, or Data.
+// Source is the content of a new file: the file at Path, or Data if Path is empty. Only as many bytes as the node's
+// Size are copied.
 type Source struct {
 	Path string
 	Data []byte
-	// Link allows a hard link to the whole file instead of a copy.
+	// Link allows a hard link to the whole file instead of a copy. If linking fails, the file is copied.
 	Link bool
 }
 
@@ -54,7 +55,8 @@ type Copy struct {
 	// Private makes the copy belong to the current user, instead of to the owners in Tree. It is for file systems that
 	// may be unable to store owners and modes.
 	Private bool
-	// BeforeLast, if not nil, is called before the last node is made.
+	// BeforeLast, if not nil, is called before the last node is made. On a disk that is out of inodes, undoing a
+	// repair removes the log dir's .lock at that moment, so that the last file can use its inode.
 	BeforeLast func() error
 }
 
@@ -97,7 +99,8 @@ func (e *Editor) Make(ctx context.Context, c Copy, progress func(bytes int64)) e
 	})
 }
 
-// makeDir creates a directory of the copy, which its owner can fill.
+// makeDir creates a directory of the copy. Its owner gets all permissions until finishDir, because no files could
+// be created in a read-only directory.
 func (c Copy) makeDir(r rooted, n Node) error {
 	top := filepath.Base(c.Path)
 	if c.Private {
@@ -115,7 +118,7 @@ func (e *Editor) finishDir(dir rooted, c Copy, n Node) error {
 	return e.do("set the mode of", dir.Name(), func() error { return dir.SetAccess(exactAccess(n)) })
 }
 
-// setTime gives a file of a copy the time of its node.
+// setTime gives a file of a copy the modification time of its node, unless the copy is Private.
 func (e *Editor) setTime(r rooted, c Copy, n Node) error {
 	name := n.In(filepath.Base(c.Path))
 	return e.do("set the time of", n.In(c.Path), func() error {
@@ -130,7 +133,8 @@ func (e *Editor) setTime(r rooted, c Copy, n Node) error {
 	})
 }
 
-// link makes a file of the copy by a hard link. The source gets the access first.
+// link makes a file of the copy by a hard link. Both names share one owner and mode, so these are set on the
+// source first, and the new name never exists with the wrong ones.
 func (c Copy) link(r rooted, n Node) error {
 	source := c.Sources[n.Name].Path
 	if !c.Private {
@@ -192,7 +196,7 @@ func (e *Editor) makeFile(ctx context.Context, r rooted, c Copy, n Node, progres
 				return fmt.Errorf("copy %s at position %d: %w", source.Path, position+int64(read), err)
 			}
 			progress(int64(len(part)))
-			// Preallocated zeros become a hole again.
+			// Trailing zeros aren't written, so that a preallocated file stays sparse. Truncate sets the full size.
 			err := e.do("write", path, func() error {
 				_, err := f.WriteAt(bytes.TrimRight(part, "\x00"), position)
 				return err

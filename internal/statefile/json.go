@@ -8,9 +8,9 @@ import (
 	"strconv"
 )
 
-// decodeObject reads the JSON object at the beginning of data. Like Jackson's
-// readers, it ignores what follows, and uses the last of several equal names.
-// position is that of the fault.
+// decodeObject reads the JSON object at the beginning of a quorum-state or .kafka_cleanshutdown file. Like Jackson,
+// with which Kafka reads these files, it ignores what follows the object, and uses the last of several equal keys.
+// With an error, position is where in data the fault is.
 func decodeObject(data []byte) (object map[string]json.RawMessage, position int64, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	if err := decoder.Decode(&object); err != nil {
@@ -34,7 +34,7 @@ func jsonInteger(raw json.RawMessage, bits int) (int64, error) {
 	return strconv.ParseInt(string(raw), 10, bits)
 }
 
-// jsonString reads a string.
+// jsonString reads a string. It rejects null, which json.Unmarshal would accept.
 func jsonString(raw json.RawMessage) (string, error) {
 	if len(raw) == 0 || raw[0] != '"' {
 		return "", errors.New("no string")

@@ -14,7 +14,7 @@ type Profile struct {
 	BaseOffset  int64 // of the segment; -1 chooses a random one, sometimes beyond 2^53
 	LeaderEpoch int32 // of the first batch; -1 is unknown throughout
 
-	Magics []int8
+	Magics []int8  // each batch gets one of these formats at random, so a repeated one is more frequent
 	Codecs []Codec // zstd is used in v2 only
 
 	Idempotent    bool // producers with sequences, from before the segment or new

@@ -35,9 +35,9 @@ const (
 // Options choose the contents of a bundle.
 type Options struct {
 	Tool        Tool
-	Records     bool  // lengths and SHA-256 of keys, values and headers
-	RedactNames bool  // topics, and files of unknown kinds
-	MaxBatches  int64 // per log; 0 means all
+	Records     bool  // add the lengths and SHA-256 of each record's key, value and headers
+	RedactNames bool  // hide the names of topics, and of files of unknown kinds
+	MaxBatches  int64 // how many batch headers of each log to include, besides damaged ones; 0 means all
 }
 
 // Result describes the finished bundle.
@@ -57,7 +57,7 @@ type builder struct {
 	spool        *spool
 	logSizes     map[string]int64 // by path
 	store        *store.Store
-	recoveryExit *int
+	recoveryExit *int // the exit code of kafsck recovery, if the bundle has its output
 	result       Result
 }
 

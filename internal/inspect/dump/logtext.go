@@ -123,7 +123,7 @@ func (w *recordWriter) text(dst []byte, b *recordbatch.Batch, r *recordbatch.Rec
 	if s.Failed() {
 		dst = text.AppendQuoted(append(dst, " error: "...), s.Failure())
 	}
-	if w.markerMayBeLost {
+	if w.markerMayBeLost { // with --committed: damage hides whether the batch's transaction was committed
 		dst = append(dst, " aborted: unknown"...)
 	}
 	return append(dst, '\n')

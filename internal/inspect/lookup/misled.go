@@ -24,8 +24,9 @@ type Misled struct {
 // the indexes (LogSegment.largestTimestamp). lastEntry is the timestamp of the last entry, or −1.
 func (l *lookup) brokerTimestamp(lastEntry int64) int64 {
 	switch {
-	case l.timeIndex().zeros > 0:
+	case l.timeIndex().zeros > 0: // the file ends with zeroed slots, and a broker takes the last one for an entry
 		return 0
+	// Without a timestamp, a broker uses the modification time, except when it is asked for the largest timestamp.
 	case lastEntry < 0 && l.result.Target.Special != MaxTimestamp:
 		return l.open.segment.Log.ModTime.UnixMilli()
 	}
@@ -38,6 +39,8 @@ func (l *lookup) compareWithBroker() error {
 	if l.options.NoIndex || r.Damage() == DamageInFound { // the timestamp of a damaged batch proves nothing
 		return nil
 	}
+	// Considered are the segments up to the one that this lookup has Chosen. For MaxTimestamp, a later segment can
+	// mislead a broker too, if its .timeindex exceeds every timestamp in the log (overstated).
 	for _, c := range slices.Concat(r.Considered, l.overstated) {
 		brokerChooses := c.brokerTimestamp >= r.Target.Timestamp
 		if brokerChooses == c.Chosen || !l.partition.trustsIndexes(c.Segment) {
@@ -66,7 +69,8 @@ func (l *lookup) reportMisled(c Considered) error {
 	}
 	file := logdir.SiblingPath(c.Segment.Log.Path, logdir.KindTimeIndex)
 	faults := slices.DeleteFunc(x.Faults(), func(f finding.Finding) bool { return f.File != file })
-	// The check doesn't look for a missing last entry beside a damaged log, but the record that was found proves it.
+	// If the log is damaged, the check doesn't test whether the last entry has the segment's largest timestamp. But
+	// this lookup found a record with a larger one there, which proves that the index is wrong.
 	provedByRecord := c.Chosen && len(x.Damage) > 0
 	isUnreadable := c.Segment.TimeIndex != nil && x.Times == nil
 	isAtFault := len(faults) > 0 || provedByRecord

@@ -102,9 +102,10 @@ func (v *seamCauses) causeAccordingTo(holder int, at *seam) seamCause {
 	// logs. For example, 3 missing keys are explained by 3 or more such offsets.
 	unseen := v.total.unseen[holder] - at.before.unseen[holder] + max(0, cleanedTo-v.end)
 	mayBeReplaced := missing <= unseen
-	// Those offsets are enough to explain the missing values, but not the missing tombstones as well.
+	// Those offsets are enough to explain the missing values, but not the missing tombstones as well. This is
+	// only used if missing doesn't include the tombstones already.
 	onlyTombstonesUnexplained := mayBeReplaced && missing+count.tombstones > unseen
-	holderLags := v.ends[holder] < cleanedTo
+	holderLags := v.ends[holder] < cleanedTo // the holder's log ends within the range that the replica has compacted
 	switch {
 	case onlyTombstonesUnexplained && !tombstonesProveLoss:
 		return mayHaveExpired

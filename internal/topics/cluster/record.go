@@ -2,6 +2,9 @@ package cluster
 
 import "github.com/kafsck/kafsck/internal/topics/message"
 
+// This file builds the KRaft records with which kafsck rebuild-metadata restores a lost metadata log. The names of
+// the records and of their fields follow Kafka's message schemas.
+
 // Record is a record to write to the metadata log.
 type Record = message.Message
 
@@ -63,7 +66,7 @@ func PartitionRecord(topic UUID, number int32, p *Partition) Record {
 		m.Get("leaderEpoch").Int = int64(p.LeaderEpoch)
 		m.Get("partitionEpoch").Int = int64(p.PartitionEpoch)
 		if p.Recovering {
-			m.Get("leaderRecoveryState").Int = 1
+			m.Get("leaderRecoveryState").Int = 1 // LeaderRecoveryState.RECOVERING
 		}
 		message.SetUUIDs(m.Get("directories"), p.Directories)
 	})

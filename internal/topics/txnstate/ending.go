@@ -9,13 +9,16 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// Endings are the outcomes that the coordinators' logs still show, by producer id. This requires
-// transaction version 2, where each transaction has its own epoch and ends with the next one
-// (KIP-890).
+// Endings are the outcomes of transactions that __transaction_state still shows, by producer id. With them, kafsck
+// repair and kafsck transactions find out how a transaction ended if a partition lacks its marker.
+//
+// This requires transaction version 2 (KIP-890), in which the producer epoch identifies a transaction, because every
+// commit or abort raises it. For example, Ongoing with epoch 5 and then CompleteCommit with epoch 6 mean that the
+// batches of epoch 5 were committed.
 type Endings map[int64][]ending
 
 type ending struct {
-	epoch     int16
+	epoch     int16 // the producer epoch of the transaction's batches
 	committed bool
 }
 
