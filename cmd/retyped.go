@@ -34,7 +34,7 @@ func (f *flagSet) forPlan(o *repair.Options) {
 	o.Choosing = f.retyped("topic", "partition")
 	o.Reading = f.retyped("user", "rate-limit", "leaders", "quorum", "assume-complete")
 	o.Deciding = f.retyped("from", "accept-loss", "ignore-log-start", "prefer", "catch-up", "fill", "abort", "commit")
-	if f.changed("allow-newer") {
+	if f.changed("allow-newer") { // retyped skips boolean flags, which have no flagValue
 		o.Deciding = o.Deciding.Args("--allow-newer")
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Step is one thing to do next. Command can be run as it is, once the
-// placeholders are replaced.
+// Step is one thing that the explanation of a finding code advises the operator to do. Do says it in words. Command can
+// be run once its placeholders, such as DIR, are replaced with paths.
 type Step struct {
 	Do      string
 	Command string // "" if there is no single command for it
 
-	call *Call // Command is its text
+	call *Call // Command as separate words, so that a finding's paths can be filled in
 }
 
 // Call is the command of a step, word by word.
@@ -69,6 +69,7 @@ func (c Call) args(words ...string) Call {
 
 func (c Call) path(place Place) Call { return c.below(place, "") }
 
+// below returns a copy of c with one more argument: the path place/name, or just name for NoPlace.
 func (c Call) below(place Place, name string) Call {
 	c.Args = append(slices.Clip(c.Args), Arg{place, name})
 	return c

@@ -15,7 +15,7 @@ import (
 type metadataRemedy int
 
 const (
-	leaveMetadata       metadataRemedy = iota // startup deals with it, or it waits for another copy
+	leaveMetadata       metadataRemedy = iota // startup fixes it, or a controller's copy must be decided first
 	refetchFromMajority                       // it is moved away, and the running controllers replace it
 	refetchAsBroker                           // it is moved away, because no vote depends on it
 	askForVoters                              // the operator has to supply the state of the other controllers
@@ -29,7 +29,7 @@ type damagedMetadata struct {
 	// mayVote means that the node may be a controller.
 	mayVote bool
 	// votersSeen means that the copies of all controllers are available, and majorityRuns that
-	// a majority of them has caught up without this node.
+	// the saved output of kafka-metadata-quorum.sh shows a majority that has caught up without this node.
 	votersSeen, majorityRuns bool
 	absent                   bool // the node's metadata log directory doesn't exist
 	// repairable means that a repair loses no record. It may need segments from other machines.
@@ -106,7 +106,8 @@ func metadataLogUsable(start, end int64, snapshots []metadataSnapshot) bool {
 	return hasBeginning
 }
 
-// outlastsRepair reports whether an error in a metadata log is still there after a repair in place.
+// outlastsRepair reports whether an error in a metadata log is still there after a repair in place. If so, the copy
+// isn't repairable. logIsRewritten means that the repair changes the log's segments.
 func outlastsRepair(code finding.Code, logIsRewritten bool) bool {
 	switch {
 	case code == finding.KRaftCheckpointMalformed, code == finding.QuorumStateMalformed:

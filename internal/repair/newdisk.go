@@ -15,6 +15,7 @@ import (
 //
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
 // d.next is the choice that kafsck status prints, and d.recommend adds a first choice and makes it d.next.
+// Its argument advice.Unclassified means that the step is in none of the usual categories, such as start or wait.
 // plan.Status returns the step that runs status again with more flags. dir.Evidence is what the log dir's files show.
 
 // askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
@@ -120,6 +121,8 @@ func (plan *Plan) besideLeaders(dir *facts.LogDir) []advice.Step {
 	return []advice.Step{first, stopped}
 }
 
+// statusWithLeaders returns the step that runs status again with --leaders. plan.Status repeats the user's flags, so
+// the flag is only added if it wasn't given.
 func (plan *Plan) statusWithLeaders() advice.Step {
 	if plan.options.LeadersFile != "" {
 		return plan.Status()

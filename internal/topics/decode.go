@@ -27,8 +27,8 @@ type Decoded struct {
 	// or ErrNoKey.
 	Err error
 
-	kafkaError string             // what kafka-dump-log.sh prints instead of Err
-	printed    *message.Message   // what kafka-dump-log.sh prints: Value, or a message of an unknown version
+	kafkaError string             // Err in the words of kafka-dump-log.sh, whose output kafsck dump reproduces
+	printed    *message.Message   // the value that this tool prints: Value, or a message of an unknown version
 	buffers    *[2]message.Buffer // for the key and the value
 }
 
@@ -41,7 +41,7 @@ type Error struct {
 func (e *Error) Error() string { return e.Part + ": " + e.Cause.Error() }
 func (e *Error) Unwrap() error { return e.Cause }
 
-// UnknownTypeError means that a record has a type newer than the tables, or one that never existed.
+// UnknownTypeError means that a record has a type newer than kafsck knows, or one that never existed.
 // That isn't damage, but only the bytes of the record can be shown.
 type UnknownTypeError struct{ TypeID int16 }
 
@@ -76,7 +76,7 @@ func (dec *Decoder) decode(t Topic, offset int64, key, value []byte) *Decoded {
 	*d = Decoded{Topic: t, Offset: offset, TypeID: -1, Type: "UNKNOWN", Version: -1, RawKey: key, RawValue: value, buffers: &dec.buffers}
 	switch t {
 	case None:
-	case ClusterMetadata, RemoteLogMetadata:
+	case ClusterMetadata, RemoteLogMetadata: // these have no keys: a header in the value gives type and version
 		d.decodeFramed()
 	default:
 		d.decodeKeyed()

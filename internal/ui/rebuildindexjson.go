@@ -10,32 +10,34 @@ import (
 	"github.com/kafsck/kafsck/rebuild"
 )
 
-// rebuiltJSON is one index of a plan.
+// rebuiltJSON is what kafsck rebuild-index prints with --format json for one index or producer snapshot. Entries, Bytes
+// and SHA256 describe the rebuilt content, even if it wasn't written.
 type rebuiltJSON struct {
 	Type      string             `json:"type"`
 	File      string             `json:"file"`
 	Kind      string             `json:"kind"`
-	Rule      string             `json:"rule"`
-	Interval  int64              `json:"interval"`
+	Rule      string             `json:"rule"`     // "recover" indexes like a recovery, "append" like a leader
+	Interval  int64              `json:"interval"` // the index.interval.bytes that was used
 	Version   string             `json:"kafkaVersion"`
 	Entries   int                `json:"entries"`
 	Bytes     int64              `json:"bytes"`
 	SHA256    string             `json:"sha256"`
-	Written   *string            `json:"written"`
-	Backup    *string            `json:"backup"`
-	Before    *rebuiltBeforeJSON `json:"before"`
-	Identical bool               `json:"identical"`
+	Written   *string            `json:"written"`   // path of the new file, if one was written
+	Backup    *string            `json:"backup"`    // path of the old file, if it was kept
+	Before    *rebuiltBeforeJSON `json:"before"`    // the old file; null if there was none
+	Identical bool               `json:"identical"` // the old file needs no change
 	Diff      *rebuiltDiffJSON   `json:"diff"`
 	// LogBytes and IndexedBytes differ where the log is damaged.
 	Log          string `json:"log"`
 	LogBytes     int64  `json:"logBytes"`
 	IndexedBytes int64  `json:"indexedBytes"`
 
-	Damaged            bool           `json:"damaged"`
-	IntervalSource     rebuild.Source `json:"intervalSource"`
-	MaxIndexSize       int            `json:"maxIndexSize"`
+	Damaged            bool           `json:"damaged"`        // the old index was missing or wrong
+	IntervalSource     rebuild.Source `json:"intervalSource"` // where the setting came from, such as a flag
+	MaxIndexSize       int            `json:"maxIndexSize"`   // segment.index.bytes
 	MaxIndexSizeSource rebuild.Source `json:"maxIndexSizeSource"`
-	SuggestedInterval  *int64         `json:"suggestedInterval"`
+	// SuggestedInterval fits the partition's intact indexes. It is only set if Interval is a guess that doesn't.
+	SuggestedInterval *int64 `json:"suggestedInterval"`
 }
 
 type rebuiltBeforeJSON struct {
@@ -56,7 +58,8 @@ type rebuiltDiffJSON struct {
 	New       *string `json:"new"`
 }
 
-// rebuildRefusedJSON is a segment that could not be completed.
+// rebuildRefusedJSON is a segment whose rebuild failed or was refused. Position is where its log is damaged, and
+// Exception is what a broker would throw; each is null if it doesn't apply.
 type rebuildRefusedJSON struct {
 	Type      string                `json:"type"`
 	File      string                `json:"file"`
@@ -65,7 +68,7 @@ type rebuildRefusedJSON struct {
 	Exception *rebuildExceptionJSON `json:"exception"`
 }
 
-// rebuildQuickJSON ends a run with --quick.
+// rebuildQuickJSON ends a run with --quick, which skips the segments whose indexes look right.
 type rebuildQuickJSON struct {
 	Type     string `json:"type"`
 	Segments int    `json:"segments"`
@@ -77,6 +80,7 @@ type rebuildExceptionJSON struct {
 	Message string `json:"message"`
 }
 
+// rebuiltObject describes x, one of the files in the rebuild plan of a segment.
 func rebuiltObject(plan *rebuild.Plan, x *rebuild.Index, rule rebuild.Rule) rebuiltJSON {
 	// s.Fitted is 0 unless a larger interval was used to make the entries fit into the index.
 	s := &plan.Settings

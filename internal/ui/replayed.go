@@ -8,10 +8,14 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// Finding writes and counts one finding. It is the callback for the replay of an internal topic.
+// This file has output helpers for the commands that replay one of Kafka's internal topics to show its state: cluster,
+// groups and transactions.
+
+// Finding writes one finding, and counts it for the exit code. It is the callback for damage found during a replay.
 func (p *Printer) Finding(f finding.Finding) { p.Findings(f) }
 
-// complain reports errors with the given exit code instead of ExitFailed.
+// complain prints errors that don't mean that kafsck has failed, and so have their own exit code, such as ExitNotFound
+// for a group that doesn't exist. Without errors, it leaves the exit code alone.
 func (p *Printer) complain(code int, errs ...error) {
 	for _, err := range errs {
 		p.Exit(code)

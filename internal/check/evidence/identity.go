@@ -100,7 +100,8 @@ func (f *fit) otherDisks() {
 		why := conflict(f.Listing, o)
 		otherNodeID := f.Meta != nil && min(o.Node(), f.Node()) >= 0 && o.Node() != f.Node()
 		// Two log dirs of one broker must also have the same node id. If the configuration has a node id, that is
-		// skipped here, because nodeID already reports the log dir that differs from it.
+		// skipped here, because nodeID already reports the log dir that differs from it. Config isn't nil then:
+		// only a configuration can put log dirs with different node ids into f.Broker.Dirs.
 		if why == "" && otherNodeID && slices.Contains(f.Broker.Dirs, o) && f.Broker.Config.NodeID < 0 {
 			why = f.Meta.String()
 		}

@@ -58,10 +58,11 @@ type End struct {
 	Damaged    bool  // the end of the log is unknown
 	Compacted  bool  // compaction removed records
 	Newest     bool  // the segment is the newest one
-	Interval   int64 // largest distance between right entries of the .index, in bytes of the log
-	// Unindexed is the position from which on an intact .index has no entry; 0 if unknown.
+	Interval   int64 // largest distance between correct entries of the .index, in bytes of the log
+	// Unindexed is the log position of the last .index entry plus 1, or 0 if that is unknown. A broker adds entries to
+	// both indexes together, so Interval and Unindexed show where the .timeindex should have entries.
 	Unindexed int64
-	Growing   bool // a broker is writing, or a recovery will trim the indexes
+	Growing   bool // the indexes may still be preallocated: a broker is writing, or a recovery will trim them
 	// Displaced means that bytes of the log are damaged or out of order. This
 	// explains entries whose positions are all wrong by the same number of
 	// bytes.

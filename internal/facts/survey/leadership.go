@@ -10,9 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 )
 
-// What a short log means depends on whether its replica can be elected. This file finds the newest known
-// leader and ISR of a partition, in the KRaft metadata or in --leaders (the saved output of
-// kafka-topics.sh --describe). It then gives each copy one of three roles. A Follower can't be elected
+// If a replica lacks the newest records, that is mere lag for a follower, but can lose them if the replica is elected.
+//
+// This file finds the newest known leader and ISR of a partition, in the KRaft metadata or in --leaders (the saved
+// output of kafka-topics.sh --describe). It then gives each copy one of three roles. A Follower can't be elected
 // before it has caught up. A Candidate can, but may lag. An InSync replica can, and must have every
 // committed record.
 //
@@ -164,7 +165,7 @@ func (c candidacy) role() verdict.Role {
 	return verdict.Candidate
 }
 
-// logEnd is the end of one replica, beside the state of its partition.
+// logEnd has the facts about a replica and its partition that mayBeUncleanLeader needs.
 type logEnd struct {
 	end, highWatermark int64
 	endLost            bool // the log may have gone on past its last intact batch

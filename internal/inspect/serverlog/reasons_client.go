@@ -6,6 +6,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// Routine messages are common in a healthy cluster, so they are listed last. Unlike CauseOutsideLogDirs, they don't
+// rule out a problem with the files: a broker that doesn't answer may have a full disk.
 var clientReasons = []Reason{
 	{
 		Kind:  Routine,
@@ -30,7 +33,7 @@ var clientReasons = []Reason{
 		recognisedBy: []finding.Message{
 			{Exception: "CoordinatorNotAvailableException"},
 			{Text: "COORDINATOR_NOT_AVAILABLE"},
-			{Text: "oordinator not available"},
+			{Text: "oordinator not available"}, // matches both "Coordinator" and "coordinator"
 			{Text: "coordinator is not available"},
 			{Text: "Marking the coordinator … dead"},
 			{Text: "is unavailable or invalid"},
@@ -175,7 +178,7 @@ var clientReasons = []Reason{
 		Kind:               CauseOutsideLogDirs,
 		Title:              "a peer speaks another version of the protocol",
 		Why:                "Upgrade the older side, or set the client's protocol version to the broker's. During an upgrade, keep inter.broker.protocol.version until all brokers are new.",
-		causeIsInException: true,
+		causeIsInException: true, // the texts only say what failed, so a known cause in the entry takes precedence
 		recognisedBy: anyText(
 			"Error getting request for apiKey",
 			"Error reading field … NetworkClient",

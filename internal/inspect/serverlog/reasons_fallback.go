@@ -3,6 +3,8 @@ package serverlog
 import "github.com/kafsck/kafsck/internal/finding"
 
 // fallbackReasons are for unknown exceptions. The classes in the entry show which component failed.
+// They all set namesOnlyComponent, so any other matching reason takes precedence. Unless a reason has a nextCommand,
+// its Kind decides what comes next: CauseInLogDirs suggests a check of the files, which may or may not be at fault.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
@@ -84,7 +86,7 @@ var fallbackReasons = []Reason{
 	{
 		Kind:       CauseInLogDirs,
 		Title:      "a leader didn't append a producer's batch",
-		askUserFor: theStackTrace,
+		askUserFor: theStackTrace, // requested only if the entry has no exception
 		Possible: []Possibility{
 			{Text: "Too few replicas are in sync, or the batch or its sequence is invalid. The files are intact."},
 			{Text: "The disk is full, or the log dir is offline."},
@@ -102,7 +104,8 @@ var fallbackReasons = []Reason{
 	},
 }
 
-// lastWords is what a broker logs when it gives up. It holds only if the entry has no exception.
+// lastWords is the reason for the generic message with which a broker exits. It isn't used if the entry names an
+// exception, because the text then does give the cause, even if kafsck doesn't know it.
 var lastWords = Reason{
 	Kind:               ResultOfEarlierError,
 	Title:              "the broker exited, and the text doesn't say why",

@@ -10,8 +10,8 @@ import (
 // This file has the fixes that kafsck explain gives for a Cause, a failure that it recognised in server.log.
 // c.Code is the finding (the kind of problem) that a check of the broker's files would report.
 
-// provedByMessage are the findings outside of finding.AreaStart for which the broker's message is
-// enough to know the remedy.
+// provedByMessage lists findings for which the broker's message is enough to know the remedy. The same goes for all
+// of finding.AreaStart: intact files that don't match the broker's id, mode (ZooKeeper or KRaft), release or settings.
 var provedByMessage = []finding.Code{finding.OwnerMismatch, finding.TopicIDMismatch}
 
 // Remedies returns the fixes that can be given without checking the files, because the message alone proves
@@ -29,7 +29,7 @@ func (c *Cause) Remedies() (remedies []string) {
 	}
 	explanation, _ := finding.Explain(c.Code)
 	for _, step := range explanation.Next {
-		if step.Command == "" { // only the instructions in words; Next suggests the command
+		if step.Command == "" { // commands are left to Cause.Next, which chooses the one to run
 			remedies = append(remedies, step.Do)
 		}
 	}

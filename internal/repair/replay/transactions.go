@@ -271,8 +271,8 @@ func (x *transactions) finish() error {
 // or may have. It returns nil if t may stay open.
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
-	// A log's reach is its end, or the offset at which it diverges. If that is past the horizon, the broker has
-	// batches left to fetch.
+	// If an input continues past x.horizon without diverging, the broker has batches left to fetch from the leader,
+	// and the marker may be among them.
 	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.validEnd() > x.horizon })
 	laterOffsetsGivenUp := x.givenUp(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {

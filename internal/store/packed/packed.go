@@ -68,11 +68,12 @@ type Unpacked struct {
 	Path string
 	// Archive means that Path is a directory.
 	Archive bool
-	// Bytes is the size of the content, in which zeros count less or not at all.
+	// Bytes is how much of the quota the content has used. Runs of zeros take no disk space, so they count only a
+	// quarter, and not at all if they can be the preallocated part of a log or an index.
 	Bytes int64
 	// LeftOut counts devices, and links that lead to nothing in the archive.
 	LeftOut int
-	// Missing are those among them that are named like a partition or a broker's file.
+	// Missing lists the members counted in LeftOut that are named like a partition or a broker's file.
 	Missing []string
 	// AppleFiles counts the ._ members in which macOS stores attributes. They are skipped.
 	AppleFiles int
@@ -118,7 +119,7 @@ type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-// IsRefusal reports whether an error of Open says what the input is, rather than that it is damaged.
+// IsRefusal reports whether an error of Open is about input that may be intact, but is unsuitable or too large.
 func IsRefusal(err error) bool {
 	_, refused := errors.AsType[refusal](err)
 	return refused
@@ -202,7 +203,9 @@ func (u *unpacker) unpack(in io.Reader) error {
 		return u.archive(stem, content, u.zip)
 	case codecOf(head) != nil:
 		return refusal("is compressed twice; decompress it once yourself, and pass the result")
-	case namedArchive, u.file != nil && head[0] != 0: // not a log either, whose first byte is 0
+	// The name promises an archive or compression that the content lacks. An uncompressed file named like x.log.gz is
+	// still accepted if it may be a log, which begins with the high byte of an offset, 0.
+	case namedArchive, u.file != nil && head[0] != 0:
 		return errors.New("its content doesn't match its file extension")
 	}
 	return u.single(stem, content)

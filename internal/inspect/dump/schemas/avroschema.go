@@ -12,13 +12,14 @@ import (
 	"github.com/twmb/avro"
 )
 
-// avroType is a type of an Avro schema, with its references resolved.
+// avroType is a type of an Avro schema, with its references resolved. kafsck dump prints a record by calling write,
+// which decodes one value of the type into JSON. The Avro library is used here to parse the schema's text.
 type avroType struct {
 	name    string // the full name, or that of a primitive or a collection
 	write   func(*writer, *avroType) *Error
 	members []avroMember // fields, branches, symbols, or the one type of all items
 	size    int          // of a fixed
-	logical logical
+	logical logical      // the logicalType, such as a decimal or a timestamp
 }
 
 type avroMember struct {
@@ -79,7 +80,8 @@ func dropUnusedAttributes(schema any) {
 	case map[string]any:
 		kind, _ := node["type"].(string)
 		keep := append([]string{"type"}, avroAttributes[kind]...)
-		// Java ignores a decimal with impossible parameters.
+		// Java's Avro reads a decimal with impossible parameters as plain bytes, so its logicalType is dropped. The
+		// same is done for a scale above maxDecimal, which would take too long to print.
 		precision, _ := node["precision"].(float64)
 		scale, scaled := node["scale"].(float64)
 		size, _ := node["size"].(float64)
@@ -114,6 +116,8 @@ type avroUse struct {
 	namespace, name string
 }
 
+// build stores the type for n in *to. A reference to a named type is only recorded in a.uses, and compileAvro resolves
+// it once all types are defined.
 func (a *avroTypes) build(to **avroType, n *avro.SchemaNode, namespace string) {
 	t := &avroType{name: n.Type, write: avroWriters[n.Type], size: n.Size, logical: logicalOf(n)}
 	if *to = t; t.write == nil { // not a built-in type, so n.Type refers to a named one

@@ -9,11 +9,11 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// writer turns one key or value into JSON, within the limits. It keeps its memory
-// for the next one.
+// writer holds the input (data) and the JSON output (out) while kafsck dump decodes one key or value with its schema.
+// It limits the size and the nesting of the JSON, and reuses its memory for the next key or value.
 type writer struct {
 	data          []byte
-	at            int // the next byte of data, or the one that is wrong
+	at            int // the read position in data, which an error reports as the place of the fault
 	out           []byte
 	depth         int
 	hasExtraBytes bool // the data has bytes that the schema doesn't explain
@@ -57,7 +57,7 @@ func (w *writer) next() *Error {
 	return nil
 }
 
-// close ends an object or an array.
+// close ends an object or an array. The bracket replaces the comma that next wrote after the last member.
 func (w *writer) close(bracket byte) {
 	w.depth--
 	if last := &w.out[len(w.out)-1]; *last == ',' {
@@ -85,7 +85,7 @@ func (w *writer) bytes(b []byte) *Error {
 	return nil
 }
 
-// float writes the shortest number that reads back as x. JSON has only finite ones.
+// float writes the shortest number that reads back as x. JSON has no NaN or infinity, so those become strings.
 func (w *writer) float(x float64, bits int) {
 	switch size := math.Abs(x); {
 	case math.IsNaN(x):
