@@ -6,7 +6,9 @@ import (
 )
 
 // polynomial is one of the two checksums of Kafka's formats, with tables that
-// allow computing with checksums instead of bytes.
+// allow computing with checksums instead of bytes. After damage, the search for
+// the next intact batch uses it to verify many overlapping candidates without
+// reading all the bytes of each.
 //
 // A CRC is the remainder of a polynomial over GF(2). The CRC of two adjacent
 // ranges can therefore be computed from their CRCs: the first, times x^8 for
@@ -16,8 +18,9 @@ import (
 // Polynomials are reversed, as in hash/crc32: bit 31 is x^0.
 type polynomial struct {
 	table    *crc32.Table
-	reversed uint32
-	// powers holds x^(8·d·256^k) for digit d at place k of a number of bytes.
+	reversed uint32 // the generator polynomial, such as crc32.Castagnoli
+	// powers()[k][d] is x^(8·d·256^k), the factor for d·256^k bytes. For example,
+	// a shift by 0x0305 bytes multiplies by the entries [0][5] and [1][3].
 	powers func() *[4][256]uint32
 }
 
@@ -30,7 +33,7 @@ func newPolynomial(table *crc32.Table, reversed uint32) *polynomial {
 	p := &polynomial{table: table, reversed: reversed}
 	p.powers = sync.OnceValue(func() *[4][256]uint32 {
 		powers := new([4][256]uint32)
-		unit := uint32(1) << (31 - 8)
+		unit := uint32(1) << (31 - 8) // x^8, the factor for one byte
 		for k := range powers {
 			power := uint32(1) << 31
 			for d := range powers[k] {

@@ -10,15 +10,15 @@ const (
 	Informs              // nothing has to be done
 	BrokenBytes          // a log has bytes that are no batch, or a batch that must be written again
 	LacksBatches         // a log lacks batches that it had, or that another copy has
-	Misplaced            // the offsets of a batch don't fit its place
-	Lagging              // the log is intact, but another one goes further
-	BadContent           // the checksum is right, so only the operator can prefer another copy
+	Misplaced            // a batch's offsets are out of order, or outside its segment's range
+	Lagging              // the log is intact, but another replica has later records
+	BadContent           // a malformed batch has a valid checksum, so a repair only replaces it with --prefer
 	BadMetadataLog       // a fault that only the metadata log can have
-	Derived              // the file can be made from the log again
-	BadCheckpoint        // the checkpoint is written again, or moved away
-	BadTopicID           // partition.metadata is written
-	Foreign              // the file or directory is moved out of the log dir
-	BadOwner             // the files are given to the broker's user
+	Derived              // an index or producer snapshot is faulty, and can be rebuilt from the log
+	BadCheckpoint        // a checkpoint file is invalid; a repair rewrites it or moves it away
+	BadTopicID           // the topic id is missing or wrong; a repair writes partition.metadata
+	Foreign              // a file or directory doesn't belong in the log dir; a repair moves it out
+	BadOwner             // files have the wrong owner; a repair gives them to the broker's user
 	ByHand               // the explanation lists what the operator can do
 )
 

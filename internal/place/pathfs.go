@@ -121,4 +121,5 @@ func (t through) grant(name string, access Access) error {
 
 type throughHandle struct{ PathTempFile }
 
+// Flush does nothing. It is only a hint to start writing a range to disk, and Sync still makes the file durable.
 func (throughHandle) Flush(_, _ int64) {}

@@ -6,6 +6,9 @@ import "hash/crc32"
 // unchanged bytes. A CRC is linear: if two messages differ only before n equal
 // bytes, their CRCs differ by the difference at that point, shifted by n zero
 // bytes. Entry i is the shifted value of bit i.
+//
+// Repeat, which generates huge test logs from one template, uses it to change the
+// timestamps in a batch header without checksumming the records again.
 type crcShift [32]uint32
 
 func newCRCShift(n int) crcShift {

@@ -78,7 +78,8 @@ func foreignDamages() []Damage {
 	}
 }
 
-// orderDamages leave every checksum right.
+// orderDamages returns damages that reorder, repeat or remove batches. Every complete batch keeps a valid checksum,
+// even the copy whose content RepeatBatch changes if its second argument is true.
 func orderDamages() []Damage {
 	return []Damage{
 		SwapBatches(targetBatch), RepeatBatch(targetBatch, false), RepeatBatch(targetBatch, true), RemoveBatch(targetBatch),

@@ -8,10 +8,10 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// Damage is how damage in a log affects the result of a lookup.
+// Damage is how damage in a log affects the search for the record at an offset or a time (the target).
 type Damage uint8
 
-// The effects.
+// The effects, from the mildest to the worst.
 const (
 	NoDamage       Damage = iota
 	DamageOnTheWay        // the result is right, but a broker has to read past damage to get there
@@ -23,9 +23,11 @@ const (
 func (d Damage) AffectsResult() bool { return d >= DamageAtTarget }
 
 // Damage returns the worst effect of the damage that the lookup has met. It is derived from the findings, because
-// a running broker may explain some of them after the search.
+// some of them may turn out after the search to be a running broker's unfinished work.
 func (r *Result) Damage() Damage {
 	worst := NoDamage
+	// A lookup by time skips a segment if no readable batch reaches the target time. If the timestamp that a broker
+	// takes from the .timeindex does reach it, and that index isn't at fault (Misled), the record may be in the damage.
 	for _, c := range r.Considered {
 		timeIsUnreadable := !c.Chosen && c.brokerTimestamp >= r.Target.Timestamp
 		if timeIsUnreadable && r.Misled == nil && r.damagedBetween(c.Segment, 0, math.MaxInt64) {
@@ -42,20 +44,22 @@ func (r *Result) Damage() Damage {
 	return worst
 }
 
-// damageIn returns the effect of damage on a walk. found is nil if the walk found nothing.
+// damageIn returns the effect of damage on a walk, the search of one segment. found is nil if it found nothing.
 func (r *Result) damageIn(w *Walk, found *Found) Damage {
 	end := int64(math.MaxInt64)
 	if found != nil {
 		end = found.BatchPosition
 	}
 	batchHasTarget := found != nil && !r.Target.ByTime && found.BatchBaseOffset <= r.Target.Offset
+	// A broker scans from the .index entry (w.Offset.Entry), which is unknown if the lookup ignored the index.
 	brokerMeetsDamage := w.Offset.State != IndexIgnored && r.damagedBetween(w.Segment, int64(w.Offset.Entry.Position), end)
 	switch {
 	case found != nil && r.damagedBetween(w.Segment, end, end+found.BatchSize):
 		return DamageInFound
 	case !batchHasTarget && r.damagedBetween(w.Segment, w.lastSkipped, end):
+		// lastSkipped is the position of the last batch before the target, so damage from there on may hide the target.
 		return DamageAtTarget
-	case brokerMeetsDamage, w.Offset.State == IndexAtDamage:
+	case brokerMeetsDamage, w.Offset.State == IndexAtDamage: // the latter: the entry points at damaged bytes
 		return DamageOnTheWay
 	}
 	return NoDamage

@@ -2,10 +2,14 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// readerReasons are what consumers and Graylog report.
+// readerReasons are what consumers and Graylog report. Graylog is included because its message journal is a Kafka log.
 //
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// kafsck explain prints a reason if an entry of the given log matches one of its texts.
+// In a text, " … " separates parts that must all occur in the entry. The prefix "INFO " isn't matched: it marks a
+// text that is also looked for in entries below the level WARN, which are normally skipped.
+//
+// A finding code is what a check of the files would report for that cause. A message with causeIsInException only
+// says what failed, so a reason that matches the exception below it takes precedence.
 var readerReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

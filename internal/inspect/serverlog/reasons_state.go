@@ -6,6 +6,9 @@ import "github.com/kafsck/kafsck/internal/finding"
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
 // In a text, " … " separates parts that must all occur in the entry.
+//
+// A finding code is what a check of the files would report for that cause. Some messages only say what failed
+// (causeIsInException), or in which part of Kafka (namesOnlyComponent), so one that names the cause takes precedence.
 var stateReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,
@@ -61,7 +64,7 @@ var stateReasons = []Reason{
 	{
 		Kind:             CauseInLogDirs,
 		Title:            "a coordinator can't load its partition",
-		recheckInContext: coordinatorFails,
+		recheckInContext: coordinatorFails, // kafka-dump-log.sh prints the same errors, and gets another reason
 		Why:              "The groups or transactions of that partition don't work on this broker.",
 		askUserFor:       theStackTrace,
 		Possible: []Possibility{

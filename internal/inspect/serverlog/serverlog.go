@@ -63,7 +63,7 @@ type history struct {
 	up      bool   // the current run is known to have come up
 	// pasted means that the user asks about exactly this text, so INFO messages count too.
 	pasted bool
-	paste  paste  // gets a copy of the input as it is read
+	paste  paste  // keeps a short input, which conclude may read again with pasted set
 	source string // the file being read
 	lines  int64  // of the files before it
 }
@@ -106,7 +106,7 @@ func (h *history) add(e *entry) {
 // belongs to the new run.
 func (h *history) beginRun() {
 	h.run++
-	// brokerMayStillStart marks the messages of such scripts.
+	// brokerMayStillStart marks errors of kafka-storage.sh, after which a script may start the broker anyway.
 	if c := h.newest; c != nil && c.brokerMayStillStart && !h.up {
 		c.run = h.run
 	} else {

@@ -31,7 +31,8 @@ const (
 	maxSmall  = Size / 2
 )
 
-// roomFor returns a room that holds all but the last byte of a batch.
+// roomFor returns the room to keep before each block for batches of this size, up to maxRoom. In the worst case,
+// all but the last byte of a batch are in the previous block, and must be copied into the room.
 func roomFor(size int64) int64 {
 	room := int64(minRoom)
 	for room < size && room < maxRoom {
@@ -50,7 +51,7 @@ func newBuffer(room int64) *Buffer {
 	return b
 }
 
-// newSmall returns a buffer without room for up to maxSmall bytes.
+// newSmall returns a buffer for a whole file of at most maxSmall bytes. Its room is 0, as there is no previous block.
 func newSmall(size int64) *Buffer {
 	class := bits.Len64(uint64((max(size, 1) - 1) / minSmall))
 	b, ok := smallPools[class].Get().(*Buffer)
@@ -61,7 +62,7 @@ func newSmall(size int64) *Buffer {
 	return b
 }
 
-// newJoined returns an empty buffer for so many bytes.
+// newJoined returns an empty buffer with a capacity of at least size bytes. A buffer above 32 MiB isn't reused.
 func newJoined(size int) *Buffer {
 	class := bits.Len64(uint64((max(size, 1) - 1) / minJoined))
 	var pool *sync.Pool

@@ -18,8 +18,8 @@ type Image struct {
 	Topics      map[UUID]*Topic
 	Configs     map[Resource]map[string]string
 	ACLs        map[UUID]ACL
-	Quotas      map[string]*Quota // by entity, see Quota.name
-	Scram       map[ScramKey]int32
+	Quotas      map[string]*Quota  // by entity, see Quota.name
+	Scram       map[ScramKey]int32 // the number of iterations of each credential
 	Tokens      map[string]Token
 	// NextProducerID is the start of the next block of producer ids, −1 if none was
 	// allocated.
@@ -34,7 +34,7 @@ type Image struct {
 	LeaderID    int32
 	LeaderEpoch int32
 
-	highest  map[string]int16 // the highest level that each feature had
+	highest  map[string]int16 // each feature's highest level so far, which a replaying controller must support
 	topicIDs map[string]UUID
 	// withELR lists the partitions of each topic that may have eligible leader
 	// replicas, so that clearing them costs no more than setting them. It may
