@@ -29,6 +29,7 @@ committed, so other nodes may lack the last records.`,
 		examples: `
   kafsck cluster /var/lib/kafka/metadata
   kafsck cluster --at 4711 --format json /var/lib/kafka/metadata`,
+		// onlyPrints lets the command stop once nobody reads its output, and withRate adds --rate-limit.
 		group: groupLook, onlyPrints: true,
 		paths: pathRules{one: true, archives: true, extensions: []string{"log", "checkpoint"}}, shared: withRate,
 		flags: func(f *flagSet) {
@@ -36,6 +37,7 @@ committed, so other nodes may lack the last records.`,
 		},
 		run: func(ctx context.Context, s *store.Store, p *ui.Printer) error {
 			result, err := cluster.ReadAt(ctx, s.Targets()[0], at, p.Finding)
+			// err isn't returned, because p.Cluster reports it, sets the exit code, and prints what could be read.
 			if ctx.Err() == nil {
 				p.Cluster(result, err)
 			}

@@ -20,7 +20,8 @@ type Settings struct {
 	MaxIndexSize       int // segment.index.bytes
 	MaxIndexSizeSource Source
 	// Suggested is the interval that intact indexes of the partition suggest,
-	// if Interval is only a guess and doesn't fit them; else nil.
+	// if Interval is only a guess and doesn't fit them; else nil. It is only reported, and the rebuild still uses
+	// Interval, because either value gives valid indexes.
 	Suggested *int64
 	// Fitted is the larger interval that was used instead of Interval, so that the entries fit into
 	// MaxIndexSize; else 0. That only happens with Options.Fit.

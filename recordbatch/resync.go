@@ -65,7 +65,7 @@ func (insp *inspector) firstNonZero(position int64) (int64, error) {
 	return insp.end, nil
 }
 
-// afterHole returns the position after the file's hole at position, or
+// afterHole returns the position after a sparse file's hole at position, or
 // position itself if there is none. The result is always before the last byte,
 // so that a later read notices if the file became shorter.
 func (insp *inspector) afterHole(position int64) (int64, error) {
@@ -165,9 +165,8 @@ func (insp *inspector) search(from int64) (int64, error) {
 			last = len(part) - minHeader
 		}
 		for i := 0; i <= last; i++ {
-			// The top bytes of an offset and of a length are 0 up to 2^56 and
-			// 2^24, but only their sign is certain. The magic filters most
-			// positions.
+			// Rule out most positions cheaply: the magic is at most 2, and neither the offset (at byte 0) nor the
+			// length (at byte 8) is negative. Their top bytes are usually 0, but large values are legal.
 			if part[i+MagicPosition] > 2 || part[i] >= 0x80 || part[i+8] >= 0x80 {
 				continue
 			}
@@ -192,8 +191,8 @@ func (insp *inspector) search(from int64) (int64, error) {
 			break
 		}
 		at += int64(last) + 1
-		// Skip zeros like a hole: no batch begins in them, except in their last
-		// lengthEnd-1 bytes, because a length field is never zero.
+		// If the window ends in zeros and a sparse file's hole follows, skip the hole without reading it. A length
+		// field is never zero, so a batch can only begin in the last lengthEnd-1 of those zeros.
 		if zeros(part[last:]) == len(part)-last {
 			after, err := insp.afterHole(partEnd)
 			if err != nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/kafsck/kafsck/internal/advice/shell"
 )
 
-// This file has the commands that delete. On Windows they are for PowerShell: cmd.exe has no way
-// to keep % in a path from being expanded.
+// This file builds the shell commands that kafsck suggests to the operator for deleting files. It runs none of them.
+// On Windows they are for PowerShell: cmd.exe has no way to keep % in a path from being expanded.
 
-// RemoveDir deletes a directory with all that is in it.
+// RemoveDir returns the command that deletes a directory with all that is in it.
 func RemoveDir(dir string) Command {
 	if runtime.GOOS == "windows" {
 		return removeItems([]string{dir}).Args("-Recurse")
@@ -20,7 +20,7 @@ func RemoveDir(dir string) Command {
 	return Run("rm", "-r", "--").Paths(dir)
 }
 
-// RemoveFiles deletes files.
+// RemoveFiles returns the command that deletes files.
 func RemoveFiles(files []string) Command {
 	if runtime.GOOS == "windows" {
 		return removeItems(files)
@@ -28,7 +28,8 @@ func RemoveFiles(files []string) Command {
 	return Run("rm", "--").Paths(files...)
 }
 
-// RemoveSegments deletes whole segments. The caller names all their files.
+// RemoveSegments returns the command that deletes whole segments. The caller names all their files. Except on
+// Windows, adjacent files of one segment are shortened to one pattern: 100.log and 100.index become 100.*.
 func RemoveSegments(files []string) Command {
 	if runtime.GOOS == "windows" {
 		return removeItems(files)

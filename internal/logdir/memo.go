@@ -6,12 +6,17 @@ import (
 )
 
 // memo caches one value per path, and computes it only once even if several goroutines ask for it.
+// It holds directory listings, parsed checkpoints and the real paths of unpacked archives, for example.
 type memo[T any] struct {
-	used   atomic.Bool // whether get was ever called; it can be read without the mutex
+	// used means that get was ever called. It is atomic so that callers can skip an unused memo without locking,
+	// as FS.Actual does for every path if no archive was unpacked.
+	used   atomic.Bool
 	mutex  sync.Mutex
 	values map[string]func() T
 }
 
+// get returns the value for path, and builds it on first use. build runs outside the mutex, so that it only blocks
+// the callers that want the same path.
 func (m *memo[T]) get(path string, build func() T) T {
 	m.mutex.Lock()
 	if !m.used.Swap(true) {
@@ -26,6 +31,7 @@ func (m *memo[T]) get(path string, build func() T) T {
 	return value()
 }
 
+// find is like get, but adds no path. If the value is still being built, it waits for it.
 func (m *memo[T]) find(path string) (found T, ok bool) {
 	m.mutex.Lock()
 	value, ok := m.values[path]

@@ -6,6 +6,8 @@ import (
 	"github.com/kafsck/kafsck/internal/inspect/dump"
 )
 
+// This file writes the JSON output of kafsck dump --summary, which has statistics instead of records.
+
 type segmentSummaryJSON struct {
 	Type string `json:"type"`
 	File string `json:"file"`
@@ -22,8 +24,10 @@ type partitionSummaryJSON struct {
 	figuresJSON
 }
 
+// figuresJSON has the statistics of the intact batches of a log, or of a whole partition. Producers don't write
+// control batches, so Batches and the fields from Records to MoreProducers leave them out.
 type figuresJSON struct {
-	Bytes             int64    `json:"bytes"`
+	Bytes             int64    `json:"bytes"` // size of the files, including any damage
 	FirstOffset       *int64   `json:"firstOffset"`
 	LastOffset        *int64   `json:"lastOffset"`
 	MinTimestamp      *int64   `json:"minTimestamp"`
@@ -33,16 +37,17 @@ type figuresJSON struct {
 	Records           int64    `json:"records"`
 	RecordsPerBatch   *float64 `json:"recordsPerBatch"`
 	LargestBatch      *int64   `json:"largestBatch"`
-	StoredBytes       int64    `json:"storedBytes"`
+	StoredBytes       int64    `json:"storedBytes"` // size of the batches on disk
 	UncompressedBytes int64    `json:"uncompressedBytes"`
-	CompressionRatio  *float64 `json:"compressionRatio"`
-	Estimated         bool     `json:"estimated"`
+	CompressionRatio  *float64 `json:"compressionRatio"` // UncompressedBytes / StoredBytes
+	Estimated         bool     `json:"estimated"`        // UncompressedBytes comes from a sample of the batches
 	Codecs            []string `json:"codecs"`
 	ProducerIDs       []int64  `json:"producerIds"`
-	MoreProducers     bool     `json:"moreProducers"`
+	MoreProducers     bool     `json:"moreProducers"` // ProducerIDs is incomplete, because its length is limited
 	Errors            int64    `json:"errors"`
 }
 
+// overviewObjects writes one object for each log, and after the logs of a partition one with their total.
 func (p *Printer) overviewObjects(groups []dump.Group) {
 	for i := range groups {
 		g := &groups[i]
@@ -61,6 +66,7 @@ func (p *Printer) overviewObjects(groups []dump.Group) {
 	}
 }
 
+// figuresObject converts f. An offset or a timestamp of −1, which means that no batch has one, becomes null.
 func figuresObject(f *dump.Figures) figuresJSON {
 	o := figuresJSON{
 		Bytes: f.Bytes, Batches: f.Batches, ControlBatches: f.ControlBatches, Records: f.Records,

@@ -16,7 +16,7 @@ import (
 
 // MissingTimesSeverity returns the severity for a segment of format v2 that has timestamps, but
 // no .timeindex. A broker replaces that file by an empty one, unless the .index is missing too:
-// then it rebuilds both.
+// then it rebuilds both. use says what the broker will do with the indexes: it reads Trusted ones as they are.
 func MissingTimesSeverity(use Use, hasOffsetIndex bool) finding.Severity {
 	if use == Trusted && hasOffsetIndex {
 		return finding.Error
@@ -26,10 +26,13 @@ func MissingTimesSeverity(use Use, hasOffsetIndex bool) finding.Severity {
 
 // lastTimeSeverity returns the severity for a .timeindex that lacks the largest timestamp.
 //
-// A Copied segment may have been active, so that the entry wasn't due yet. indexedLater means that the .index has an
-// entry at or after the first batch whose timestamp is missing. That proves that the .timeindex was cut, because a
-// broker writes entries of both kinds together. looksClosed means that both files are trimmed to their entries.
-// That is no proof, because a copy may have dropped the zeros.
+// That is an error if the broker reads the file as it is (Trusted), and a warning if recovery replaces it (Rebuilt).
+// It is normal in an active segment, because the broker adds the entry when it closes the segment.
+//
+// The newest segment of a partition outside a log dir (Copied) may or may not have been active. indexedLater means
+// that the .index has an entry at or after the first batch whose timestamp is missing. That proves that the
+// .timeindex was cut, because a broker writes entries of both kinds together. looksClosed means that both files are
+// trimmed to their entries. That is no proof, because a copy may have dropped the zeros.
 func lastTimeSeverity(use Use, indexedLater, looksClosed bool) finding.Severity {
 	switch {
 	case use == Trusted, use == Copied && indexedLater:

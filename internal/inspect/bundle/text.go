@@ -58,7 +58,8 @@ func (*namer) Number(x int64) int64 {
 	return -1
 }
 
-// plausible32 is like plausible, for a field of four bytes, such as a leader epoch or a record count.
+// plausible32 is like plausible, for a field of four bytes, such as a leader epoch or a record count. Four
+// bytes of printable text, read as an int32, are at least 0x20202020, which is above 2^29, or negative.
 func plausible32(n int32) bool { return n >= -1 && n < 1<<29 }
 
 // finding returns f as shown in the bundle.

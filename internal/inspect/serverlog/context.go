@@ -22,7 +22,7 @@ import (
 func inContext(r *Reason, e *entry, shown []byte) *Reason {
 	switch {
 	case r == &lastWords && exceptionName.Match(e.text): // lastWords is the general message of a broker that gives up
-		return nil // the text has the cause, and kafsck doesn't know it
+		return nil // the real cause is that exception, which kafsck doesn't recognise
 	case r.recheckInContext == coordinatorFails && has(e.text, "DumpLogSegments"):
 		return &dumpFailed // kafka-dump-log.sh uses the coordinator's decoder, and so prints the same errors
 	case r.recheckInContext == openOnWindows && hasAny(e.text, loadingLogs...):
@@ -90,7 +90,9 @@ var fetching = []string{"invalid messages during fetch", "Error for partition"}
 // report any error in that phase as a failure to delete the clean shutdown file.
 var loadingLogs = []string{"deleting the clean shutdown file", "Error while loading log dir", "logs loading", "LogLoader", "loadSegment"}
 
-// The following reasons replace those that the context rules out.
+// inContext returns the following reasons in place of those that the context rules out. Those with recognisedBy are
+// also matched directly by these texts, in which " … " stands for a gap. causeIsInException marks a message that
+// only says what failed, so that a more specific match is preferred.
 
 var sentCorrupt = Reason{
 	Kind:  CauseOutsideLogDirs,

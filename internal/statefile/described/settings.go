@@ -10,11 +10,12 @@ import (
 // broker that answers.
 type Switch uint8
 
-// The states of a switch.
+// The states of a switch. There are two for "false", because the output doesn't show a controller's settings. If a
+// controller has the setting on, only the topic's own value overrides it.
 const (
 	Unset Switch = iota
 	On
-	// Off may be inherited from a broker.
+	// Off is a "false" that may be the topic's own value, or inherited from a broker.
 	Off
 	// OffForTopic is the topic's own value: another topic lacks the setting, so it isn't inherited.
 	OffForTopic
@@ -36,7 +37,7 @@ func (c *Cluster) UncleanElections(topic string) Switch {
 	return Off
 }
 
-// compareSettings notes what only the summaries of all topics together show.
+// compareSettings notes whether any summary lacks uncleanKey. A broker's setting would appear in all of them.
 func (c *Cluster) compareSettings() {
 	for _, t := range c.Topics {
 		if _, isSet := t.Configs[uncleanKey]; !isSet && !t.LacksSettings() {

@@ -8,6 +8,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
+// This file encodes KRaft metadata records for kafsck rebuild-metadata, which replaces a lost metadata log.
+
 // batchSize is the size at which a batch is complete. Controllers accept batches of
 // up to 8 MiB (KafkaRaftClient.MAX_BATCH_SIZE_BYTES).
 const batchSize = 1 << 20
@@ -55,7 +57,7 @@ func AppendCheckpoint(dst []byte, epoch int32, timestamp int64, records []Record
 func appendControl(dst []byte, offset int64, epoch int32, timestamp int64, kind recordbatch.ControlType, m *message.Message) []byte {
 	b := newBatch(offset, epoch, timestamp)
 	b.Attributes, b.Count = recordbatch.ControlBatch, 1
-	key := binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(kind))
+	key := binary.BigEndian.AppendUint16([]byte{0, 0}, uint16(kind)) // the key's version (0), then the type
 	return recordbatch.AppendBatch(dst, &b, recordbatch.AppendRecord(nil, &b, &recordbatch.Record{
 		Offset: offset, Timestamp: timestamp, Key: key, HasKey: true, Value: m.Append(nil), HasValue: true,
 	}))

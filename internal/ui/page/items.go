@@ -7,14 +7,15 @@ import (
 	"github.com/kafsck/kafsck/internal/inspect/index/simulate"
 )
 
-// The page of a segment has a size limit, however many batches the log has. This file collects the batches
-// as items, merges neighbouring items until they fit, and encodes them for the page's script.
+// With --html, kafsck draws a segment's log and index on a self-contained web page. That page has at most MaxBytes,
+// however many batches the log has. This file collects the batches as items, merges neighbouring items until they
+// fit, and encodes them for the page's script.
 
 const (
 	// maxItems is how many items are kept while a log is read.
 	maxItems = 1 << 17
 	// itemRoom is how many bytes the items may take in a page, including one bit each that says whether
-	// the item has an index entry. Everything else takes less than 50,000 bytes.
+	// the item has an index entry. The rest of the page takes less than 50,000 bytes, which leaves a margin.
 	itemRoom = MaxBytes - 55_000
 )
 
@@ -132,7 +133,8 @@ func encodeItems(items []item) []byte {
 	return out
 }
 
-// same reports whether b equals a and directly follows it.
+// same reports whether b can be encoded as a repetition of a: it has as many bytes and offsets, and directly
+// follows it.
 func same(a, b *item) bool {
 	return b.size == a.size && b.last-b.first == a.last-a.first && b.last >= b.first && b.first == a.last+1 && b.hole == 0 && a.hole == 0
 }
