@@ -7,7 +7,8 @@ import (
 	"github.com/kafsck/kafsck/internal/advice"
 )
 
-// closeWith ends the output with a step. Below a table or CSV it goes to stderr, so that stdout has only the data.
+// closeWith ends the output with advice on what to do next. Below a table or CSV the advice goes to stderr, so that
+// stdout has only the data.
 func (p *Printer) closeWith(step advice.Step) {
 	switch {
 	case step.IsZero() || p.JSON():
@@ -22,6 +23,8 @@ func (p *Printer) closeWith(step advice.Step) {
 // zero Step. effect says what the damage means for the output.
 func (p *Printer) afterDamagedReplay(effect string) advice.Step {
 	var partitions []string
+	// Collect the directories of the faults reported so far. An Unchecked code only means that kafsck couldn't check
+	// a file, which isn't damage.
 	for _, f := range p.faults {
 		if dir := filepath.Dir(f.File); !f.Code.Unchecked() && !slices.Contains(partitions, dir) {
 			partitions = append(partitions, dir)

@@ -5,7 +5,7 @@ import (
 	"github.com/kafsck/kafsck/internal/topics/topiclog"
 )
 
-// The objects of groups in JSON.
+// The objects that kafsck groups prints with --format json.
 type (
 	groupObject struct {
 		Type string `json:"type"`
@@ -22,6 +22,7 @@ type (
 		Type  string `json:"type"`
 		Group string `json:"group"`
 		groups.Offset
+		// These are null unless the consumed partition is in the given log dirs.
 		LogStart   *int64 `json:"logStartOffset"`
 		LogEnd     *int64 `json:"logEndOffset"`
 		Lag        *int64 `json:"lag"`
@@ -35,10 +36,11 @@ type (
 	groupsSummaryObject struct {
 		Type       string              `json:"type"`
 		Groups     int                 `json:"groups"`
-		Skipped    int64               `json:"skipped"`
+		Skipped    int64               `json:"skipped"` // records that are undecodable, or of a newer type
 		Partitions []topiclog.Replayed `json:"partitions"`
-		Seen       int                 `json:"offsetsPartitionsSeen"`
-		Total      *int                `json:"offsetsPartitions"`
+		// Seen counts the partitions of __consumer_offsets that were read. Total is how many exist, or nil if unknown.
+		Seen  int  `json:"offsetsPartitionsSeen"`
+		Total *int `json:"offsetsPartitions"`
 	}
 )
 

@@ -39,7 +39,7 @@ func needsRecordInPlaceholder(directory string) bool {
 }
 
 // tombstonePlaceholder is the header of a placeholder with a record. The checksum covers neither the
-// offset nor the leader epoch, so all of these placeholders have the same one.
+// offset nor the leader epoch, so all of these placeholders have the same checksum, which identifies them.
 var tombstonePlaceholder = func() (b recordbatch.Batch) {
 	recordbatch.ParseHeader(&b, Placeholder(topics.TransactionState.String()+"-0", 0, 0), 0)
 	return b

@@ -22,15 +22,15 @@ type Manifest struct {
 	Options ManifestOpt `json:"options"`
 	Members []Member    `json:"members"`
 	LeftOut []Omission  `json:"leftOut"`
-	// RecoveryExit is the exit code of recovery. Earlier releases didn't store it.
+	// RecoveryExit is the exit code that kafsck recovery gives for these files. Older bundles don't have it.
 	RecoveryExit *int `json:"recoveryExit,omitempty"`
 }
 
 // ManifestOpt lists the options with which the bundle was made.
 type ManifestOpt struct {
-	Records     bool  `json:"records"`
-	RedactNames bool  `json:"redactNames"`
-	MaxBatches  int64 `json:"maxBatches"` // per log; 0 means all
+	Records     bool  `json:"records"`     // has the lengths and SHA-256 of keys, values and headers
+	RedactNames bool  `json:"redactNames"` // the names of topics and unknown files are hashed
+	MaxBatches  int64 `json:"maxBatches"`  // batch headers per log, besides damaged ones; 0 means all
 }
 
 // Member describes a file of the bundle.

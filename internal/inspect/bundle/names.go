@@ -174,8 +174,8 @@ func (n *namer) Text(s string) string {
 	})
 }
 
-// topicName returns the name of a topic as shown in the bundle. Invalid names are
-// replaced.
+// topicName returns a topic from a checkpoint file as shown in the bundle. An invalid name is hashed even without
+// redact, because a damaged file may contain record data.
 func (n *namer) topicName(topic string) string {
 	if topics.IsInternal(topic) || !n.redact && logdir.CheckTopic(topic) == nil {
 		return topic

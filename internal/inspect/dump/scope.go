@@ -10,13 +10,14 @@ import (
 func (o *Options) Scope() store.Scope {
 	scope := store.Scope{
 		Logs:    true,
-		Indexes: store.IndexesListed,
+		Indexes: store.IndexesListed, // printed, and compared with the log if it exists
 		// If the flags select records, the dump skips the segments that can't contain them.
 		Selects: o.onlyLogs(),
 		Offsets: &offsets.Span{First: o.FromOffset, Last: o.ToOffset},
 		// A dump of committed records opens only the files that a broker would serve.
 		AsBroker: o.Committed,
 	}
+	// These flags imitate --index-sanity-check and --verify-index-only of kafka-dump-log.sh.
 	switch {
 	case o.IndexSanityCheck:
 		scope.Indexes = store.IndexEndsVerified

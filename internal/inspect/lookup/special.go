@@ -93,6 +93,8 @@ func (l *lookup) maxTimestamp() (largest int64, err error) {
 			largest = max(largest, c.Timestamp)
 		}
 	}
+	// A broker trusts the last entry of each .timeindex (brokerTimestamp). Keep the segments in which that entry
+	// exceeds every timestamp of the log, so that the lookup can report that they mislead a broker.
 	l.overstated = slices.DeleteFunc(all, func(c Considered) bool { return c.brokerTimestamp <= largest })
 	return largest, nil
 }

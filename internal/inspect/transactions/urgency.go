@@ -2,8 +2,9 @@ package transactions
 
 import "math"
 
-// Urgency decides which partition gets the advice if several have one. After a crash, many partitions have an open
-// transaction that its coordinator will soon end, and these must not hide the one that hangs.
+// Urgency ranks the partitions that need action, because kafsck transactions suggests a next step for only one. After a
+// crash, many partitions have an open transaction that its coordinator will soon end, and these must not hide the one
+// that hangs.
 type Urgency struct {
 	// proven means that the files show a fault, and not just an open transaction.
 	proven bool

@@ -162,8 +162,8 @@ func (r row) hasRepeatedLabel() bool {
 	return false
 }
 
-// withoutCutField returns the row of a line that may be cut short, without the field in which
-// the cut may be: "Isr: 2,3" may have been "Isr: 2,3,1".
+// withoutCutField drops the last field of a line that may be truncated, because "Isr: 2,3" may have been
+// "Isr: 2,3,1". It keeps the field if a space or a tab after the value shows that the value has ended.
 func (r row) withoutCutField() row {
 	last := r[len(r)-1]
 	endsBeforeCut := strings.ContainsAny(strings.TrimLeft(last.value, " \t"), " \t")

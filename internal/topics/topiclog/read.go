@@ -33,7 +33,8 @@ type Visitor struct {
 // All is the value of Last to read everything.
 const All = math.MaxInt64
 
-// Reader reads logs. It is for one goroutine.
+// Reader decodes the logs of one of Kafka's internal topics, such as __consumer_offsets, and passes their records to
+// its Visitor. It isn't safe for concurrent use.
 type Reader struct {
 	Topic topics.Topic
 	// Last is the last offset to read; All means no end.
@@ -42,8 +43,8 @@ type Reader struct {
 	From int64
 	Visitor
 
-	decoder  recordbatch.Decoder
-	contents topics.Decoder
+	decoder  recordbatch.Decoder // splits a batch into records
+	contents topics.Decoder      // decodes a record's key and value
 	record   Record
 }
 
@@ -55,7 +56,7 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 	if len(logs) == 0 {
 		return nil
 	}
-	r.decoder.Within(ctx)
+	r.decoder.Within(ctx) // share the run's limits on memory and decompression
 	var errs []error
 	var file string
 	begin := func(log *logdir.Entry) {
@@ -64,6 +65,7 @@ func (r *Reader) Read(ctx context.Context, v *logdir.View, logs []logdir.Entry) 
 			r.File(*log)
 		}
 	}
+	// If a single offset is wanted, OnlyFrom lets the scan stop after the batch that has it.
 	for b, err := range v.Batches(logdir.ScanOptions{Logs: logs, From: r.From, OnlyFrom: r.From == r.Last, Begin: begin}) {
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -5,7 +5,8 @@ import "regexp"
 // protoToken matches a string, a comment, one of the signs = [ ], or a run of other signs.
 var protoToken = regexp.MustCompile(`"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//.*|/\*(?s:.*?)\*/|[=\[\]]|[^\s"'/=\[\]]+`)
 
-// withoutOptionLists replaces the value of each option such as
+// withoutOptionLists prepares a .proto schema from a schema registry for parsing. It replaces the value of each
+// option such as
 //
 //	(confluent.field_meta).tags = ["PII", "PRIVATE"]
 //
