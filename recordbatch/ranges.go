@@ -43,7 +43,7 @@ type ranges struct {
 
 // page is a small part of the file that is in memory.
 type page struct {
-	number int64 // from 1
+	number int64 // counted from 1, so that 0 means that nothing is cached
 	bytes  []byte
 }
 
@@ -128,6 +128,7 @@ func (insp *inspector) extendSums(p *polynomial, s *sums, to int64) error {
 		if !hole {
 			continue
 		}
+		// The zeros may begin a hole of a sparse file, whose checksums can be computed without reading it.
 		after, err := insp.afterHole(s.end())
 		if err != nil {
 			return err
@@ -179,8 +180,8 @@ func (insp *inspector) page(position int64) ([]byte, error) {
 	return p.bytes[in:], nil
 }
 
-// overReadBudget reports whether the read budget is spent, so that b must be verified
-// before it is loaded.
+// overReadBudget reports whether the read budget is spent, so that a scan should only load b if a
+// cheaper test suggests that it is valid.
 func (insp *inspector) overReadBudget(b *Batch) bool {
 	return b.Size >= pageSize && !insp.withinReadBudget(b.Position, b.Size)
 }

@@ -20,7 +20,8 @@ type Space struct {
 }
 
 // ReadOnly reports whether nobody may write in a directory, or beside a file: it is on a
-// read-only mount, or is a protected copy.
+// read-only mount, or the directory's mode has no write bit, as after chmod a-w on a copy. kafsck then
+// doesn't suggest commands that would change it.
 func (fsys *FS) ReadOnly(path string) bool {
 	space, _ := fsys.Space(path)
 	access := fsys.Access(path)
@@ -36,7 +37,7 @@ func (fsys *FS) Space(path string) (Space, error) {
 	space, err := Space{}, errors.ErrUnsupported
 	switch {
 	case fsys.InArchive(path): // in an archive: keep ErrUnsupported
-	case fsys != nil && fsys.options.Space != nil:
+	case fsys != nil && fsys.options.Space != nil: // the caller has replaced the system call
 		space, err = fsys.options.Space(path)
 	default:
 		space, err = spaceAt(path)

@@ -20,14 +20,13 @@ type Fit struct {
 	Path    string         // of the existing partition; the result gets its owner
 	TopicID statefile.UUID // zero: the result gets none
 	// Restart means that the existing topic was deleted and created again, so its leader epochs begin
-	// at 0. With the old epochs, all records could be read, but followers would permanently drop out
-	// of sync.
+	// at 0. The copied batches then get epoch 0. With their old epochs, all records could be read, but
+	// followers would permanently drop out of sync.
 	Restart bool
 }
 
 // fit matches each job with its partition in the --for log dir, and drops the jobs that have none there.
 func (n *session) fit() error {
-	// Also opens the path of --for like an argument of the command.
 	targets, err := n.store.OpenFlagPath(n.For)
 	if err != nil || len(targets) != 1 || targets[0].Dir == nil {
 		return cmp.Or(err, fmt.Errorf("%s: is not a log dir", n.For))

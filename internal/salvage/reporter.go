@@ -98,7 +98,8 @@ func (r *reporter) healed(h *intact.Healed) {
 
 func (r *reporter) flushSalvaged() {
 	if r.openSalvaged != nil {
-		// Batches with damage on both sides ("alone") may really be the value of a damaged record.
+		// A record's value can itself contain batches. So a short series with damage on both sides ("alone") may be
+		// the value of a damaged record, and not part of this log.
 		r.openSalvaged.Alone = r.openSalvaged.island.Alone()
 		if r.openSalvaged.Alone {
 			r.summary.Alone += r.openSalvaged.Records
@@ -142,7 +143,7 @@ func (r *reporter) flushLeft(replica int) {
 	case !Lossless(l.Reason): // the bytes may have held records that are now lost
 		r.summary.Left.add(l)
 	}
-	if l.IsCarvable() {
+	if l.IsCarvable() { // intact batches whose offsets don't fit here, which --carve would save as their own log
 		r.summary.OutOfPlaceLogs = append(r.summary.OutOfPlaceLogs, l.File)
 	}
 	if l.Reason == Unreadable && logdir.ParseName(filepath.Base(l.File)).Kind == logdir.KindLog {

@@ -13,7 +13,8 @@ const fromReplica = "if another replica has the missing records, run salvage aga
 // whyDeleteSuffix explains the temporary name in the commands that install a directory.
 const whyDeleteSuffix = "The new directory is copied under a temporary name that ends in -delete, so that Kafka would remove an incomplete copy. It is then renamed."
 
-// End says what to do with the result.
+// End says what to do with the result. With --for, r.Steps install it in an existing log dir. Otherwise r.Broker
+// describes the output directory as a log dir of its own, and is nil if Kafka can't start on it.
 func (v *SalvageView) End(r *salvage.Result) {
 	v.StopProgress()
 	switch {
@@ -43,9 +44,12 @@ func (v *SalvageView) End(r *salvage.Result) {
 // savedNothing reports whether the output directory has no batches. It is false for a resumed run,
 // because an earlier run may have saved some.
 func (v *SalvageView) savedNothing() bool {
+	// Each partition has a row, and v.empty counts the partitions without a batch.
 	return v.empty > 0 && v.empty == len(v.rows) && !v.request.Resume
 }
 
+// afterEmptyResult returns the next step if nothing was saved. It prefers --carve if intact batches were left out
+// because their offsets don't fit their segment's name, since --carve ignores file names.
 func (v *SalvageView) afterEmptyResult() advice.Step {
 	if carve := v.shortfall.Carve(); !carve.IsZero() && !v.FromArchive {
 		return carve
@@ -57,13 +61,13 @@ func (v *SalvageView) afterEmptyResult() advice.Step {
 func (v *SalvageView) nextStep(r *salvage.Result) advice.Step {
 	step := v.retry()
 	switch {
-	case r.Broker == nil && step.IsZero() && v.metadataLog != "":
+	case r.Broker == nil && step.IsZero() && v.metadataLog != "": // the user salvaged __cluster_metadata-0
 		return advice.Do("check that a controller can replay the saved metadata log", advice.Kafsck("cluster").Paths(v.metadataLog))
-	case r.Broker == nil:
+	case r.Broker == nil: // there is no readme to point to
 	case step.IsZero():
 		return advice.Do("read how to start Kafka on the result, and how to copy its topics into another cluster", advice.Run("cat").Paths(r.Broker.Readme))
 	case len(step.Commands) == 0 && !v.hasFailed():
-		// Only the operator knows whether there is another replica.
+		// The only retry is with another replica. Only the operator knows whether there is one, so offer both ways.
 		step = advice.Do("otherwise, read how to start Kafka on this result", advice.Run("cat").Paths(r.Broker.Readme))
 		step.Why = fromReplica
 	default:
@@ -72,7 +76,8 @@ func (v *SalvageView) nextStep(r *salvage.Result) advice.Step {
 	return step
 }
 
-// retry returns the step with which another run may save more, or the zero Step.
+// retry returns the step with which another run may save more, or the zero Step. v.shortfall is what the result
+// lacks, and v.again is the user's command without --out-dir.
 func (v *SalvageView) retry() advice.Step {
 	step := v.shortfall.Retry(v.again, v.FromArchive)
 	switch {

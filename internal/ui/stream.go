@@ -13,11 +13,11 @@ import (
 // the output: after the first failed write the rest is dropped. Write never fails,
 // so the caller checks Err at the end.
 type Stream struct {
-	// Lost, if it is set, is called at the first error.
+	// Lost, if it is set, is called at the first error, so that a command that only prints can stop early.
 	Lost func()
 
 	original io.Writer // the writer that NewStream was given
-	w        io.Writer // original, which is wrapped in a terminalWriter if it is a terminal
+	w        io.Writer // original; for a terminal, wrapped so that control characters are escaped
 	err      error
 }
 

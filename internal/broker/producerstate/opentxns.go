@@ -7,9 +7,9 @@ import "container/heap"
 // producer has one at a time. If a snapshot lists a producer several times, it
 // has several, and all but the last stay open forever.
 //
-// It can return the smallest offset of any producer, and of any other producer,
-// quickly, however many transactions are open: it is a heap of producers, each
-// with a heap of offsets.
+// At each marker, the last stable offset moves to the oldest open transaction of
+// the other producers. To find that quickly, however many transactions are open,
+// this is a heap of producers, each with a heap of offsets.
 type openTxns struct {
 	byOffset map[int64]*txnsOf
 	of       map[int64]*txnsOf // by producer id

@@ -101,7 +101,8 @@ func (d *Dir) wasOnlyReplica(stray logdir.PartitionRef) bool {
 
 // shouldHave reports whether a partition that the broker lacks belongs in this log dir. The metadata may name the
 // wrong disk, so unless all of the broker's disks were given, the decision rests on this log dir's own checkpoint.
-// allDisks is the result of seesAllDisks.
+// allDisks is the result of seesAllDisks. The partition must come from Assigned, so that any log dir that the
+// metadata names for it is this one.
 func (d *Dir) shouldHave(topic *cluster.Topic, n int32, allDisks bool) bool {
 	switch assignedHere := d.hasAssignedDir(topic.Partitions[n]); {
 	case d.Offsets(topic.Name, n).HighWatermark >= 0:

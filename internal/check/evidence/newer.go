@@ -10,7 +10,8 @@ import (
 )
 
 // MayBeNewer reports whether a finding could be caused by the format of a newer Kafka release,
-// rather than by damage.
+// rather than by damage. If the cluster's release is newer than kafsck knows, such a finding is reported as
+// unsupported instead, unless the user gives --allow-newer.
 func MayBeNewer(fsys *logdir.FS, f *finding.Finding) bool {
 	switch f.Code {
 	// These report a value, a size or a name that the known releases don't allow, but a newer one might.

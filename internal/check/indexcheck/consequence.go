@@ -146,7 +146,7 @@ func (x *Offsets) beforeLog(slot int) (low, high int64) {
 // some entry of the file breaks lookups, and h is then the harm to describe.
 func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	f.Broker = "lookups find the right records, but read more of the log than needed"
-	if x.logEnd.Size == 0 || x.Outlives() {
+	if x.logEnd.Size == 0 || x.Outlives() { // the log is empty, or was once longer and the index is otherwise valid
 		f.Broker = "lookups find no records for these entries in this log, and a new index can't change that"
 	}
 	if harmful {
@@ -156,7 +156,8 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 		}
 		f.Broker = "lookups of " + offsets + " " + x.failure(&x.entries[h.slot]) + x.harmBeyond(h)
 		// If the harmful entry is one of this finding's own, the finding gets the offsets of the failing lookups.
-		// The finding may cover several entries. If its first one alone leads to another offset, Detail keeps that.
+		// Detail keeps the offset that the finding's first entry alone would give, because the v1 fingerprint in
+		// SARIF output identifies the finding by that offset.
 		if f.Slot <= int64(h.slot) && int64(h.slot) <= f.LastSlot() {
 			first := f.Offset
 			if low, high := x.misdirected(int(f.Slot)); low <= high {

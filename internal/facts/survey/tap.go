@@ -59,7 +59,7 @@ func (s *batchTap) tap(p *logdir.Partition) sanity.Tap {
 				continue
 			}
 			if s.sums {
-				seen.cells.AddBatch(b, 0)
+				seen.cells.AddBatch(b, 0) // a log size of 0 sets the lowest limit on the number of cells
 			}
 			if intact.StandsIn(b) { // a repair wrote b at the end of a lost range
 				seen.givenUp = append(seen.givenUp, offsets.Span{First: max(0, min(expected, b.Offset)), Last: b.Offset})
@@ -92,7 +92,7 @@ func (p *Partition) forgetSums() {
 
 // sameWhenClosed reports whether two replicas have equal checksums in their closed segments, the only ones that
 // can have been compacted. It compares up to the later of the two active segments, but not past the end of
-// either log.
+// either log. If all replicas are equal there, the costly comparison key by key is skipped.
 func (s *batchTap) sameWhenClosed(a, b *Replica) bool {
 	x, y, ok := s.cellsOf(a, b)
 	if !ok || len(a.Segments) == 0 || len(b.Segments) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/kafsck/kafsck/internal/text/jsonvalue"
 )
 
-// This file has the result of scanning the disk usage: how much space each topic and partition takes, and why
+// This file has the result of kafsck usage: how much space each topic and partition takes, and why
 // Kafka hasn't deleted it. A jsonvalue.Offset is any number, not only a Kafka offset, that is −1 in Go and null
 // in JSON if it is unknown. Times are epoch milliseconds.
 
@@ -102,7 +102,7 @@ type Report struct {
 	// in its settings. They show that it really uses another one. There is at most one for each broker.
 	Disproofs []*Disproof
 	// NoMetadata means that the settings of topics are unknown because there is no
-	// metadata log.
+	// current metadata log.
 	NoMetadata bool
 	// ZooKeeper means that the settings of topics are in ZooKeeper, where kafsck can't see them.
 	ZooKeeper bool

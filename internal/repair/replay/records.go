@@ -85,7 +85,8 @@ func (k *keys) holders(s *row) (holders set) {
 	return holders
 }
 
-// decode appends the records of a batch. It stops at a malformed record, as a consumer does.
+// decode appends the records of a batch. It stops at a malformed record, as a consumer does. The value's hash
+// includes the timestamp, because the check uses it to recognize the same record at a wrong offset in another copy.
 func (k *keys) decode(records []record, b *batch, holders set) ([]record, error) {
 	for r, err := range k.decoder.Records(b.Batch) {
 		if errors.Is(err, recordbatch.ErrDecompressLimit) || errors.Is(err, recordbatch.ErrUnread) {

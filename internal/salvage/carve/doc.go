@@ -8,19 +8,19 @@
 //
 // # Joining runs
 //
-// Runs of one partition are joined by the strongest evidence first:
+// A batch doesn't name its partition, so runs are joined by other evidence, the strongest first:
 //
 //  1. The file system stored a batch in two pieces: its checksum proves that they
 //     belong together.
 //  2. The bytes between two runs are a damaged batch.
-//  3. The offsets of one run continue where the other ends, and so does a producer.
+//  3. The offsets of one run continue where the other ends, and so do a producer's sequence numbers.
 //  4. The offsets continue, and the runs have no producer in common.
 //
-// A producer alone proves nothing: it writes to many partitions and counts from
-// 0 in each. If two runs fit equally well, neither is joined: two candidates
-// are better than one that mixes two partitions. Nor are runs joined if offsets
-// are missing between them: a producer that writes the same to all partitions
-// fits everywhere.
+// Sequence numbers alone prove nothing, because a producer counts from 0 in each
+// partition. If it writes equally to all of them, its numbers fit everywhere. So
+// runs aren't joined if offsets are missing between them. If two runs fit equally
+// well, neither is joined: two separate logs are better than one that mixes two
+// partitions.
 //
 // The package reads each source once, and then little more than the ends of
 // runs. Memory grows with the number of runs, not of batches.

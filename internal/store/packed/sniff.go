@@ -29,7 +29,8 @@ const (
 // sniffBytes is how many bytes of its content decide about a file.
 const sniffBytes = 64 << 10
 
-// Sniff tells what a file holds, whatever its name. It unpacks nothing to disk.
+// Sniff tells what a file holds, whatever its name. It unpacks nothing to disk. It is for inputs whose name doesn't
+// decide, so that a server.log isn't reported as a damaged segment, for example.
 func Sniff(fsys *logdir.FS, name string) Content {
 	if info, err := fsys.Stat(name); err != nil || !info.Mode().IsRegular() {
 		return Other

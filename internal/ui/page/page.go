@@ -10,7 +10,10 @@ import (
 	"sync"
 )
 
-// MaxBytes is the maximum size of a segment's page.
+// This file assembles kafsck's HTML pages. Each is a single file with its style and script inline, so that it can be
+// passed on and loads nothing from a network.
+
+// MaxBytes is the maximum size of the page that draws a segment's log and index.
 const MaxBytes = 500_000
 
 //go:embed web
@@ -21,10 +24,12 @@ type document struct {
 	template func() *template.Template // parsed on first use, not at every start
 	style    template.CSS
 	script   template.JS
-	policy   string
+	// policy is the content security policy. It allows only this style and script, because a page shows text from
+	// the checked files, which may be hostile.
+	policy string
 }
 
-// newDocument combines parts from the folder web into a document.
+// newDocument combines parts from the folder web into a document. body names its .html and .css files.
 func newDocument(body string, scripts ...string) *document {
 	style, script := join("base.css", body+".css"), join(scripts...)
 	d := &document{
@@ -62,7 +67,7 @@ type frame struct {
 	Policy  string
 	Style   template.CSS
 	Script  template.JS
-	Version string
+	Version string // of kafsck
 	Page    any
 }
 
