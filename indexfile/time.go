@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// TimeEntry is an entry of a .timeindex: no record before the batch that
-// holds Offset has a larger timestamp than Timestamp, and that batch has it.
+// TimeEntry is an entry of a .timeindex. Timestamp is the largest timestamp in the batch that contains Offset, and no
+// earlier batch of the segment has a larger one.
 type TimeEntry struct {
 	Timestamp      int64 // milliseconds since 1970
 	Offset         int64 // base offset + RelativeOffset

@@ -79,6 +79,8 @@ func (d *Decompressor) zstdCut() error {
 // zstdFrameAt starts decoding the frame at d.pos.
 func (d *Decompressor) zstdFrameAt() error {
 	rest := d.src[d.pos:]
+	// A skippable frame has one of 16 magic numbers, which differ in the first byte. Compare only the bytes that are
+	// present, so that a payload that ends inside the magic number counts as cut and not as corrupt.
 	var magic [4]byte
 	copy(magic[:], "\x28\xb5\x2f\xfd")
 	skippable := rest[0]&0xf0 == zstdSkippable&0xff
@@ -111,7 +113,9 @@ func (d *Decompressor) zstdFrameAt() error {
 		}
 	}
 	z.in = zstdSource{head: head, body: d.src[blocks:f.end]}
-	if !f.whole && !f.ended { // the frame's last block is missing or incomplete
+	// Supply a last block if the frame is cut (not whole). If it has ended, its own last block is present, and only
+	// the checksum after it is cut.
+	if !f.whole && !f.ended {
 		z.in.tail = zstdLastBlock
 	}
 	if err := z.stream.Reset(&z.in); err != nil {
@@ -181,7 +185,7 @@ func newZstd() (*zstd.Decoder, error) {
 		zstd.WithDecoderMaxWindow(1<<28))
 }
 
-// zstdLastBlock is an empty plain block that ends a frame.
+// zstdLastBlock is an empty uncompressed block that ends a frame.
 const zstdLastBlock = "\x01\x00\x00"
 
 // zstdSource feeds one frame to the stream decoder: a header that we wrote,

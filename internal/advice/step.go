@@ -24,8 +24,8 @@ type Step struct {
 	// ReadOnly is set if the files are read-only, so that the step says how to get writable ones instead of
 	// changing them.
 	ReadOnly bool
-	// InQuestion is set if the step is also part of the Question, the advice on how to find out whether other
-	// brokers lead. Output that shows the Question leaves such a step out, so that it doesn't appear twice.
+	// InQuestion is set if the step also appears in a [Question], which tells the operator how to ask the running
+	// cluster for its partition leaders. Output that prints the Question omits the step, to avoid repeating it.
 	InQuestion bool
 	// Safer are alternatives that lose less, but need something that the operator may not have, such as a backup.
 	// They are printed above the step, because people work through a screen from the top.

@@ -64,8 +64,8 @@ func logDirsOf(partition rooted, path string) (dirs []rooted, err error) {
 	return dirs, dirs[0].checkSameEntry(filepath.Base(real), info)
 }
 
-// lockOutBrokers takes the locks of the log directories, including locks that were created
-// since the last call.
+// lockOutBrokers locks the .lock file of each log directory, unless it is missing and can't be created. A broker may
+// create such a file later, so this is called again before the new files get their final names.
 func (d *Dir) lockOutBrokers() error {
 	for _, dir := range d.logDirs {
 		l, err := dir.holdLock()
@@ -93,6 +93,7 @@ func (s *Set) Replace(name string) (*File, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		access := s.access
 		access.exact = true // the broker must be able to use the file
+		// folders[0] is the partition directory itself.
 		return s.create(&File{in: s.folders[0], name: name}, access)
 	}
 	if err == nil && old.Mode()&fs.ModeSymlink != 0 {

@@ -35,7 +35,7 @@ func owner(info fs.FileInfo) (uid, gid int) {
 // when the process ends.
 func lock(dir *os.File) (busy bool, err error) {
 	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	// Other errors mean that the file system has no locks.
+	// Other errors mean that the file system has no locks, and the run continues without one.
 	return errors.Is(err, syscall.EWOULDBLOCK), nil
 }
 
@@ -60,7 +60,8 @@ func entryOf(path string) (entry, error) {
 func same(a, b entry) bool { return a.Dev == b.Dev && a.Ino == b.Ino }
 
 // onDisk reports whether the file system of e is on the block device disk. On Linux, that includes
-// the device's partitions, and volumes that are built on them, for example with LVM.
+// the device's partitions, and volumes that are built on them, for example with LVM. kafsck refuses to write
+// to a disk that it is salvaging, because new files could overwrite the data to recover.
 func onDisk(e, disk entry) bool {
 	if disk.Mode&unix.S_IFMT != unix.S_IFBLK {
 		return false

@@ -109,7 +109,7 @@ func (f *Forecast) IsCause(x *finding.Finding) bool {
 	if f.cause == nil {
 		return false
 	}
-	cause := f.cause.unverified
+	cause := f.cause.unverified // a condition for startup that kafsck couldn't verify, or nil
 	if problem := f.Cause(); problem != nil {
 		cause = problem.Finding
 	}
@@ -129,5 +129,6 @@ func (f *Forecast) waitsForUnread() bool {
 	return cause.Code == finding.RecordsMissing && slices.Contains(f.Unknown, cause.Replica)
 }
 
-// Overrules reports whether Advice replaces the advice of the repair plan, together with its Question and Costs.
+// Overrules reports whether Advice replaces the advice of the repair plan, because no repair can help or because
+// unreadable files come first. The output then omits the plan's side effects, and its question for the running cluster.
 func (f *Forecast) Overrules() bool { return f.needsNewerRelease || f.waitsForUnread() }

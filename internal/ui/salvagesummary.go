@@ -96,8 +96,8 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	}
 }
 
-// gapList continues the count of missing offsets with their ranges. A batch that was healed in part
-// has missing offsets, but no gap.
+// gapList formats the ranges of the missing offsets, as in " (5, 10 to 19)". It adds "including" if the gaps don't
+// cover all of them, for example because the lost records of a partly healed batch aren't listed as a gap.
 func gapList(gaps []*salvage.Gap, missing int64) string {
 	if len(gaps) == 0 {
 		return ""
@@ -151,6 +151,7 @@ func (v *SalvageView) caveats(s *salvage.Summary) {
 	if s.RemoteBelow >= 0 {
 		v.Fit("  the topic is tiered: the offsets below %d are in its remote storage, not in this result", s.RemoteBelow)
 	}
+	// Undecided counts the records of all transactions without a marker. Those without an assumed outcome stay open.
 	if open := s.Undecided - s.Assumed; open > 0 {
 		v.Fit("  transactions that are still open hold %s; to list them, run %s", text.Count(open, "record"),
 			text.Quote(advice.Kafsck("transactions").Paths(s.Directory).Line(s.Directory)))

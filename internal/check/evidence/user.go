@@ -15,8 +15,8 @@ type User struct {
 	Groups []uint32
 }
 
-// ParseUser parses USER[:GROUP,...], by names or numbers. Numbers aren't looked up: they may only
-// exist in a container.
+// ParseUser parses the value of --user, USER[:GROUP,...], for the check of file permissions. Names must exist on this
+// machine. Numeric ids need not, because they may only exist in the broker's container.
 func ParseUser(spec string) (*User, error) {
 	name, list, hasGroups := strings.Cut(spec, ":")
 	var groups []string

@@ -2,10 +2,12 @@ package serverlog
 
 import "github.com/kafsck/kafsck/internal/finding"
 
-// logReasons are about the content of segments, where the message proves no single finding.
+// logReasons explain messages about the content of segments. Most have several Possible causes, listed with the most
+// common first. A code names the finding that kafsck's check of the files reports for that cause.
 //
-// kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// kafsck explain prints a reason if an entry of a server.log contains one of its texts. In a text, " … " separates
+// parts that must all occur in the entry. An Exception is only searched for if it has no Text.
+// causeIsInException marks a message that only says what failed, so a reason that gives the cause takes precedence.
 var logReasons = []Reason{
 	{
 		Kind:  CauseInLogDirs,

@@ -106,7 +106,8 @@ func (s *suite) unread(files sanity.LeftOut) {
 		files.Reading, path, path, outcome, escapeXML(message))
 }
 
-// EndUnit writes the suite for path.
+// EndUnit writes the findings since the last call as the suite for path. A unit is a partition directory, or another
+// file or directory whose check is complete. leftOut are its files that weren't read completely.
 func (j *JUnit) EndUnit(path string, leftOut []sanity.LeftOut) error {
 	j.open()
 	s := &j.suite
