@@ -22,16 +22,18 @@ type flagSet struct {
 type flagValue struct {
 	flag     *pflag.Flag
 	complete cobra.CompletionFunc
-	kind     string
+	kind     string // the type that pflag reports, such as "path"
+	// parse stores a value in the flag's variable. If the value is ambiguous, note tells the user how it was read,
+	// for example that a time without a zone is in UTC.
 	parse    func(string) (note string, err error)
 	adds     bool     // whether a repeated flag adds to the earlier ones
 	min, max int64    // of a number or a size
 	given    []string // as typed
-	notes    []string // what was assumed
+	notes    []string // from parse, and about values that a repeated flag replaced
 }
 
-// errEmptyValue usually comes from a variable that isn't set, which must not change
-// what a script does.
+// errEmptyValue refuses an empty value, which usually comes from an unset shell variable, as in --topic "$TOPIC".
+// Treating the flag as absent would silently change what the script does.
 var errEmptyValue = errors.New("has an empty value: give one, or leave the flag out")
 
 func (v *flagValue) Type() string   { return v.kind }
@@ -69,7 +71,7 @@ func (f *flagSet) add(name, usage, kind string, parse func(string) (string, erro
 // changed reports whether a flag was typed.
 func (f *flagSet) changed(name string) bool { return f.set.Changed(name) }
 
-// notes returns what was assumed about the values that were typed.
+// notes returns what was assumed about the values that were typed. They are printed before the command runs.
 func (f *flagSet) notes() (notes []string) {
 	f.set.VisitAll(func(flag *pflag.Flag) { // also those that were set by a synonym
 		if v, ok := flag.Value.(*flagValue); ok {

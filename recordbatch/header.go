@@ -225,9 +225,9 @@ func (b *Batch) hasValidFormat() bool {
 	return b.Magic >= 0 && b.Magic <= 2 && b.Size-LogOverhead >= smallestLength(b.Magic)
 }
 
-// plausible reports whether a broker could have written the header. It is used
-// only after the framing was lost, if the checksum alone is not enough or costs
-// too much to compute. An intact batch is never rejected by it.
+// plausible reports whether a broker could have written the header. A scan uses it to find the boundaries of
+// batches around damage, and with Options.FramingOnly to decide whether it can skip a checksum. It is never the
+// reason to reject a batch that is in its expected place and has a valid checksum.
 func plausible(b *Batch, data []byte) bool {
 	if b.Size-LogOverhead < smallestLength(b.Magic) || b.Offset < 0 {
 		return false

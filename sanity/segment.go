@@ -148,7 +148,8 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.indexes.batch(s, cur)
 	s.log.maxTimestamp = max(s.log.maxTimestamp, cur.maxTimestamp)
 	s.before, s.held = cur, s.before
-	// An intact batch ends the effect of earlier damage on what follows, unless it is doubtful itself.
+	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its
+	// neighbors, or its records have an error, so that its header may be wrong too (unreliable).
 	p.trust.here = 0
 	if cur.suspectOffsets || cur.unreliable {
 		p.trust.segment |= disordered

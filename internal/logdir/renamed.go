@@ -35,6 +35,8 @@ func (e *Entry) recognise() {
 	if !known && segment.Log != nil {
 		var first int64
 		first, known = segment.Log.FirstOffset()
+		// After compaction, the base offset may be below the first batch. Only the relative offsets in the indexes
+		// show that.
 		base = inferBase(first, &segment)
 		inferred = base != first
 		known = known || segment.Log != e // an index is compared even with a log without batches
@@ -124,7 +126,8 @@ func (e *Entry) renamedSiblingPath(kind Kind) string {
 	return compressed
 }
 
-// Sibling is the function Sibling, but it also knows files that were renamed.
+// Sibling returns the name of the segment's file of another kind. For a renamed file it only replaces the extension,
+// so the index of "copy (1).log" is "copy (1).index".
 func (e *Entry) Sibling(kind Kind) string {
 	if e.File.Renamed {
 		return e.renamedSibling(kind)

@@ -125,7 +125,8 @@ func (v *View) Size(e *Entry) int64 {
 	return e.Size
 }
 
-// Again returns ErrChanged if a reader within the view has returned it, and else nil.
+// Again returns ErrChanged if a nested reader has returned it, and else nil. A nested call of View doesn't retry and
+// returns nil, so the outermost callback returns Again's result to have the whole read repeated.
 func (v *View) Again() error {
 	if v.changed.Load() {
 		return ErrChanged

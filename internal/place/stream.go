@@ -11,11 +11,12 @@ const (
 	// chunkBytes is how much is written and hashed at a time.
 	chunkBytes = 1 << 20
 	// flushBytes is how much is written before the kernel is asked to start writing
-	// it to disk.
+	// it to disk, which leaves less for the final sync to wait for.
 	flushBytes = 32 << 20
 )
 
-// stream appends to a file. Hashing and writing run in the background.
+// stream appends to a file. It also computes the SHA-256 that callers report, so that the file needn't be read again.
+// One buffer is written and hashed in the background while the caller fills the other.
 type stream struct {
 	to       Handle
 	size     int64

@@ -5,7 +5,7 @@ import "iter"
 // DefaultIndexInterval is Kafka's default of index.interval.bytes.
 const DefaultIndexInterval = 4096
 
-// indexer builds the indexes batch by batch.
+// indexer computes, batch by batch, the .index and .timeindex entries that tests expect of Kafka.
 type indexer struct {
 	index   []IndexEntry
 	times   []TimeEntry
@@ -65,7 +65,8 @@ func rebuild(baseOffset int64, batches iter.Seq[*Content], interval int64) ([]In
 // (LogSegment.append). Each session is the time between an open and a clean
 // close, and lists how many batches each append had. The count of bytes since
 // the last entry restarts with the session. An entry has the last offset of its
-// append and the append's position.
+// append and the append's position. Since 3.9.1 and 4.0.1, it has the last
+// offset of the batch that it points to instead.
 func (l *Layout) LiveIndexes(interval int64, sessions ...[]int) ([]IndexEntry, []TimeEntry) {
 	x := newIndexer(l.BaseOffset)
 	rest := l.Batches

@@ -29,9 +29,9 @@
 //     transaction is open is InvalidTxnStateException: a broker that meets it
 //     does not load the log.
 //   - An ABORT or COMMIT marker completes the producer's transaction. Without
-//     an open one it completes nothing (up to 2.7: an empty transaction of its
-//     own offset, which an ABORT wrote into the index). A control batch
-//     without records, left by compaction, changes nothing.
+//     an open one it completes nothing. Kafka up to 2.7 instead completes an
+//     empty transaction at the marker's offset, and indexes it if it is aborted.
+//     A control batch without records, left by compaction, changes nothing.
 //   - The last stable offset of a completed transaction is the first offset of
 //     the oldest transaction of another producer that is still open, or else
 //     the offset after the marker.

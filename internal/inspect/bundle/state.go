@@ -19,6 +19,7 @@ func (b *builder) addStateFile(it *item) error {
 	if err != nil {
 		return err
 	}
+	// it.shown is the file's path as the bundle shows it, in which names may be redacted.
 	name, what := "files/"+it.shown, "the content of "+it.shown+", rewritten from its parsed values"
 	if it.entry.File.Kind == logdir.KindQuorumState {
 		name += ".json"
@@ -35,7 +36,7 @@ func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
 		c := e.Offsets()
 		lines := slices.Clone(c.Value.Lines)
 		for i := range lines {
-			lines[i].Topic = b.names.topicName(lines[i].Topic)
+			lines[i].Topic = b.names.topicName(lines[i].Topic) // replaces redacted and invalid names
 		}
 		return statefile.AppendOffsetCheckpoint(nil, lines), c.Err
 	case kind == logdir.KindLeaderEpochCheckpoint:
@@ -64,7 +65,8 @@ func (b *builder) reencode(e *logdir.Entry) ([]byte, error) {
 	return nil, fmt.Errorf("no decoder for files of the kind %s", e.File.Kind)
 }
 
-// identifier matches the ids of clusters.
+// identifier matches a well-formed cluster id. The id is parsed as free text, so any other value is left out, because
+// it could leak data.
 var identifier = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
 // identity returns the properties that identify the owner of the log directory.

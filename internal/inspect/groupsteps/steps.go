@@ -10,7 +10,8 @@ import (
 	"github.com/kafsck/kafsck/internal/text/typed"
 )
 
-// SetBack returns the step that gives a group the offsets of an earlier moment.
+// SetBack returns the step that gives a group the offsets of an earlier moment. at is either an offset in
+// __consumer_offsets or a time, and its other field has the value of typed.Newest.
 func SetBack(g *groups.Group, at typed.Moment, paths []string) advice.Step {
 	moment := text.Int(at.Offset)
 	if givenAsTime := at.Time != typed.Newest.Time; givenAsTime {

@@ -58,7 +58,7 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 		w.countBatch(b)
 		last = max(last, b.LastOffset())
 		if b.LastOffset() < target {
-			w.lastSkipped = b.Position
+			w.lastSkipped = b.Position // damage after this position may hide the target
 			n, err := l.countRecords(b)
 			w.Records += n
 			return true, err
@@ -78,7 +78,7 @@ func (l *lookup) walkOffset(s *logdir.Segment, target int64) (last int64, err er
 	return last, err
 }
 
-// countBatch counts a batch whose header was read.
+// countBatch counts a batch whose header was read, and keeps the positions of the first maxScanned batches.
 func (w *Walk) countBatch(b *recordbatch.Batch) {
 	w.Batches++
 	if len(w.Scanned) < maxScanned {

@@ -5,12 +5,13 @@ import "github.com/kafsck/kafsck/internal/finding"
 // fileReasons are about files that the broker can't use, whatever is in them.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// In a text, " … " separates parts that must all occur in the entry. An Exception is only searched for if it has no
+// Text. It also lets the user look the reason up by that name, as in "kafsck explain IOException".
 var fileReasons = []Reason{
 	{
 		Kind:             CauseInLogDirs,
 		Title:            "the disk is full",
-		recheckInContext: diskFull,
+		recheckInContext: diskFull, // another reason applies if the entry names a file outside the log dirs
 		Why:              "The disk has no free bytes or inodes, so the broker takes the log dir offline. Grow the volume, or free some space. Don't delete segments by hand.",
 		nextCommand:      onLogDirs("see what fills the disk, and what you can delete", "usage"),
 		recognisedBy: []finding.Message{
@@ -87,7 +88,7 @@ var fileReasons = []Reason{
 	{
 		Kind:             CauseOutsideLogDirs,
 		Title:            "Windows can't rename or delete an open file",
-		recheckInContext: openOnWindows,
+		recheckInContext: openOnWindows, // another reason applies if the broker was loading its logs
 		Why: "Kafka itself has the file open or mapped while retention, compaction or the deletion of a topic renames it. Less often, " +
 			"a virus scanner or a second broker has it open. The records are intact. Run the broker on Linux, " +
 			"in WSL or in a container, with its log dirs on a Linux file system. Until then, " +
@@ -154,7 +155,7 @@ var fileReasons = []Reason{
 		Kind:               CauseOutsideLogDirs,
 		Title:              "Windows refuses an operation on a file",
 		Why:                "The reason in the message is in the language of the system. Most often the file is open or mapped: Windows can't rename or delete it then, and Kafka does both. Run the broker on Linux, in WSL or in a container.",
-		causeIsInException: true,
+		causeIsInException: true, // the message is general, so a more specific reason for the entry wins
 		recognisedBy:       anyText(`FileSystemException: … :\`, `FileSystemException: \`),
 	},
 	{

@@ -95,7 +95,7 @@ var toolReasons = []Reason{
 		Title: "kafka-storage.sh needs to know the quorum",
 		Why: "For a new disk or a new controller of an existing cluster, add --no-initial-controllers. " +
 			"Use --standalone or --initial-controllers only to create a new cluster.",
-		brokerMayStillStart: true,
+		brokerMayStillStart: true, // a script may ignore this error, so it belongs to the startup that follows
 		recognisedBy:        anyText("you must specify one of the following: --standalone"),
 	},
 	{
@@ -109,7 +109,7 @@ var toolReasons = []Reason{
 		Kind:                CauseOutsideLogDirs,
 		Title:               "kafka-storage.sh refuses its arguments",
 		Why:                 "The tool has formatted nothing. Correct what the message names. All nodes need the same cluster id; kafka-storage.sh random-uuid makes one for a new cluster. Write an id that begins with a dash as --cluster-id=ID.",
-		causeIsInException:  true,
+		causeIsInException:  true, // the message is general, so a more specific reason for the entry wins
 		brokerMayStillStart: true,
 		recognisedBy: []finding.Message{
 			{Exception: "FormatterException"},
@@ -200,6 +200,8 @@ var toolReasons = []Reason{
 	},
 }
 
+// dumpFailed is the fallback (namesOnlyComponent) for an exception of kafka-dump-log.sh that no other reason matches.
+// It has a name because it also replaces a coordinator's decoding error if the tool, and not a broker, printed that.
 var dumpFailed = Reason{
 	Kind:  CauseInLogDirs,
 	Title: "kafka-dump-log.sh can't decode a record",

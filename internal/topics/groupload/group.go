@@ -7,7 +7,8 @@ import (
 )
 
 // group is the part of a group's state that determines whether the coordinator can replay its
-// records.
+// records in __consumer_offsets. An error from its methods predicts that Kafka 4 fails to load the partition, as can
+// happen on a replica that missed tombstones while it was offline.
 type group struct {
 	groupType
 	// simple means a classic group without a protocol. A group of a newer type may replace it.
@@ -41,7 +42,7 @@ func newGroup(t groupType) *group {
 // member's id if that part belongs to a member.
 func (g *group) set(p part, id string, value *message.Message) error {
 	switch p {
-	case member:
+	case member: // the member's metadata adds a new member, and keeps the assignment of a known one
 		return g.assign(id, g.members[id])
 	case memberAssignment:
 		return g.assign(id, g.assignmentIn(value))

@@ -8,12 +8,13 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file has the sentences about a lookup that the page shares with the text and the table.
+// This file has the warnings about a lookup of an offset or a timestamp, so that the HTML page and the terminal
+// output use the same words.
 
 // BrokerWarning says why a broker's answer may differ from the result of a lookup, or returns "".
 func BrokerWarning(r *lookup.Result) string {
 	switch {
-	case r.Misled != nil:
+	case r.Misled != nil: // a wrong .timeindex (File) makes a broker choose the wrong segment
 		effect := "searches that segment for a timestamp that isn't there, and misses this record"
 		if r.Misled.Skips {
 			effect = "reads too low a timestamp from the end of that file, and skips the segment"
