@@ -27,7 +27,8 @@ func parseLookupOffset(s string) (lookup.Target, error) {
 	return lookup.Target{Offset: offset}, err
 }
 
-// parseLookupTime parses --timestamp: a time, or a special timestamp by its name or its number.
+// parseLookupTime parses --timestamp: a time, or a special timestamp of ListOffsets by its name or its number, such as
+// earliest or -2. The string is a note for the user about what was assumed, such as UTC for a time without a zone.
 func parseLookupTime(s string) (lookup.Target, string, error) {
 	word := strings.ToLower(s)
 	for _, special := range lookup.Specials {

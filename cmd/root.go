@@ -31,10 +31,10 @@ func (g *globalOptions) declare(f *flagSet) {
 		shows(string(o.Format)).completes(g.completeFormat)
 	choice(f, &o.Color, "color", "use colours `WHEN`: auto, always or never (auto follows NO_COLOR)", ui.Auto, ui.Always, ui.Never)
 	choice(f, &o.Progress, "progress", "show a progress bar on stderr `WHEN`: auto, always or never", ui.Auto, ui.Always, ui.Never)
-	// Help and man pages must not depend on the machine that prints them.
+	// The default is shown as "all cores", because help and man pages must not depend on the machine that prints them.
 	f.number(&g.workers, "workers", "use `N` cores").between(1, maxWorkers).shows("all cores")
 	f.bool(&o.Quiet, "quiet,q", "print no notes and no progress, only data and errors")
-	f.declareCommonGuesses()
+	f.declareCommonGuesses() // other spellings that users are likely to try, such as --json and --no-color
 }
 
 // parseFormat accepts any value, because each command checks it. Case only matters in a format
@@ -71,7 +71,8 @@ func NewRootCommand(streams Streams) *cobra.Command {
 	return root
 }
 
-// newRoot is NewRootCommand without the completions of flags.
+// newRoot is NewRootCommand without the completions of flags. An ordinary run leaves them out, because cobra stores
+// them in a global map, which keeps the whole command tree in memory.
 func newRoot(streams Streams) *cobra.Command {
 	global := &globalOptions{streams: streams}
 	root := &cobra.Command{

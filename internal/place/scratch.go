@@ -16,8 +16,8 @@ const (
 	block = 4096
 )
 
-// Scratch is a private directory below the system's directory for temporary files.
-// Close removes it.
+// Scratch is a private directory below the system's directory for temporary files, into which kafsck unpacks an
+// archive that it was given as input. Close removes it.
 type Scratch struct {
 	root           rooted
 	path           string
@@ -92,7 +92,8 @@ func (s *Scratch) Symlink(target, name string) error {
 	return s.make(name, func(name string) error { return s.root.Root.Symlink(target, name) })
 }
 
-// ScratchFile is a new file of a Scratch. Zeros cost no space in it.
+// ScratchFile is a new file of a Scratch. It is sparse, so that zeros, such as those of a preallocated index, take
+// no disk space.
 type ScratchFile struct {
 	s    *Scratch
 	name string

@@ -9,9 +9,9 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// FileOptions describe the sources of a single file.
+// FileOptions configure NewFile, which writes an output that is a single file, such as a digest or a support bundle.
 type FileOptions struct {
-	// Sources are the paths that are read.
+	// Sources are the paths that the command reads. The new file gives other users no more access than these do.
 	Sources []string
 	// Replace allows replacing a plain file of that name, atomically when the new
 	// one is complete. Kafka's files are never replaced.
@@ -34,10 +34,10 @@ func NewFile(path string, o FileOptions) (*Set, *File, error) {
 		err = &fs.PathError{Op: "open", Path: parent, Err: fs.ErrNotExist}
 	}
 	if err == nil {
-		err = root.check(path, o.Sources, 0, nil)
+		err = root.check(path, o.Sources, 0, nil) // 0: don't require any free space
 	}
 	access, accessErr := AccessOf(o.Sources...)
-	access.file.UID = -1 // it belongs to the user who asked for it
+	access.file.UID = -1 // the file belongs to the user who runs kafsck, not to the owner of the sources
 	s := (&Dir{path: parent, fs: root}).begin(access)
 	s.ownsDir = true // closing the set also closes the directory
 	var f *File
@@ -64,5 +64,6 @@ func (s *Set) single(name string, replace bool) (*File, error) {
 	case !old.Mode().IsRegular() || logdir.ParseName(name).Kind != logdir.KindUnknown:
 		return nil, refuse(s.Path(name), "it can't be replaced, because it is one of Kafka's files or not a regular file; choose another name")
 	}
+	// s.folders[0] is the set's own directory, and old is the file that Commit replaces.
 	return s.create(&File{in: s.folders[0], name: name, old: old}, s.access)
 }

@@ -14,9 +14,9 @@ import (
 // and the next. They take a Window, which is a batch with the batches before and after it. A Batch has the
 // header fields that the rules need; its End is the position after it.
 
-// Walk checks the offsets of the batches of one log, which the caller passes to it in order. It
-// decides about each batch at once. If it needs the following batch for that, and the caller doesn't
-// have it yet, it reads it from the file.
+// Walk checks the offsets of the batches of one log, which the caller passes to it in order. It serves dump,
+// lookup and rebuild-index, and returns the result for each batch immediately. If that depends on the following
+// batch, which the caller may not have yet, Walk reads that batch from the file.
 type Walk struct {
 	segment        Segment
 	log            io.ReaderAt

@@ -21,7 +21,7 @@ var launchReasons = []Reason{
 		Kind:               CauseOutsideLogDirs,
 		Title:              "the JVM doesn't start",
 		Why:                "Check the version of Java, JAVA_HOME, and the options in KAFKA_HEAP_OPTS, KAFKA_JVM_PERFORMANCE_OPTS and KAFKA_OPTS. A path with spaces, or a download of Kafka's source instead of a release, breaks the class path.",
-		causeIsInException: true,
+		causeIsInException: true, // so a reason that recognises the exception wins over this one
 		recognisedBy: anyText(
 			"Could not create the Java Virtual Machine",
 			"Unrecognized VM option",
@@ -105,7 +105,7 @@ var launchReasons = []Reason{
 			{Text: "It is recovering its logs after an unclean shutdown, and a probe or a timeout kills it. Give it more time."},
 			{Text: "The exit code is 137, and the kernel killed it for using too much memory."},
 		},
-		namesOnlyComponent: true,
+		namesOnlyComponent: true, // so this is a fallback: any other reason that matches wins
 		recognisedBy: anyText(
 			"CrashLoopBackOff",
 			"Back-off restarting failed container",

@@ -5,7 +5,8 @@ import "github.com/kafsck/kafsck/internal/finding"
 // machineReasons are about the machine and the configuration.
 //
 // kafsck explain prints a reason if an entry of a server.log matches one of its texts.
-// In a text, " … " separates parts that must all occur in the entry.
+// In a text, " … " separates parts that must all occur in the entry. If several of these texts match a line, the
+// one with the most parts wins, and then the longest: "OutOfMemoryError: Metaspace" wins over "OutOfMemoryError".
 var machineReasons = []Reason{
 	{
 		Kind:         CauseOutsideLogDirs,

@@ -9,7 +9,7 @@ import "github.com/kafsck/kafsck/internal/finding"
 var metadataReasons = []Reason{
 	{
 		Kind:        CauseInLogDirs,
-		Code:        finding.ReplicaDiverged,
+		Code:        finding.ReplicaDiverged, // what a check of the files reports for the commonest cause
 		Title:       "this node's metadata log differs from the leader's",
 		Why:         "The controllers lost records that this node had fetched, and wrote others at the same offsets. Each file may be intact. A node that is only a broker fetches the log again once its copy is moved away.",
 		nextCommand: checkAllNodes,
@@ -33,7 +33,7 @@ var metadataReasons = []Reason{
 				"or formatted again, and formed a second quorum."},
 			{finding.MetadataReference, "Earlier records are missing or damaged, or a controller has a bug."},
 		},
-		causeIsInException: true,
+		causeIsInException: true, // so a reason that recognises the exception wins over this one
 		nextCommand:        checkAllNodes,
 		recognisedBy: anyText(
 			"Unable to apply … record at offset",
@@ -116,7 +116,7 @@ var metadataReasons = []Reason{
 			{finding.TopicIDMismatch, "A directory has the id of an earlier topic of its name."},
 			{Text: "Kafka has a bug. If the check of the files finds nothing, restart the broker."},
 		},
-		namesOnlyComponent: true,
+		namesOnlyComponent: true, // so this is a fallback: any other reason that matches wins
 		recognisedBy: anyText(
 			"Error applying topics delta in",
 			"Error updating … coordinator with",

@@ -21,10 +21,10 @@ var offlineReasons = []Reason{
 	{
 		Kind:               CauseInLogDirs,
 		Title:              "an operation on a file of the log dir failed",
-		recheckInContext:   operationFailed,
+		recheckInContext:   operationFailed, // lets narrowFailure replace this reason
 		askUserFor:         theStackTrace,
 		Possible:           failuresOfLogDir,
-		causeIsInException: true,
+		causeIsInException: true, // so a reason that recognises the exception wins over this one
 		recognisedBy: anyText(
 			"Error while appending records to … in dir",
 			"Error while rolling log segment for … in dir",
@@ -148,7 +148,7 @@ var offlineReasons = []Reason{
 		Title:              "the broker couldn't close its logs during shutdown",
 		Why:                "The broker wrote no clean-shutdown marker, so the next startup recovers that log dir.",
 		askUserFor:         theStackTrace,
-		namesOnlyComponent: true,
+		namesOnlyComponent: true, // so this is a fallback: any other reason that matches wins
 		recognisedBy:       anyText("one of the threads during LogManager shutdown"),
 	},
 	{
@@ -236,6 +236,7 @@ func newNarrowed(r Reason) *narrowed {
 	return n
 }
 
+// like returns the variant that replaces r, so that a later message isn't mistaken for the cause.
 func (n *narrowed) like(r *Reason) *Reason {
 	if r.Kind == ResultOfEarlierError {
 		return &n.echo

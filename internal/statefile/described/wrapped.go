@@ -28,7 +28,8 @@ type unwrapper struct {
 
 var (
 	// restOfRow matches the end of a partition's row from any byte of its lists on, as in
-	// ",1  Elr: 2", "lr: 2" or "3".
+	// ",1  Elr: 2", "lr: 2" or "3". Its parts are the rest of a list, any labels with their values, and the
+	// beginning of a label that the next line completes. The longest label, MarkedForDeletion, has 17 letters.
 	restOfRow = regexp.MustCompile(`^[\s\d,NA/]*(?:Adding|Removing)?(?:[A-Za-z]*(?: Replicas)?:(?:[\s\d,]|N/A|true|false)*)*(?:[A-Za-z/]{0,17}|(?:Adding|Removing) [A-Za-z]*)$`)
 )
 
@@ -93,7 +94,8 @@ func (u *unwrapper) flush() error {
 	return u.visit(whole)
 }
 
-// continuesLists reports whether a line is the rest of a row, and no prompt or message.
+// continuesLists reports whether a line is the rest of a row, rather than a prompt or a message. restOfRow also
+// matches any short word, so a line with only letters must be a part of a label: "LastKn" is, and "Thanks" isn't.
 func continuesLists(s string) bool {
 	if !restOfRow.MatchString(s) {
 		return false

@@ -18,12 +18,12 @@ const (
 	abortTransaction = "ABORT_TRANSACTION_RECORD"
 )
 
-// replay applies records to an image. It holds back the records of a metadata transaction
-// until its end.
+// replay applies the records of the KRaft metadata log or of a snapshot to an image, which is the cluster's state as
+// a controller has it. It holds back the records of a metadata transaction until its end, because it may be aborted.
 type replay struct {
 	image   *Image
-	records int64
-	skipped int64
+	records int64 // decoded records, without control records
+	skipped int64 // records that couldn't be decoded
 
 	// open means that a metadata transaction has begun; name and pending are its name and its records.
 	open    bool
@@ -40,8 +40,8 @@ type pendingRecord struct {
 // an end.
 var errUnmatchedTransaction = errors.New("transactions of metadata records don't match")
 
-// record applies r or holds it back. The error is about a missing reference in the
-// record.
+// record applies r or holds it back. It returns an error if a record refers to something that doesn't exist, such as
+// an unknown topic, or if the beginnings and ends of transactions don't match.
 func (p *replay) record(r *topiclog.Record) error {
 	if r.Err != nil {
 		p.skipped++
@@ -85,8 +85,8 @@ func (p *replay) end(apply bool) error {
 	return errors.Join(errs...)
 }
 
-// control applies a control record of the quorum. It returns the timestamp in a
-// checkpoint's header, −1 for other records.
+// control applies a control record of the quorum. It returns the timestamp in the
+// header of a snapshot (a .checkpoint file), and −1 for other records.
 func (p *replay) control(c recordbatch.Control, value []byte) (timestamp int64) {
 	if c.IsEndTransaction {
 		return -1

@@ -81,8 +81,8 @@ func (d *decoder) object(v *Value, fields []Field) {
 	}
 }
 
-// tagged reads the section of tagged fields at the end. Like Kafka, it determines
-// the length of a known field from its content, not from its size.
+// tagged reads the section of tagged fields at the end of an object. Each field has a tag and a declared size.
+// Like Kafka, it only uses that size for an unknown field, and reads a known one by its type.
 func (d *decoder) tagged(v *Value) {
 	n := d.uvarint()
 	switch {
@@ -187,7 +187,7 @@ func (d *decoder) value(v *Value, f *Field, element string) {
 	case Uint32:
 		v.Int = int64(uint32(d.int32()))
 	case Int64, Float64:
-		v.Int = d.int64()
+		v.Int = d.int64() // a Float64 is kept as its bits
 	case UUID:
 		if v.Bytes = d.take(16); v.Bytes == nil {
 			v.Bytes = zeroUUID[:]

@@ -10,7 +10,8 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// Log is the log of a partition, with the topic of its records.
+// Log is the log of one partition of an internal topic, such as __consumer_offsets. Topic selects how its records
+// are decoded, and Source has its files.
 type Log struct {
 	Topic  topics.Topic
 	Source Source
@@ -29,8 +30,9 @@ type Replayed struct {
 // only meaningful for one.
 var ErrManyPartitions = errors.New("an offset only applies to one partition, but there are several")
 
-// Replay reads the logs of several partitions, one after the other. It stops after the offset last, unless that is
-// All.
+// Replay passes the decoded records of the logs to v, one log after the other, so that the caller can rebuild a state
+// such as the offsets of consumer groups. It stops after the offset last, unless that is All. An error in one log
+// doesn't keep the others from being read.
 func Replay(ctx context.Context, logs []Log, last int64, v Visitor) ([]Replayed, error) {
 	if last != All && len(logs) > 1 {
 		return nil, fmt.Errorf("%w, such as %s and %s; give one partition directory, or a time instead of the offset", ErrManyPartitions, logs[0].Source.Name, logs[1].Source.Name)
