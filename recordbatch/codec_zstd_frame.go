@@ -25,12 +25,12 @@ type zstdFrame struct {
 	start, end int    // bytes of the payload; if the frame is cut, up to its last complete block
 	window     uint64 // claimed window size
 	content    uint64 // claimed content size
-	hasContent bool
-	checksum   bool
+	hasContent bool   // the header has a content size, which is optional
+	checksum   bool   // a checksum of four bytes follows the last block
 	bound      uint64 // the blocks present decode to no more than this
 	ended      bool   // its last block is present
-	whole      bool   // the payload holds all of it
-	rawTail    int    // start of the data of a plain block that is cut, or -1
+	whole      bool   // the payload holds all of it, including any checksum; also set for a damaged block header
+	rawTail    int    // start of the data of a truncated uncompressed block, which is still readable, or -1
 }
 
 // zstdHeader parses the frame header at src[start:] (RFC 8878, 3.1.1.1):
@@ -92,7 +92,7 @@ func (d *Decompressor) zstdHeader(f *zstdFrame) (int, error) {
 }
 
 // zstdBlocks walks the block headers from pos: u24 little-endian with last (bit
-// 0), type (1–2: plain, one repeated byte, compressed, reserved), size. It
+// 0), type (1–2: uncompressed, one repeated byte, compressed, reserved), size. It
 // stops at a header that makes no sense; the decoder will report it.
 func (d *Decompressor) zstdBlocks(f *zstdFrame, pos int) {
 	most := min(f.window, zstdMaxBlock)
@@ -158,13 +158,14 @@ func zstdPlainHeader(f *zstdFrame) (head [6]byte) {
 	if f.checksum && f.whole {
 		head[4] = 1 << 2
 	}
+	// The format stores a window as 2^exp plus 0 to 7 eighths of that, with exp at least 10. Round it up.
 	exp := max(bits.Len64(window)-1, 10)
 	base := uint64(1) << exp
 	var eighths uint64
 	if window > base {
 		eighths = (window - base + base/8 - 1) / (base / 8)
 	}
-	head[5] = byte(uint64(exp-10)<<3 + eighths) // eight eighths carry over
+	head[5] = byte(uint64(exp-10)<<3 + eighths) // eight eighths carry over into the exponent
 	return head
 }
 

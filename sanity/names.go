@@ -50,7 +50,8 @@ func (p *partitionCheck) names() {
 		f.Detail.Bytes = new(e.Size)
 		each(f)
 	}
-	// Other has the files whose names are unknown here, or have no offset. RemoteID marks a file of tiered storage.
+	// Other has unknown names, names without an offset, files of tiered storage (with a RemoteID), and duplicates,
+	// such as 7.log beside 00000000000000000007.log.
 	for i := range p.p.Other {
 		e := &p.p.Other[i]
 		hasOffsetButIsNoSegment := e.File.HasOffset && !e.File.Kind.IsSegment()
@@ -83,6 +84,7 @@ func (p *partitionCheck) names() {
 			f.Broker = "the broker doesn't read this file: it opens the one with the right name, and creates it if it is missing"
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
 				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and consumers never get the records of this file"
+				// That only happens in a broker's log dir. Elsewhere the finding stays a warning, marked as a risk.
 				if p.c.isForBroker(p.p.LogDir()) {
 					f.Severity = finding.Error
 				} else {

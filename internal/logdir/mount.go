@@ -13,10 +13,11 @@ import (
 // copies. A mount is one such mapping, not a mount of the operating system.
 
 // mounts maps archives and compressed files to the temporary copies into which they were unpacked.
-// Each map is keyed by the path that the user sees.
+// Each map is keyed by the path that the user sees. A memo's get stores a value if the path has none yet,
+// whereas find only looks it up.
 type mounts struct {
 	actual memo[string] // the real path of the content
-	// compressed leads from a path such as zstd.log to the mounted zstd.log.gz.
+	// compressed leads from 0.index to the mounted 0.index.gz, so that 0.log.gz can find its segment's other files.
 	compressed memo[string]
 	// replacements lead from a compressed file to the path that listings show in its place.
 	replacements memo[string]
@@ -24,7 +25,7 @@ type mounts struct {
 }
 
 // Mount shows the file or directory at actual under another path, such as the path of the archive
-// from which it was unpacked.
+// from which it was unpacked. Unlike Replace, it doesn't change the listing of the parent directory.
 func (fsys *FS) Mount(path, actual string) {
 	path = filepath.Clean(path)
 	fsys.mounts.actual.get(path, func() string { return actual })
@@ -32,7 +33,8 @@ func (fsys *FS) Mount(path, actual string) {
 }
 
 // Replace makes a directory look as if a compressed file in it had been decompressed there:
-// listings have the file at actual, under its own name, and not the compressed one.
+// listings have the file at actual, under its own name, and not the compressed one. It is for
+// copies of segments outside a broker's log dir, where 0.log.gz then counts as 0.log.
 func (fsys *FS) Replace(compressed, actual string) {
 	path := unpackedPath(compressed, actual)
 	fsys.mounts.actual.get(path, func() string { return actual })

@@ -75,10 +75,11 @@ type Name struct {
 	// digits, an epoch 10. A broker takes "7.log" for a segment of base offset 7,
 	// but then opens the file of the canonical name instead.
 	Canonical bool
-	// Renamed means that the kind and the offset were inferred, for a file that the user
-	// named. No broker would use the file under this name.
+	// Renamed means that the user gave a file whose name no broker would use, such as "orders (1).log". Its kind and
+	// offset come from what is left of the name, or from its content. ParseName never sets it.
 	Renamed bool
-	// Inferred means that only the indexes of a renamed segment show its BaseOffset.
+	// Inferred means that the BaseOffset of a Renamed file was computed from the segment's indexes. It is lower than
+	// the offset of the first batch, as after compaction.
 	Inferred bool
 }
 
@@ -216,8 +217,8 @@ func parseOffset(s string) (int64, bool) {
 
 // Sibling returns the name of the segment's file of another kind, with the same
 // number and suffix: the ".log" for an ".index", the ".log.deleted" for an
-// ".index.deleted". It returns "" if name has no siblings. A backup belongs to the
-// segment itself.
+// ".index.deleted". It returns "" if name has no siblings. kafsck's own suffixes are dropped, so the
+// sibling of an ".index.bak-TIME" is the ".log" that is in use.
 func Sibling(name string, kind Kind) string {
 	n := ParseName(name)
 	if !n.Kind.Numbered() || !kind.Numbered() || !n.HasOffset || n.Kind == KindKRaftCheckpoint {

@@ -16,6 +16,7 @@ import (
 // "needed" if the old one is damaged or missing, and byInterval groups the partitions with such files by the
 // index.interval.bytes that their intact indexes suggest. v.Paths are the paths that the user typed.
 
+// wholeRun returns the facts about the run from which package triage chooses the next step.
 func (v *rebuildView) wholeRun() triage.RebuildRun {
 	onlyInArchives := v.needed > 0 && !slices.ContainsFunc(v.neededFiles, v.isUnpacked)
 	return triage.RebuildRun{
@@ -26,18 +27,19 @@ func (v *rebuildView) wholeRun() triage.RebuildRun {
 		Refused:    v.refused+v.failed > 0,
 		Failed:     v.Code() != ExitOK,
 		LogDamaged: v.damagedLog != "",
-		TooNew:     v.tooNew,
-		LeftOut:    v.failsForLeftOut(),
+		TooNew:     v.tooNew,            // the chosen Kafka release can't read some log
+		LeftOut:    v.failsForLeftOut(), // the run fails because of files that it didn't check
 		LogMissing: v.coverage.Has(store.LogAbsent),
-		TooLarge:   v.tooSmall != nil,
-		OutDirUsed: v.outDirUsed,
+		TooLarge:   v.tooSmall != nil, // a new index exceeds segment.index.bytes in the settings v.tooSmall
+		OutDirUsed: v.outDirUsed,      // --out-dir already has one of the files
 		Sparse:     len(v.sparse) > 0,
 		ReadOnly:   v.readOnly,
 		Archived:   v.FromArchive || onlyInArchives,
 	}
 }
 
-// next fills in the paths and flags of the step that package triage has chosen.
+// next fills in the paths and flags of the step that package triage has chosen. flags are the flags of this
+// run that a suggested command must repeat.
 func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	switch v.wholeRun().FollowUp() {
 	case triage.UpgradeKafka:
@@ -86,8 +88,8 @@ func (v *rebuildView) examineLog() advice.Step {
 
 // makeRoom returns the step after a new index didn't fit into segment.index.bytes.
 func (v *rebuildView) makeRoom() advice.Step {
-	// The option Fit already accepts too many entries. With it, an index only fails if the limit has no room for a
-	// single one.
+	// --only-damaged sets the option Fit, which builds an index even if its entries exceed the limit. If the run
+	// failed despite Fit, the limit has no room for a single entry, so only a larger one helps.
 	if v.tooSmall.MaxIndexSizeSource == store.FromFlag || v.options.Fit {
 		step := advice.Do("repeat the command with a larger --max-index-size")
 		step.Why = "the flag --max-index-size sets segment.index.bytes for the rebuild"
@@ -108,9 +110,9 @@ func (v *rebuildView) allClear() {
 	case v.Code() != ExitOK: // the errors have been printed
 	case v.segments == 0:
 		v.Line("nothing was checked: there is no log")
-	case v.unread > 0:
+	case v.unread > 0: // --quick didn't read these segments' logs, so it may have missed a wrong entry
 		v.Line("no index looks damaged")
-	case v.coverage.Worst() >= store.Partial:
+	case v.coverage.Worst() >= store.Partial: // some files weren't checked completely
 		v.Line("no index is damaged among those that were checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")

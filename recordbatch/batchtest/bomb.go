@@ -8,10 +8,9 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Bomb returns a batch with one record whose value is about expanded zeros.
-// They are compressed to a thousandth or less; with snappy to a twentieth. Up
-// to 2^31-1 bytes the record is legal; beyond that the stream holds no valid
-// record. The zeros are never all in memory.
+// Bomb returns a decompression bomb, for testing a reader's limits: a small batch with one record whose value is
+// all zeros. expanded is the size of that value in bytes. The record is only valid up to a size of 2^31-1 bytes.
+// The zeros are compressed in blocks, so they are never all in memory.
 func Bomb(codec Codec, baseOffset, expanded int64) Batch {
 	b := NewBatch(baseOffset, 1600000000000, Record{})
 	body := []byte{0, 0, 0, 1} // attributes, deltas, null key
@@ -37,6 +36,8 @@ func WrapperBomb(magic int8, codec Codec, offset, expanded int64) Message {
 	if magic == 1 {
 		inner = V1(0, 1600000000000, nil, nil)
 	}
+	// Make the inner message declare the zeros as its value: add them to its size, and overwrite the length of
+	// its null value, which is in its last four bytes.
 	inner.Size = new(int32(min(int64(len(inner.Append(nil))-logOverhead)+expanded, 1<<31-1)))
 	head := inner.Append(nil)
 	be.PutUint32(head[len(head)-4:], uint32(min(expanded, 1<<31-1)))
@@ -50,7 +51,7 @@ func WrapperBomb(magic int8, codec Codec, offset, expanded int64) Message {
 // bytes but holds almost nothing.
 func SnappyClaim(baseOffset int64, n uint32) Batch {
 	b := NewBatch(baseOffset, 1600000000000, Record{})
-	b.Payload = append(AppendUvarint(nil, uint64(n)), 0, 'x')
+	b.Payload = append(AppendUvarint(nil, uint64(n)), 0, 'x') // the declared size, then a literal of one byte
 	return b.WithCodec(Snappy, Compression{})
 }
 
@@ -79,7 +80,7 @@ func zeros(codec Codec, head []byte, n int64) []byte {
 			}
 			return append(le.AppendUint32(nil, uint32(size)), buf[:size]...)
 		})
-		return le.AppendUint32(frame, 0)
+		return le.AppendUint32(frame, 0) // the frame's end mark
 	case Zstd: // blocks of one repeated byte, 128 KiB each
 		frame := append(appendZstdBlock(bytes.Clone(zstdHeader), zstdRaw, len(head), false), head...)
 		frame = repeated(frame, n, 128<<10, func(n int) []byte {

@@ -24,7 +24,7 @@ type Outcome struct {
 	Txn       CompletedTxn
 	// FencedEpoch and FencedCoordinator mean that the epoch of the producer, or
 	// of its coordinator, is lower than the previous one. A broker that replays
-	// a log only logs a warning (before 2.3 such a marker prevented it from
+	// a log only logs a warning (before 2.4.1 such a marker prevented it from
 	// loading the log).
 	FencedEpoch, FencedCoordinator bool
 }
@@ -83,7 +83,7 @@ func (s *State) appendData(b *recordbatch.Batch) (Outcome, error) {
 	e.LastTimestamp = b.MaxTimestamp
 	// The cleaner only empties batches of finished transactions, and may have removed their markers. A real broker
 	// still opens a transaction for such a batch, which then never ends. With IgnoresEmptied, the batch opens
-	// none.
+	// none, which gives the state that the log implies instead of the broker's.
 	ignored := s.IgnoresEmptied && b.Count == 0
 	if !e.InTransaction() && b.IsTransactional() && !ignored {
 		outcome.Started = true

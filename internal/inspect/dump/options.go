@@ -30,13 +30,13 @@ type Options struct {
 	Terminal bool // stdout is a terminal: control characters are quoted
 
 	// Flags of Kafka's tool.
-	PrintData          bool
-	Deep               bool
-	SkipRecordMetadata bool
-	VerifyIndexOnly    bool
-	IndexSanityCheck   bool
-	MaxBytes           int64 // per log; −1 means all
-	KeyText, ValueText Decoder
+	PrintData          bool    // --print-data-log: print keys and values too
+	Deep               bool    // --deep-iteration: print the records of each batch
+	SkipRecordMetadata bool    // with PrintData, print only keys and values
+	VerifyIndexOnly    bool    // check indexes without printing their entries
+	IndexSanityCheck   bool    // run Kafka's own short check of an index instead of printing it
+	MaxBytes           int64   // per log; −1 means all
+	KeyText, ValueText Decoder // --key-decoder-class and --value-decoder-class
 
 	// Decode is the internal topic of Kafka whose format all records have;
 	// DecodeAuto takes the topic from the directory's name. Records are only
@@ -56,12 +56,13 @@ type Options struct {
 	Tail                 int64 // only the last records of each partition or named log; 0 means all
 	ProducerID           int64
 	HasProducerID        bool
-	Key, Value           *regexp.Regexp
-	Headers              []Header
-	OnlyUndecodable      bool
-	Committed            bool
-	OnlyDamaged          bool
-	ValueFormat          ValueFormat
+
+	Key, Value      *regexp.Regexp // only records that match; nil matches all
+	Headers         []Header       // only records with a matching header for each of these names
+	OnlyUndecodable bool           // only records that a consumer can't decode, including values without a schema
+	Committed       bool           // only the records that a read_committed consumer gets
+	OnlyDamaged     bool           // only damaged batches
+	ValueFormat     ValueFormat    // if set, print keys and values undecoded, for example as hex
 }
 
 // DefaultOptions returns options that dump everything as text.
@@ -74,7 +75,7 @@ func DefaultOptions() Options {
 	}
 }
 
-// deep reports whether records are decoded.
+// deep reports whether the records inside each batch are read, and not just its header.
 func (o *Options) deep() bool { return o.Deep || o.PrintData || o.Committed || o.searches() }
 
 // searches reports whether records are chosen by their contents.
