@@ -88,7 +88,7 @@ func TestConsequencesOfDamage(t *testing.T) {
 	expect(t, "two places", "ppppp", "would delete 2 intact batches|wouldn't get this far", corrupted(1), corrupted(3))
 	expect(t, "at the end", "pp", "consumers stop here, and a broker's recovery truncates the log here; no intact batch follows", corrupted(1))
 	expect(t, "magic 1", "ppp", "truncates the log here", magic(1))
-	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|deletes 1 intact batch", magic(3), corrupted(3))
+	expect(t, "magic 3 before other damage", "ppppp", "keeps the batch|would delete 1 intact batch", magic(3), corrupted(3))
 	expect(t, "zeros end inside a batch", "pppp", "followed by the last 70 bytes of a batch|!log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(2, batchtest.Raw(junk)))
 	expect(t, "garbage after a hole", "ppppp", "log-garbage", exchanged(1, batchtest.Raw(zeros)), exchanged(3, batchtest.Raw(junk)))
 	expect(t, "garbage after a wrong checksum", "ppp", "log-garbage", corrupted(1), exchanged(2, batchtest.Raw(junk)))

@@ -21,6 +21,8 @@ type Step struct {
 	Why string
 	// Stopped is set if the broker must be stopped first.
 	Stopped bool
+	// SeveralBrokers is set if the commands change the log dirs of more than one broker.
+	SeveralBrokers bool
 	// ReadOnly is set if the files are read-only, so that the step says how to get writable ones instead of
 	// changing them.
 	ReadOnly bool

@@ -54,6 +54,7 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 		instruction += ". The directory has " + text.Count(len(logs)-1, "more such file")
 	}
 	restore := advice.Change(instruction)
+	restore.More = []advice.Step{advice.Do("afterwards, repeat this check")}
 	giveUp := p.acceptLoss("only if neither that file nor a backup has the records, accept their loss")
 	return &Decision{
 		Kind:           Lost,
@@ -71,7 +72,7 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 
 // remedy says what to do with the file, in a few words and in full.
 func (m misnamedLog) remedy(dir string) (brief, instruction string) {
-	const segmentName = "the 20-digit base offset followed by .log"
+	const segmentName = "just the 20-digit base offset and .log"
 	path := filepath.Join(dir, m.name)
 	switch {
 	case m.compression != "":

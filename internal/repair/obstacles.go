@@ -63,6 +63,9 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	}
 	first := changed[0]
 	beforeActiveSegment := len(first.Segments) > 0 && lost[0].First < first.Segments[len(first.Segments)-1].Base
+	// Records that have left no damaged bytes may have been in closed segments that are gone, even at the end of the log.
+	leftNoBytes := outsideDamage(lost, p.Verdict.Copies) != nil
+	mayBeUploaded := beforeActiveSegment || leftNoBytes
 	fixesMore := slices.ContainsFunc(changed, func(r *replica) bool { return r.needsRecords() || r.Damaged() })
 	// The records may still be in a compressed or renamed segment, in a spare directory on another machine, in a
 	// replica that wasn't given, or in remote storage.
@@ -71,11 +74,11 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 		return d
 	case !p.AllSeen():
 		return p.unseenReplica(first, lost)
-	case p.Tiered() && beforeActiveSegment:
+	case p.Tiered() && mayBeUploaded:
 		return p.unseenBucket(first, lost)
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
 	// fixes nothing else, or if records are gone without such bytes, as in a deleted segment.
-	case !fixesMore, outsideDamage(lost, p.Verdict.Copies) != nil:
+	case !fixesMore, leftNoBytes:
 		return p.lostRecords(first, lost)
 	}
 	return nil

@@ -40,7 +40,7 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 		return advice.Do("start the broker")
 	}
 	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
-	step.Why = "startup would succeed, but it doesn't check every file"
+	step.Why = "startup would succeed, but a broker doesn't notice every kind of damage"
 	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out
 		step.Why = "the selected partitions would load, but the other partitions were not checked"
 	}

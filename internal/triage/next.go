@@ -381,12 +381,16 @@ func partitionsOf(findings []*finding.Finding, like *finding.Finding) (paths []s
 	return paths
 }
 
-// logDirsWith returns the log dirs that the user named together with d. Those that were
-// found below a directory may be unrelated.
+// logDirsWith returns the paths for a suggested command about the log dir d. The more log dirs a repair sees, the more
+// records it can restore, so these are all that the user named. Log dirs that kafsck found by searching a directory may
+// be unrelated, so of those it takes only the disks of the same broker.
 func logDirsWith(s *store.Store, d *logdir.Dir) (paths []string) {
-	for _, other := range s.Dirs() {
-		namedByUser := !s.FoundBelowPaths() && !s.FS().InArchive(other.Path)
-		if other == d || namedByUser {
+	dirs := s.Dirs()
+	if s.FoundBelowPaths() {
+		dirs = s.DisksOf(d)
+	}
+	for _, other := range dirs {
+		if other == d || !s.FS().InArchive(other.Path) {
 			paths = append(paths, other.Path)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kafsck/kafsck/indexfile"
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -185,9 +186,11 @@ func (v *rebuildView) printPlan(plan *rebuild.Plan) {
 // noSuggestion is the key in byInterval for the partitions whose indexes suggest no other interval than their settings.
 const noSuggestion = -1
 
-// printSuggestedInterval names the interval that fits the intact indexes, once for each partition.
-func (v *rebuildView) printSuggestedInterval() {
-	if v.settings.Suggested == nil || v.intervalPrinted || v.Format != Text {
+// printSuggestedInterval names the interval that fits the intact indexes, once for each partition. x is a file that
+// the run writes.
+func (v *rebuildView) printSuggestedInterval(x *rebuild.Index) {
+	hasInterval := !x.Snapshot && x.Kind != indexfile.Txn
+	if !hasInterval || v.settings.Suggested == nil || v.intervalPrinted || v.Format != Text {
 		return
 	}
 	v.printSettings()
@@ -198,7 +201,6 @@ func (v *rebuildView) printSuggestedInterval() {
 // countNeeded notes that a file of the partition has to be written.
 func (v *rebuildView) countNeeded() {
 	v.needed++
-	v.printSuggestedInterval()
 	interval := *cmp.Or(v.settings.Suggested, new(int64(noSuggestion)))
 	// The files of a partition come one after the other.
 	if list := v.byInterval[interval]; len(list) == 0 || list[len(list)-1] != v.partition {
@@ -216,6 +218,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 		v.correct++
 	case needed:
 		v.countNeeded()
+		v.printSuggestedInterval(x)
 		v.neededFiles = append(v.neededFiles, x.File)
 		v.neededExist = v.neededExist || x.Before != nil
 	case x.Before == nil:
@@ -239,7 +242,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 		if x.Before != nil && !x.PastLog {
 			v.replaced++
 		}
-		v.printSuggestedInterval()
+		v.printSuggestedInterval(x)
 	}
 	if x.Written != "" && needed && v.options.OutDir != "" {
 		v.outFiles[v.partition] = append(v.outFiles[v.partition], x.Written)

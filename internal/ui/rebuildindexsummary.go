@@ -112,7 +112,7 @@ func (v *rebuildView) printWritten() {
 	// v.replaced counts the unneeded files that took the place of an old one. That includes unverified files, whose
 	// log is too damaged to check them, so they can't be called undamaged.
 	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
-		v.Fit("replaced %s, because a rebuild spaces the entries differently. That is harmless, and --only-damaged avoids it", text.Count(v.replaced, "undamaged file"))
+		v.Fit("replaced %s, because a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged", text.Count(v.replaced, "undamaged file"))
 	}
 	switch {
 	case v.backups:

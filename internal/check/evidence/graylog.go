@@ -40,7 +40,7 @@ func (f *fit) readOffset() {
 				orLower = " (or lower, if recovery truncates the log)"
 			}
 			f.reportError(finding.JournalReadOffset, file.Path, "Graylog would treat the new messages up to its read offset as processed, and delete them",
-				"Graylog's read offset, %d, is past the last message in the journal. The next new message gets offset %d%s", file.Value, end, orLower)
+				"Graylog's read offset, %d, marks a message as processed that the journal doesn't have. The next new message gets offset %d%s", file.Value, end, orLower)
 		}
 	}
 }
