@@ -61,8 +61,8 @@
 // slots before used ones are not preallocation: an appending broker leaves
 // none. There is one exception: if the first record of a segment has timestamp
 // 0, slot 0 has a time entry of twelve zero bytes. After a follower truncated
-// its log, the slots past the new end keep their old bytes (a stale tail). Both
-// can be recognized only with the .log.
+// its log, the slots past the new end keep their old bytes (a stale tail). Only
+// the .log can show that zeros are such an entry, or that a tail is stale.
 //
 // The .txnindex is not preallocated. It is missing or empty if no transaction
 // was aborted.
@@ -76,7 +76,7 @@
 // section is searched. Otherwise entry 0 is compared, to see whether any entry
 // is small enough, and then the part before the warm section is searched.
 // [OffsetReader.Lookup] and the other lookups read the same slots in the same
-// order, and return which.
+// order, and return the list of those slots.
 //
 // # Memory and errors
 //

@@ -11,7 +11,7 @@ import (
 )
 
 // The search below a PATH, which is an argument of the command, finds log dirs and partitions as a broker would load
-// them. A folder of fixtures also has strays: loose and renamed segments, archives, and partitions in odd places. They
+// them. Copied data also has strays: loose and renamed segments, archives, and partitions in odd places. They
 // are unrelated to Kafka's -stray directories. The store either adopts a stray, which adds it to the targets (the log
 // dirs, partitions and files that the command reads), or records why it isn't read, so that the result can say so.
 
@@ -100,7 +100,8 @@ func (s *Store) newStraySearch() *straySearch {
 	return search
 }
 
-// cover notes that the run reads a target. For a log dir, that includes its partitions.
+// cover notes that the run reads a target, which is a log dir (Dir), a Partition or a single File. For a log dir,
+// that includes its partitions.
 func (s *straySearch) cover(t *logdir.Target) {
 	paths := []string{t.Path}
 	if t.Dir != nil {
@@ -152,12 +153,13 @@ func realPath(path string) string {
 	return path
 }
 
-// straysIn returns the strays among the files of a directory.
+// straysIn returns the strays among the files of a directory. formOf classifies a file by its clues, which are its
+// name, its first bytes, and the names of its neighbours.
 func (s *straySearch) straysIn(dir string, names []string, formOf func(clues) form) (strays []stray) {
 	inPartition := s.isPartition(dir)
 	for _, name := range names {
 		parsed := logdir.ParseName(name)
-		// Files with Kafka's own names are read as part of their partition.
+		// Files that are named after an offset, or have another of Kafka's names, are read as part of their partition.
 		if inPartition && (parsed.HasOffset || parsed.Canonical) {
 			continue
 		}
@@ -271,7 +273,7 @@ func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
 		index:        plainIndex || file.form == otherIndex,
-		packed:       packed.Is(s.fs.Actual(file.path)),
+		packed:       packed.Is(s.fs.Actual(file.path)), // within an archive, Actual is the temporary copy
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
 	}
@@ -302,7 +304,7 @@ func (s *straySearch) enclosing(path string) string {
 // the base offset 450 can only matter up to the partition's next segment. It reports whether the partition has a log
 // with the same base offset.
 func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool) {
-	t, err := s.fs.OpenLog(file.path)
+	t, err := s.fs.OpenLog(file.path) // unlike Open, this takes a file of unknown kind for a log
 	if err != nil || t.File == nil || !t.File.File.HasOffset {
 		return false
 	}
@@ -312,8 +314,9 @@ func (s *straySearch) narrowToGap(file *stray, partition string) (duplicate bool
 	return p.NextBaseOffset(base-1) == base // the first base offset above base-1
 }
 
-// mount unpacks a stray, and makes its content appear under the stray's own path. It reports whether the stray is
-// an archive, and not a single compressed file. If it can't be unpacked, the stray stays unread.
+// mount unpacks a stray into a temporary directory. From then on s.fs, through which all files are read, shows that
+// content under the stray's own path; the user's files don't change. mount reports whether the stray is an archive,
+// and not a single compressed file. If it can't be unpacked, the stray stays unread.
 func (s *straySearch) mount(file *stray) (isArchive bool) {
 	if s.depth == deepestArchive {
 		file.reading = NotRead
@@ -355,7 +358,7 @@ func (s *straySearch) adoptFiles(dir string, files []*stray) {
 
 // adoptArchive searches an archive as if it were a PATH. One without Kafka's files is no error.
 func (s *straySearch) adoptArchive(path string) {
-	s.unpackInPlace(path)         // lets compressed segments in it take their places in their partitions
+	s.unpackInPlace(path)         // makes s.fs list a 0.log.gz in the archive as 0.log
 	found, err := s.fs.Find(path) // the log dirs and partitions in it
 	if err != nil {
 		s.failed = append(s.failed, &PathError{path, err})

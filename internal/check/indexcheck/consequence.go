@@ -184,30 +184,26 @@ func (x *Offsets) explain(f *finding.Finding, h harm, harmful bool) {
 	}
 }
 
-// totalHarm counts the offsets whose lookups fail because of any entry. They are between low and high.
-type totalHarm struct{ offsets, low, high int64 }
-
-func (x *Offsets) sumHarm() totalHarm {
-	total := totalHarm{low: math.MaxInt64}
+// countMisdirected counts the offsets whose lookups fail because of any entry.
+func (x *Offsets) countMisdirected() (total int64) {
 	for slot, s := range x.states {
 		if !s.wrong() {
 			continue
 		}
 		if low, high := x.misdirected(slot); low <= high {
-			total.offsets += high - low + 1
-			total.low = min(total.low, low)
-			total.high = max(total.high, high)
+			total += high - low + 1
 		}
 	}
 	return total
 }
 
-// harmBeyond returns a clause about all failing lookups, or "" if h already covers them.
+// harmBeyond returns a clause about the failing lookups that h doesn't cover, or "" if there are none.
 func (x *Offsets) harmBeyond(h harm) string {
-	if x.harm.low == h.low && x.harm.high == h.high {
+	others := x.misdirectedOffsets - (h.high - h.low + 1)
+	if others <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("; in total, this index gives a wrong result for %s between %d and %d", text.Count(x.harm.offsets, "offset"), x.harm.low, x.harm.high)
+	return "; other entries affect " + text.Count(others, "more offset")
 }
 
 // failure describes a fetch that starts at the position of a wrong entry.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -91,10 +90,10 @@ func TestConsequencesAreThoseOfABrokersSearch(t *testing.T) {
 				t.Fatalf("%x: slot %d: %q, but %d offsets are lost", data, f.Slot, f.Broker, len(lost))
 			} else if named {
 				harmful++
-				all := slices.Sorted(maps.Keys(lost))
-				total := fmt.Sprintf("%s between %d and %d", text.Count(len(all), "offset"), all[0], all[len(all)-1])
-				if int64(len(all)) > high-low+1 && !strings.Contains(f.Broker, total) {
-					t.Fatalf("%x: %q, want %s", data, f.Broker, total)
+				others := int64(len(lost)) - (high - low + 1)
+				clause := "other entries affect " + text.Count(others, "more offset")
+				if strings.Contains(f.Broker, clause) != (others > 0) {
+					t.Fatalf("%x: %q, but %d other offsets are lost", data, f.Broker, others)
 				}
 			} else {
 				harmless++

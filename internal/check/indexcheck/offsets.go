@@ -40,7 +40,7 @@ type Offsets struct {
 	end       int64 // of the last batch
 	damageEnd int64 // end of the last damaged range
 
-	harm totalHarm // set by End
+	misdirectedOffsets int64 // how many offsets have a failing lookup; set by End
 
 	Batches      int        // intact ones
 	Displaced    int64      // entries that are wrong because of damage of the log
@@ -240,7 +240,7 @@ func (x *Offsets) End(end *End) []finding.Finding {
 	x.markShiftedSeries(end)
 	all := x.report(end, x.describe)
 	// Add to each finding which lookups the wrong entries lead astray, and how that affects consumers.
-	x.harm = x.sumHarm()
+	x.misdirectedOffsets = x.countMisdirected()
 	x.consequences(all, x.misdirected, x.explain)
 	return all
 }
