@@ -170,7 +170,6 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 		return step
 	}
 	step.Why = "there is no intact batch in " + f.File
-	step.Instruction = "before a broker starts on these files, copy the records of the other logs to a new directory"
 	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // salvage then reports what --heal would recover
 		step.Instruction = "find out whether the damaged bytes can be corrected"
 	}

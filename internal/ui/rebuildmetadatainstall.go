@@ -43,7 +43,7 @@ func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 	if raise := plan.WhenRunning(); !raise.IsZero() {
 		p.Line("\nWhen all nodes are running, enable the features of their Kafka release (change the number if they run another):\n  %s", raise.Line())
 		p.Lines(p.placeholderLines("", raise)...)
-		p.Line("After that, you may replace controller.quorum.voters with controller.quorum.bootstrap.servers.")
+		p.Line("If you used controller.quorum.bootstrap.servers before, you can then switch back to it.")
 	}
 }
 

@@ -24,7 +24,7 @@ func (v *SalvageView) End(r *salvage.Result) {
 		}
 	case v.Format == Table:
 		v.Table([]string{"partition", "segments", "batches", "records", "bytes", "firstOffset", "logEndOffset", "left", "lostOffsets", "conflicts"}, v.rows)
-		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the byte ranges of the source that were not copied, "lostOffsets" the offsets ` +
+		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the parts of the source that were left out, "lostOffsets" the offsets ` +
 			`that the copy lacks, and "conflicts" the places where the sources disagreed.`)
 		v.closeWith(v.nextStep(r))
 	case r.Steps != nil:
