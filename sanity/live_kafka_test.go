@@ -4,6 +4,7 @@ package sanity
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -15,8 +16,8 @@ import (
 
 // A real broker writes, rolls, cleans and deletes segments and moves log
 // starts, while its log directory is checked repeatedly. There must be no
-// finding above info, nor after the broker was stopped, nor after it was
-// killed.
+// finding above info, nor after the broker was stopped. After it was killed,
+// only the ends of the logs may be unfinished.
 func TestBrokerThatWritesIsSound(t *testing.T) {
 	k := oracle.Open(t)
 	root := t.TempDir()
@@ -27,33 +28,42 @@ func TestBrokerThatWritesIsSound(t *testing.T) {
 	var total Summary
 	rounds := 0
 	for enough := time.Now().Add(20 * time.Second); (rounds < 3 || total.Records < 1000 || time.Now().Before(enough)) && !t.Failed(); rounds++ {
-		total.Add(soundDir(t, root, fmt.Sprintf("round %d", rounds), ""))
+		total.Add(soundDir(t, root, fmt.Sprintf("round %d", rounds), noException))
 	}
 	broker.Kill()
 	stop()
-	// Nobody has trimmed the zeros yet; recovery will.
-	killed := soundDir(t, root, "killed", finding.LogZeroTail)
+	killed := soundDir(t, root, "killed", leftByKill)
 	opts.Format, opts.Create = false, nil
 	again := k.BrokerUp(root, opts)
-	soundDir(t, root, "recovered", "")
+	soundDir(t, root, "recovered", noException)
 	if exit := again.Stop(); exit != 143 {
 		t.Errorf("the broker stopped with exit status %d", exit)
 	}
-	soundDir(t, root, "stopped", "")
+	soundDir(t, root, "stopped", noException)
 	t.Logf("%d rounds, %d bytes and %d records checked; %d records at last", rounds, total.Bytes, total.Records, killed.Records)
 }
 
+func noException(*finding.Finding) bool { return false }
+
+// leftByKill reports whether a finding is the right warning about a log whose broker was killed. Nobody has trimmed
+// the preallocated zeros then. The kill may also have interrupted a write, which the kernel only does between pages.
+func leftByKill(f *finding.Finding) bool {
+	untrimmed := f.Code == finding.LogZeroTail && strings.Contains(f.File, "preallocated-0")
+	interruptedWrite := f.Code == finding.LogTornTail && f.EndPosition%int64(os.Getpagesize()) == 0
+	return f.Severity == finding.Warning && (untrimmed || interruptedWrite)
+}
+
 // soundDir checks a log directory. It accepts no finding above info except
-// warnings with one code on preallocated segments. A finding that a second
+// the expected ones. A finding that a second
 // check doesn't repeat was caused by a running write, on a machine too busy for
 // the patience of the first check.
-func soundDir(t *testing.T, root, when string, but finding.Code) Summary {
+func soundDir(t *testing.T, root, when string, expected func(*finding.Finding) bool) Summary {
 	t.Helper()
-	s, first := alarmsOf(t, root, but)
+	s, first := alarmsOf(t, root, expected)
 	if len(first) == 0 {
 		return s
 	}
-	s, again := alarmsOf(t, root, but)
+	s, again := alarmsOf(t, root, expected)
 	for id, finding := range first {
 		if again[id] != "" {
 			t.Errorf("%s: %s", when, finding)
@@ -65,11 +75,11 @@ func soundDir(t *testing.T, root, when string, but finding.Code) Summary {
 }
 
 // alarmsOf returns the findings above info, by code and file.
-func alarmsOf(t *testing.T, root string, but finding.Code) (Summary, map[string]string) {
+func alarmsOf(t *testing.T, root string, expected func(*finding.Finding) bool) (Summary, map[string]string) {
 	t.Helper()
 	alarms := map[string]string{}
 	s, err := Check(t.Context(), resolve(t, root), Options{Workers: 2}, func(f *finding.Finding) error {
-		if f.Severity > finding.Info && (f.Severity != finding.Warning || f.Code != but || !strings.Contains(f.File, "preallocated-0")) {
+		if f.Severity > finding.Info && !expected(f) {
 			alarms[string(f.Code)+" "+f.File] = string(f.AppendJSON(nil))
 		}
 		return nil
