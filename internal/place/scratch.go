@@ -92,7 +92,7 @@ func (s *Scratch) Symlink(target, name string) error {
 	return s.make(name, func(name string) error { return s.root.Root.Symlink(target, name) })
 }
 
-// ScratchFile is a new file of a Scratch. It is sparse, so that zeros, such as those of a preallocated index, take
+// ScratchFile is a new file of a Scratch. It is sparse, so that zeros, for example in a preallocated index, take
 // no disk space.
 type ScratchFile struct {
 	s    *Scratch
