@@ -119,7 +119,7 @@ func (fsys *FS) cachedDir(path string, list func() *Dir) *Dir {
 func (p *Partition) SegmentOf(e *Entry) Segment {
 	s := Segment{BaseOffset: e.File.BaseOffset}
 	if e.File.Suffix == NoSuffix && e.File.HasOffset {
-		if i, found := p.find(s.BaseOffset); found {
+		if i, found := p.FindSegment(s.BaseOffset); found {
 			s = p.Segments[i]
 		}
 	}
@@ -138,7 +138,7 @@ func (p *Partition) SegmentOfNamed(e *Entry) Segment {
 	s := p.SegmentOf(e)
 	if e.File.Suffix == Swap && e.File.Kind.IsIndex() { // the broker may already have renamed the .log.swap to .log
 		after := p.AfterSwaps()
-		i, found := after.find(s.BaseOffset)
+		i, found := after.FindSegment(s.BaseOffset)
 		if found && slices.ContainsFunc(after.Segments[i].Indexes(), func(x *Entry) bool { return x.Name == e.Name }) {
 			s.Log = after.Segments[i].Log
 		}

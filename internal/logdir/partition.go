@@ -236,8 +236,8 @@ func Logs(segments []Segment) []Entry {
 	return logs
 }
 
-// find returns where the segment with a base offset is, or belongs.
-func (p *Partition) find(base int64) (int, bool) {
+// FindSegment returns where the segment with a base offset is, or belongs.
+func (p *Partition) FindSegment(base int64) (int, bool) {
 	return slices.BinarySearchFunc(p.Segments, base, func(s Segment, base int64) int { return cmp.Compare(s.BaseOffset, base) })
 }
 

@@ -55,7 +55,7 @@ func (p *Partition) AfterSwaps() *Partition {
 	}
 	for i := range swaps {
 		base := swaps[i].File.BaseOffset
-		at, found := after.find(base)
+		at, found := after.FindSegment(base)
 		if !found {
 			after.Segments = slices.Insert(after.Segments, at, Segment{BaseOffset: base})
 		}

@@ -63,7 +63,7 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 		Copies:         p.copyStates(),
 		MisnamedLog:    logs[0].name,
 		Situation:      fmt.Sprintf("no replica has %s, but they may be in a segment that was compressed or renamed", lost),
-		Choices:        []advice.Step{restore, p.plan.fromBackup(), giveUp},
+		Choices:        []advice.Step{restore, p.fromBackup(), giveUp},
 		Advice:         brief + " first",
 		brief:          brief,
 		next:           restore,

@@ -118,7 +118,7 @@ func (v *rebuildView) printWritten() {
 	case v.backups:
 		v.Line("wrote %s; each old file is kept as NAME.bak-<UTC time>", files)
 	case v.written > 0 && v.options.OutDir != "":
-		v.Line("wrote %s to the directory %s, and left the original files unchanged", files, quotedName(v.options.OutDir))
+		v.Line("wrote %s to the directory %s, and left the original files unchanged", files, inQuotes(v.options.OutDir))
 	case v.written > 0:
 		v.Line("wrote %s", files)
 	case !v.isDryRun():

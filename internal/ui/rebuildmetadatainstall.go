@@ -30,7 +30,7 @@ func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 	if len(commands) == 0 {
 		p.Next(advice.Do("carry out these steps, in this order"))
 	} else {
-		p.Fit("The commands for step 2 delete nothing: whatever they replace moves to %s.", quotedName(plan.OutDir))
+		p.Fit("The commands for step 2 delete nothing: whatever they replace moves to %s.", inQuotes(plan.OutDir))
 		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
 			p.Fit(whyDeleteSuffix)
 		}

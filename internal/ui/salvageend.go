@@ -106,7 +106,7 @@ func (v *SalvageView) install(steps []advice.Step) {
 	} else if v.shortfall.NeedsReplica() {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
-	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", quotedName(v.request.For))
+	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
 	v.Fit("If other brokers have replicas, install the result there too, or a leader with the old log will undo the salvage. " +
 		"For each such broker, run kafsck salvage again with its log dir in --for, and a new --out-dir.")
 	v.Fit("Each command below installs one partition, and moves the old one to the output directory (%s).", text.Quote(v.request.OutDir))

@@ -330,7 +330,7 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 
 // visibleCause returns a clause about the segment that should hold the offsets, if its .log is gone or empty.
 func (a *stateBuilder) visibleCause(m *Missing) string {
-	i, found := slices.BinarySearchFunc(a.p.Segments, m.First, func(s logdir.Segment, offset int64) int { return cmp.Compare(s.BaseOffset, offset) })
+	i, found := a.p.FindSegment(m.First)
 	switch {
 	case !found || len(a.swaps) > 0: // a .swap file may take the place of that .log
 		return ""
