@@ -28,9 +28,8 @@ func (p *Printer) Cluster(result *cluster.Result, err error) {
 	case JSON:
 		p.clusterJSON(result)
 	case Table:
-		p.Table([]string{"topic", "topicId", "partitions", "withoutLeader", "underReplicated", "configs"}, clusterTopicRows(result))
-		p.noteBelowTable(fmt.Sprintf(`These are the topics as of offset %d of the metadata log. `+
-			`"withoutLeader" and "underReplicated" count partitions, and "configs" counts the topic's own settings.`, result.LastOffset))
+		p.Table([]string{"topic", "topic id", "partitions", "without leader", "under-replicated", "config overrides"}, clusterTopicRows(result))
+		p.noteBelowTable(fmt.Sprintf("These are the topics as of offset %d of the metadata log.", result.LastOffset))
 	default:
 		p.clusterText(result)
 	}

@@ -57,7 +57,7 @@ func coordinatorSummary(result *txnstate.Result) string {
 		verdict = "The coordinator should have ended " + text.Count(expired, "transaction") + " after the timeout, so check that it is running."
 	}
 	return found + ", with " + text.Count(unfinished, "unfinished transaction") +
-		`. "pendingMs" is a transaction's age at the time of the log's newest record. ` + verdict
+		" at the time of the log's newest record. " + verdict
 }
 
 // countUnfinished counts the transactions that haven't ended, and how many of them are older than their timeout.
@@ -73,7 +73,7 @@ func countUnfinished(states []txnstate.State) (unfinished, expired int) {
 	return unfinished, expired
 }
 
-var coordinatorColumns = []string{"transactionalId", "state", "producerId", "epoch", "lastUpdate", "pendingMs", "partitions"}
+var coordinatorColumns = []string{"transactional id", "state", "producer id", "epoch", "last update", "open for (ms)", "partitions"}
 
 func coordinatorRow(s *txnstate.State) []string {
 	pending := "-"

@@ -64,9 +64,8 @@ func (p *Printer) RebuildIndex(plans iter.Seq2[*rebuild.Plan, error], o *rebuild
 		return
 	}
 	if p.Format == Table {
-		p.Table([]string{"file", "kind", "entries", "bytes", "before", "identical", "written"}, v.rows)
-		p.noteBelowTable(`"entries" and "bytes" describe the rebuilt file, and "identical" says whether the old file is the same.`)
-		p.noteBelowTable(`"before" counts the entries of the old file ("-": it is missing). "written" is the path of the new file ("-": not written).`)
+		p.Table([]string{"file", "kind", "new entries", "new bytes", "old entries", "same as old", "written to"}, v.rows)
+		p.noteBelowTable(`Each row compares a rebuilt index with the old file. A "-" means that the old file is missing, or that nothing was written.`)
 	}
 	v.summary()
 	if p.Quiet {

@@ -23,9 +23,11 @@ func (v *SalvageView) End(r *salvage.Result) {
 			v.Object(r.Broker)
 		}
 	case v.Format == Table:
-		v.Table([]string{"partition", "segments", "batches", "records", "bytes", "firstOffset", "logEndOffset", "left", "lostOffsets", "conflicts"}, v.rows)
-		v.noteBelowTable(`Each row describes a salvaged copy. "left" counts the parts of the source that were left out, "lostOffsets" the offsets ` +
-			`that the copy lacks, and "conflicts" the places where the sources disagreed.`)
+		v.Table([]string{
+			"partition", "segments", "batches", "records", "bytes",
+			"first offset", "log end", "parts not copied", "missing offsets", "conflicts",
+		}, v.rows)
+		v.noteBelowTable("Each row describes a salvaged copy. A conflict is a place where two sources have different records.")
 		v.closeWith(v.nextStep(r))
 	case r.Steps != nil:
 		v.install(r.Steps)

@@ -13,7 +13,7 @@ func TestCoordinatorSummaryWithAnExpiredTransaction(t *testing.T) {
 	result := &txnstate.Result{States: []txnstate.State{{PendingMs: 5}, {PendingMs: 70_000, Expired: true}, {PendingMs: -1}}}
 	got := coordinatorSummary(result)
 	for _, want := range []string{
-		"with 2 unfinished transactions.",
+		"with 2 unfinished transactions at the time",
 		"The coordinator should have ended 1 transaction after the timeout, so check that it is running.",
 	} {
 		if !strings.Contains(got, want) {
