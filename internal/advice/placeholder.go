@@ -18,8 +18,13 @@ var meanings = []Explained{
 	{Name: "OLD-DIRECTORY-ID", Means: "the DirectoryId of this node's Follower row in the output of the first command"},
 	{Name: "MACHINE", Means: "the host of the other broker or controller"},
 	{Name: "FILE", Means: "the name of a new file"},
-	{Name: "LOGDIR", Means: "that broker's log dirs"},
+	{Name: "LOGDIR", Means: "the broker's log dirs"},
 	{Name: "USER", Means: "the user that the broker runs as"},
+}
+
+// IsPlaceholder reports whether a word is one of the placeholders that the output explains.
+func IsPlaceholder(word string) bool {
+	return slices.ContainsFunc(meanings, func(m Explained) bool { return m.Name == word })
 }
 
 // Placeholders returns the placeholders in the commands of a step, in the order of their first use.

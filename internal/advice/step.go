@@ -35,6 +35,8 @@ type Step struct {
 	// More are alternatives, and commands that show more. They are printed below the step, and
 	// are no part of its Line.
 	More []Step
+	// Later are the steps for other problems, which remain to be done after this one. The output numbers them.
+	Later []Step
 }
 
 // Command is a program and its arguments.

@@ -149,7 +149,7 @@ func refuseInsideKafkaDir(dir *os.File, path, up string, own func(name string) b
 		case marksPartition:
 			return refuse(path, "it is in the directory of a partition, %s (it has a %s); choose a path outside of it", real, kind)
 		}
-		return refuse(path, "it is inside the log directory %s (it has a %s): a broker would not start with it there; choose a path outside of that directory", real, kind)
+		return refuse(path, "it is inside the log directory %s (it has a %s): foreign files or directories there can keep a broker from starting; choose a path outside of that directory", real, kind)
 	}
 	return nil
 }

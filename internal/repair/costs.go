@@ -15,7 +15,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, "accepts the loss of "+plan.lossText()+", because kafsck found no intact copy (to use a backup, add --from DIR)")
+		costs = append(costs, "keeps what is intact, and accepts the loss of "+plan.lossText()+", because kafsck found no intact copy (to use a backup, add --from DIR)")
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {

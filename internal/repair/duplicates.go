@@ -32,7 +32,7 @@ func (plan *Plan) moveDuplicate(r *replica) advice.Step {
 	default:
 		step.Why = fmt.Sprintf("%s ends at offset %d, and %s at offset %d", shortest.Path, shortest.State.End, longest.Path, longest.State.End)
 		if shortest != r { // the table of status shows this advice beside r's path
-			step.Instruction = "keep the longer copy, and move the shorter one out of its log dir"
+			step.Instruction = "move the shorter copy, " + shortest.Path + ", out of its log dir"
 		}
 	}
 	return step

@@ -62,7 +62,7 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 		RecordsAtStake: countOf(lost),
 		Copies:         p.copyStates(),
 		MisnamedLog:    logs[0].name,
-		Situation:      fmt.Sprintf("no replica has %s, but they may be in a segment that was compressed or renamed", lost),
+		Situation:      fmt.Sprintf("no replica has %s, but they may be in %s, which a broker can't use as it is", lost, logs[0].name),
 		Choices:        []advice.Step{restore, p.fromBackup(), giveUp},
 		Advice:         brief + " first",
 		brief:          brief,

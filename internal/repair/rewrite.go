@@ -68,11 +68,11 @@ func (p *partition) rewriteText(r *replica, from []string) string {
 		does = append(does, fmt.Sprintf("restore %s by correcting the damaged bytes", t.Gains))
 	}
 	if lost := p.losses([]*replica{r}); lost != nil {
-		change := "rewrite the log"
+		change := "rewrite the log without "
 		if r.Absent() {
-			change = "create the missing directory"
+			change = "create the missing directory again, and give up "
 		}
-		does = append(does, change+" without "+lost.String())
+		does = append(does, change+lost.String())
 	}
 	if len(r.markers) > 0 {
 		does = append(does, "write "+text.Count(len(r.markers), "transaction marker")+" again")

@@ -78,7 +78,7 @@ func (f *Shortfall) Carve() advice.Step {
 	for _, path := range slices.Compact(slices.Clone(f.misnamed)) {
 		command = command.Args("--carve").Paths(path)
 	}
-	step := advice.Do("save them as a separate partition", command.Args("--out-dir").With(advice.Out))
+	step := advice.Do("save them with --carve, which ignores the file's name", command.Args("--out-dir").With(advice.Out))
 	step.Why = "the batches that were left out as out-of-place are intact"
 	return step
 }

@@ -39,11 +39,16 @@ func (f *Forecast) Advice(paths []string) advice.Step {
 	case len(paths) == 0:
 		return advice.Do("start the broker")
 	}
-	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
-	step.Why = "startup would succeed, but a broker doesn't notice every kind of damage"
-	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out
-		step.Why = "the selected partitions would load, but the other partitions were not checked"
+	why := "startup would succeed, but a broker doesn't notice every kind of damage"
+	if f.Unchosen > 0 { // the log dirs have partitions that the user has left out, and the broker loads those too
+		why = "the selected partitions would load, but the other partitions were not checked"
+		paths = nil
+		for _, d := range f.Dirs {
+			paths = append(paths, d.Path)
+		}
 	}
+	step := advice.Do("check all files, and start the broker if they have no errors", advice.Kafsck("sanity-check").Paths(paths...))
+	step.Why = why
 	return step
 }
 

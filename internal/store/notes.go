@@ -62,8 +62,12 @@ func (s *Store) Notes() (notes []string) {
 		}
 	}
 	if all := s.allPartitions(); len(all) > 0 {
+		among := "in the log dirs"
+		if f := s.Filter(); f.Topic != "" && len(f.Partitions)+len(f.PartitionNames) > 0 {
+			among += " (a partition must match both --topic and --partition)"
+		}
 		for _, selector := range s.Filter().Unmatched(all) {
-			notes = append(notes, selector+" matches no partition in the log dirs")
+			notes = append(notes, selector+" matches no partition "+among)
 		}
 	}
 	return notes
@@ -137,7 +141,7 @@ func (s *Store) allPartitions() (all []logdir.PartitionRef) {
 
 // targetNote returns why a target has nothing to read, or why the filter doesn't apply.
 func (s *Store) targetNote(t *logdir.Target) string {
-	const nothingNew = "all segments were skipped, because they are older than --modified-since"
+	const nothingNew = "all segments were skipped, because they are older than --modified-since (other files are read whatever their age)"
 	f, p := s.Filter(), t.Partition
 	switch {
 	case t.Stray: // a loose file or an archive that the search found, and the user didn't name

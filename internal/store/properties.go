@@ -97,7 +97,7 @@ type fit struct {
 
 // unconfirmed is the fit of a file that can neither be tied to the broker nor be ruled out.
 func unconfirmed(why string) fit {
-	return fit{used: true, mismatch: "kafsck can't rule out that this file belongs to another broker, because " + why}
+	return fit{used: true, mismatch: "kafsck can't confirm that this file belongs to this broker, because " + why}
 }
 
 // Misfit returns a message that says why server.properties may not apply to the log dir's broker,
@@ -155,7 +155,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		if sameNode {
 			return fit{used: true}
 		}
-		return unconfirmed("it has no log.dirs, and no node id that matches the log dir " + d.Path)
+		return unconfirmed("it has no log.dirs, and the node ids can't be compared")
 	}
 	// The file names other paths than d. If they exist on this machine, compare their meta.properties with the one in
 	// d.

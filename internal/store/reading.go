@@ -60,7 +60,7 @@ var readingRows = [readings]readingRow{
 	LogAbsent:          {"log-absent", false, Unproven, "index", "without a .log"},
 	NoLog:              {"no-log", false, Unproven, "partition", "without a .log"},
 	LogUnreadable:      {"log-unreadable", false, Unproven, "index", "beside a .log that kafsck can't read"},
-	OffsetIndexAbsent:  {"offset-index-absent", true, Unproven, "time index", "that can't be compared with the log without its .index (kafsck rebuild-index creates that)"},
+	OffsetIndexAbsent:  {"offset-index-absent", true, Unproven, "time index", "whose entries can't be verified, because the .index is missing (kafsck rebuild-index creates it)"},
 	IndexAlone:         {"index-alone", false, Incomplete, "index", "without a .log"},
 	IndexAbsent:        {"index-absent", false, Incomplete, "log", "with a missing index"},
 	OnlyIfNamed:        {"not-unpacked", false, Incomplete, "file", "that kafsck skips unless you give its path"},

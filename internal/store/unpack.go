@@ -124,5 +124,5 @@ func (u *unpacker) notes() []string {
 	if len(u.inPlace) == 0 {
 		return nil
 	}
-	return []string{"kafsck reads these compressed files, but a broker would ignore them until you decompress them: " + firstFew(u.inPlace)}
+	return []string{"kafsck reads these compressed files as if they were unpacked. Before you start a broker on them, decompress them: " + firstFew(u.inPlace)}
 }

@@ -1,6 +1,8 @@
 package triage
 
 import (
+	"path/filepath"
+
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
@@ -92,6 +94,11 @@ func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
 	}
 	for _, t := range c.LeftOut() {
 		if t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) {
+			if log := ignoredLogOf(s, t.First); log != "" {
+				step := advice.Do("decompress or rename that file, and run this command again")
+				step.Why = "a .log is missing, but its records may be in " + log
+				return step
+			}
 			status := advice.Kafsck("status").With(s.SettingFlags()...).Paths(logdir.Parent(t.First))
 			step := advice.Do("find out whether records are lost", status)
 			step.Why = "a .log is missing, and a new index can't fix that"
@@ -99,4 +106,18 @@ func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
 		}
 	}
 	return advice.Step{}
+}
+
+// ignoredLogOf returns the path of a file such as 450.log.gz, which may be the missing log of an index, or "".
+func ignoredLogOf(s *store.Store, index string) string {
+	p, _ := placeOf(s, index)
+	if p == nil {
+		return ""
+	}
+	base := logdir.ParseName(filepath.Base(index)).BaseOffset
+	names := p.IgnoredLogs(base, base)
+	if len(names) == 0 {
+		return ""
+	}
+	return filepath.Join(p.Path, names[0])
 }

@@ -124,7 +124,7 @@ func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *fi
 	})
 	if elsewhere >= 0 {
 		code := string(errs[elsewhere].Code)
-		step.More = append(step.More, advice.Explain(code).WithInstruction("that doesn't fix "+code+". To find out how, run"))
+		step.Later = append(step.Later, advice.Explain(code).WithInstruction("read how to fix the error in "+errs[elsewhere].File))
 	}
 	return step
 }

@@ -35,3 +35,12 @@ func (p *Printer) Exit(code int) { p.code = WorseExit(p.code, code) }
 
 // Code returns the exit code so far.
 func (p *Printer) Code() int { return p.code }
+
+// exitCaveat returns a note for output that advises against startup although the exit code is 0, so that nobody writes
+// "kafsck status DIR && start". means is what that code does say. For any other code, it returns "".
+func (p *Printer) exitCaveat(means string) string {
+	if p.code != ExitOK {
+		return ""
+	}
+	return `note: exit code 0 only means "` + means + `", not "safe to start"`
+}

@@ -120,6 +120,7 @@ type rebuildView struct {
 	optional   int // there is no old file, and a broker needs none
 	needed     int // the old file must be replaced, or is missing
 
+	identical  int // the correct files that equal the rebuilt ones
 	written    int
 	unneeded   int // files that were written, or would be after a dry run, although the old ones were not damaged
 	replaced   int // the unneeded files that took the place of an old one
@@ -214,6 +215,7 @@ func (v *rebuildView) addFile(plan *rebuild.Plan, x *rebuild.Index) {
 	v.files++
 	switch {
 	case x.Identical:
+		v.identical++
 		v.correct++
 	case needed:
 		v.countNeeded()

@@ -57,7 +57,7 @@ func (v *rebuildView) next(s *store.Store, flags []advice.Word) advice.Step {
 	case triage.WriteFiles:
 		return v.writeStep(flags)
 	case triage.CheckAgain:
-		return advice.Do("check the result before you start the broker", v.checkAgain())
+		return advice.Do("check the result before you start the broker", v.checkAgain(s))
 	case triage.WriteDenser:
 		step := advice.RebuildSparseIndex()
 		step.Commands[0] = step.Commands[0].With(flags...).Paths(v.sparse...)
@@ -96,7 +96,7 @@ func (v *rebuildView) makeRoom() advice.Step {
 		return step
 	}
 	step := advice.Do("repeat the command with --only-damaged")
-	step.Why = "with --only-damaged, kafsck keeps the valid indexes, and replaces the damaged ones by files that a broker can load in spite of this limit"
+	step.Why = "with --only-damaged, kafsck checks the existing indexes, and replaces any damaged one by a smaller index that fits this limit"
 	step.More = []advice.Step{advice.Do("to rebuild the valid indexes too, you must raise segment.index.bytes")}
 	return step
 }
@@ -116,6 +116,8 @@ func (v *rebuildView) allClear() {
 		v.Line("no index is damaged among those that were checked")
 	case len(v.options.Kinds) > 0:
 		v.Line("no index of these kinds is damaged")
+	case v.identical == v.files && v.settings.IntervalSource == store.FromFlag:
+		v.Line("no index is damaged, and all have this interval already, so there is nothing to do")
 	default:
 		v.Line("no index is damaged, so there is nothing to do")
 	}
@@ -204,8 +206,9 @@ func (v *rebuildView) damagedPaths(partitions []string) []string {
 
 // checkAgain returns the status command to run after a rebuild. It only gets --quick if the user has chosen that
 // for the rebuild, because a quick check doesn't compare all entries of a closed segment with its log.
-func (v *rebuildView) checkAgain() advice.Command {
-	status, paths := advice.Kafsck("status"), v.Paths
+func (v *rebuildView) checkAgain(s *store.Store) advice.Command {
+	status := advice.Kafsck("status").With(s.SettingFlags()...)
+	paths := v.Paths
 	namesLogs := slices.ContainsFunc(paths, func(path string) bool { return logdir.ParseName(filepath.Base(path)).Kind.IsSegment() })
 	if v.options.Quick {
 		status = status.Args("--quick")

@@ -123,10 +123,17 @@ func (v *rebuildView) printWritten() {
 		v.Line("wrote %s", files)
 	case !v.isDryRun():
 		v.Line("no file was written")
-	case v.unneeded > 0:
-		v.Fit("this was a dry run, so no file was changed; --in-place would write %s, including some that need no repair (--only-damaged skips those)",
-			text.Count(v.needed+v.unneeded, "file"))
-	case v.needed > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
+	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew: // otherwise the next step is about the log, not a rebuild
+		v.Fit("this was a dry run, so no file was changed; %s", v.wouldWrite())
+	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}
+}
+
+// wouldWrite says what --in-place would write, for a dry run in which that includes unneeded files.
+func (v *rebuildView) wouldWrite() string {
+	if v.needed == 0 {
+		return "--in-place would write " + text.Count(v.unneeded, "file") + " anyway, unless you add --only-damaged"
+	}
+	return fmt.Sprintf("--in-place would repair %s, and write %s more unless you add --only-damaged", text.Count(v.needed, "file"), text.Number(v.unneeded))
 }

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/salvage/metadata"
@@ -17,28 +16,13 @@ import (
 // metadataNext prints the steps of the installation, and the commands for the log dirs that kafsck has seen.
 func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 	p.Line("\nwritten: %s\n", text.Quote(plan.Written()))
-	if plan.Need() == metadata.Needed {
-		p.Fit("The new metadata isn't installed yet. To install it:")
-	} else {
-		p.Fit("The new metadata isn't installed yet. Only install it if a majority of the controllers is lost:")
+	install := advice.Do("to install it, carry out these steps in order")
+	install.Why = "the new metadata isn't installed yet"
+	if plan.Need() != metadata.Needed {
+		install.Why += ". Only install it if a majority of the controllers is lost"
 	}
-	commands := plan.Steps()
-	for i, step := range installationSteps(plan, len(commands) > 0) {
-		p.Line("  %d. %s", i+1, strings.ReplaceAll(step, "\n", "\n     "))
-	}
-	p.Line("")
-	if len(commands) == 0 {
-		p.Next(advice.Do("carry out these steps, in this order"))
-	} else {
-		p.Fit("The commands for step 2 delete nothing: whatever they replace moves to %s.", inQuotes(plan.OutDir))
-		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
-			p.Fit(whyDeleteSuffix)
-		}
-		p.Line("next: while all nodes are stopped, run these commands:")
-		for _, command := range commands {
-			p.Lines(p.chainedCommands("  ", command)...)
-		}
-	}
+	p.Next(install)
+	p.procedure(installationSteps(plan))
 	// Metadata that is written from scratch has at most the feature levels of Kafka 3.9.
 	if raise := plan.WhenRunning(); !raise.IsZero() {
 		p.Line("\nWhen all nodes are running, enable the features of their Kafka release (change the number if they run another):\n  %s", raise.Line())
@@ -47,42 +31,48 @@ func (p *Printer) metadataNext(plan *metadata.NewMetadata) {
 	}
 }
 
-// installationSteps returns what the operator has to do, in order. A step may have several lines. hasCommands means
-// that kafsck prints the commands for the log dirs that it has seen.
-func installationSteps(plan *metadata.NewMetadata, hasCommands bool) []string {
-	steps := []string{"Stop all nodes."}
-	byHand := "On every node"
-	if hasCommands {
-		steps = append(steps, "Run the commands below, which prepare the log dirs that you gave.")
-		byHand = "On any other node"
+// installationSteps returns what the operator has to do, in order.
+func installationSteps(plan *metadata.NewMetadata) []procedureStep {
+	steps := []procedureStep{{text: "Stop all nodes."}}
+	nodes := "every node"
+	controllers := "every controller"
+	if ids := plan.Controllers(); len(ids) > 0 {
+		controllers += " (" + text.Plural(len(ids), "node") + " " + commaList(ids) + ")"
 	}
-	controllers := ""
-	if nodes := plan.Controllers(); len(nodes) > 0 {
-		controllers = " (" + text.Plural(len(nodes), "node") + " " + commaList(nodes) + ")"
+	if commands := plan.Steps(); len(commands) > 0 {
+		prepare := "Prepare the log dirs that you gave. The old files are kept in the directory " + inQuotes(plan.OutDir) + "."
+		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
+			prepare += " " + whyDeleteSuffix
+		}
+		steps = append(steps, procedureStep{text: prepare, commands: commands})
+		nodes = "any other node"
+		controllers += " that doesn't have it yet"
 	}
+	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}
 	steps = append(steps,
-		byHand+", move the old "+metadata.Directory+" out of its log dirs.\n"+
-			"Every controller"+controllers+" needs a copy of the new "+plan.Name()+" in its metadata.log.dir,\n"+
-			"which by default is the first directory in log.dirs. The brokers fetch theirs at startup.",
-		"If a controller has a new disk, create a meta.properties in its metadata.log.dir:\n"+
-			"  version=1\n  cluster.id="+text.Quote(plan.ClusterID)+"\n  node.id=<the controller's node.id>"+voterDirs(plan))
+		procedureStep{text: "On " + nodes + ", move the old " + metadata.Directory + " out of its log dirs."},
+		procedureStep{text: "Copy " + plan.Written() + " to " + controllers + ". It belongs in metadata.log.dir, " +
+			"which by default is the first directory in log.dirs. The brokers fetch their copies at startup."},
+		procedureStep{
+			text:      "If a controller has a new disk, create a meta.properties in its metadata.log.dir:",
+			fileLines: append(properties, voterDirs(plan)...),
+		})
 	if fromScratch := plan.Base == nil; fromScratch {
-		steps = append(steps, "Set controller.quorum.voters in the configuration of every node.\n"+
-			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers.")
+		steps = append(steps, procedureStep{text: "Set controller.quorum.voters in the configuration of every node. " +
+			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers."})
 	}
-	return append(steps, "Start the nodes.")
+	return append(steps, procedureStep{text: "Start the nodes."})
 }
 
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.
-func voterDirs(p *metadata.NewMetadata) string {
+func voterDirs(p *metadata.NewMetadata) (lines []string) {
 	if p.Base == nil {
-		return ""
+		return nil
 	}
-	var ids []string
 	for _, v := range p.Base.Voters {
 		if v.DirectoryID != (cluster.UUID{}) {
-			ids = append(ids, fmt.Sprintf("\n  directory.id=%s  (only on node %d)", v.DirectoryID, v.ID))
+			lines = append(lines, fmt.Sprintf("directory.id=%s  (only on node %d)", v.DirectoryID, v.ID))
 		}
 	}
-	return strings.Join(ids, "")
+	return lines
 }

@@ -204,7 +204,7 @@ func (f forecastView) remarks() (all []forecastRemark) {
 		all = append(all, forecastRemark{"warning", forgottenText(&f.Forgotten), page.Warned})
 	}
 	for _, m := range f.Replica.State.Missing {
-		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + "; they existed according to " + proof(&m), page.Damaged})
+		all = append(all, forecastRemark{"missing", offsetRange(m.First, m.Last) + ", which existed according to " + m.FurthestEvidence(), page.Damaged})
 	}
 	for _, a := range f.After {
 		all = append(all, forecastRemark{"then", f.afterText(a), page.Warned})
@@ -270,16 +270,13 @@ func (f forecastView) outcome() string {
 // atStake counts the records that are lost or can't be read. A problem that keeps
 // the broker from starting outranks any number.
 func (f forecastView) atStake() int64 {
-	if !f.Loads {
+	switch {
+	case !f.Loads:
 		return math.MaxInt64
+	case f.fails():
+		return math.MaxInt64 - 1
 	}
 	return f.Lost.Records + f.PastEnd.Records + f.Missing + f.ExpiredEarly
-}
-
-// proof returns the strongest evidence that offsets are missing.
-func proof(m *evidence.Missing) string {
-	best := slices.MaxFunc(m.Evidence, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
-	return filepath.Base(best.File) + ": " + best.Says
 }
 
 func (f forecastView) afterText(a facts.AfterStart) string {

@@ -23,8 +23,12 @@ var (
 
 // decisionChoices shows the recommendation, and then the choices to which it refers.
 func (p *Printer) decisionChoices(d *repair.Decision) {
-	if d.Advice != "" && !d.AdviceIsLastChoice { // otherwise it would only repeat the last choice
+	switch {
+	case d.AdviceIsLastChoice: // the recommendation would only repeat that choice
+	case d.Advice != "":
 		p.Wrap("  recommendation: ", "    ", d.Advice)
+	case d.RecommendsFirstChoice() && !p.FromArchive: // for an archive, that choice may not be shown
+		p.Line("  recommendation: begin with the first of these choices")
 	}
 	for _, choice := range p.repairChoices(d) {
 		p.choice("  - ", choice)

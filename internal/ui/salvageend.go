@@ -3,15 +3,11 @@ package ui
 import (
 	"github.com/kafsck/kafsck/internal/advice"
 	"github.com/kafsck/kafsck/internal/salvage"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file ends the output of kafsck salvage: it says how to recover missing records, or how to use the result.
 
 const fromReplica = "if another replica has the missing records, run salvage again with a new --out-dir, and add --from with the path of that replica"
-
-// whyDeleteSuffix explains the temporary name in the commands that install a directory.
-const whyDeleteSuffix = "The new directory is copied under a temporary name that ends in -delete, so that Kafka would remove an incomplete copy. It is then renamed."
 
 // End says what to do with the result. With --for, r.Steps install it in an existing log dir. Otherwise r.Broker
 // describes the output directory as a log dir of its own, and is nil if Kafka can't start on it.
@@ -32,7 +28,11 @@ func (v *SalvageView) End(r *salvage.Result) {
 	case r.Steps != nil:
 		v.install(r.Steps)
 	case r.Broker != nil && v.savedNothing():
-		v.Fit("No records were saved, so the result is empty. Keep the original files.")
+		why := "No records were saved"
+		if v.Code() == ExitOK {
+			why = "Salvage found no damage, but also no records to copy"
+		}
+		v.Fit("%s, so the result is empty. Keep the original files.", why)
 		v.Next(v.afterEmptyResult())
 	default:
 		carvedWithoutName := len(v.request.Carve) > 0 && v.request.As == ""
@@ -98,23 +98,26 @@ func (v *SalvageView) retry() advice.Step {
 	return step
 }
 
-// install prints the commands that move the result into the log dir of --for. If another run can recover more records, that comes first.
-func (v *SalvageView) install(steps []advice.Step) {
-	label := nextLabel + "while"
-	if retry := v.shortfall.Retry(v.again, v.FromArchive); !retry.IsZero() {
-		v.Next(retry)
-		v.Line("\nThe rest only applies if you want to install this result as it is.")
-		label = "While"
-	} else if v.shortfall.NeedsReplica() {
+// install prints how to move the result into the log dir of --for. If another run can recover more records, that comes
+// first, because the result also replaces the other replicas.
+func (v *SalvageView) install(commands []advice.Step) {
+	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
+	if v.shortfall.NeedsReplica() {
 		v.Fit("%s", asSentence(fromReplica, "."))
 	}
-	v.Fit("Nothing is installed yet: the log dir %s is unchanged.", inQuotes(v.request.For))
-	v.Fit("If other brokers have replicas, install the result there too, or a leader with the old log will undo the salvage. " +
-		"For each such broker, run kafsck salvage again with its log dir in --for, and a new --out-dir.")
-	v.Fit("Each command below installs one partition, and moves the old one to the output directory (%s).", text.Quote(v.request.OutDir))
-	v.Fit(whyDeleteSuffix)
-	v.Fit("%s all brokers with a replica are stopped, put the new directories in place:", label)
-	for _, step := range steps {
-		v.Lines(v.CommandLines("  ", step)...)
+	if retry := v.shortfall.Retry(v.again, v.FromArchive); retry.IsZero() {
+		v.Next(advice.Do("to install this result, carry out these steps in order"))
+	} else {
+		v.Next(retry)
+		v.Line("\nOnly if you want to install this result as it is:")
 	}
+	v.procedure([]procedureStep{
+		{text: "Stop all brokers that have a replica."},
+		{
+			text:     "Put the new directories in place. The old ones are kept in the directory " + inQuotes(v.request.OutDir) + ". " + whyDeleteSuffix,
+			commands: commands,
+		},
+		{text: "For each other broker with a replica, repeat the salvage with its log dir in --for and a new --out-dir, and install that too. " +
+			"Otherwise a leader with the old log would undo the salvage."},
+	})
 }

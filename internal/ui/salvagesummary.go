@@ -89,7 +89,7 @@ func (v *SalvageView) losses(s *salvage.Summary, gaps []*salvage.Gap) {
 	case s.TailDamaged && s.Batches == 0:
 		v.Fit("  the log has no batch that salvage could use")
 	case s.TailDamaged:
-		v.Fit("  the end of the log is damaged, so anything after offset %d is missing from the result", s.LogEndOffset-1)
+		v.Fit("  the end of the log is damaged; if there were records after offset %d, the result lacks them", s.LogEndOffset-1)
 	}
 	if s.Unreadable > 0 {
 		v.Fit("  %s could not be read from disk", text.Size(s.Unreadable))
@@ -125,11 +125,11 @@ func emptyOffsets(s *salvage.Summary, n int64) string {
 	}
 	switch {
 	case s.UnreadLog:
-		return "no record for " + count + "; the file that could not be read may have them"
+		return "perhaps missing: " + count + ", which may be in the file that could not be read"
 	case s.Compacted:
 		return "not counted as missing: " + count + " without a record, which is normal in a compacted topic"
 	}
-	return "no record for " + count + "; that is normal if the topic is compacted, and otherwise a loss"
+	return "perhaps missing: " + count + " without a record, unless the topic is compacted, where such gaps are normal"
 }
 
 // caveats says which records may be wrong or hidden from consumers, and which are stored elsewhere.

@@ -105,7 +105,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	}
 	switch {
 	case s.atRisk:
-		verdict += " (no file is damaged), but intact records are at risk"
+		verdict += " on disk, but a broker would lose intact records"
 	case s.checked.Warnings > 0 && r.Tally.HiddenErrors == 0:
 		verdict += ", with warnings"
 	}

@@ -18,9 +18,13 @@ func (p *Printer) usageWaysOut(u Usage) {
 	if missing := missingSettings(u); missing != "" {
 		steps = append(steps, advice.Do(missing))
 	}
-	steps = append(steps, growingSteps(u)...)
+	if deletingMaySuffice := u.Bytes >= u.Need; deletingMaySuffice {
+		steps = append(steps, growingSteps(u)...)
+	} else {
+		steps = append(growingSteps(u), steps...)
+	}
 	if u.MayHaveOtherLeaders() {
-		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start on the full disk, move away replicas that other brokers lead. "+
+		steps = append(steps, u.ListMovable.WithInstruction("if the broker can't start for lack of space, move away replicas that other brokers lead. "+
 			"This helps only for a short time, because the broker fetches them again. To list the replicas that are safe to move"))
 	}
 	obstacles := u.Obstacles()
@@ -100,7 +104,7 @@ func obstacleInstruction(o *usage.Obstacle, topics string) string {
 	case usage.FutureTimestamp:
 		goal = "unblock retention in " + topics
 	case usage.OpenTransaction, usage.CleanerBehind, usage.NotCleanedYet:
-		goal = "get " + topics + " compacted"
+		goal = "let Kafka compact " + topics
 	}
 	return goal + ": " + o.Why + ". " + asSentence(o.Step.Instruction, "")
 }

@@ -44,7 +44,8 @@ func (f *fit) formatted() {
 	case empty:
 		f.reportUnverified(finding.LogDirMissing, f.Path, "the broker recreates the partitions of this disk without any records", "%s is empty: its disk may not be mounted", f.Path)
 	case b.Mode != ZooKeeper:
-		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart, "the log dir %s has no meta.properties. A KRaft broker won't start without that file, but a ZooKeeper broker will", f.Path)
+		f.reportUnverified(finding.LogDirUnformatted, f.Path, brokerDoesNotStart,
+			`the log dir "%s" has no meta.properties. Only a KRaft broker needs that file, but kafsck can't tell whether this broker uses KRaft`, f.Path)
 	}
 }
 

@@ -276,15 +276,14 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if maxOffset == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
 		lost += ", and perhaps later ones"
 	}
-	// The likely cause comes before the evidence, because it tells the operator what to do.
+	// If a file may still have the records, the message names that file instead of the evidence.
 	switch {
 	case unreadable != "":
-		f.Message = fmt.Sprintf("%s, because kafsck can't read %s (the log once had them, according to %s)", lost, unreadable, m.furthestEvidence())
+		f.Message = fmt.Sprintf("kafsck can't read %s, so at least %s", unreadable, lost)
 	case len(ignored) > 0:
-		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name (the log once had them, according to %s)",
-			lost, ignored[0], m.furthestEvidence())
+		f.Message = fmt.Sprintf("%s; the records may be in %s, which a broker ignores because of its name", lost, ignored[0])
 	default:
-		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.furthestEvidence())
+		f.Message = fmt.Sprintf("%s%s; they existed according to %s", lost, a.visibleCause(m), m.FurthestEvidence())
 	}
 	f.Broker = "the broker appends at the new end of the log, so new records reuse the lost offsets"
 	switch {
@@ -323,7 +322,7 @@ func (a *stateBuilder) reportUnverified(from *Missing, evidence []finding.Claim,
 	}
 	a.Uncertain = append(a.Uncertain, m)
 	f := m.finding(finding.RecordsUncertain)
-	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.furthestEvidence(), why)
+	f.Message = fmt.Sprintf("%s may be lost (%s), but %s", text.Count(f.Records(), "offset"), m.FurthestEvidence(), why)
 	f.Broker = "the broker doesn't notice; compare with another replica to see whether the records exist"
 	a.Findings = append(a.Findings, f)
 }
@@ -349,8 +348,8 @@ func (m *Missing) finding(code finding.Code) finding.Finding {
 	return f
 }
 
-// furthestEvidence returns the file that names the highest offset, with what it says.
-func (m *Missing) furthestEvidence() string {
+// FurthestEvidence returns the file that names the highest offset, with what it says.
+func (m *Missing) FurthestEvidence() string {
 	c := slices.MaxFunc(m.Evidence, func(a, b finding.Claim) int { return cmp.Compare(a.LastOffset, b.LastOffset) })
 	return filepath.Base(c.File) + ": " + c.Says
 }

@@ -203,7 +203,7 @@ func (x *Offsets) harmBeyond(h harm) string {
 	if others <= 0 {
 		return ""
 	}
-	return "; other entries affect " + text.Count(others, "more offset")
+	return "; the other wrong entries of this file affect " + text.Count(others, "more offset")
 }
 
 // failure describes a fetch that starts at the position of a wrong entry.

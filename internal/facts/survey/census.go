@@ -250,7 +250,7 @@ func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
 func (o leadersOutput) shortcoming() string {
 	switch {
 	case !o.given:
-		return fmt.Sprintf("kafsck can't tell whether broker %d had the only in-sync replica of a partition", o.node)
+		return fmt.Sprintf("kafsck can't tell whether broker %d has lost a partition of which it had the only in-sync replica", o.node)
 	case o.incomplete != nil:
 		return "the --leaders file lacks some lines of the topic " + o.incomplete[0]
 	case o.cut:

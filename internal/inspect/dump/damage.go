@@ -103,6 +103,9 @@ func (d *logDamage) writeKafkaReport(ctx context.Context) error {
 		return nil
 	}
 	report, err := kafkatool.Log(ctx, d.file, kafkatool.LogOptions{From: from, MaxBytes: r.MaxBytes, Deep: r.deep(), InvalidShown: d.invalidShown})
+	if callsIntactInvalid := d.lastIntact > d.file.Size-report.InvalidBytes; callsIntactInvalid {
+		r.sink.out.Note("note: kafka-dump-log.sh stops at the damage, so its message below also counts the intact batches after it. Don't truncate the log")
+	}
 	return r.writeReport(report, d.log, err)
 }
 

@@ -70,6 +70,7 @@ func Log(ctx context.Context, log File, o LogOptions) (Report, error) {
 	// The tool doesn't report bytes that are left over if it was given --max-bytes.
 	if rest := end - headers.Position(); thrown == nil && rest > 0 && o.MaxBytes < 0 {
 		report.Stdout = append(report.Stdout, fmt.Sprintf("Found %d invalid bytes at the end of %s", rest, filepath.Base(log.Path)))
+		report.InvalidBytes = rest
 	}
 	report.addException(thrown)
 	report.addSummary(&gaps)

@@ -36,7 +36,11 @@ func (f File) headers(from, to int64) *logsegment.Headers {
 }
 
 // Report is the lines about damage that Kafka's tool prints on each stream.
-type Report struct{ Stdout, Stderr []string }
+type Report struct {
+	Stdout, Stderr []string
+	// InvalidBytes is the size of the end of a log that the tool calls invalid, or 0.
+	InvalidBytes int64
+}
 
 // mostPairs is how many lines of one summary are printed.
 const mostPairs = 100
