@@ -54,10 +54,12 @@ prove that the repair is right, and marks the batch in the manifest.
 A batch whose checksum is right is copied without decoding its records. --decode
 also decodes them, and leaves out a batch that consumers would fail to read.
 
-If a transaction's COMMIT or ABORT marker is lost, kafsck writes it again when a
-.txnindex shows the outcome. If no file shows the outcome, it uses the one that
-you choose with --undecided. read_uncommitted consumers get those records either
-way.
+If a transaction's COMMIT or ABORT marker is lost, kafsck looks for the outcome
+in the partition's .txnindex files, and writes the marker again. For producers
+that use the transaction protocol of Kafka 4, it also reads __transaction_state
+in the log dirs of the replicas that you give. If it finds no proof, it assumes
+the outcome that you choose with --undecided: abort hides the records from
+read_committed consumers, and commit makes them visible.
 
 --carve searches other files, such as disks and disk images, for partitions.
 Each partition that it finds gets its own directory, and kafsck prints a sample
@@ -90,7 +92,7 @@ of its records.
 			f.bool(&o.Resume, "resume", "continue an interrupted run in the same DIR")
 			f.bool(&o.Heal, "heal", "repair damaged batches if the repair can be proved, and from the others keep the records that look intact")
 			f.bool(&o.Decode, "decode", "decode every batch, and leave out those that consumers can't read even though the checksum is right")
-			choice(f, &o.Undecided, "undecided", "the `OUTCOME` for a transaction whose marker may be lost, if no file shows how it ended: abort or commit", salvage.Abort, salvage.Commit)
+			choice(f, &o.Undecided, "undecided", "the `OUTCOME` to assume if a transaction's marker may be lost and salvage finds no proof of how it ended: abort or commit", salvage.Abort, salvage.Commit)
 			f.offsets(&records, "records", "print the records with offsets `N-M`, N or N- instead")
 			f.bool(&committed, "committed", "with --records: only what a read_committed consumer gets")
 		},

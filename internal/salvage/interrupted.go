@@ -34,6 +34,13 @@ type stretch struct {
 	spansHoles bool
 	// abortsKnown means that all abort markers in the holes are known.
 	abortsKnown bool
+
+	// recorded is the outcome in the coordinator's log, or "". It is only known with transaction version 2.
+	recorded Outcome
+	// epochContinues means that the producer's next batch belongs to the same transaction, if the producer uses
+	// transaction version 2. All data batches of a transaction then have one epoch, and its marker has the next.
+	epochContinues bool
+	reserved       *int64 // the offset that is kept free for its marker, or nil
 }
 
 // interrupted is what looks like one transaction in a log with holes.
@@ -90,7 +97,9 @@ func (n *interruptions) add(k *intact.Entry) {
 		delete(n.open, b.ProducerID)
 		t.outcome = outcome
 		t.marker = k.First
-		t.endStretch(n.holes, k.First)
+		if s := t.endStretch(n.holes, k.First); s != nil {
+			s.epochContinues = b.ProducerEpoch == s.last.ProducerEpoch+1
+		}
 		if t.stretches != nil {
 			n.found = append(n.found, t)
 		}
@@ -136,7 +145,8 @@ func (t *interrupted) add(k *intact.Entry, holes []hole) {
 		// Each record takes one offset and one sequence number, whereas a marker takes only an offset. If the
 		// sequence jumps from 4 to 11 across 6 lost offsets, all 6 were this producer's records.
 		skippedSequences := int64(b.BaseSequence) - int64(s.last.LastSequence()) - 1
-		s.spansHoles = s.last.ProducerEpoch == b.ProducerEpoch && skippedSequences == lostOffsets
+		s.epochContinues = s.last.ProducerEpoch == b.ProducerEpoch
+		s.spansHoles = s.epochContinues && skippedSequences == lostOffsets
 	}
 	s := &t.current
 	if s.Records == 0 {

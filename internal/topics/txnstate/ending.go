@@ -10,7 +10,7 @@ import (
 )
 
 // Endings are the outcomes of transactions that __transaction_state still shows, by producer id. With them, kafsck
-// repair and kafsck transactions find out how a transaction ended if a partition lacks its marker.
+// finds out how a transaction ended if a partition lacks its marker.
 //
 // This requires transaction version 2 (KIP-890), in which the producer epoch identifies a transaction, because every
 // commit or abort raises it. For example, Ongoing with epoch 5 and then CompleteCommit with epoch 6 mean that the

@@ -1,0 +1,74 @@
+package salvage
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/store"
+	"github.com/kafsck/kafsck/internal/topics/txnstate"
+)
+
+// If a partition has lost the marker of a transaction, __transaction_state may still show the outcome. This file
+// looks it up for a stretch, which is a transaction's batches before a range of lost offsets (a hole).
+
+// coordinatorLookup returns the outcome that a transaction coordinator has recorded for a stretch, or "".
+type coordinatorLookup func(*stretch) Outcome
+
+// coordinatorsOf returns a lookup in the store's log dirs, and in those of the replicas that haven't diverged. Producer
+// ids are only unique within a cluster, so only one cluster counts. If cluster is "", that is the first one that
+// a replica's log dir names. The logs are read at the first lookup.
+func coordinatorsOf(s *store.Store, cluster string, replicas []witness) coordinatorLookup {
+	read := sync.OnceValue(func() txnstate.Endings {
+		if len(replicas) == 0 && cluster == "" {
+			return nil // batches from a disk image may belong to any cluster
+		}
+		var dirs []*logdir.Dir
+		for _, r := range replicas {
+			dir := r.LogDir()
+			cluster = cmp.Or(cluster, evidence.ClusterID(dir))
+			if dir != nil && r.divergence == leaderepoch.NoLimit {
+				dirs = append(dirs, dir)
+			}
+		}
+		return s.Endings(cluster, dirs...)
+	})
+	return func(t *stretch) Outcome {
+		switch committed, known := read().Of(t.ProducerID, t.last.ProducerEpoch); {
+		case !known:
+			return ""
+		case committed:
+			return Commit
+		}
+		return Abort
+	}
+}
+
+// consultCoordinators sets the recorded outcome of each stretch, and reserves an offset for each marker that is then
+// known to be lost. The stretches whose holes end first choose first, so that none takes the only offset that
+// another one can use.
+func (e *endings) consultCoordinators(found []*interrupted, lookup coordinatorLookup) {
+	var ended []*stretch
+	for _, t := range found {
+		for i := range t.stretches {
+			s := &t.stretches[i]
+			if _, indexed := e.indexedAbort(s); indexed {
+				continue
+			}
+			s.recorded = lookup(s)
+			if s.recorded != "" && !s.epochContinues {
+				ended = append(ended, s)
+			}
+		}
+	}
+	slices.SortStableFunc(ended, func(a, b *stretch) int { return cmp.Compare(a.next, b.next) })
+	for _, s := range ended {
+		if offset, free := e.freeOffset(s, e.taken); free {
+			e.taken[offset] = true
+			s.reserved = &offset
+		}
+	}
+}
