@@ -18,9 +18,7 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	// Decided is the outcome according to the coordinator's log.
 	outcomeUnknown := oldestOpen != nil && oldestOpen.Decided == nil
 	switch {
-	// A producer snapshot lists finished transactions as open (Ghosts), or the broker won't know after startup of
-	// transactions that are open in the log (Forgotten).
-	case r.Ghosts+r.Forgotten > 0 && !archived:
+	case r.hasWrongProducerState() && !archived:
 		return r.stepToRebuildSnapshots()
 	case outcomeUnknown && r.Damaged:
 		return r.stepToCheckDamage()
@@ -33,6 +31,10 @@ func (r *Report) NextStep(archived bool) advice.Step {
 	}
 	return advice.Step{}
 }
+
+// hasWrongProducerState reports whether a producer snapshot lists finished transactions as open (Ghosts), or the
+// broker won't know after startup of transactions that are open in the log (Forgotten).
+func (r *Report) hasWrongProducerState() bool { return r.Ghosts+r.Forgotten > 0 }
 
 // HasWrongIndex reports whether a .txnindex contradicts the log.
 func (r *Report) HasWrongIndex() bool {

@@ -1,6 +1,10 @@
 package transactions
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kafsck/kafsck/internal/finding"
+)
 
 func TestTheMostUrgentPartitionGetsTheAdvice(t *testing.T) {
 	openSince := func(began int64, decided *State) *Report {
@@ -21,6 +25,18 @@ func TestTheMostUrgentPartitionGetsTheAdvice(t *testing.T) {
 			if got := a.report.Urgency().Exceeds(b.report.Urgency()); got != (i < j) {
 				t.Errorf("%s is more urgent than %s: %t", a.name, b.name, got)
 			}
+		}
+	}
+}
+
+func TestEveryProvenFaultRanksAboveAnOpenTransaction(t *testing.T) {
+	open := &Report{OpenList: []*Transaction{{Began: 100, AgeMs: new(int64(0))}}}
+	for name, r := range map[string]*Report{
+		"a forgotten transaction": {Summary: Summary{Forgotten: 1}},
+		"a wrong .txnindex":       {Findings: []finding.Finding{{Code: finding.TxnIndexMismatch, Severity: finding.Error}}},
+	} {
+		if !r.Urgency().Exceeds(open.Urgency()) {
+			t.Errorf("%s isn't more urgent than an open transaction", name)
 		}
 	}
 }
