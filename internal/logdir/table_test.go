@@ -63,3 +63,26 @@ func listed(t *testing.T, kind Kind, name string) {
 		t.Errorf("%s: listed among the files that a broker ignores", kind)
 	}
 }
+
+func TestAnInvalidFileOnlyYieldsWhatWasRead(t *testing.T) {
+	scan := func(kind Kind, content string) (entries int, err error) {
+		err = kind.About().Content.Scan(strings.NewReader(content), int64(len(content)), func(any) error {
+			entries++
+			return nil
+		})
+		return entries, err
+	}
+	for _, kind := range Kinds() {
+		if kind.About().Content == nil {
+			continue
+		}
+		for _, content := range []string{"", "\n", "{", "\x00\x00\x00"} {
+			if entries, err := scan(kind, content); err != nil && entries > 0 {
+				t.Errorf("%s with the content %q yields an entry", kind, content)
+			}
+		}
+	}
+	if entries, err := scan(KindQuorumState, `{"data_version":1,"leaderId":3}`); err == nil || entries != 1 {
+		t.Errorf("a partly valid file yields %d entries and the error %v", entries, err)
+	}
+}
