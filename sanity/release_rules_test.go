@@ -13,6 +13,9 @@ func TestZerosAtTheEndByRelease(t *testing.T) {
 	zeros := func(n int) step { return extended("0.log", make([]byte, n)) }
 	expect(t, "enough for a header", "p", trusted, zeros(18), cleanShutdown, readBy("3.9"))
 	expect(t, "too few", "p", "!"+trusted, zeros(17), cleanShutdown, readBy("3.9"))
+	expect(t, "enough for the shorter header of 0.10.2", "v", trusted, zeros(13), cleanShutdown, readBy("0.10.2"))
+	expect(t, "too few for 0.10.2", "v", "!"+trusted, zeros(12), cleanShutdown, readBy("0.10.2"))
+	expect(t, "too few for 0.11", "v", "!"+trusted, zeros(17), cleanShutdown, readBy("0.11"))
 	expect(t, "after a crash", "p", "!"+trusted, zeros(18), readBy("3.9"))
 	expect(t, "in a rolled segment", "p|", "!"+trusted, zeros(18), cleanShutdown, readBy("3.9"))
 	expect(t, "before an orphaned index", "v|v", silent, zeros(18), lacking("1.log"), readBy("0.10.1"))
