@@ -1,9 +1,11 @@
 package facts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/internal/place"
 )
 
 // This file finds Report.LastWrite, the time at which a broker last wrote a segment. It uses modification
@@ -33,6 +35,25 @@ func writtenByBroker(file time.Time, checkpoints []time.Time) bool {
 		}
 	}
 	return true
+}
+
+// RanUntil returns when a broker last wrote its high watermarks or recovery points, or the zero time. A repair
+// writes these files too. So if a file's time is rounded like a repair's, and is much later than the time of the oldest
+// checkpoint, the oldest checkpoint counts instead.
+func RanUntil(d *logdir.Dir) (last time.Time) {
+	for _, e := range []*logdir.Entry{d.HighWatermarks, d.RecoveryPoints} {
+		if e == nil {
+			continue
+		}
+		written := e.ModTime
+		if all := periodicCheckpoints(d); written.Equal(place.RoundTime(written)) && !writtenByBroker(written, all) {
+			written = slices.MinFunc(all, time.Time.Compare)
+		}
+		if written.After(last) {
+			last = written
+		}
+	}
+	return last
 }
 
 // noteWrite advances LastWrite to the time of a segment, if its broker wrote it.

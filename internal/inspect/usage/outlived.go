@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/broker/retention"
+	"github.com/kafsck/kafsck/internal/facts"
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/store"
 )
@@ -44,7 +45,7 @@ func (p *policy) ownLimits() retention.Limits {
 // findOverdueSegment looks for a segment that the running broker should have deleted, according to the
 // retention that the topic inherits from it. It returns nil if there is none.
 func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
-	ran := ranUntil(dir)
+	ran := facts.RanUntil(dir)
 	deadline := ran.Add(-grace) // the broker had time to delete whatever had expired by then
 	closed := 0                 // the number of segments that were already closed at the deadline
 	for closed < len(l.segments)-1 && l.segments[closed].Log.ModTime.Before(deadline) {
@@ -57,16 +58,6 @@ func (l *log) findOverdueSegment(dir *logdir.Dir) *Disproof {
 	}
 	// The first dueByOwnLimits segments say nothing about the broker's settings, so name the one after them.
 	return &Disproof{Type: "usage-disproof", File: l.segments[dueByOwnLimits].Log.Path, RanUntil: ran.UnixMilli()}
-}
-
-// ranUntil returns when a broker last wrote the checkpoints that only a broker writes.
-func ranUntil(dir *logdir.Dir) (last time.Time) {
-	for _, e := range []*logdir.Entry{dir.HighWatermarks, dir.RecoveryPoints} {
-		if e != nil && e.ModTime.After(last) {
-			last = e.ModTime
-		}
-	}
-	return last
 }
 
 // distrustBrokerRetention marks the proposals that rely on the broker's retention settings as losing

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kafsck/kafsck/internal/dev/fixture"
+	"github.com/kafsck/kafsck/internal/place"
 	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/store/storetest"
 )
@@ -18,9 +19,12 @@ func TestOutlivedRetention(t *testing.T) {
 	for name, c := range map[string]struct {
 		written   time.Duration // before the broker stopped
 		disproved bool
+		repaired  []string // the checkpoints that a repair wrote two days later
 	}{
-		"written just before the stop": {time.Minute, false},
-		"kept for a day":               {24 * time.Hour, true},
+		"written just before the stop":              {time.Minute, false, nil},
+		"kept for a day":                            {24 * time.Hour, true, nil},
+		"expired between the shutdown and a repair": {time.Minute, false, []string{"replication-offset-checkpoint", "recovery-point-offset-checkpoint"}},
+		"kept for a day, and repaired":              {24 * time.Hour, true, []string{"replication-offset-checkpoint"}},
 	} {
 		dir := filepath.Join(fixture.State(t, "usage", "a/before"), "a/before/d1")
 		touch := func(pattern string, at time.Time) {
@@ -32,6 +36,9 @@ func TestOutlivedRetention(t *testing.T) {
 			}
 		}
 		touch("*-checkpoint", captured)
+		for _, checkpoint := range c.repaired {
+			touch(checkpoint, place.RoundTime(captured.Add(48*time.Hour)))
+		}
 		touch("*/*.log", captured)
 		touch("kept-0/00000000000000000000.log", captured.Add(-c.written))
 		touch("due-0/*.log", captured.Add(-48*time.Hour))
