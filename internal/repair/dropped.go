@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kafsck/kafsck/internal/advice"
@@ -44,6 +43,32 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir"
 }
 
+// isDamageSetAside reports whether a finding is about a log or an index in a -delete or -stray directory.
+func (p *partition) isDamageSetAside(f *finding.Finding) bool {
+	area := f.Code.Area()
+	return p.Name.Marker.SetAside() && (area == finding.AreaLog || area == finding.AreaIndex || f.Code.Class().HarmsLog())
+}
+
+// adviseSetAside gives such damage the same choices as its directory. The usual advice is about consumers and
+// elections, and doesn't apply because a broker never serves the directory.
+func (p *partition) adviseSetAside(d *Decision, r *replica) {
+	p.plan.offerToSave(d, r.Dir, r.Path)
+	d.Situation = d.Cause.Message + " → no consumer is affected, because the broker doesn't serve this directory"
+	d.Advice = "if you don't need the records in this directory, the damage needs no repair"
+}
+
+// setAsideFailsToLoad reports whether startup fails at a -delete or -stray directory.
+func (p *partition) setAsideFailsToLoad(r *replica) bool {
+	return p.Name.Marker.SetAside() && r.Seen.Prediction != nil && !r.Seen.Prediction.Loads
+}
+
+// requireMove leaves only one choice for such a directory, because it can't stay where it is.
+func (d *Decision) requireMove() {
+	d.Choices = nil
+	d.recommend(advice.ToSave, advice.MoveAway(d.Path).WithInstruction("move the directory out of the log dir"))
+	d.Advice = "move the directory away even if you don't need its records, because the broker fails to load it"
+}
+
 // awaitMetadata gives a stray partition the advice for the damaged metadata log, whose lost records may be the ones
 // that created the topic. Moving the directory away would remove a live partition, and with it the only sign of that
 // loss.
@@ -61,9 +86,6 @@ func (d *Decision) movesDeleted() bool {
 	return d.Code == finding.PartitionDelete && d.next.Stopped
 }
 
-// mostMoved is the number of directories that one command moves.
-const mostMoved = 20
-
 // moveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the
 // decision about one of them, whose own step is used if there are no others.
 func (plan *Plan) moveDeleted(like *Decision) advice.Step {
@@ -72,12 +94,9 @@ func (plan *Plan) moveDeleted(like *Decision) advice.Step {
 		return like.next
 	}
 	var paths []string
-	for _, d := range deleted[:min(len(deleted), mostMoved)] {
+	for _, d := range deleted {
 		paths = append(paths, d.Path)
 	}
-	which := fmt.Sprintf("the %d directories", len(paths))
-	if len(paths) < len(deleted) {
-		which = fmt.Sprintf("the first %d of the %d directories", len(paths), len(deleted))
-	}
+	paths, which := advice.LimitDirectories(paths)
 	return advice.MoveAway(paths...).WithInstruction("if you still need the records, move " + which + " out of the log dir")
 }

@@ -25,6 +25,29 @@ func TestADeletedPartitionIsSavedEvenUnderARunningBroker(t *testing.T) {
 	s.running(0).plan().offers("salvage", moveOut)
 }
 
+func TestDamageInADirectoryThatIsSetAsideGetsTheAdviceForTheDirectory(t *testing.T) {
+	for _, suffix := range []string{"-delete", "-stray"} {
+		o := zooKeeper(t, "abc").zero(0, 1).rename("0/t-0", "0/t-0"+uniqueID+suffix).plan()
+		i := slices.IndexFunc(o.Decisions, func(d *Decision) bool { return d.Code.Area() == finding.AreaLog })
+		if i < 0 {
+			t.Fatalf("%s: the damage isn't reported", suffix)
+		}
+		d := o.Decisions[i]
+		equal(t, "the recommendation", o.gist(d.Recommended()), moveOut)
+		equal(t, "choices", len(d.Choices), 2)
+		mentions(t, d.Situation, "consumers stop", false)
+	}
+}
+
+func TestADeletedPartitionThatFailsToLoadMustBeMoved(t *testing.T) {
+	o := zooKeeper(t, "abc").write("0"+leaderEpochs, "junk").rename("0/t-0", "0/t-0"+uniqueID+"-delete").plan()
+	equal(t, "decisions", len(o.Decisions), 2)
+	for _, d := range o.Decisions {
+		equal(t, "the recommendation", o.gist(d.Recommended()), moveOut)
+		mentions(t, d.Advice, "do nothing", false)
+	}
+}
+
 func TestStraysWithoutAnyTopicMeanLostMetadata(t *testing.T) {
 	s := kraft(t, "a").controllers(0)
 	s.metadataOf(0, s.metadataRecords()[:2]...).plan().recommends("rebuild-metadata")

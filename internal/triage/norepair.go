@@ -75,7 +75,7 @@ func forWarning(s *store.Store, p *logdir.Partition, d *logdir.Dir, warnings []*
 	return advice.Explain(string(f.Code)).WithInstruction("read whether this warning needs any action")
 }
 
-// saveDeleted returns the step that copies the records out of all -delete directories, because the next startup
+// saveDeleted returns the step that copies the records out of the -delete directories, because the next startup
 // removes them all.
 func saveDeleted(warnings []*finding.Finding) advice.Step {
 	var dirs []string
@@ -84,7 +84,12 @@ func saveDeleted(warnings []*finding.Finding) advice.Step {
 			dirs = append(dirs, f.File)
 		}
 	}
-	step := advice.Salvage(dirs).WithInstruction("if you still need the records, copy them before the broker starts")
+	named, which := advice.LimitDirectories(dirs)
+	step := advice.Salvage(named).WithInstruction("if you still need the records, copy them before the broker starts")
+	if len(named) < len(dirs) {
+		step.Instruction = "if you still need the records, copy them out of " + which
+		step.More = []advice.Step{advice.Do("before the broker starts, repeat that for the other -delete directories, with another OUT")}
+	}
 	step.Why = "if the deletion was intended, there is nothing to do"
 	return step
 }
