@@ -48,7 +48,27 @@ func FromCorrupt(e *recordbatch.CorruptError) Finding {
 	if e.Record >= 0 {
 		f.Detail.Record = new(e.Record)
 	}
+	f.LimitTornOffsets(0, offsetsEverUsed)
 	return f
+}
+
+// offsetsEverUsed is more offsets than a partition uses in 2,000 years at a million records a second.
+const offsetsEverUsed = 1 << 56
+
+// LimitTornOffsets removes the offsets from a finding about an incomplete batch, unless they are among the count
+// offsets that begin at base. No checksum confirms the header of such a batch, so it may be garbage.
+func (f *Finding) LimitTornOffsets(base, count int64) {
+	possible := func(offset int64) bool { return offset >= base && offset-base < count }
+	switch {
+	case f.Code != LogTornTail:
+	case !possible(f.Offset):
+		if f.Offset != -1 {
+			f.Detail.OffsetOfFirstEntry = new(f.Offset)
+		}
+		f.Offset, f.LastOffset = -1, -1
+	case !possible(f.LastOffset):
+		f.LastOffset = f.Offset
+	}
 }
 
 // FromRecords converts the error that ended the decoding of a batch's records

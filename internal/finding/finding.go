@@ -59,7 +59,8 @@ type Detail struct {
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
 	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
-	// finding. It is only set if a later entry does more harm, and so determines Offset.
+	// finding. It is set if a later entry does more harm, and so determines Offset. For an incomplete batch, it is
+	// the impossible offset that the header declares. In both cases, it identifies the finding across releases.
 	OffsetOfFirstEntry *int64 `json:"-"`
 	Partition          *int32 `json:"partition,omitempty"` // number, with Topic
 	ProducerID         *int64 `json:"producerId,omitempty"`

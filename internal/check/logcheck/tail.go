@@ -17,9 +17,13 @@ type Broker struct {
 // offsetFieldSize is the size of the base offset, with which a batch begins.
 const offsetFieldSize = 8
 
-// RateTail sets the severity of a finding about a torn batch or zeros at the end of the log. It
-// leaves other findings as they are. A torn batch is one that the file has only the beginning of. s is the
-// segment of the finding, and f.Broker is the text that tells the operator what the broker does about it.
+// offsetsPerSegment is the number of offsets that a segment can have.
+const offsetsPerSegment = 1 << 31
+
+// RateTail sets the severity of a finding about a torn batch or zeros at the end of the log. It also removes
+// offsets that the segment can't have, and leaves other findings as they are. A torn batch is one that the file has
+// only the beginning of. s is the segment of the finding, and f.Broker is the text that tells the operator
+// what the broker does about it.
 //
 // Such an end is expected in the newest segment while a broker writes to it, and after a crash,
 // where recovery removes it. Anywhere else it is an error: a broker fails at it, or appends
@@ -27,6 +31,9 @@ const offsetFieldSize = 8
 func (s *Segment) RateTail(f *finding.Finding, broker Broker) {
 	if !f.Code.IsTail() {
 		return
+	}
+	if s.Base >= 0 {
+		f.LimitTornOffsets(s.Base, offsetsPerSegment)
 	}
 	// Most base offsets begin with zeros, so a few zeros are the start of a header.
 	if size := f.EndPosition - f.Position; f.Code == finding.LogZeroTail && size < offsetFieldSize {
