@@ -67,6 +67,8 @@ type Detail struct {
 	Record             *int   `json:"record,omitempty"` // within its batch, from 0
 	// RecordsAtRisk is for a warning. It means that a broker would delete or never serve intact records.
 	RecordsAtRisk bool `json:"recordsAtRisk,omitempty"`
+	// StoredRecords is the number of records in the directory that the finding is about, if they were counted.
+	StoredRecords *int64 `json:"-"`
 	// TooNew means that batches are intact, but that the named Kafka release can't read them.
 	TooNew bool   `json:"-"`
 	Topic  string `json:"topic,omitempty"`
@@ -78,6 +80,9 @@ type Detail struct {
 // Records returns how many records are affected, −1 if the finding doesn't have
 // the number.
 func (f *Finding) Records() int64 {
+	if f.Detail.StoredRecords != nil {
+		return *f.Detail.StoredRecords
+	}
 	records := int64(-1)
 	if f.Offset >= 0 {
 		records = max(1, f.LastOffset-f.Offset+1)

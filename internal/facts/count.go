@@ -1,0 +1,52 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/kafsck/kafsck/internal/check/evidence"
+	"github.com/kafsck/kafsck/internal/finding"
+	"github.com/kafsck/kafsck/internal/logdir"
+	"github.com/kafsck/kafsck/recordbatch"
+)
+
+// countDropped counts the records of a directory that the broker deletes or sets aside, because compaction may have
+// left far fewer records than offsets. Without an exact count, the number of offsets remains as an upper limit.
+func (s *Report) countDropped(ctx context.Context, r *Replica) {
+	i := slices.IndexFunc(r.Findings, func(f *finding.Finding) bool {
+		dropped := f.Code == finding.PartitionStray || f.Code == finding.PartitionDelete || f.Code == finding.StrayRecords
+		return dropped && f.Severity > finding.Info && f.Detail.StoredRecords == nil
+	})
+	if i < 0 {
+		return
+	}
+	// If the metadata is lost, every partition is stray, and a quick check must not read them all.
+	if !s.InFull(r.Name) && s.store.Compaction(r.Partition).Policy != evidence.PolicyCompact {
+		return
+	}
+	if records, exact, err := r.count(ctx, 0); exact && err == nil {
+		r.Findings[i].Detail.StoredRecords = new(min(records, r.Findings[i].Records()))
+	}
+}
+
+// count counts the records from an offset on, by the headers of the batches. The count isn't exact if damage or a
+// compressed message of an old format hides records.
+func (r *Replica) count(ctx context.Context, from int64) (records int64, exact bool, err error) {
+	exact = true
+	err = r.Partition.View(ctx, func(v *logdir.View) error {
+		for b, err := range v.Batches(logdir.ScanOptions{From: from, Headers: true}) {
+			if damage, ok := errors.AsType[*recordbatch.CorruptError](err); ok {
+				exact = exact && finding.FromCorrupt(damage).Code.IsTail()
+			} else if err != nil {
+				return err
+			}
+			if b != nil && b.LastOffset() >= from {
+				records += max(1, int64(b.Count))
+				exact = exact && (!b.IsLegacy() || b.Codec() == recordbatch.CodecNone)
+			}
+		}
+		return nil
+	})
+	return records, exact, err
+}
