@@ -56,11 +56,13 @@ type Detail struct {
 	LostRecords     *int64  `json:"lostRecords,omitempty"`     //
 	// NegativeEpoch means that a leader-epoch-checkpoint is only malformed by a number below 0.
 	NegativeEpoch bool `json:"-"`
+	// ImpossibleOffset is the base offset in the header of an incomplete batch, if that must be garbage. It isn't
+	// shown, but baselines and fingerprints identify the finding by it.
+	ImpossibleOffset *int64 `json:"-"`
 	// NotKafka means that a path is unsupported because it isn't one of Kafka's files or directories.
 	NotKafka bool `json:"-"`
 	// OffsetOfFirstEntry is the Offset that the first index entry alone would give the
-	// finding. It is set if a later entry does more harm, and so determines Offset. For an incomplete batch, it is
-	// the impossible offset that the header declares. In both cases, it identifies the finding across releases.
+	// finding. It is only set if a later entry does more harm, and so determines Offset.
 	OffsetOfFirstEntry *int64 `json:"-"`
 	Partition          *int32 `json:"partition,omitempty"` // number, with Topic
 	ProducerID         *int64 `json:"producerId,omitempty"`

@@ -58,7 +58,7 @@ func (b *Baseline) Has(f *finding.Finding) bool {
 	if !ok && f.Code == finding.RecordsUncertain { // earlier releases reported some of these as RecordsMissing
 		was, ok = b.known[keyOf(string(finding.RecordsMissing), f.File, f.Position, f.Slot, f.Offset)]
 	}
-	if declared := f.Detail.OffsetOfFirstEntry; !ok && declared != nil { // earlier releases reported this offset
+	if declared := f.Detail.ImpossibleOffset; !ok && declared != nil { // earlier releases reported this offset
 		was, ok = b.known[keyOf(string(f.Code), f.File, f.Position, f.Slot, *declared)]
 	}
 	// Two fallbacks are for a baseline from an old release of kafsck. hadUnderAnotherCode finds a fault whose code has

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -244,7 +245,8 @@ func fingerprints(f *finding.Finding) map[string]string {
 	if first := f.Detail.OffsetOfFirstEntry; first != nil {
 		return map[string]string{"kafsckFinding/v1": fingerprint(f, *first), "kafsckFinding/v2": fingerprint(f, f.Offset)}
 	}
-	return map[string]string{"kafsckFinding/v1": fingerprint(f, f.Offset)}
+	offset := *cmp.Or(f.Detail.ImpossibleOffset, &f.Offset)
+	return map[string]string{"kafsckFinding/v1": fingerprint(f, offset)}
 }
 
 func fingerprint(f *finding.Finding, offset int64) string {
