@@ -19,6 +19,14 @@ import (
 // returns the screen.
 func onTerminal(t *testing.T, columns uint16, args ...string) string {
 	t.Helper()
+	return terminalScreen(t, columns, func(tty io.Writer) {
+		Run(t.Context(), args, Streams{In: strings.NewReader(""), Out: tty, Err: io.Discard})
+	})
+}
+
+// terminalScreen returns what a function writes to a pseudo-terminal.
+func terminalScreen(t *testing.T, columns uint16, write func(tty io.Writer)) string {
+	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
 		t.Skip("no pseudo-terminals here: ", err)
@@ -45,8 +53,7 @@ func onTerminal(t *testing.T, columns uint16, args ...string) string {
 		defer close(done)
 		_, _ = io.Copy(&screen, master) // ends with EIO when the other side is closed
 	}()
-	var notes bytes.Buffer
-	Run(t.Context(), args, Streams{In: strings.NewReader(""), Out: tty, Err: &notes})
+	write(tty)
 	_ = tty.Close()
 	<-done
 	return strings.ReplaceAll(screen.String(), "\r\n", "\n")
@@ -155,5 +162,16 @@ func TestColoursObey(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	if coloured() || !coloured("--color", "always") {
 		t.Error("NO_COLOR holds, unless --color says otherwise")
+	}
+}
+
+// Scripts get the silence of Kafka's tool, which the script tests check.
+func TestVerifiedIndexGetsAVerdictOnTheTerminal(t *testing.T) {
+	index := filepath.Join(fixture.Copy(t, "kafka-4.4.0/closed/many-0"), "00000000000000000450.index")
+	screen := terminalScreen(t, 80, func(tty io.Writer) {
+		Run(t.Context(), []string{"dump", "--verify-index-only", index}, Streams{In: strings.NewReader(""), Out: io.Discard, Err: tty})
+	})
+	if !strings.Contains(screen, "found no damage") {
+		t.Error(screen)
 	}
 }

@@ -27,7 +27,7 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 		d.awaitMetadata(plan.Decisions[aboutMetadata])
 		d.Choices = []advice.Step{
 			copyOut.WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
-			move.WithInstruction("then move the directory out of the log dir"),
+			move.WithInstruction("only in that case, also move the directory out of the log dir"),
 		}
 		return
 	}

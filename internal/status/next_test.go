@@ -176,3 +176,28 @@ func TestOnlyAProblemOfTheLogDirComesBeforeAQuestion(t *testing.T) {
 		}
 	}
 }
+
+func TestShareCommand(t *testing.T) {
+	remedy := func(action advice.Action, code finding.Code, step advice.Step) *repair.Remedy {
+		r := &repair.Remedy{Action: action, Step: step}
+		r.Code = code
+		return r
+	}
+	// The problems of one group share a command.
+	groups := [][]*repair.Remedy{
+		{remedy(advice.ToRebuildIndex, finding.IndexMissing, advice.RebuildIndex("a")), remedy(advice.ToRebuildIndex, finding.TimeIndexMissing, advice.RebuildIndex("b"))},
+		{remedy(advice.ToRebuildIndex, finding.SnapshotMissing, advice.RebuildSnapshots("a")), remedy(advice.ToRebuildIndex, finding.SnapshotMissing, advice.RebuildSnapshots("b"))},
+		{remedy(advice.ToSave, finding.PartitionDelete, advice.MoveAway("a")), remedy(advice.ToSave, finding.PartitionDelete, advice.MoveAway("b"))},
+		{remedy(advice.ToRebuildMetadata, finding.PartitionStray, advice.RebuildMetadata("d")), remedy(advice.ToRebuildMetadata, finding.RecordsMissing, advice.RebuildMetadata("d"))},
+		{remedy(advice.ToSave, finding.PartitionDelete, advice.Salvage([]string{"of-a-running-broker"}))},
+		{remedy(advice.ToRestore, finding.PartitionDuplicate, advice.MoveAway("a"))},
+		{remedy(advice.ToRestore, finding.PartitionDuplicate, advice.MoveAway("b"))},
+	}
+	for i, group := range groups {
+		for k, other := range groups {
+			if got := shareCommand(group[0], other[len(other)-1]); got != (i == k) {
+				t.Errorf("groups %d and %d: got %t", i, k, got)
+			}
+		}
+	}
+}

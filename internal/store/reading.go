@@ -65,7 +65,7 @@ var readingRows = [readings]readingRow{
 	IndexAbsent:        {"index-absent", false, Incomplete, "log", "with a missing index"},
 	OnlyIfNamed:        {"not-unpacked", false, Incomplete, "file", "that kafsck skips unless you give its path"},
 	NotNamed:           {"not-named", true, Partial, "log", "without its indexes (give its directory to include them)"},
-	LogDamaged:         {"log-damaged", true, Partial, "index", "whose .log is damaged, so that a wrong entry could go unnoticed"},
+	LogDamaged:         {"log-damaged", true, Partial, "index", "that can only be compared with the intact part of a damaged .log"},
 	HeadersOnly:        {"headers-only", true, Partial, "log", "whose checksums were not verified"},
 	ChecksumsOnly:      {"checksums-only", true, Partial, "log", "whose records were not decoded"},
 	EndsOnly:           {"ends-only", true, Partial, "index", "(like Kafka's tool, this tests only the start and the end of the file; --verify-index-only checks every entry)"},

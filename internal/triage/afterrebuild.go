@@ -95,7 +95,7 @@ func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
 	for _, t := range c.LeftOut() {
 		if t.Reading == store.LogAbsent && !s.FS().InArchive(t.First) {
 			if log := ignoredLogOf(s, t.First); log != "" {
-				step := advice.Do("decompress or rename that file, and run this command again")
+				step := advice.Do("turn that file into a plain .log again (decompress it if necessary), and run this command again")
 				step.Why = "a .log is missing, but its records may be in " + log
 				return step
 			}

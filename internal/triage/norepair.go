@@ -176,7 +176,7 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 	}
 	step.Why = "there is no intact batch in " + f.File
 	if isOnlyLog := len(p.Logs()) == 1 && len(paths) == 1; isOnlyLog { // salvage then reports what --heal would recover
-		step.Instruction = "find out whether the damaged bytes can be corrected"
+		step.Instruction = "run salvage, which reports whether its option --heal can correct the damaged bytes"
 	}
 	step.More = []advice.Step{advice.Do("if another replica or a backup has the damaged records, add --from with its directory to restore them")}
 	return step
@@ -185,7 +185,8 @@ func salvageCopies(p *logdir.Partition, errs []*finding.Finding, f *finding.Find
 // hasNoIntactBatch reports whether the damage f begins at the start of its log, and no intact batch follows.
 // LostBatches counts the intact batches after the damage, which a broker's recovery would cut off.
 func hasNoIntactBatch(f *finding.Finding) bool {
-	return f.Position == 0 && f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
+	countedNone := f.Detail.LostBatches != nil && *f.Detail.LostBatches == 0
+	return f.Position == 0 && (f.Code.IsTail() || countedNone)
 }
 
 // isInLooseLog reports whether f is about damaged bytes in a log that is outside any partition, or that
@@ -213,6 +214,9 @@ func salvageLooseLog(s *store.Store, errs []*finding.Finding, f *finding.Finding
 	step := advice.Salvage([]string{f.File}, SalvageFlags(errs)...)
 	if !strings.EqualFold(filepath.Ext(f.File), logdir.KindLog.String()) { // salvage may not take it for a log
 		step = advice.Salvage(nil, SalvageFlags(errs).Args("--carve").Paths(f.File)...)
+	}
+	if len(errs) == 1 && f.Code.IsTail() && f.Position > 0 {
+		step.Why = "the damage is at the end of the log, and doesn't affect the batches before it"
 	}
 	if slices.ContainsFunc(errs, func(o *finding.Finding) bool { return o.File != f.File && isInLooseLog(s, o) }) {
 		step.More = []advice.Step{advice.Do("repeat that for each of the other damaged logs, with another OUT")}

@@ -44,3 +44,11 @@ func (p *Printer) exitCaveat(means string) string {
 	}
 	return `note: exit code 0 only means "` + means + `", not "safe to start"`
 }
+
+// explainDamageExit prints what exit code 3 means for output that reads like a success. For any other code, it prints
+// nothing.
+func (p *Printer) explainDamageExit(means string) {
+	if p.code == ExitDamage && !p.Quiet {
+		p.Fit("note: exit code 3 only means that %s", means)
+	}
+}

@@ -10,7 +10,7 @@ import (
 // This file prints the numbered instructions with which the operator installs a result in a cluster.
 
 // whyDeleteSuffix explains the temporary name in the commands that install a directory.
-const whyDeleteSuffix = "A copy has the suffix -delete until it is complete, so that Kafka never loads half of it."
+const whyDeleteSuffix = "The name that ends in -delete is only temporary, and keeps Kafka from loading a half-finished copy."
 
 // procedureStep is one item of such a list.
 type procedureStep struct {

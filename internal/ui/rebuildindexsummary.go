@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kafsck/kafsck/internal/store"
 	"github.com/kafsck/kafsck/internal/text"
 )
 
@@ -22,7 +23,7 @@ func (v *rebuildView) summary() {
 	case len(v.partitions) == 1:
 		v.printSettings()
 	case v.unneeded > 0, v.Format == Table: // partitions with a damaged file have already printed their settings
-		v.Wrap("", "  ", "in total, using index.interval.bytes "+text.List(sources, "and"))
+		v.Wrap("", "  ", "index.interval.bytes was taken "+text.List(sources, "and"))
 	}
 	if v.files > 0 {
 		v.Wrap("", "  ", v.checkedFiles())
@@ -112,7 +113,12 @@ func (v *rebuildView) printWritten() {
 	// v.replaced counts the unneeded files that took the place of an old one. That includes unverified files, whose
 	// log is too damaged to check them, so they can't be called undamaged.
 	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
-		v.Fit("replaced %s, because a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged", text.Count(v.replaced, "undamaged file"))
+		why := "a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged"
+		if v.settings.IntervalSource == store.FromFlag {
+			why = "your --interval gives other entries"
+		}
+		v.Fit("replaced %s of the correct files, because %s", text.Number(v.replaced), why)
+		files += " in all"
 	}
 	switch {
 	case v.backups:
@@ -124,16 +130,10 @@ func (v *rebuildView) printWritten() {
 	case !v.isDryRun():
 		v.Line("no file was written")
 	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew: // otherwise the next step is about the log, not a rebuild
-		v.Fit("this was a dry run, so no file was changed; %s", v.wouldWrite())
+		v.Line("this was a dry run, so no file was changed")
+		v.Fit("%s of the files that need no repair would differ after a rebuild; --in-place writes those too, unless you add --only-damaged",
+			text.Number(v.unneeded))
 	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}
-}
-
-// wouldWrite says what --in-place would write, for a dry run in which that includes unneeded files.
-func (v *rebuildView) wouldWrite() string {
-	if v.needed == 0 {
-		return "--in-place would write " + text.Count(v.unneeded, "file") + " anyway, unless you add --only-damaged"
-	}
-	return fmt.Sprintf("--in-place would repair %s, and write %s more unless you add --only-damaged", text.Count(v.needed, "file"), text.Number(v.unneeded))
 }

@@ -40,13 +40,13 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		controllers += " (" + text.Plural(len(ids), "node") + " " + commaList(ids) + ")"
 	}
 	if commands := plan.Steps(); len(commands) > 0 {
-		prepare := "Prepare the log dirs that you gave. The old files are kept in the directory " + inQuotes(plan.OutDir) + "."
+		prepare := "Replace the metadata in the log dirs that you gave. These commands delete nothing: they move the old files to the --out-dir."
 		if plan.Name() == metadata.Directory { // a bootstrap.checkpoint is copied directly
 			prepare += " " + whyDeleteSuffix
 		}
 		steps = append(steps, procedureStep{text: prepare, commands: commands})
 		nodes = "any other node"
-		controllers += " that doesn't have it yet"
+		controllers += ", unless step 2 has done that"
 	}
 	properties := []string{"version=1", "cluster.id=" + plan.ClusterID, "node.id=<the controller's node.id>"}
 	steps = append(steps,

@@ -28,7 +28,7 @@ func (p *Printer) decisionChoices(d *repair.Decision) {
 	case d.Advice != "":
 		p.Wrap("  recommendation: ", "    ", d.Advice)
 	case d.RecommendsFirstChoice() && !p.FromArchive: // for an archive, that choice may not be shown
-		p.Line("  recommendation: begin with the first of these choices")
+		p.Line("  recommendation: take the first choice")
 	}
 	for _, choice := range p.repairChoices(d) {
 		p.choice("  - ", choice)

@@ -39,6 +39,9 @@ func (v *SalvageView) End(r *salvage.Result) {
 		if carvedWithoutName && r.Broker != nil {
 			v.Fit("Batches don't contain the name of their topic, so kafsck has numbered the partitions that it found. Use the sample records to identify them.")
 		}
+		if v.retry().IsZero() {
+			v.explainDamageExit("the source has the faults listed above; the salvage has finished")
+		}
 		v.Next(v.nextStep(r))
 	}
 }
@@ -113,11 +116,14 @@ func (v *SalvageView) install(commands []advice.Step) {
 	}
 	v.procedure([]procedureStep{
 		{text: "Stop all brokers that have a replica."},
+		{text: "If there are other replicas, check with kafsck compare that they have no records that this result lacks. " +
+			"They must be replaced too, or a leader with the old log undoes the salvage. " +
+			"So repeat this command for each of those brokers, with its log dir in --for and a new --out-dir."},
 		{
-			text:     "Put the new directories in place. The old ones are kept in the directory " + inQuotes(v.request.OutDir) + ". " + whyDeleteSuffix,
+			text: "Run the commands that each salvage has printed. They copy the result into the log dir, " +
+				"and keep the old directory as NAME.replaced. " + whyDeleteSuffix,
 			commands: commands,
 		},
-		{text: "For each other broker with a replica, repeat the salvage with its log dir in --for and a new --out-dir, and install that too. " +
-			"Otherwise a leader with the old log would undo the salvage."},
+		{text: "Check the log dirs with kafsck status, and then start the brokers."},
 	})
 }

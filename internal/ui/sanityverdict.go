@@ -99,7 +99,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	verdict := "healthy"
 	switch {
 	case r.Tally.HiddenErrors > 0:
-		verdict += " except for the hidden errors"
+		verdict += " only if you disregard the hidden errors"
 	case leftOut == store.Asked || r.Tally.Hidden > 0: // flags excluded some files or findings
 		verdict += " within your selection"
 	}

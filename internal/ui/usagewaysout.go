@@ -57,7 +57,7 @@ func growingSteps(u Usage) []advice.Step {
 	if disk.Reserved <= 0 {
 		return []advice.Step{grow}
 	}
-	return []advice.Step{grow, advice.Do("release the " + text.Size(disk.Reserved) + " reserved for root (on ext4, with tune2fs -m)")}
+	return []advice.Step{grow, advice.Do("try to release the " + text.Size(disk.Reserved) + " that the file system reserves (on ext4, with tune2fs -m)")}
 }
 
 // obstacleSteps returns the steps that free the data. Neighbours with the same explanation share a step, which

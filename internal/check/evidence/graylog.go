@@ -37,10 +37,10 @@ func (f *fit) readOffset() {
 		if end, known := f.journalEnd(); known && file.Value >= end {
 			orLower := ""
 			if end > 0 {
-				orLower = " (or lower, if recovery truncates the log)"
+				orLower = " or earlier" // recovery may truncate the log
 			}
-			f.reportError(finding.JournalReadOffset, file.Path, "Graylog would treat the new messages up to its read offset as processed, and delete them",
-				"Graylog's read offset, %d, marks a message as processed that the journal doesn't have. The next new message gets offset %d%s", file.Value, end, orLower)
+			f.reportError(finding.JournalReadOffset, file.Path, "Graylog would delete new messages unread until it passes the read offset",
+				"Graylog's read offset says that message %d is processed, but the journal continues at offset %d%s", file.Value, end, orLower)
 		}
 	}
 }

@@ -250,7 +250,7 @@ func (c *Cluster) leadersOutput(d *facts.LogDir) leadersOutput {
 func (o leadersOutput) shortcoming() string {
 	switch {
 	case !o.given:
-		return fmt.Sprintf("kafsck can't tell whether broker %d has lost a partition of which it had the only in-sync replica", o.node)
+		return fmt.Sprintf("kafsck can't tell whether broker %d has lost the only in-sync replica of a partition", o.node)
 	case o.incomplete != nil:
 		return "the --leaders file lacks some lines of the topic " + o.incomplete[0]
 	case o.cut:
@@ -324,7 +324,7 @@ func (c *Cluster) reportNewDisk(d *facts.LogDir, effect, unknown string) {
 	var state string
 	switch {
 	case !d.New || d.HasRecords():
-		state = "there are no checkpoint files in the log dir " + d.Path + ", so its disk may have been replaced"
+		state = `the log dir "` + d.Path + `" has no checkpoint files, as if its disk were new`
 	case d.Evidence.Meta == nil: // there is no meta.properties
 		state = d.Path + " is a new disk or isn't mounted"
 	case d.Evidence.OnlyController():

@@ -23,7 +23,7 @@ func BrokerWarning(r *lookup.Result) string {
 	case r.MetWrongEntry():
 		return "kafsck ignored a wrong index entry, so this result comes from the log itself. Until the index is rebuilt, a broker uses that entry, and may fail or give another answer"
 	case r.Damage() == lookup.DamageOnTheWay:
-		return "the log is damaged before this place, so a broker may fail before it gets here"
+		return "the search passes damage in the log, so a broker may fail instead of giving this answer"
 	}
 	return ""
 }
