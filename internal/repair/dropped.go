@@ -19,17 +19,8 @@ import (
 func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	move := advice.MoveAway(path)
 	copyOut := advice.Salvage([]string{path})
-	aboutMetadata := slices.IndexFunc(plan.Decisions, func(other *Decision) bool { return other.Kind == Metadata })
-	switch {
-	case d.Code == finding.PartitionDelete:
+	if d.Code == finding.PartitionDelete {
 		d.Advice = "if the partition was deleted or reassigned on purpose, do nothing"
-	case d.Code == finding.PartitionStray && aboutMetadata >= 0:
-		d.awaitMetadata(plan.Decisions[aboutMetadata])
-		d.Choices = []advice.Step{
-			copyOut.WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
-			move.WithInstruction("only in that case, also move the directory out of the log dir"),
-		}
-		return
 	}
 	alreadyRenamed := d.Code != finding.PartitionStray
 	if alreadyRenamed && !dir.Evidence.Live {
@@ -67,17 +58,6 @@ func (d *Decision) requireMove() {
 	d.Choices = nil
 	d.recommend(advice.ToSave, advice.MoveAway(d.Path).WithInstruction("move the directory out of the log dir"))
 	d.Advice = "move the directory away even if you don't need its records, because the broker fails to load it"
-}
-
-// awaitMetadata gives a stray partition the advice for the damaged metadata log, whose lost records may be the ones
-// that created the topic. Moving the directory away would remove a live partition, and with it the only sign of that
-// loss.
-func (d *Decision) awaitMetadata(metadata *Decision) {
-	d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
-	d.brief = "restore the metadata log first"
-	d.action = metadata.action
-	d.next = metadata.next
-	d.next.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
 }
 
 // movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two
