@@ -50,3 +50,20 @@ func (r *Replica) count(ctx context.Context, from int64) (records int64, exact b
 	})
 	return records, exact, err
 }
+
+// DamagedSetAside counts the -delete and -stray directories that have an error in a log or an index. Such damage is
+// only a problem if it makes startup fail, because a broker never serves these directories.
+func (s *Report) DamagedSetAside() (count int) {
+	isDamage := func(f *finding.Finding) bool {
+		area := f.Code.Area()
+		return f.Severity == finding.Error && (area == finding.AreaLog || area == finding.AreaIndex)
+	}
+	for _, d := range s.Dirs {
+		for _, r := range d.Replicas {
+			if r.Name.Marker.SetAside() && slices.ContainsFunc(r.Findings, isDamage) {
+				count++
+			}
+		}
+	}
+	return count
+}

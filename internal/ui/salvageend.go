@@ -116,7 +116,7 @@ func (v *SalvageView) install(commands []advice.Step) {
 	}
 	v.procedure([]procedureStep{
 		{text: "Stop all brokers that have a replica."},
-		{text: "If there are other replicas, check with kafsck compare that they have no records that this result lacks. " +
+		{text: "If there are other replicas, make sure that you gave them all with --from, so that the result has their records. " +
 			"They must be replaced too, or a leader with the old log undoes the salvage. " +
 			"So repeat this command for each of those brokers, with its log dir in --for and a new --out-dir."},
 		{
@@ -124,6 +124,6 @@ func (v *SalvageView) install(commands []advice.Step) {
 				"and keep the old directory as NAME.replaced. " + whyDeleteSuffix,
 			commands: commands,
 		},
-		{text: "Check the log dirs with kafsck status, and then start the brokers."},
+		{text: "Run kafsck status on the log dirs, and start the brokers when it says yes. It may first ask you to accept the loss of missing records."},
 	})
 }
