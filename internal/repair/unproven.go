@@ -36,7 +36,7 @@ func (plan *Plan) askAboutUnproven() {
 		consequence = "Replication never fills such a gap, so consumers would skip these offsets whenever this broker leads"
 	}
 	plan.Decisions = append(plan.Decisions, &Decision{
-		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: -1, Warning: true,
+		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: unknownCount, Warning: true,
 		Situation: facts.UnprovenText(open) + ". " + consequence,
 		Choices:   plan.evidenceChoices(open),
 		Advice:    "compare it with the other replicas before you start it",

@@ -115,9 +115,9 @@ func (v *rebuildView) printWritten() {
 	if v.replaced > 0 && v.options.InPlace && v.unverified == 0 {
 		why := "a rebuild spaces the entries differently. To keep undamaged files, use --only-damaged"
 		if v.settings.IntervalSource == store.FromFlag {
-			why = "your --interval gives other entries"
+			why = "you asked for a different interval"
 		}
-		v.Fit("replaced %s of the correct files, because %s", text.Number(v.replaced), why)
+		v.Fit("rewrote %s, because %s", text.Count(v.replaced, "correct file"), why)
 		files += " in all"
 	}
 	switch {

@@ -19,7 +19,11 @@ func (v *SalvageView) summary(s *salvage.Summary, details *partitionDetails) {
 		v.Fit("%s: kept %s with %s, %s%s, in %s", text.Quote(s.Partition), text.Count(s.Batches, "batch"), text.Count(s.Records, "record"),
 			text.Size(s.Bytes), lossOffsets(s.FirstOffset, s.LogEndOffset-1), text.Count(s.Segments, "segment"))
 	}
-	if s.Directory != "" {
+	switch {
+	case s.Directory == "":
+	case s.Batches == 0:
+		v.Fit("  created an empty partition in %s", text.Quote(s.Directory))
+	default:
 		v.Fit("  written to %s", text.Quote(s.Directory))
 	}
 	if name, ok := logdir.ParsePartitionDir(s.Partition); ok && name.Topic == logdir.MetadataTopic && name.Marker == logdir.Stray {

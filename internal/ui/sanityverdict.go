@@ -44,7 +44,11 @@ func (s *shownFindings) add(f *finding.Finding) {
 func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals string) {
 	verdict = s.verdict(r, exit)
 	if counts := &s.checked; r.Interrupted || !s.hasNoResult(r) {
-		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
+		errorNoun := "error"
+		if r.Tally.HiddenErrors > 0 && counts.Errors == 0 { // "0 errors" would deny the hidden ones
+			errorNoun = "other error"
+		}
+		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, errorNoun), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
 		totals = readClause(r) + s.uncheckedClause()
 	}
 	leftOut := leftOutClauses(r.Summary.Coverage.ForPeople())
@@ -99,7 +103,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	verdict := "healthy"
 	switch {
 	case r.Tally.HiddenErrors > 0:
-		verdict += " only if you disregard the hidden errors"
+		verdict += " apart from " + text.Count(r.Tally.HiddenErrors, "hidden error")
 	case leftOut == store.Asked || r.Tally.Hidden > 0: // flags excluded some files or findings
 		verdict += " within your selection"
 	}
