@@ -13,15 +13,19 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// probe is the result of decoding one batch; workers produce it.
+// This file has the checks that need only a single batch: its header, its records and its control records. Workers run
+// them in parallel while a .log is read. The checks that compare batches with each other then get the results in file
+// order.
+
+// probe is the result of checking one batch by itself.
 type probe struct {
-	records        int64 // decoded, or according to the header at a lower depth
+	records        int64 // how many were decoded, or the header's count if the batch isn't decoded
 	first          int64 // offset of the first record, −1 unknown
 	last           int64 // offset of the last record, −1 unknown
 	marker         recordbatch.ControlType
 	hasMarker      bool              // the batch holds an end-of-transaction marker
 	hasKRaftRecord bool              // the batch has a KRAFT_VERSION or KRAFT_VOTERS control record
-	coordinator    int32             // the coordinator epoch in that marker
+	coordinator    int32             // the coordinator epoch in the end-of-transaction marker
 	faults         []finding.Finding // nil for a healthy batch
 	lastDisproved  bool              // the header's last offset is smaller than a record's
 }
@@ -68,6 +72,7 @@ func (p *prober) header(b *recordbatch.Batch, out *probe) {
 		out.add(*logcheck.HeaderEndsEarly(p.file, b, logcheck.NoRecord))
 		out.lastDisproved = true
 	} else if p.depth != Records && int64(b.Count) > int64(b.LastOffsetDelta)+1 {
+		// At the depth Records, decode finds this fault by checking the records' number and offsets.
 		out.fault(p, b, finding.BatchCountMismatch, "the header counts %d records, but covers only %d offsets", b.Count, int64(b.LastOffsetDelta)+1)
 	}
 }

@@ -23,8 +23,8 @@ import (
 // A run is the salvage of one partition, from one or more source replicas. A replica's partition is the listing of its
 // directory, or nil if the user gave single files.
 
-// writeEpochsAndTopicID writes leader-epoch-checkpoint and partition.metadata. If the topic id is unknown,
-// it makes one up, because Kafka loads no partition without an id.
+// writeEpochsAndTopicID writes leader-epoch-checkpoint and partition.metadata. If the topic id is unknown, it makes
+// one up, because a KRaft broker doesn't use a partition without an id.
 func (r *run) writeEpochsAndTopicID() error {
 	var id statefile.UUID
 	if r.job.Fit != nil { // the result must replace a partition in an existing log dir

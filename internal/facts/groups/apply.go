@@ -16,7 +16,7 @@ import (
 // im.set and im.unset store and delete a committed offset. im.addToHistory records a commit if the caller has
 // asked for the history of that group.
 
-// Kafka's numbers for the record types in __consumer_offsets that describe a group.
+// Kafka's numbers for the record types of offset commits and classic groups. The newer types are in kinds.
 const (
 	legacyOffsetCommit = 0
 	offsetCommit       = 1
@@ -162,7 +162,7 @@ func (im *image) applyClassicGroup(r *topiclog.Record) {
 // applyShareState applies a record of __share_group_state: a snapshot replaces the state of a
 // partition, an update changes it.
 func (im *image) applyShareState(r *topiclog.Record) {
-	const snapshot = 0
+	const snapshot = 0 // Kafka's number for the record type ShareSnapshot
 	name := r.Key.Get("groupId").Text()
 	key := sharePartition{uuidOf(r.Key.Get("topicId")), int32(r.Key.Get("partition").Int)}
 	if r.Value == nil {

@@ -30,6 +30,7 @@ func stateName(names map[int64]string, n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
+// applyEpoch sets the group epoch.
 func applyEpoch(_ *image, s *state, _ *Member, v *message.Message) {
 	s.Epoch = int32(v.Get("epoch").Int)
 }
@@ -43,6 +44,7 @@ func applyTarget(_ *image, s *state, _ *Member, v *message.Message) {
 
 func dropTarget(s *state, _ string) { s.AssignmentEpoch = -1 }
 
+// applyConsumer stores a member of a consumer group, which also has all the fields of a share group's member.
 func applyConsumer(im *image, s *state, m *Member, v *message.Message) {
 	m.InstanceID, m.SubscribedRegex = v.Get("instanceId").TextOrNil(), v.Get("subscribedTopicRegex").TextOrNil()
 	applyShareMember(im, s, m, v)
@@ -74,6 +76,7 @@ func dropTargetMember(s *state, member string) {
 	}
 }
 
+// applyEpochs sets one member's current and previous epoch, and its state.
 func applyEpochs(m *Member, v *message.Message, states map[int64]string) {
 	m.Epoch, m.PreviousEpoch = int32(v.Get("memberEpoch").Int), int32(v.Get("previousMemberEpoch").Int)
 	m.State = stateName(states, v.Get("state").Int)
@@ -123,9 +126,11 @@ func tasksOf(v *message.Value) []TopicPartitions {
 	return list
 }
 
+// applyTopology only notes that a streams group has a topology, because without one its state is NotReady.
 func applyTopology(_ *image, s *state, _ *Member, _ *message.Message) { s.hasTopology = true }
 
-// applyShareTopics stores the names of the topics that a share group reads.
+// applyShareTopics stores the names of the topics that a share group reads. They are needed to show names where other
+// records have only topic ids.
 func applyShareTopics(im *image, _ *state, _ *Member, v *message.Message) {
 	for _, field := range []string{"initializingTopics", "initializedTopics", "deletingTopics"} {
 		list := v.Get(field).Items

@@ -46,7 +46,7 @@ type Journal struct {
 	stages       int             // how many directories Stage has created
 	resumed      *round          // the interrupted round that Resume found, or nil
 	accessFinder accessFinder    // finds the owners and modes for new files
-	linked       map[string]bool // staged files that have a name in a log directory
+	linked       map[string]bool // staged files that are hard-linked already; replicas must not share one
 }
 
 // Open locks the log directories and opens the journal in dir, which is new, empty, or from an

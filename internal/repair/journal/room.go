@@ -42,9 +42,9 @@ func (j *Journal) planSpace(r *round) error {
 		}
 		return err
 	}
-	// Free space by putting the steps first that move replicas away. Any other directory that a step removes keeps
-	// a broker from starting on a half-repaired log dir for as long as it is there, so it is only moved early if
-	// the replicas don't free enough.
+	// Free space by moving directories away before the other steps. Try the replicas first, and the other directories
+	// only if that isn't enough. A directory that isn't named like a partition, for example, makes startup fail. While
+	// it is there, no broker can start on the half-repaired log dir and truncate a damaged log.
 	for _, goesFirst := range []func(step) bool{step.removesReplica, step.removesDir} {
 		if err == nil {
 			break

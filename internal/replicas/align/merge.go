@@ -34,6 +34,7 @@ const (
 	byCompaction = "compaction"
 )
 
+// overruledBy has the message for a batch that loses a conflict, by the rule that decided it.
 var overruledBy = map[string]string{
 	byEpoch:    "another replica has a batch with the right leader epoch at the same offsets",
 	byMajority: "most replicas have other bytes at the same offsets",
@@ -73,7 +74,9 @@ type Merger struct {
 	streams  []*stream
 	expected int64         // the offset after the last merged batch
 	kept     intact.Recent // the most recently merged batches
-	filling  filling       // the records that Compact took from other replicas to fill a compacted one's damage
+	// filling belongs to Compact, which salvage calls after Next to get the most compacted version of a batch instead.
+	// It tracks the records that were taken from other replicas to fill a compacted one's damage.
+	filling filling
 }
 
 // Merge starts to read the replicas. l may be nil. The caller closes the merger.
