@@ -49,11 +49,11 @@ type Reading = store.Reading
 // check, all of it was read, and there is no error. Warnings don't count, and neither do the
 // files that Options.Filter excludes.
 //
-// A check that reads less is never healthy, even if the command exits with 0. That is the case
-// with a Depth other than Records, and for a .log that is named without its indexes.
+// A check that leaves out anything else is never healthy, even if the command exits with 0. That is the case with a
+// Depth other than Records, and for a .log that is named without its indexes.
 func (s Summary) Healthy() bool {
 	// Each reason for leaving out a file has a weight. The two lowest are Harmless, where the result doesn't depend on
-	// the file, and Asked, where the user chose to leave it out. All higher ones limit the result.
+	// the file, and Asked, where Options.Filter excludes it. All higher ones limit the result.
 	readEverything := !s.unfinished && s.Unchecked == 0 && s.Coverage.Worst() <= store.Asked
 	return s.Files > 0 && readEverything && s.Errors == 0
 }

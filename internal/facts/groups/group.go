@@ -32,7 +32,7 @@ type Group struct {
 	ProtocolType string  `json:"protocolType"` // for classic groups, such as "consumer"; "" without metadata
 	Protocol     *string `json:"protocol"`     // the assignor of a classic group
 	Leader       *string `json:"leader"`       // of a classic group
-	// Epoch is a classic group's generation. AssignmentEpoch is the epoch of the target
+	// Epoch is the group epoch, or the generation of a classic group. AssignmentEpoch is the epoch of the target
 	// assignment. −1 means none.
 	Epoch           int32         `json:"epoch"`
 	AssignmentEpoch int32         `json:"assignmentEpoch"`
@@ -40,8 +40,8 @@ type Group struct {
 	Members         []Member      `json:"-"`
 	Offsets         []Offset      `json:"-"`
 	ShareOffsets    []ShareOffset `json:"-"`
-	// Later counts the partitions for which all commits in the log are after Options.At, the time or offset up to
-	// which the user wants the log replayed. Their earlier commits were removed by compaction, or never existed.
+	// Later counts the partitions for which all commits in the log are after the time up to which the user wants the
+	// log replayed (Options.At). Their earlier commits were removed by compaction, or never existed.
 	Later int `json:"-"`
 }
 

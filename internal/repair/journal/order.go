@@ -174,8 +174,8 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	existsAfter := len(s.After) > 0
 	partition, inPartition := logdir.ParsePartitionDir(r.dir.Name)
 	movesReplicaDir := s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata()
-	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse is replaced late, with the other
-	// checkpoints in phaseLogDir.
+	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse is one of the faults that are
+	// repaired last (see phase), so it is replaced with the other checkpoints in phaseLogDir.
 	switch {
 	case kind == logdir.KindCleanShutdown && existsBefore && existsAfter:
 		r.phase = phaseEpoch
