@@ -20,8 +20,9 @@ import (
 //
 // An intact.Entry (k) is a usable batch, with its First and Last offsets and its number of Records.
 
-// stretch is a series of batches of one transaction, with holes (lost offset ranges) between it
-// and the producer's next batch. The transaction's marker may have been in one of the holes.
+// stretch is a series of batches of one transaction, with holes (lost offset ranges) between it and the producer's next
+// batch. The transaction's marker may have been in one of the holes. If so, a replacement is built from last and
+// coordinatorEpoch.
 type stretch struct {
 	Transaction
 	last             recordbatch.Batch // the header of its last batch

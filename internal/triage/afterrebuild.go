@@ -80,6 +80,7 @@ func (r RebuildRun) FollowUp() FollowUp {
 		return NoFollowUp
 	case r.Archived:
 		return UseOriginals
+	// A run in place would fail, so the user must copy the new files once the file system is writable again.
 	case r.ReadOnly && r.ToOutDir:
 		return CopyBack
 	}

@@ -25,8 +25,8 @@ import (
 // worse now: neither its severity, nor the range and number of what it covers have
 // grown. Findings which say that something could not be checked (Code.Unchecked) are never known.
 //
-// The offsets of a wrong index entry don't count. They are those of the lookups that
-// it leads astray, and releases differ in how they work these out.
+// For a wrong index entry, the finding's offsets aren't compared. They say which lookups the entry would misdirect, and
+// releases of kafsck compute that range differently.
 //
 // It keeps about 80 bytes per finding, whatever their texts.
 type Baseline struct {

@@ -96,7 +96,8 @@ func (a *stateBuilder) endIsConfirmed(s *logdir.Segment, end End) bool {
 	// whether to believe the .index.
 	newest := a.p.NextBaseOffset(s.BaseOffset) < 0 // no segment follows
 	if s.TimeIndex != nil && s.TimeIndex.Size == 0 {
-		// An empty .timeindex confirms an empty older segment, if the log cleaner has run on the partition.
+		// The log and its .timeindex agree that the segment has no batches. That is plausible if the log cleaner has
+		// run on the partition and may have emptied the segment, which it never does to the newest one.
 		return !newest && a.p.Cleaned() && end.Position == 0
 	}
 	agrees := false

@@ -41,8 +41,9 @@ func (b lateBeginning) explanation() (why string, severity finding.Severity) {
 		due      = "retention was due to delete them"
 		mayBeDue = "retention was due to delete them, unless the real retention is longer than the settings that kafsck could read"
 	)
-	// A tiered partition deletes local segments without moving its log start. That is only a possible
-	// explanation if the topic's settings are unknown, and the partition has a checkpointed log start.
+	// A tiered partition deletes local segments without moving its log start, so its broker keeps that offset in
+	// log-start-offset-checkpoint. Such an entry only suggests tiering if the metadata doesn't show the topic's
+	// settings.
 	mayBeTiered := !b.topicKnown && b.logStartListed
 	overLimit := b.overSize || b.overAge
 	switch {

@@ -48,7 +48,8 @@ func Load(s *store.Store, paths []string, note func(format string, args ...any))
 		case from[h.BrokerID] != "":
 			return nil, fmt.Errorf("%s and %s are both digests of broker %d: give only one, which covers all its log dirs", from[h.BrokerID], path, h.BrokerID)
 		default:
-			// An old digest is still used: the broker's disk may really have been restored from an old backup.
+			// This is only a note, because a fresh digest looks just as old if the broker's disk was restored from a
+			// backup.
 			if ranSince(s, h.Inventory) {
 				note("note: %s is older than the last startup of broker %d; unless it was just written, %s", path, h.BrokerID, howToWriteDigest)
 			}
@@ -96,6 +97,7 @@ func ranSince(s *store.Store, b *inventory.Broker) bool {
 			return false
 		}
 		registered := metadata.Brokers[b.Node]
+		// A broker is fenced again after a controlled shutdown, but that flag stays set and shows that it has run.
 		return registered.Epoch > b.MetadataOffset && (!registered.Fenced || registered.InControlledShutdown)
 	})
 }

@@ -120,10 +120,10 @@ func (p *Partition) assignRoles() {
 	current := p.Described || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
-		// A broker that registers without its last broker epoch counts as crashed, and the controller removes it from
-		// the ELR. It reads that epoch from its clean-shutdown marker. The marker is ignored for an offline partition:
-		// if all brokers died at once, the controller hasn't fenced them, and may elect one regardless. It can't be
-		// checked on another machine either.
+		// A broker whose clean-shutdown marker lacks its last broker epoch (knowsEpoch) registers as crashed, and the
+		// controller removes it from the ELR. kafsck can't rely on that removal in two cases. If the partition is
+		// offline, all brokers may have died at once, and the controller may elect one that it hasn't fenced yet. If
+		// the replica is on another machine, its marker can't be read.
 		mayStayInELR := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),

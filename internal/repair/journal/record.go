@@ -30,7 +30,8 @@ import (
 // Version is the version of the journal's format.
 const Version = 1
 
-// The names in the journal's directory.
+// The names in the journal's directory. The repair builds all new files in staged. A round only uses new if a log dir
+// lacks the room for all of them at once (see round.OneByOne).
 const (
 	fileName   = logdir.RepairJournal
 	oldName    = "old"    // has a directory for each round, with the files that it replaced
