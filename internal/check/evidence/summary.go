@@ -13,7 +13,7 @@ import (
 // Summary, and turns a Summary back into a Cluster on another machine.
 
 // Summary is the part of an intact metadata log that is needed to check log dirs. It is stored in
-// the files that "kafsck digest" writes, which are copied to other machines, so it must contain no
+// the files that "kafsck scrub --digest" writes, which are copied to other machines, so it must contain no
 // secrets. Fields may be added, but not changed.
 type Summary struct {
 	Epoch     int32                  `json:"epoch"` // Epoch, Offset and Timestamp describe the last record
@@ -40,7 +40,9 @@ type configSummary struct {
 // aboutLogs reports whether a config of a topic or a broker decides how logs are stored.
 func aboutLogs(key string) bool {
 	first, _, _ := strings.Cut(strings.TrimPrefix(key, "log."), ".")
-	return slices.Contains([]string{"cleanup", "index", "local", "retention", "segment", "unclean"}, first) || key == "remote.storage.enable"
+	families := []string{"cleanup", "index", "local", "retention", "segment", "unclean"}
+	singleKeys := []string{"remote.storage.enable", "delete.retention.ms", "log.cleaner.delete.retention.ms"}
+	return slices.Contains(families, first) || slices.Contains(singleKeys, key)
 }
 
 // Summary returns the summary of the copy.
