@@ -98,7 +98,7 @@ func (b *Baseline) read(r io.Reader) error {
 		return fmt.Errorf("line %d: %w", n+1, err)
 	}
 	if objects == 0 {
-		return errors.New("holds neither a finding nor a summary: not the output of sanity-check --format json")
+		return errors.New("this isn't a baseline; create one by saving the output of sanity-check --format json")
 	}
 	return b.endOutput(0) // an output without a summary has no version
 }

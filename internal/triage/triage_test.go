@@ -153,9 +153,9 @@ func TestBaselineSurvivesAnyName(t *testing.T) {
 
 func TestReadBaselineRefuses(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"nothing":           {"", "neither a finding nor a summary"},
+		"nothing":           {"", "a baseline; create one"},
 		"text":              {"kafsck: all is well\n", "line 1: no JSON object"},
-		"other objects":     {`{"type":"batch"}` + "\n", "neither a finding nor a summary"},
+		"other objects":     {`{"type":"batch"}` + "\n", "a baseline; create one"},
 		"an array":          {"[]\n", "line 1: no JSON object"},
 		"two on a line":     {`{"type":"summary"}{"type":"summary"}`, "line 1: more than one"},
 		"cut":               {`{"type":"summary"}` + "\n" + `{"type":"finding","co`, "line 2: no JSON object"},

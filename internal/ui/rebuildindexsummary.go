@@ -131,8 +131,7 @@ func (v *rebuildView) printWritten() {
 		v.Line("no file was written")
 	case v.unneeded > 0 && v.damagedLog == "" && !v.tooNew: // otherwise the next step is about the log, not a rebuild
 		v.Line("this was a dry run, so no file was changed")
-		v.Fit("%s of the files that need no repair would differ after a rebuild; --in-place writes those too, unless you add --only-damaged",
-			text.Number(v.unneeded))
+		v.Fit("without --only-damaged, --in-place would also write %s for which no repair is needed", text.Count(v.unneeded, "file"))
 	case v.needed+v.unneeded > 0 || len(v.sparse) > 0: // a sparse .index is intact, but has too few entries
 		v.Line("this was a dry run, so no file was changed")
 	}

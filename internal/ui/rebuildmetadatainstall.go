@@ -61,7 +61,11 @@ func installationSteps(plan *metadata.NewMetadata) []procedureStep {
 		steps = append(steps, procedureStep{text: "Set controller.quorum.voters in the configuration of every node. " +
 			"controller.quorum.bootstrap.servers isn't enough, because the new metadata lists no controllers."})
 	}
-	return append(steps, procedureStep{text: "Start the nodes."})
+	steps = append(steps, procedureStep{text: "Start the nodes."})
+	if len(plan.Missing()) > 0 {
+		steps = append(steps, procedureStep{text: "Set everything again that is listed as lost above."})
+	}
+	return steps
 }
 
 // voterDirs returns the directory.id line that a dynamic quorum expects in the meta.properties of each member.

@@ -116,9 +116,9 @@ func (v *SalvageView) install(commands []advice.Step) {
 	}
 	v.procedure([]procedureStep{
 		{text: "Stop all brokers that have a replica."},
-		{text: "If there are other replicas, make sure that you gave them all with --from, so that the result has their records. " +
-			"They must be replaced too, or a leader with the old log undoes the salvage. " +
-			"So repeat this command for each of those brokers, with its log dir in --for and a new --out-dir."},
+		{text: "If the partition has other replicas that you didn't give with --from, start over and add them, because they may have more records."},
+		{text: "Repeat the salvage for each other broker with a replica, with its log dir in --for and a new --out-dir. " +
+			"A replica that keeps the old log could become the leader, and undo the salvage."},
 		{
 			text: "Run the commands that each salvage has printed. They copy the result into the log dir, " +
 				"and keep the old directory as NAME.replaced. " + whyDeleteSuffix,

@@ -44,11 +44,7 @@ func (s *shownFindings) add(f *finding.Finding) {
 func (s *shownFindings) summary(r *triage.Result, exit int) (verdict, totals string) {
 	verdict = s.verdict(r, exit)
 	if counts := &s.checked; r.Interrupted || !s.hasNoResult(r) {
-		errorNoun := "error"
-		if r.Tally.HiddenErrors > 0 && counts.Errors == 0 { // "0 errors" would deny the hidden ones
-			errorNoun = "other error"
-		}
-		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, errorNoun), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
+		verdict += fmt.Sprintf(": %s, %s, %s", text.Count(counts.Errors, "error"), text.Count(counts.Warnings, "warning"), text.Count(counts.Infos, "note"))
 		totals = readClause(r) + s.uncheckedClause()
 	}
 	leftOut := leftOutClauses(r.Summary.Coverage.ForPeople())
@@ -103,7 +99,7 @@ func (s *shownFindings) verdict(r *triage.Result, exit int) string {
 	verdict := "healthy"
 	switch {
 	case r.Tally.HiddenErrors > 0:
-		verdict += " apart from " + text.Count(r.Tally.HiddenErrors, "hidden error")
+		verdict += " except for what your flags hide"
 	case leftOut == store.Asked || r.Tally.Hidden > 0: // flags excluded some files or findings
 		verdict += " within your selection"
 	}

@@ -37,10 +37,10 @@ func (f *fit) readOffset() {
 		if end, known := f.journalEnd(); known && file.Value >= end {
 			orLower := ""
 			if end > 0 {
-				orLower = " or earlier" // recovery may truncate the log
+				orLower = " or lower" // recovery may truncate the log
 			}
 			f.reportError(finding.JournalReadOffset, file.Path, "Graylog would delete new messages unread until it passes the read offset",
-				"Graylog's read offset says that message %d is processed, but the journal continues at offset %d%s", file.Value, end, orLower)
+				"Graylog's read offset says that message %d is processed, but the next new message gets offset %d%s", file.Value, end, orLower)
 		}
 	}
 }
