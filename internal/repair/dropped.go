@@ -29,9 +29,15 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 		d.brief = "save it if you need it" // beside the long name of such a directory, the table has little room
 		return
 	}
-	d.Choices = []advice.Step{move.WithInstruction("then move the directory out of the log dir")}
+	d.Choices = []advice.Step{moveAfterSalvage(path, "then move the directory out of the log dir")}
 	d.recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
-	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir"
+	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
+}
+
+// moveAfterSalvage moves a directory away whose records were salvaged. It can't go to OUT, where the salvaged copy
+// has the same name.
+func moveAfterSalvage(path, instruction string) advice.Step {
+	return advice.MoveInto(advice.Placeholder("SAVED"), path).WithInstruction(instruction)
 }
 
 // isDamageSetAside reports whether a finding is about a log or an index in a -delete or -stray directory.

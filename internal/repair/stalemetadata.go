@@ -44,7 +44,7 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 		d.next.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
 		d.Choices = []advice.Step{
 			advice.Salvage([]string{d.Path}).WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
-			advice.MoveAway(d.Path).WithInstruction("only in that case, also move the directory out of the log dir"),
+			moveAfterSalvage(d.Path, "only in that case, also move the directory out of the log dir"),
 		}
 	default: // the metadata can be trusted, so the operator may save the records and remove the directory
 		plan.offerToSave(d, dir, d.Path)
