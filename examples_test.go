@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -54,8 +53,12 @@ func TestExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range regexp.MustCompile(`(?m)^kafsck .*$`).FindAllString(string(readme), -1) {
-		runExample(t, "bash", dir, m)
+	inReadme := commandsInCodeBlocks(string(readme))
+	if len(inReadme) == 0 {
+		t.Error("the README has no examples")
+	}
+	for _, line := range inReadme {
+		runExample(t, "bash", dir, line)
 		found++
 	}
 	if found < 50 {
@@ -81,6 +84,21 @@ func examplesOf(help string) (lines []string) {
 	block, _, _ = strings.Cut(block, "\n\n")
 	for line := range strings.Lines(block) {
 		lines = append(lines, strings.TrimSpace(line))
+	}
+	return lines
+}
+
+// commandsInCodeBlocks returns the kafsck commands of a Markdown page. Outside of a code block, a line that begins
+// with "kafsck" is a sentence.
+func commandsInCodeBlocks(page string) (lines []string) {
+	inBlock := false
+	for line := range strings.Lines(page) {
+		switch {
+		case strings.HasPrefix(line, "```"):
+			inBlock = !inBlock
+		case inBlock && strings.HasPrefix(line, "kafsck "):
+			lines = append(lines, strings.TrimSpace(line))
+		}
 	}
 	return lines
 }
