@@ -73,6 +73,18 @@ func bytesCached(g *guard, from, to int64) int64 {
 	return pages * int64(os.Getpagesize())
 }
 
+// bytesNotDropped returns how many bytes of a range are cached, or were cached until the kernel reclaimed them, which
+// it may do at any time. The kernel counts reclaimed pages as evicted, but not those that a process has dropped.
+func bytesNotDropped(t *testing.T, g *guard, from, to int64) int64 {
+	t.Helper()
+	var stat unix.Cachestat_t
+	part := unix.CachestatRange{Off: uint64(from), Len: uint64(to - from)}
+	if err := unix.Cachestat(uint(g.file.Fd()), &part, &stat, 0); err != nil {
+		t.Fatal(err)
+	}
+	return int64(stat.Cache+stat.Evicted) * int64(os.Getpagesize())
+}
+
 // usedUp simulates a process that has used up its allowance.
 func usedUp(t *testing.T) {
 	before := leftInCache.Swap(allowance)
@@ -94,12 +106,12 @@ func TestScanLeavesCacheAsItWas(t *testing.T) {
 	from, to := int64(21<<20+5000), int64(47<<20+5000)
 	touch(t, ask, from, to)
 	touch(t, ask, 101<<20, 101<<20+4096)
-	before := bytesCached(ask, 0, scanned)
+	before := bytesNotDropped(t, ask, 0, scanned)
 	scan(t, path)
-	if n := bytesCached(ask, from, to); n < to-from {
+	if n := bytesNotDropped(t, ask, from, to); n < to-from {
 		t.Errorf("of %d cached bytes %d are left", to-from, n)
 	}
-	if n := bytesCached(ask, 101<<20, 101<<20+4096); n < 4096 {
+	if n := bytesNotDropped(t, ask, 101<<20, 101<<20+4096); n < 4096 {
 		t.Errorf("of a cached page %d bytes are left", n)
 	}
 	// The rest of a partially cached block may stay.
@@ -109,7 +121,7 @@ func TestScanLeavesCacheAsItWas(t *testing.T) {
 
 	touch(t, ask, 0, scanned)
 	scan(t, path)
-	if n := bytesCached(ask, 0, scanned); n < scanned {
+	if n := bytesNotDropped(t, ask, 0, scanned); n < scanned {
 		t.Errorf("of a cached file %d of %d bytes are left", n, scanned)
 	}
 }
@@ -119,7 +131,7 @@ func TestSmallFilesMayStay(t *testing.T) {
 	defer leftInCache.Store(before)
 	path, ask := cold(t, 24<<20)
 	scan(t, path)
-	if n := bytesCached(ask, 0, 24<<20); n < 24<<20 {
+	if n := bytesNotDropped(t, ask, 0, 24<<20); n < 24<<20 {
 		t.Errorf("%d bytes are cached", n)
 	}
 	if n := leftInCache.Load(); n != 24<<20 {
