@@ -23,7 +23,7 @@ func TestCoordinatorSummaryWithAnExpiredTransaction(t *testing.T) {
 }
 
 func TestAdviceForSeveralOtherPartitions(t *testing.T) {
-	const want = "This step is only for a-0. It hangs. Abort it. " +
+	const want = "This advice is only for a-0. It hangs. Abort it. " +
 		"To get the advice for each of the 2 other partitions that need attention, run kafsck transactions on that partition's directory alone."
 	step := limitToFirst(advice.Step{Why: "it hangs", Instruction: "abort it"}, []string{"a-0", "b-0", "c-0"})
 	if got := stepSentences(step) + " " + stepSentences(step.Later[0]); got != want {
