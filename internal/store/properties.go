@@ -113,6 +113,12 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 	}
 }
 
+// IgnoresProperties reports whether there are log dirs, and none of them gets its settings from server.properties.
+func (s *Store) IgnoresProperties() bool {
+	dirs := s.Dirs()
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, func(d *logdir.Dir) bool { return s.fit(d).used })
+}
+
 func (s *Store) fit(d *logdir.Dir) fit {
 	if s.properties == nil {
 		return fit{}

@@ -71,13 +71,22 @@ func Scan(ctx context.Context, from *store.Store, o Options) (*Report, error) {
 	// tools builds the command lines for Kafka's own tools. Local says that they run on the broker's machine.
 	s.report.tools = from.Tools()
 	s.report.tools.Local = true
-	// These commands list the replicas that can be moved off the disk, because other brokers lead them.
-	s.report.ListMovable = advice.Do("",
-		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
-		advice.Kafsck("status").With(from.SettingFlags()...).Args("--leaders", advice.LeadersFile).Paths(from.Named()...))
+	s.report.ListMovable = listMovable(from)
 	s.report.Disks = disksOf(from.FS(), from.Targets())
 	s.report.total()
 	return &s.report, errors.Join(append(s.errs, ctx.Err())...)
+}
+
+// listMovable returns the commands that list the replicas which can be moved off the disk, because other brokers lead
+// them.
+func listMovable(from *store.Store) advice.Step {
+	status := advice.Kafsck("status").With(from.SettingFlags()...)
+	if from.IgnoresProperties() { // status would take the other node's file for this broker's, and report the mismatch
+		status = status.WithoutFlag("--config")
+	}
+	return advice.Do("",
+		from.Tools().DescribeTopics().With(advice.Into).Args(advice.LeadersFile),
+		status.Args("--leaders", advice.LeadersFile).Paths(from.Named()...))
 }
 
 // fail records an error, if there is one. The scan goes on.
