@@ -187,3 +187,12 @@ func (s Step) WithInstruction(instruction string) Step {
 	s.Instruction = instruction
 	return s
 }
+
+// OnlyInspects reports whether the step is a single kafsck command that shows the contents of files.
+func (s Step) OnlyInspects() bool {
+	if len(s.Commands) != 1 || len(s.Commands[0]) < 2 {
+		return false
+	}
+	isCommand := func(name string) bool { return slices.Equal(s.Commands[0][:2], Kafsck(name)) }
+	return slices.ContainsFunc([]string{"dump", "index", "lookup", "compare", "recovery", "transactions"}, isCommand)
+}

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kafsck/kafsck/internal/offsets"
 	"github.com/kafsck/kafsck/internal/text"
@@ -15,7 +16,7 @@ import (
 // Costs returns what the steps give up or bring back, each as the rest of "The repair below …".
 func (plan *Plan) Costs() (costs []string) {
 	if len(plan.Losses) > 0 {
-		costs = append(costs, "keeps what is intact, and accepts the loss of "+plan.lossText()+", because kafsck found no intact copy (to use a backup, add --from DIR)")
+		costs = append(costs, plan.gainText()+". It gives up the "+plan.lossText()+", because kafsck found no intact copy of them. If you have a backup, add --from DIR")
 	}
 	for _, s := range plan.Steps {
 		if s.cost != "" {
@@ -23,6 +24,27 @@ func (plan *Plan) Costs() (costs []string) {
 		}
 	}
 	return costs
+}
+
+// gainText says what a repair with losses saves. The worst problem, which the operator has just read about, may be in
+// a partition that loses nothing.
+func (plan *Plan) gainText() string {
+	var restored []string
+	for _, s := range plan.Steps {
+		loses := slices.ContainsFunc(plan.Losses, func(l *Loss) bool { return l.partition == s.partition })
+		if s.Restored > 0 && !loses && !slices.Contains(restored, s.partition.Name.String()) {
+			restored = append(restored, s.partition.Name.String())
+		}
+	}
+	const keeps = "keeps the intact records"
+	if len(restored) == 0 {
+		return keeps
+	}
+	line := keeps + ", and restores the damaged or missing ones in " + restored[0]
+	if len(restored) > 1 {
+		line += " and " + text.Count(len(restored)-1, "more partition")
+	}
+	return line
 }
 
 // lossText names the losses of the first partition, and counts the other partitions.

@@ -55,6 +55,7 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 func (d *Decision) awaitMetadata(action advice.Action, next advice.Step) {
 	d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
 	d.brief = "restore the metadata log first"
+	d.AwaitsMetadata = true
 	d.action = action
 	d.next = next
 }

@@ -3,9 +3,11 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kafsck/kafsck/internal/advice"
+	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/repair"
 	"github.com/kafsck/kafsck/internal/text"
 )
@@ -30,22 +32,84 @@ func (p *Printer) decisionChoices(d *repair.Decision) {
 	case d.RecommendsFirstChoice() && !p.FromArchive: // for an archive, that choice may not be shown
 		p.Line("  recommendation: take the first choice")
 	}
-	for _, choice := range p.repairChoices(d) {
-		p.choice("  - ", choice)
+	var inspections []advice.Step
+	for i, choice := range p.repairChoices(d) {
+		// A command that only shows something is no alternative to the recommended fix.
+		if i > 0 && d.RecommendsFirstChoice() && choice.OnlyInspects() {
+			inspections = append(inspections, choice)
+		} else {
+			p.choice("  - ", choice)
+		}
+	}
+	if inspections != nil {
+		p.Line("  To find out more before you decide (this changes nothing):")
+	}
+	for _, step := range inspections {
+		p.choice("  - ", step)
+	}
+}
+
+// seeminglyStray lists the partitions that are missing from a damaged metadata log. That may be all partitions of a
+// broker, and the advice is the same for each.
+func (p *Printer) seeminglyStray(paths []string) {
+	if len(paths) == 0 {
+		return
+	}
+	p.heading(yellow, "caution", fmt.Sprintf("the damaged metadata log doesn't list %s (%s):", text.Count(len(paths), "partition"), finding.PartitionStray))
+	for _, path := range paths {
+		p.Line("    %s", text.Quote(path))
+	}
+	p.Wrap("  ", "  ", "Such a partition may still be in use, so leave it where it is. Restore the metadata before you start the broker, "+
+		"which would otherwise rename the directory to -stray, or delete it in Kafka 3.3 to 3.6.")
+}
+
+// sharedChoices are choices that have the same text for several replicas. Each has the commands for all of them.
+type sharedChoices struct {
+	paths   []string
+	choices []advice.Step
+}
+
+// fits reports whether the choices of another replica differ only in their commands.
+func (s *sharedChoices) fits(choices []advice.Step) bool {
+	return slices.EqualFunc(s.choices, choices, func(a, b advice.Step) bool { return stepPhrase(a) == stepPhrase(b) })
+}
+
+// add adds the commands for another replica, except for those that are already there, such as a mkdir.
+func (s *sharedChoices) add(path string, choices []advice.Step) {
+	s.paths = append(s.paths, path)
+	for i, choice := range choices {
+		shared := &s.choices[i]
+		for _, command := range choice.Commands {
+			if !slices.ContainsFunc(shared.Commands, func(c advice.Command) bool { return slices.Equal(c, command) }) {
+				shared.Commands = append(slices.Clip(shared.Commands), command)
+			}
+		}
 	}
 }
 
 // lastResorts prints the choices that remain if querying the running cluster doesn't resolve a decision without a
 // loss. question has the instructions for that query, which the caller has already printed.
 func (p *Printer) lastResorts(plan *repair.Plan, question *advice.Question) {
+	var groups []*sharedChoices
 	for _, d := range plan.Decisions {
 		others := d.ChoicesBesideQuestion()
 		if !d.IsAskedBy(question) || len(others) == 0 {
 			continue
 		}
+		if i := slices.IndexFunc(groups, func(g *sharedChoices) bool { return g.fits(others) }); i >= 0 {
+			groups[i].add(d.Path, others)
+		} else {
+			groups = append(groups, &sharedChoices{paths: []string{d.Path}, choices: others})
+		}
+	}
+	for _, group := range groups {
+		heading := "Only if the steps above don't help with " + text.List(group.paths, "or")
+		if len(group.paths) > 1 {
+			heading += " (decide for each partition separately, and run only its commands)"
+		}
 		p.Line("")
-		p.Wrap("", "  ", "Only if the steps above don't help with "+d.Path+":")
-		for _, choice := range others {
+		p.Wrap("", "  ", heading+":")
+		for _, choice := range group.choices {
 			p.choice("  - ", choice)
 		}
 	}

@@ -272,9 +272,13 @@ func (a *stateBuilder) reportMissing(m *Missing, maxOffset int64) {
 	if n := f.Records(); n > 1 {
 		lost = fmt.Sprintf("%s offsets are %s", text.Number(n), state)
 	}
+	switch atEnd := maxOffset == math.MaxInt64; {
 	// Only the recovery point of a clean shutdown shows exactly where the log ended.
-	if maxOffset == math.MaxInt64 && !EndIsCheckpointed(a.dir.Listing, a.p.Dir) {
+	case atEnd && !EndIsCheckpointed(a.dir.Listing, a.p.Dir):
 		lost += ", and perhaps later ones"
+	// An index has no entry for the last batches, so it only proves a part of the gap before the next log.
+	case !atEnd && m.Last < maxOffset && unreadable == "":
+		lost = "at least " + lost
 	}
 	// If a file may still have the records, the message names that file instead of the evidence.
 	switch {
