@@ -42,7 +42,7 @@ func TestEveryProblemOfARunningBrokerWaits(t *testing.T) {
 	o := zooKeeper(t, "ab|c").zero(0, 0).running(0).plan()
 	p := o.partitions[0]
 	remedy := NoRemedy(&facts.Problem{Code: finding.OwnerMismatch})
-	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, p.inDirs[0])
+	(&adviser{Plan: o.Plan}).adviseReplica(remedy, p, p.givenReplicas[0])
 	equal(t, "the decision", remedy.WaitsFor, o.decision())
 	o.runs(o.CatchUp(), "").objects()
 }

@@ -42,7 +42,7 @@ func TestARefusedPartitionStillLeavesTheELR(t *testing.T) {
 		"it is no longer moved away":           {&replica{planned: eligible}, after{}},
 	}.check(t, func(r *replica) after {
 		p := partition{plan: new(Plan), replicas: []*replica{r}}
-		p.withdraw()
+		p.withdrawSteps()
 		return after{r.refetched, r.leavesELR}
 	})
 }

@@ -16,16 +16,16 @@ import (
 // undone: MoveAway moves a file or a directory into the journal's own directory. r.Listing has the files of the
 // replica, and p.ID is the topic id.
 
-// isAttached reports whether the replica's directory is a link or a mount point. Moving a link
+// isLinkOrMount reports whether the replica's directory is a link or a mount point. Moving a link
 // would leave the old files where they are, and a mount point can't be moved.
-func (r *replica) isAttached() bool {
+func (r *replica) isLinkOrMount() bool {
 	return r.Listing != nil && (r.Listing.Link != "" || place.IsMountPoint(r.Path))
 }
 
-// takingAway returns the changes that remove a replica's log. A link or a mount point stays, so that
+// removalChanges returns the changes that remove a replica's log. A link or a mount point stays, so that
 // the broker fetches the records to the same disk.
-func (p *partition) takingAway(r *replica) []journal.Change {
-	if !r.isAttached() {
+func (p *partition) removalChanges(r *replica) []journal.Change {
+	if !r.isLinkOrMount() {
 		return []journal.Change{journal.MoveAway(r.Path)}
 	}
 	var changes []journal.Change

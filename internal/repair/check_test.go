@@ -29,7 +29,7 @@ func TestHowTheReplayTrustsEachCopy(t *testing.T) {
 func TestOnlyAReplicaThatMayLeadNeedsAllCommittedRecords(t *testing.T) {
 	p, leader := kraft(t, "abc", "a").inSync(0).plan().replica(0)
 	equal(t, "the leader", p.reachOf(leader), 3)
-	equal(t, "the follower", p.reachOf(p.on(1)), 0)
+	equal(t, "the follower", p.reachOf(p.replicaOn(1)), 0)
 }
 
 func TestAPreferredCopyOverrulesTheEpochsOfTheOthers(t *testing.T) {

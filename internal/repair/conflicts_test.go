@@ -82,5 +82,5 @@ func TestACopyThatEndsInTheCompactedPartIsListedLast(t *testing.T) {
 
 func TestARemoteFormerLeaderIsNotExpectedToDropRecords(t *testing.T) {
 	p, r := afterLostElection(t).digest(1).acceptLoss().plan().replica(1)
-	equal(t, "it drops records", p.keepsGivenUp(r), false)
+	equal(t, "it drops records", p.hasRecordsInAcceptedHoles(r), false)
 }

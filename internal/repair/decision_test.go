@@ -41,9 +41,9 @@ func TestOneCommandAnswersAllDecisionsOfAKind(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	o.Decisions = []*Decision{
 		{Kind: Lost},
-		{Kind: Lost, answer: advice.Run("--accept-loss", "t-0")},
-		{Kind: Lost, answer: advice.Run("--accept-loss", "t-1")},
-		{Kind: EmptyLogDir, answer: advice.Run("--fill", "dir"), next: advice.Do("fill it")},
+		{Kind: Lost, answerFlags: advice.Run("--accept-loss", "t-0")},
+		{Kind: Lost, answerFlags: advice.Run("--accept-loss", "t-1")},
+		{Kind: EmptyLogDir, answerFlags: advice.Run("--fill", "dir"), recommended: advice.Do("fill it")},
 		{Kind: EmptyLogDir},
 	}
 	equal(t, "commands", len(o.Together()), 1)

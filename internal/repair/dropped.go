@@ -10,7 +10,7 @@ import (
 
 // This file has the advice for a directory whose records a broker drops: it is named -delete or -stray, or
 // startup would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts
-// a step first among its Choices, and makes it d.next, which kafsck status prints. Live means that the broker is
+// a step first among its Choices, and makes it d.recommended, which kafsck status prints. Live means that the broker is
 // running.
 
 // offerToSave adds the choices to the decision about such a directory. If the directory is already named -delete
@@ -26,12 +26,12 @@ func (plan *Plan) offerToSave(d *Decision, dir *facts.LogDir, path string) {
 	if alreadyRenamed && !dir.Evidence.Live {
 		d.Choices = []advice.Step{copyOut.WithInstruction("or copy only its intact records, and leave the directory where it is")}
 		d.recommend(advice.ToSave, move.WithInstruction("if you still need the records, move the directory out of the log dir"))
-		d.brief = "save it if you need it" // beside the long name of such a directory, the table has little room
+		d.shortAdvice = "save it if you need it" // beside the long name of such a directory, the table has little room
 		return
 	}
 	d.Choices = []advice.Step{moveAfterSalvage(path, "then move the directory out of the log dir")}
 	d.recommend(advice.ToSave, copyOut.WithInstruction("if you need the records, copy them out"))
-	d.next.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
+	d.recommended.Instruction += ". Don't start the broker until you have moved the directory out of the log dir (kafsck repair prints that command)"
 }
 
 // moveAfterSalvage moves a directory away whose records were salvaged. It can't go to OUT, where the salvaged copy
@@ -69,7 +69,7 @@ func (d *Decision) requireMove() {
 // movesDeleted reports whether the recommended choice moves a -delete directory away. Of the two
 // steps that offerToSave can recommend, only the move requires a stopped broker (Stopped).
 func (d *Decision) movesDeleted() bool {
-	return d.Code == finding.PartitionDelete && d.next.Stopped
+	return d.Code == finding.PartitionDelete && d.recommended.Stopped
 }
 
 // moveDeleted returns one step that moves all -delete directories for which a move is recommended. like is the
@@ -77,7 +77,7 @@ func (d *Decision) movesDeleted() bool {
 func (plan *Plan) moveDeleted(like *Decision) advice.Step {
 	deleted := slices.DeleteFunc(slices.Clone(plan.Decisions), func(d *Decision) bool { return !d.movesDeleted() })
 	if len(deleted) < 2 {
-		return like.next
+		return like.recommended
 	}
 	var paths []string
 	for _, d := range deleted {

@@ -46,7 +46,7 @@ func (plan *Plan) duplicatesOf(r *replica) []*replica {
 		if p.Name.String() != r.Listing.Dir.String() {
 			continue
 		}
-		for _, o := range slices.Concat(p.inDirs, p.local()) { // its copies in the given log dirs; the lists overlap
+		for _, o := range slices.Concat(p.givenReplicas, p.local()) { // its copies in the given log dirs; the lists overlap
 			duplicate := o.Node == r.Node && o.Listing.Dir.Marker == r.Listing.Dir.Marker
 			if duplicate && !slices.Contains(copies, o) {
 				copies = append(copies, o)

@@ -59,7 +59,7 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 func (plan *Plan) keepFollowUps(done []*Step) {
 	for _, p := range plan.partitions {
 		if !p.mayFollowUp(done) {
-			p.withdraw() // takes its steps out of the plan
+			p.withdrawSteps() // takes its steps out of the plan
 		}
 		for _, r := range p.replicas {
 			r.leavesELR = false // the step for that is removed below
@@ -72,7 +72,7 @@ func (plan *Plan) keepFollowUps(done []*Step) {
 // They must neither move a replica away nor change the metadata log, because such a round has only read the changed
 // partitions, and doesn't know enough about the cluster for that.
 func (p *partition) mayFollowUp(done []*Step) bool {
-	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.replaced })
+	movesAway := slices.ContainsFunc(p.replicas, func(r *replica) bool { return r.dirReplaced })
 	if movesAway || p.Name.IsMetadata() {
 		return false
 	}

@@ -16,17 +16,17 @@ import (
 // The receiver p holds the repair plan for one partition, and r is one of its replicas. r.Findings are the faults that
 // the check has found in it, and r.Listing has its files.
 
-// planGhosts plans to mark the ghosts as closed in the snapshot. Unlike rebuilding the snapshot from the
+// planClosingEndedTxns plans to mark the ghosts as closed in the snapshot. Unlike rebuilding the snapshot from the
 // log, this works if the last batch is incomplete, and keeps the producers whose batches were compacted
 // away.
-func (p *partition) planGhosts(r *replica) {
+func (p *partition) planClosingEndedTxns(r *replica) {
 	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
 	first := slices.IndexFunc(r.Findings, isGhost)
-	// In two cases the snapshot is rebuilt from the log instead. If the repair rewrites the log (r.rewrites), or the
+	// In two cases the snapshot is rebuilt from the log instead. If the repair rewrites the log (r.logRewritten), or the
 	// log has lost offsets (Holes), the batches that it gets back may belong to these transactions. And a snapshot
 	// that never matched the log (WrongSnapshot) has more faults than these.
 	isWrong := func(f *finding.Finding) bool { return f.Detail.WrongSnapshot }
-	if first < 0 || r.rewrites || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
+	if first < 0 || r.logRewritten || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
 		return
 	}
 	// A finding about a ghost names the snapshot that the broker would load.

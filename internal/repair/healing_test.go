@@ -203,7 +203,7 @@ func TestATornTailIsNoReasonToCatchUp(t *testing.T) {
 func TestOnlyTheRunningClusterBarsAReplicaIfTheMetadataMayChange(t *testing.T) {
 	s := zooKeeper(t, "a").leaders(ledByOther)
 	p, r := s.plan().replica(0)
-	p.plan.anyMayLead = true
+	p.plan.isrMayChange = true
 	equal(t, "it stays a follower", p.staysFollower(r), true)
 }
 

@@ -98,7 +98,7 @@ func TestTheRecommendationForAFindingWithoutAStep(t *testing.T) {
 		"an epoch past the end":                   {at{finding.CheckpointOffsetOutOfRange, "0" + leaderEpochs}, "explain"},
 	}.check(t, func(in at) string {
 		f := newFinding(in.code, finding.Error, o.s.at(in.file))
-		d := o.manual(f, r.Dir, r.Path)
+		d := o.manualDecision(f, r.Dir, r.Path)
 		p.refine(d, r, f)
 		equal(t, "only a warning", d.Warning, false)
 		return o.gist(d.Recommended())
@@ -118,7 +118,7 @@ func TestChoicesAreTheCommandsOfTheExplanation(t *testing.T) {
 	o := zooKeeper(t, "a").plan()
 	var gists []string
 	for _, code := range finding.Codes {
-		for _, choice := range o.manual(new(finding.At(code, "file")), o.report.Dirs[0], "path").Choices {
+		for _, choice := range o.manualDecision(new(finding.At(code, "file")), o.report.Dirs[0], "path").Choices {
 			gists = append(gists, o.gist(choice))
 			if o.gist(choice) == "plan" && len(choice.Commands[0]) == len(o.PreviewCommand()) {
 				t.Errorf("%s: a choice only prints this plan again", code)
@@ -181,7 +181,7 @@ func TestLostMetadataMayBeOnAnUnseenController(t *testing.T) {
 func TestOnlyAWarningIsResolvedByAskingTheCluster(t *testing.T) {
 	o := kraft(t, "a").newDisk(0).plan()
 	dir, meta := o.report.Dirs[0], o.s.at("0/meta.properties")
-	recommended := func(f *finding.Finding) string { return o.gist(o.manual(f, dir, f.File).Recommended()) }
+	recommended := func(f *finding.Finding) string { return o.gist(o.manualDecision(f, dir, f.File).Recommended()) }
 	rows[*finding.Finding, string]{
 		"a disk is known to be missing":                 {newFinding(finding.LogDirMissing, finding.Error, dir.Path), "explain"},
 		"the quorum doesn't know the directory id":      {newFinding(finding.QuorumMismatch, finding.Warning, meta), "metadata-quorum, status --quorum"},

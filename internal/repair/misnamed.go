@@ -65,8 +65,8 @@ func (p *partition) restoreFirst(r *replica, logs []misnamedLog, lost offsets.Sp
 		Situation:      fmt.Sprintf("no replica has %s, but they may be in %s, which a broker can't use as it is", lost, logs[0].name),
 		Choices:        []advice.Step{restore, p.fromBackup(), giveUp},
 		Advice:         brief + " first",
-		brief:          brief,
-		next:           restore,
+		shortAdvice:    brief,
+		recommended:    restore,
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // and no file shows which partitions belong in it.
 //
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
-// d.next is the choice that kafsck status prints, and d.recommend adds a first choice and makes it d.next.
+// d.recommended is the choice that kafsck status prints, and d.recommend adds a first choice and makes it d.recommended.
 // Its argument advice.Unclassified means that the step is in none of the usual categories, such as start or wait.
 // plan.Status returns the step that runs status again with more flags. dir.Evidence is what the log dir's files show.
 
@@ -32,7 +32,7 @@ func (plan *Plan) askNewDisk(d *Decision, dir *facts.LogDir) {
 			d.Choices = []advice.Step{startUnlisted}
 		}
 		d.recommend(advice.Unclassified, plan.statusWithConfig("give the node's configuration, which shows whether it is a broker or only a controller"))
-		d.next.More = d.Choices[1:] // startUnlisted, if it was added, is printed below the recommended step
+		d.recommended.More = d.Choices[1:] // startUnlisted, if it was added, is printed below the recommended step
 	default:
 		plan.askNewBroker(d, dir)
 	}
@@ -82,7 +82,7 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 // broker should have, so the main choice is to check again with --leaders.
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
-	d.brief = "find out which partitions depend on this broker" // the advice in a few words
+	d.shortAdvice = "find out which partitions depend on this broker" // the advice in a few words
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
 		// The --leaders file assigns no partition to the broker, and asking for it again would change nothing.
@@ -92,10 +92,10 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	}
 	ask := advice.Do("if this disk replaces another one, save the list of partition leaders, and check again with it", plan.describeCommand()).Then(plan.statusWithLeaders())
 	if lacking := plan.cluster.Undescribed(dir); lacking != nil { // a partition of this broker that --leaders omits
-		d.brief = "check that the output is complete"
+		d.shortAdvice = "check that the output is complete"
 		// Either the file is cut short, or the topic was deleted. Offer a choice for each, and recommend
 		// neither.
-		d.next = advice.Step{}
+		d.recommended = advice.Step{}
 		d.Choices = []advice.Step{
 			ask.WithInstruction(saveWhole),
 			advice.Do(plan.ifDeleted(lacking.Topic) + ", and status names no other problem, start the broker"),
@@ -103,7 +103,7 @@ func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 		return
 	}
 	d.Choices = slices.Insert(d.Choices, 0, ask)
-	d.next = ask
+	d.recommended = ask
 	d.newDisk = dir // for newDiskQuestion
 }
 

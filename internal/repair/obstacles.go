@@ -7,7 +7,7 @@ import (
 )
 
 // This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's
-// target describes its log after the repair, and p.accepted means that the operator gave --accept-loss.
+// target describes its log after the repair, and p.lossAccepted means that the operator gave --accept-loss.
 
 // obstacle returns the decision that must be made before the logs of the changed replicas are rewritten, or nil. It
 // goes by the summaries of the copies. Obstacles that only show in the batches are left to the trial run, rehearse.
@@ -16,13 +16,13 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 		return p.conflict(c.Replica, c.Reason), nil
 	}
 	// Startup would truncate committed records of a disputed replica, because a later leader didn't have them.
-	if disputed := p.Where(p.Disputed); disputed != nil && !p.accepted {
+	if disputed := p.Where(p.Disputed); disputed != nil && !p.lossAccepted {
 		return p.disputed(disputed[0]), nil
 	}
 	for _, r := range p.local() {
 		// A replica whose directory is gone could be elected with an empty log. That needs a decision, unless the plan
 		// already has the broker fetch the records (leftToStartup), or restores them itself (changes).
-		if p.MayLeadEmpty(r.Replica) && !r.leftToStartup && !r.changes() {
+		if p.MayLeadEmpty(r.Replica) && !r.leftToStartup && !r.logMustChange() {
 			return p.mayLeadEmpty(r), nil
 		}
 	}
@@ -50,7 +50,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 		}
 	}
 	// fetch asks the operator to bring the needed segments here from other machines.
-	return cmp.Or(p.unacceptedLoss(changed), p.fetch(changed)), nil
+	return cmp.Or(p.unacceptedLoss(changed), p.fetchDecision(changed)), nil
 }
 
 // unacceptedLoss returns the decision about a loss that may still be avoided, or nil.
@@ -58,7 +58,7 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	lost := p.losses(changed)
 	// Some copy has each offset, so the loss only comes from basing the log on the copy that the operator prefers.
 	onlyByPreference := p.Prefer != nil && p.Verdict.Lost == nil
-	if lost == nil || p.accepted || onlyByPreference {
+	if lost == nil || p.lossAccepted || onlyByPreference {
 		return nil
 	}
 	first := changed[0]
@@ -75,7 +75,7 @@ func (p *partition) unacceptedLoss(changed []*replica) *Decision {
 	case !p.AllSeen():
 		return p.unseenReplica(first, lost)
 	case p.Tiered() && mayBeUploaded:
-		return p.unseenBucket(first, lost)
+		return p.remoteStorageDecision(first, lost)
 	// Damaged bytes stop consumers, so they are removed without asking. A loss needs a decision if the rewrite
 	// fixes nothing else, or if records are gone without such bytes, as in a deleted segment.
 	case !fixesMore, leftNoBytes:

@@ -221,5 +221,5 @@ const (
 // replica returns the plan for a broker's t-0.
 func (o outline) replica(node int32) (*partition, *replica) {
 	p := o.partitions[len(o.partitions)-1]
-	return p, p.on(node)
+	return p, p.replicaOn(node)
 }

@@ -24,7 +24,7 @@ func (plan *Plan) NewerRelease() advice.Step {
 // askForNewerRelease adds a decision for each replica that the named release can't read, and reports whether there
 // is one. The partition must then get no repair steps.
 func (p *partition) askForNewerRelease() (asked bool) {
-	for _, r := range p.inDirs {
+	for _, r := range p.givenReplicas {
 		problem := r.Seen.Problem() // the worst result of checking this replica
 		if problem == nil || !r.Seen.NeedsNewerRelease() {
 			continue
@@ -39,7 +39,7 @@ func (p *partition) askForNewerRelease() (asked bool) {
 		}
 		d.recommend(advice.Unclassified, advice.Do(InstallNewerRelease))
 		r.decisions = append(r.decisions, d)
-		p.ask(d)
+		p.addDecision(d)
 		asked = true
 	}
 	return asked

@@ -93,12 +93,12 @@ func (plan *Plan) addRefetched(f *Refetch, d *facts.LogDir, disks *place.Meter) 
 		// The broker fetches from its log end after startup up to the end that the replica once had (Reached). If the
 		// directory is moved away, it fetches the whole log, which counts as at least the size of the present files.
 		from := r.endAfterStart()
-		if r.replaced {
+		if r.dirReplaced {
 			from = r.firstOffsetHad()
 			f.Moved += size
 		}
 		bytes, known := estimateBytes(r.Segments, max(0, r.Reached()-from))
-		if r.replaced {
+		if r.dirReplaced {
 			bytes = max(bytes, size)
 		}
 		f.Bytes += bytes

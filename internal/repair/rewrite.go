@@ -43,7 +43,7 @@ func (p *partition) rewrite(r *replica) {
 	slices.Sort(step.Files)
 	step.Files = slices.Compact(step.Files)
 	step.Text = p.rewriteText(r, from)
-	r.rewrites = true
+	r.logRewritten = true
 	p.addStep(r, step)
 }
 
@@ -96,8 +96,8 @@ func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 		}
 	}
 	// That is only a loss if the copies together can't rule out later records (TailLost). The end isn't given up
-	// while the operator still has to decide the outcome of open transactions there (openEnd).
-	if closesEnd && p.Verdict.TailLost && !p.openEnd {
+	// while the operator still has to decide the outcome of open transactions there (lostEndUndecided).
+	if closesEnd && p.Verdict.TailLost && !p.lostEndUndecided {
 		lost = append(lost, offsets.Span{First: p.Verdict.End, Last: -1})
 	}
 	return lost

@@ -40,7 +40,7 @@ func (s *scene) makesRoomBy(want string) {
 	s.Helper()
 	o := s.disk("0", logdir.Space{}).plan()
 	var step advice.Step
-	if more := o.roomDecision(s.Dirs[0]).next.More; more != nil {
+	if more := o.roomDecision(s.Dirs[0]).recommended.More; more != nil {
 		step = more[0]
 	}
 	o.runs(step, want)

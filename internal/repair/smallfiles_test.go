@@ -140,16 +140,16 @@ func TestWhichFileFixesAFinding(t *testing.T) {
 	equal(t, "the topic's interval just fits", fix(tooLarge), index)
 	r.Config.IndexInterval.Value--
 	equal(t, "it would be too large again", fix(tooLarge), "")
-	r.rewrites = true
+	r.logRewritten = true
 	equal(t, "a snapshot of a new log", fix(oldSnapshot), snapshot)
-	r.rewrites = false
+	r.logRewritten = false
 	r.Findings = append(r.Findings, new(finding.At(finding.TxnIndexEntryMissing, batchtest.FileName(0, ".txnindex"))))
 	equal(t, "a snapshot that a .txnindex is made from", fix(oldSnapshot), snapshot)
 }
 
 func TestWhichFilesCanBeDerivedBesideDamage(t *testing.T) {
 	p, r := zooKeeper(t, "ab|cd|e").zero(0, 2).plan().replica(0)
-	canDerive := func(name string) bool { return r.canDerive(logdir.ParseName(name), p.harmOf(r)) }
+	canDerive := func(name string) bool { return r.canDerive(logdir.ParseName(name), p.damageOf(r)) }
 	txnIndex := batchtest.FileName(0, ".txnindex")
 	rows[string, bool]{
 		"a .txnindex just before the loss": {txnIndex, true},

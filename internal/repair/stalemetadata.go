@@ -31,7 +31,7 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 	switch {
 	case notRenamedYet && plan.repairsMetadata():
 		d.awaitMetadata(advice.ToRepair, plan.Command("apply the plan, which repairs the metadata log, and then checks this partition again"))
-		d.Choices = []advice.Step{d.next}
+		d.Choices = []advice.Step{d.recommended}
 	case noTopics: // the metadata is lost altogether, so every partition looks stray
 		step := plan.rebuildMetadata()
 		if plan.cluster.VotersUnseen(dir) { // a controller whose files weren't given may still have the metadata
@@ -40,8 +40,8 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 		d.recommend(advice.ToRebuildMetadata, step)
 	case notRenamedYet && aboutMetadata >= 0:
 		metadata := plan.Decisions[aboutMetadata]
-		d.awaitMetadata(metadata.action, metadata.next)
-		d.next.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
+		d.awaitMetadata(metadata.action, metadata.recommended)
+		d.recommended.Why = "the metadata log is damaged, so it may have lost the records that created these partitions"
 		d.Choices = []advice.Step{
 			advice.Salvage([]string{d.Path}).WithInstruction("only if you know that the partition was deleted or reassigned: copy any records that you need"),
 			moveAfterSalvage(d.Path, "only in that case, also move the directory out of the log dir"),
@@ -54,8 +54,8 @@ func (plan *Plan) adviseStray(d *Decision, dir *facts.LogDir) {
 // awaitMetadata recommends leaving a stray partition alone until the step next has restored the metadata.
 func (d *Decision) awaitMetadata(action advice.Action, next advice.Step) {
 	d.Advice = "restore the metadata log first, and leave this directory until then, because it may only look stray while the metadata is damaged"
-	d.brief = "restore the metadata log first"
 	d.AwaitsMetadata = true
+	d.shortAdvice = "restore the metadata log first"
 	d.action = action
-	d.next = next
+	d.recommended = next
 }

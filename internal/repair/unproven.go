@@ -23,8 +23,8 @@ import (
 func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
-		for _, r := range p.inDirs { // the replicas in the given log dirs; r.Seen is their entry in the report
-			dealtWith[r.Seen] = p.blocked != nil || r.rewrites || r.replaced
+		for _, r := range p.givenReplicas { // the replicas in the given log dirs; r.Seen is their entry in the report
+			dealtWith[r.Seen] = p.pendingDecision != nil || r.logRewritten || r.dirReplaced
 		}
 	}
 	open := slices.DeleteFunc(plan.report.UnprovenWith(facts.NoEvidence), func(a facts.UnprovenReplica) bool { return dealtWith[a.Replica] })
@@ -37,10 +37,10 @@ func (plan *Plan) askAboutUnproven() {
 	}
 	plan.Decisions = append(plan.Decisions, &Decision{
 		Kind: Unseen, Path: open[0].Replica.Dir.Path, RecordsAtStake: unknownCount, Warning: true,
-		Situation: facts.UnprovenText(open) + ". " + consequence,
-		Choices:   plan.evidenceChoices(open),
-		Advice:    "compare it with the other replicas before you start it",
-		brief:     "compare it with the other replicas",
+		Situation:   facts.UnprovenText(open) + ". " + consequence,
+		Choices:     plan.evidenceChoices(open),
+		Advice:      "compare it with the other replicas before you start it",
+		shortAdvice: "compare it with the other replicas",
 	})
 }
 

@@ -19,9 +19,9 @@ import (
 // askNewController adds the choices to the decision about the new disk of a controller.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {
 	q := plan.newControllerQuestion()
-	d.next = q.Ask.Then(q.Then).WithInstruction("if " + q.If + ", " + q.Ask.Instruction)
-	d.Choices = slices.Insert(q.Otherwise, 0, d.next)
-	d.brief = "find out whether a majority of the controllers is running"
+	d.recommended = q.Ask.Then(q.Then).WithInstruction("if " + q.If + ", " + q.Ask.Instruction)
+	d.Choices = slices.Insert(q.Otherwise, 0, d.recommended)
+	d.shortAdvice = "find out whether a majority of the controllers is running"
 	d.newDisk = dir
 }
 
