@@ -9,8 +9,8 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file is about replicas that the operator has put on another disk than their log dir.
-// The directory of such a replica is "attached": it is a symbolic link or a mount point.
+// This file is about replicas that the operator has put on another disk than their log dir. The directory of such a
+// replica is a symbolic link or a mount point.
 //
 // The functions only plan. They return changes that package journal carries out later, in a way that can be
 // undone: MoveAway moves a file or a directory into the journal's own directory. r.Listing has the files of the

@@ -8,10 +8,9 @@ import (
 	"github.com/kafsck/kafsck/internal/finding"
 )
 
-// This file has the advice for a directory whose records a broker drops: it is named -delete or -stray, or
-// startup would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts
-// a step first among its Choices, and makes it d.recommended, which kafsck status prints. Live means that the broker is
-// running.
+// This file has the advice for a directory whose records a broker drops: it is named -delete or -stray, or startup
+// would rename it to -stray (PartitionStray). A Decision is a question for the operator. d.recommend puts a step first
+// among its Choices, and kafsck status prints that step. Live means that the broker is running.
 
 // offerToSave adds the choices to the decision about such a directory. If the directory is already named -delete
 // or -stray and the broker is stopped, moving it away is always safe: that keeps the records, and the broker can

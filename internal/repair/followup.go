@@ -59,7 +59,7 @@ func (a *Applied) followUp(ctx context.Context, s *store.Store, j *journal.Journ
 func (plan *Plan) keepFollowUps(done []*Step) {
 	for _, p := range plan.partitions {
 		if !p.mayFollowUp(done) {
-			p.withdrawSteps() // takes its steps out of the plan
+			p.withdrawSteps()
 		}
 		for _, r := range p.replicas {
 			r.leavesELR = false // the step for that is removed below

@@ -14,9 +14,9 @@ import (
 // and no file shows which partitions belong in it.
 //
 // A Decision is a question for the operator, and its Choices are steps: instructions, perhaps with commands.
-// d.recommended is the choice that kafsck status prints, and d.recommend adds a first choice and makes it d.recommended.
-// Its argument advice.Unclassified means that the step is in none of the usual categories, such as start or wait.
-// plan.Status returns the step that runs status again with more flags. dir.Evidence is what the log dir's files show.
+// d.recommend adds a first choice, which kafsck status prints. Its argument advice.Unclassified means that the step is
+// in none of the usual categories, such as start or wait. plan.Status returns the step that runs status again with more
+// flags. dir.Evidence is what the log dir's files show.
 
 // askNewDisk adds the choices to the decision about such a log dir. Most of them ask for --leaders, the
 // saved output of kafka-topics.sh --describe.
@@ -82,7 +82,7 @@ func (plan *Plan) statusWithConfig(reason string) advice.Step {
 // broker should have, so the main choice is to check again with --leaders.
 func (plan *Plan) askNewBroker(d *Decision, dir *facts.LogDir) {
 	d.Choices = plan.besideLeaders(dir)
-	d.shortAdvice = "find out which partitions depend on this broker" // the advice in a few words
+	d.shortAdvice = "find out which partitions depend on this broker"
 	answered := plan.options.Leaders != nil
 	if answered && !plan.cluster.Lists(dir.Evidence.Node()) {
 		// The --leaders file assigns no partition to the broker, and asking for it again would change nothing.

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's
-// target describes its log after the repair, and p.lossAccepted means that the operator gave --accept-loss.
+// This file finds what the operator must decide before a repair may rewrite the logs of a partition. A replica's target
+// describes its log after the repair.
 
 // obstacle returns the decision that must be made before the logs of the changed replicas are rewritten, or nil. It
 // goes by the summaries of the copies. Obstacles that only show in the batches are left to the trial run, rehearse.
@@ -21,7 +21,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 	}
 	for _, r := range p.local() {
 		// A replica whose directory is gone could be elected with an empty log. That needs a decision, unless the plan
-		// already has the broker fetch the records (leftToStartup), or restores them itself (changes).
+		// already has the broker fetch the records (leftToStartup), or restores them itself.
 		if p.MayLeadEmpty(r.Replica) && !r.leftToStartup && !r.logMustChange() {
 			return p.mayLeadEmpty(r), nil
 		}
@@ -49,7 +49,7 @@ func (p *partition) obstacle(ctx context.Context, changed []*replica) (*Decision
 			return p.plan.emptyLogDir(r), nil
 		}
 	}
-	// fetch asks the operator to bring the needed segments here from other machines.
+	// fetchDecision asks the operator to bring the needed segments here from other machines.
 	return cmp.Or(p.unacceptedLoss(changed), p.fetchDecision(changed)), nil
 }
 

@@ -29,9 +29,8 @@ import (
 // marker is emptied.
 func (p *partition) staysFollower(r *replica) bool {
 	switch {
-	// isrMayChange means that the repair changes the metadata log, and with it the record of who was in sync. Only
-	// a current --leaders file (Described), the saved output of kafka-topics.sh --describe, would still show who
-	// can be elected.
+	// A repair of the metadata log may change the record of who was in sync. Only a current --leaders file (Described),
+	// the saved output of kafka-topics.sh --describe, would still show who can be elected.
 	case p.plan.isrMayChange && !p.Described:
 		return false
 	case !r.MayLead():

@@ -12,8 +12,8 @@ import (
 // If a repair moves a replica away, or lets startup truncate it, the broker fetches the records from the
 // leader again. This file estimates how many bytes that is, and whether the disk has room for them.
 //
-// Such a replica is marked as refetched, and also as replaced if its whole directory goes. "The steps" are the changes
-// that the repair makes. They move the old files to the directory that the operator gives with --keep-in.
+// "The steps" are the changes that the repair makes. They move the old files to the directory that the operator gives
+// with --keep-in.
 
 // Refetch is what a broker fetches into one log dir after startup. Until it is done, each of the
 // partitions has one copy less.

@@ -95,8 +95,8 @@ func (p *partition) losses(changed []*replica) (lost offsets.Spans) {
 			closesEnd = true
 		}
 	}
-	// That is only a loss if the copies together can't rule out later records (TailLost). The end isn't given up
-	// while the operator still has to decide the outcome of open transactions there (lostEndUndecided).
+	// That is only a loss if the copies together can't rule out later records (TailLost). The end isn't given up while
+	// the operator still has to decide the outcome of open transactions there.
 	if closesEnd && p.Verdict.TailLost && !p.lostEndUndecided {
 		lost = append(lost, offsets.Span{First: p.Verdict.End, Last: -1})
 	}

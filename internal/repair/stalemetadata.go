@@ -12,8 +12,7 @@ import (
 // records that created the topic. Moving the directory away would then remove a live partition, so the metadata always
 // comes first.
 //
-// A plan has Steps, which change files, and Decisions, which are questions for the operator. A decision's next is its
-// recommended choice, and brief is that advice in a few words.
+// A plan has Steps, which change files, and Decisions, which are questions for the operator.
 
 // repairsMetadata reports whether a step gives a metadata log other contents.
 func (plan *Plan) repairsMetadata() bool {

@@ -9,14 +9,14 @@ import (
 // would rename them to -stray too, but only after it has loaded them, and that may fail.
 func (p *partition) planSuperseded() {
 	for _, r := range p.local() {
-		r.markHandledIf(func(*finding.Finding) bool { return true }) // marks all its findings as dealt with
-		problem := r.Seen.Problem()                                  // what the check found in the replica
+		r.markHandledIf(func(*finding.Finding) bool { return true })
+		problem := r.Seen.Problem() // what the check found in the replica
 		// Nothing needs to move if the directory is gone or undamaged, or if startup copes with its damage
 		// (Harmless).
 		if r.Absent() || problem == nil || problem.Harmless {
 			continue
 		}
-		r.dirReplaced = true // the whole directory goes
+		r.dirReplaced = true
 		p.addStep(r, &Step{Kind: MoveAway, Text: "move it away: the topic was deleted and created again",
 			changes: []journal.Change{journal.MoveAway(r.Path)}})
 	}

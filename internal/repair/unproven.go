@@ -23,7 +23,7 @@ import (
 func (plan *Plan) askAboutUnproven() {
 	dealtWith := make(map[*facts.Replica]bool)
 	for _, p := range plan.partitions {
-		for _, r := range p.givenReplicas { // the replicas in the given log dirs; r.Seen is their entry in the report
+		for _, r := range p.givenReplicas { // r.Seen is the replica's entry in the report
 			dealtWith[r.Seen] = p.pendingDecision != nil || r.logRewritten || r.dirReplaced
 		}
 	}

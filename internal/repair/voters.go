@@ -11,10 +11,8 @@ import (
 // This file has the advice for a controller on a new disk. It may start while a majority runs without it. In a
 // dynamic quorum it then has no vote until the operator adds it again.
 //
-// An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. A Decision is
-// a question for the operator: next is its recommended choice, and brief the short form that kafsck status prints.
-// plan.Status returns a kafsck status command. Its flag --quorum passes the saved output of
-// kafka-metadata-quorum.sh to kafsck.
+// An advice.Step is an instruction with its commands, and a.Then(b) appends the commands of b to a. plan.Status returns
+// a kafsck status command. Its flag --quorum passes the saved output of kafka-metadata-quorum.sh to kafsck.
 
 // askNewController adds the choices to the decision about the new disk of a controller.
 func (plan *Plan) askNewController(d *Decision, dir *facts.LogDir) {

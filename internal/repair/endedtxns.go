@@ -10,26 +10,25 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// A "ghost" is a transaction that has ended, but that a producer snapshot still lists as open. A broker
+// A producer snapshot may still list a transaction as open although it has ended (finding.TransactionGhost). A broker
 // that loads the snapshot blocks read_committed consumers at that transaction.
 //
 // The receiver p holds the repair plan for one partition, and r is one of its replicas. r.Findings are the faults that
 // the check has found in it, and r.Listing has its files.
 
-// planClosingEndedTxns plans to mark the ghosts as closed in the snapshot. Unlike rebuilding the snapshot from the
-// log, this works if the last batch is incomplete, and keeps the producers whose batches were compacted
-// away.
+// planClosingEndedTxns plans to mark such transactions as closed in the snapshot. Unlike rebuilding the snapshot from
+// the log, this works if the last batch is incomplete, and keeps the producers whose batches were compacted away.
 func (p *partition) planClosingEndedTxns(r *replica) {
-	isGhost := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
-	first := slices.IndexFunc(r.Findings, isGhost)
-	// In two cases the snapshot is rebuilt from the log instead. If the repair rewrites the log (r.logRewritten), or the
-	// log has lost offsets (Holes), the batches that it gets back may belong to these transactions. And a snapshot
-	// that never matched the log (WrongSnapshot) has more faults than these.
+	endedButListedOpen := func(f *finding.Finding) bool { return f.Code == finding.TransactionGhost }
+	first := slices.IndexFunc(r.Findings, endedButListedOpen)
+	// In two cases the snapshot is rebuilt from the log instead. If the repair rewrites the log, or the log has lost
+	// offsets (Holes), the batches that it gets back may belong to these transactions. And a snapshot that never
+	// matched the log (WrongSnapshot) has more faults than these.
 	isWrong := func(f *finding.Finding) bool { return f.Detail.WrongSnapshot }
 	if first < 0 || r.logRewritten || p.Verdict.Holes(&r.Copy) != nil || r.Found(isWrong) {
 		return
 	}
-	// A finding about a ghost names the snapshot that the broker would load.
+	// The finding names the snapshot that the broker would load.
 	name := filepath.Base(r.Findings[first].File)
 	i := slices.IndexFunc(r.Listing.Snapshots, func(e logdir.Entry) bool { return e.Name == name })
 	if i < 0 {
@@ -41,7 +40,7 @@ func (p *partition) planClosingEndedTxns(r *replica) {
 	}
 	ended := make(map[int64]bool)
 	for _, f := range r.Findings {
-		if isGhost(f) {
+		if endedButListedOpen(f) {
 			ended[*f.Detail.ProducerID] = true
 			r.markHandled(f) // so that the plan doesn't deal with this finding again
 		}
