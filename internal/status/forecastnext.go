@@ -13,10 +13,9 @@ import (
 	"github.com/kafsck/kafsck/internal/text"
 )
 
-// This file chooses the advice with which kafsck recovery ends. A Forecast embeds the report of kafsck status:
-// Start says whether the broker may start, Reason why not, and Next what to do first. cause is the objection
-// that Reason describes. Unknown are the partitions whose startup can't be predicted, and Damage means that
-// records are or will be lost, or that the broker doesn't start.
+// This file chooses the advice with which kafsck recovery ends. A Forecast embeds the report of kafsck status: Start
+// says whether the broker may start, Reason why not, and Next what to do first. Unknown are the partitions whose
+// startup can't be predicted, and Damage means that records are or will be lost, or that the broker doesn't start.
 
 // Advice returns the "next:" line of recovery. paths are the PATHs that the user gave.
 func (f *Forecast) Advice(paths []string) advice.Step {
@@ -104,18 +103,18 @@ func rebuildsMissingIndex(p *repair.Remedy) bool {
 
 // Cause returns the problem that Reason describes, or nil if the reason is something else.
 func (f *Forecast) Cause() *repair.Remedy {
-	if f.cause == nil {
+	if f.mainObjection == nil {
 		return nil
 	}
-	return f.cause.problem
+	return f.mainObjection.problem
 }
 
 // IsCause reports whether Reason describes this finding.
 func (f *Forecast) IsCause(x *finding.Finding) bool {
-	if f.cause == nil {
+	if f.mainObjection == nil {
 		return false
 	}
-	cause := f.cause.unverified // a condition for startup that kafsck couldn't verify, or nil
+	cause := f.mainObjection.unverified // a condition for startup that kafsck couldn't verify, or nil
 	if problem := f.Cause(); problem != nil {
 		cause = problem.Finding
 	}

@@ -22,7 +22,7 @@ func newAdviser(t *testing.T, s *store.Store) adviser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return adviser{plan, &Report{Start: facts.Later, cause: leavesOpen(finding.NeedsCompleteLogs, "unknown")}, s}
+	return adviser{plan, &Report{Start: facts.Later, mainObjection: leavesOpen(finding.NeedsCompleteLogs, "unknown")}, s}
 }
 
 // checkStep compares a step with a part of its reason or commands. "" stands for no step.
@@ -91,12 +91,12 @@ func TestTheNextStepWithoutARepair(t *testing.T) {
 			a.report.Problems = append(a.report.Problems, problemWith(finding.LogTornTail, leftToStartup))
 		}, "start the broker"},
 		"a lost metadata log":      {func(a adviser) { a.Steps = []*repair.Step{{Kind: repair.RestoreMetadata}} }, "repair --apply"},
-		"the objection has a step": {func(a adviser) { a.report.cause.next = run("resolve") }, "resolve"},
+		"the objection has a step": {func(a adviser) { a.report.mainObjection.next = run("resolve") }, "resolve"},
 		"so has one about the leader": {func(a adviser) {
-			a.report.cause.Precondition = finding.NeedsNoShortLeader
-			a.report.cause.next = run("resolve")
+			a.report.mainObjection.Precondition = finding.NeedsNoShortLeader
+			a.report.mainObjection.next = run("resolve")
 		}, "resolve"},
-		"other log dirs may be missing": {func(a adviser) { a.report.cause.Precondition = finding.NeedsAllPartitions }, "kafsck status"},
+		"other log dirs may be missing": {func(a adviser) { a.report.mainObjection.Precondition = finding.NeedsAllPartitions }, "kafsck status"},
 	} {
 		a := newAdviser(t, s)
 		c.change(a)
@@ -118,8 +118,8 @@ func TestWhichDecisionIsOfferedWithoutAProblem(t *testing.T) {
 		"a warning about the objection":   {repair.Decision{Warning: true, Cause: unverified}, unverified, true},
 	} {
 		a.Decisions = []*repair.Decision{&c.decision}
-		a.report.cause.unverified = c.cause
-		if got := a.next().More != nil || a.resolving(a.report.cause).More != nil; got != c.want {
+		a.report.mainObjection.unverified = c.cause
+		if got := a.next().More != nil || a.stepToResolve(a.report.mainObjection).More != nil; got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -171,7 +171,7 @@ func TestTheNextStepForHangingTransactions(t *testing.T) {
 func TestOnlyAProblemOfTheLogDirComesBeforeAQuestion(t *testing.T) {
 	for problem, want := range map[*repair.Remedy]bool{problemWith(finding.NodeIDMismatch, ofLogDir): true, problemWith(finding.LogGarbage): false} {
 		a := adviser{report: &Report{Problems: []*repair.Remedy{problem}}}
-		if got := a.comesFirst(); got != want {
+		if got := a.worstProblemPrecedesQuery(); got != want {
 			t.Errorf("%s: got %v", problem.Code, got)
 		}
 	}

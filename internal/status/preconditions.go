@@ -38,9 +38,9 @@ type Precondition struct {
 	// Next is what would show it, as far as that is known.
 	Next advice.Step
 
-	// against is the strongest objection to the precondition, or the first of several equally strong ones. An
+	// strongestObjection is the strongest objection to the precondition, or the first of several equally strong ones. An
 	// objection is a reason not to start the broker.
-	against *objection
+	strongestObjection *objection
 }
 
 // grounds describe the evidence for a precondition, or say which evidence is missing.
