@@ -111,7 +111,7 @@ func ForLeftOutOfRebuild(s *store.Store, c store.Coverage) advice.Step {
 
 // ignoredLogOf returns the path of a file such as 450.log.gz, which may be the missing log of an index, or "".
 func ignoredLogOf(s *store.Store, index string) string {
-	p, _ := placeOf(s, index)
+	p, _ := partitionAndLogDir(s, index)
 	if p == nil {
 		return ""
 	}

@@ -144,9 +144,9 @@ func (b *Baseline) add(text []byte) (kind string, err error) {
 		return "", err
 	}
 	b.noteFormer(&l)
-	k := keyOf(l.Code, l.File, value(l.Position), value(l.Slot), value(l.Offset))
+	k := keyOf(l.Code, l.File, orMinusOne(l.Position), orMinusOne(l.Slot), orMinusOne(l.Offset))
 	e := extent{
-		severity: severity, end: value(l.EndPosition), lastOffset: value(l.LastOffset),
+		severity: severity, end: orMinusOne(l.EndPosition), lastOffset: orMinusOne(l.LastOffset),
 		lastSlot: l.Detail.LastSlot, count: l.Detail.Count,
 	}
 	if l.Slot != nil {
@@ -196,8 +196,8 @@ func keyOf(code, file string, position, slot, offset int64) key {
 
 func portable(file string) string { return path.Clean(strings.ReplaceAll(file, `\`, "/")) }
 
-// value returns −1 for null in JSON, as in a finding.
-func value(n *int64) int64 {
+// orMinusOne returns −1 for null in JSON, as in a finding.
+func orMinusOne(n *int64) int64 {
 	if n == nil {
 		return -1
 	}

@@ -18,7 +18,7 @@ import (
 // of the format, and the older releases wrote none.
 
 // formerCodes maps a current code to the codes with which earlier releases reported the same fault. same reports
-// whether today's finding f and the old line was describe the same place. value turns a null of the old line into −1.
+// whether today's finding f and the old line was describe the same place.
 var formerCodes = []struct {
 	today  finding.Code
 	former []finding.Code
@@ -27,7 +27,7 @@ var formerCodes = []struct {
 	{finding.PartitionDelete, []finding.Code{finding.FileLeftover}, sameFile},
 	{finding.StrayRecords, []finding.Code{finding.FileLeftover}, sameFile},
 	{finding.LogTextConverted, brokenBatch, func(f *finding.Finding, was *line) bool {
-		return sameFile(f, was) && f.Position == value(was.Position)
+		return sameFile(f, was) && f.Position == orMinusOne(was.Position)
 	}},
 	{finding.RecordsMissing, brokenBatch, func(f *finding.Finding, was *line) bool {
 		return sameFile(f, was) && (was.Offset == nil || f.Offset == *was.Offset)
@@ -36,7 +36,7 @@ var formerCodes = []struct {
 		return stem(f.File) == stem(was.File)
 	}},
 	{finding.RecordsMissing, []finding.Code{finding.OffsetGap}, func(f *finding.Finding, was *line) bool {
-		return value(was.Offset) <= f.Offset && f.LastOffset <= value(was.LastOffset)
+		return orMinusOne(was.Offset) <= f.Offset && f.LastOffset <= orMinusOne(was.LastOffset)
 	}},
 	{finding.RecordsMissing, []finding.Code{finding.SnapshotMismatch}, func(f *finding.Finding, was *line) bool {
 		// The old finding was about the producer snapshot just after the missing offsets.

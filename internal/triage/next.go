@@ -3,7 +3,6 @@ package triage
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 	"github.com/kafsck/kafsck/internal/order"
 	"github.com/kafsck/kafsck/internal/store"
-	"github.com/kafsck/kafsck/internal/text"
 )
 
 // This file chooses the "next:" line after a check of files, such as sanity-check or index.
@@ -41,16 +39,15 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 	firstOther := slices.IndexFunc(findings, func(f *finding.Finding) bool { return f.Code.Area() != finding.AreaIndex })
 	onlyIndexes := firstOther < 0
 	worst := findings[max(firstOther, 0)]
-	// p is the partition and d the log dir of that finding, or nil. An Unchecked code says that something couldn't be
-	// checked, not that it is damaged.
-	p, d := placeOf(s, worst.File)
+	p, d := partitionAndLogDir(s, worst.File)
+	couldNotCheck := worst.Code.Unchecked()
 	inArchive := s.FS().InArchive(worst.File)
 	switch {
 	case worst.Code == finding.DirEmpty && !inArchive:
 		return advice.Do(`if the disk is new, read "kafsck explain dir-empty". Otherwise, check that the right disk is mounted`, advice.Run("df", "-h").Paths(worst.File))
-	case worst.Code.Unchecked() && !inArchive:
+	case couldNotCheck && !inArchive:
 		return forUnchecked(s, worst)
-	case inArchive && worst.Severity == finding.Error && !worst.Code.Unchecked():
+	case inArchive && worst.Severity == finding.Error && !couldNotCheck:
 		return OnOwnFiles("the damage is inside an archive, and kafsck doesn't change archives")
 	case inArchive:
 		return advice.Explain(string(worst.Code))
@@ -58,8 +55,7 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return makeReadable()
 	case onlyIndexes && renamedLog(s, worst.File) != "":
 		return RebuildIndex(s, renamedLog(s, worst.File))
-	// Somebody has copied indexes without their logs. Swapped are the .log.swap files.
-	case onlyIndexes && p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !isUsedByBroker(d):
+	case onlyIndexes && wasCopiedWithoutLogs(p, d):
 		step := addMissingLogs()
 		step.Why = "a damaged index can only be rebuilt from its .log"
 		return step
@@ -74,6 +70,11 @@ func Next(s *store.Store, all []*finding.Finding) advice.Step {
 		return repairPlan(s, d)
 	}
 	return forCopy(s, p, findings, worst) // the error is in files that were copied out of a broker's log dir
+}
+
+// wasCopiedWithoutLogs reports whether p is outside a broker's log dir, and has neither a .log nor a .log.swap.
+func wasCopiedWithoutLogs(p *logdir.Partition, d *logdir.Dir) bool {
+	return p != nil && len(p.Logs()) == 0 && len(p.Swapped()) == 0 && !isUsedByBroker(d)
 }
 
 // NewerRelease returns the step for logs that the release in --kafka-version can't read. It comes before any repair,
@@ -115,41 +116,6 @@ func isUsedByBroker(d *logdir.Dir) bool {
 	return !d.Meta().Absent() || d.IsGraylogJournal()
 }
 
-// allEmpty reports whether the partitions at paths are known to have only empty logs.
-func allEmpty(s *store.Store, paths []string) bool {
-	for _, path := range paths {
-		p, _ := placeOf(s, path)
-		if p == nil || len(p.Logs()) == 0 || len(p.Swapped()) > 0 {
-			return false
-		}
-		for _, log := range p.Logs() {
-			if info, err := s.FS().Stat(log.Path); err != nil || info.Size() > 0 {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// denserIndexes returns the step that rebuilds sparse indexes, which are intact but have too few entries. It returns
-// the zero Step if there are none outside archives, or if one of them is read-only. It skips the findings that the
-// user has accepted with --baseline.
-func denserIndexes(s *store.Store, findings []*finding.Finding) advice.Step {
-	sparse := slices.DeleteFunc(slices.Clone(findings), func(f *finding.Finding) bool {
-		return f.Code != finding.IndexSparse || f.Detail.Baseline || s.FS().InArchive(f.File)
-	})
-	if len(sparse) == 0 {
-		return advice.Step{}
-	}
-	paths := partitionsOf(sparse, sparse[0])
-	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
-		return advice.Step{}
-	}
-	step := advice.RebuildSparseIndex()
-	step.Commands[0] = step.Commands[0].With(s.SettingFlags()...).Paths(paths...)
-	return step
-}
-
 // SalvageFlags returns --decode if a finding is about the content of a batch, because kafsck salvage would otherwise
 // copy that batch as it is.
 func SalvageFlags(findings []*finding.Finding) advice.Command {
@@ -157,179 +123,6 @@ func SalvageFlags(findings []*finding.Finding) advice.Command {
 		return advice.Run("--decode")
 	}
 	return nil
-}
-
-// SpoilsTxnIndex reports whether a finding calls for a new .txnindex.
-func SpoilsTxnIndex(f *finding.Finding) bool {
-	return f.Severity > finding.Info && f.Code.Area() == finding.AreaIndex && kindOf(f) == logdir.KindTxnIndex
-}
-
-// WithMisleadingSnapshots returns the partitions that need a new .txnindex, and have a producer
-// snapshot that contradicts the log. A rebuild begins at a snapshot, and would repeat its fault.
-func WithMisleadingSnapshots(findings []*finding.Finding) (paths []string) {
-	spoiled := map[string]bool{}
-	for _, f := range findings {
-		if SpoilsTxnIndex(f) {
-			spoiled[logdir.Parent(f.File)] = true
-		}
-	}
-	for _, f := range findings {
-		if path := logdir.Parent(f.File); f.Code == finding.SnapshotMismatch && spoiled[path] {
-			paths = append(paths, path)
-			spoiled[path] = false // list each partition once
-		}
-	}
-	return paths
-}
-
-// rebuildIndexes returns the step for the partitions at paths, of which p is one. If there are many in one log
-// dir, the command names that log dir instead.
-func rebuildIndexes(s *store.Store, p *logdir.Partition, paths []string, findings []*finding.Finding) advice.Step {
-	const few = 3 // the most partitions whose logs the command lists one by one
-	d := p.LogDir()
-	var named []string
-	for _, path := range paths {
-		if len(paths) > few {
-			named = append(named, path)
-		} else {
-			named = append(named, pathsFor(s, path, findings)...)
-		}
-	}
-	step := RebuildIndex(s, named...)
-	// Only a rebuild in place needs a Stopped broker.
-	if inPlace := step.Stopped; inPlace && allMissing(findings) {
-		step.Instruction = "create the missing indexes"
-	}
-	// A command for the whole log dir would miss this partition, or use the wrong settings for it.
-	needsOwnCommand := func(path string) bool {
-		return logdir.Parent(path) != logdir.Parent(p.Path) || settingsFromElsewhere(s, path) != nil
-	}
-	// guessed means that index.interval.bytes was estimated from the spacing of the intact indexes.
-	switch _, guessed := s.SuggestedInterval(p); {
-	case len(paths) == 1 && guessed:
-		step.Instruction += " (with the same index.interval.bytes as the intact indexes)"
-	case len(paths) == 1:
-		interval := s.Config(p).IndexInterval
-		step.Instruction += fmt.Sprintf(" (with index.interval.bytes=%d, from %s)", interval.Value, interval.Source.Phrase())
-	case len(paths) > few && d != nil && !slices.ContainsFunc(paths, needsOwnCommand):
-		step.Commands[0] = rebuildIn(s, d.Path).Commands[0].With(s.SettingFlags()...).Args("--all").Paths(d.Path)
-		step.Instruction += " (--all looks for them in every partition)"
-	}
-	return step
-}
-
-// allMissing reports whether each finding is about an index that doesn't exist.
-func allMissing(findings []*finding.Finding) bool {
-	missing := []finding.Code{finding.IndexMissing, finding.TimeIndexMissing}
-	return !slices.ContainsFunc(findings, func(f *finding.Finding) bool { return !slices.Contains(missing, f.Code) })
-}
-
-// pathsFor is PathsToIndex for the findings in the partition at path.
-func pathsFor(s *store.Store, path string, findings []*finding.Finding) []string {
-	p, _ := placeOf(s, path)
-	if p == nil {
-		return []string{path}
-	}
-	var names []string
-	for _, f := range findings {
-		if logdir.Parent(f.File) == path {
-			names = append(names, filepath.Base(f.File))
-		}
-	}
-	slices.Sort(names)
-	return PathsToIndex(p, path, names)
-}
-
-// MostNamed is how many paths a printed command names one by one.
-const MostNamed = 4
-
-// PathsToIndex returns the paths to give rebuild-index for the index files with these names, which must be
-// sorted, in the partition at path. It returns their .log files, so that no other log is read. It returns the
-// directory instead if there are more than MostNamed, if they are all its logs, if one is missing, or if a
-// .log.swap is waiting to replace segments.
-func PathsToIndex(p *logdir.Partition, path string, names []string) (logs []string) {
-	for _, name := range names {
-		file := logdir.ParseName(name)
-		if file.Kind == logdir.KindLog { // the finding about a missing index may name its log
-			file.Kind = logdir.KindOffsetIndex
-		}
-		log := p.SegmentOf(&logdir.Entry{File: file}).Log
-		if log == nil || len(p.Swapped()) > 0 {
-			return []string{path}
-		}
-		logs = append(logs, log.Path)
-	}
-	logs = slices.Compact(logs)
-	if len(logs) > MostNamed || len(logs) == len(p.Logs()) {
-		return []string{path}
-	}
-	return logs
-}
-
-// renamedLog returns capture.log for an index such as capture.index, which somebody has copied out of its
-// partition and renamed. It returns "" for any other index.
-func renamedLog(s *store.Store, index string) string {
-	t, err := s.FS().Open(index)
-	if err != nil || t.File == nil || !t.File.File.Renamed {
-		return ""
-	}
-	log := t.File.Segment().Log
-	if log == nil || filepath.Ext(log.Name) != logdir.KindLog.String() {
-		return ""
-	}
-	return log.Path
-}
-
-// RebuildIndex returns the step that rebuilds the damaged indexes of partitions with the
-// settings that the store has for them.
-func RebuildIndex(s *store.Store, paths ...string) advice.Step {
-	step := rebuildIn(s, paths...)
-	command := step.Commands[0].With(s.SettingFlags()...)
-	commands := []advice.Command{}
-	var last advice.Command
-	for i, path := range paths {
-		// Neighbouring paths that need the same flags share one command.
-		if flags := settingsFromElsewhere(s, path); i == 0 || !slices.Equal(flags, last) {
-			commands = append(commands, command.With(flags...))
-			last = flags
-		}
-		commands[len(commands)-1] = commands[len(commands)-1].Paths(path)
-	}
-	step.Commands = commands
-	return step
-}
-
-// rebuildIn chooses between --in-place and --out-dir for some paths. The caller appends the paths.
-func rebuildIn(s *store.Store, paths ...string) advice.Step {
-	if slices.ContainsFunc(paths, s.FS().ReadOnly) {
-		return advice.RebuildIndexElsewhere()
-	}
-	return advice.RebuildIndex()
-}
-
-// settingsFromElsewhere returns as flags the settings that this run took from another log dir, from a
-// digest or from the intact indexes. A command that gets only the partition would not find them.
-func settingsFromElsewhere(s *store.Store, path string) (flags advice.Command) {
-	p, d := placeOf(s, path)
-	if interval, ok := s.SuggestedInterval(p); ok {
-		return flags.Flag("--interval", text.Int(interval))
-	}
-	ownMetadata, _ := s.OwnMetadata(d) // the check has reported its errors
-	used := s.Cluster(d)
-	// The suggested command reads the log dir's own metadata again, or the copy that was Named with --metadata.
-	foundAgain := used == nil || used == ownMetadata || used.Named
-	if p == nil || foundAgain {
-		return nil
-	}
-	add := func(flag string, setting store.Setting[int64]) {
-		if setting.Source != store.FromDefault && setting.Source != store.FromConfig {
-			flags = flags.Flag(flag, text.Int(setting.Value))
-		}
-	}
-	config := s.ConfigForNewFiles(p)
-	add("--interval", config.IndexInterval)
-	add("--max-index-size", config.MaxIndexSize)
-	return flags
 }
 
 // needingAction returns the errors, or the warnings if there are none, the worst first.
@@ -348,9 +141,9 @@ func needingAction(s *store.Store, all []*finding.Finding) []*finding.Finding {
 	return slices.DeleteFunc(findings, func(f *finding.Finding) bool { return f.Severity < findings[0].Severity })
 }
 
-// placeOf returns the partition and the log dir of a path that may be missing. Either may
+// partitionAndLogDir returns the partition and the log dir of a path that may be missing. Either may
 // be nil.
-func placeOf(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
+func partitionAndLogDir(s *store.Store, path string) (*logdir.Partition, *logdir.Dir) {
 	t, err := s.FS().Open(path)
 	if err != nil || t.File != nil {
 		t, err = s.FS().Open(logdir.Parent(path))

@@ -124,7 +124,7 @@ func forCopy(s *store.Store, p *logdir.Partition, errs []*finding.Finding, f *fi
 	// The step covers the partitions and the logs. If there is another kind of error outside any partition, such as in
 	// a log dir's checkpoint, say that it remains. AreaOther leaves out, among others, errors in logs and indexes.
 	elsewhere := slices.IndexFunc(errs, func(o *finding.Finding) bool {
-		other, _ := placeOf(s, o.File)
+		other, _ := partitionAndLogDir(s, o.File)
 		return other == nil && o.Code != f.Code && o.Code.Area() == finding.AreaOther
 	})
 	if elsewhere >= 0 {
@@ -198,7 +198,7 @@ func isInLooseLog(s *store.Store, f *finding.Finding) bool {
 	if info, err := s.FS().Stat(f.File); err != nil || info.Size() == 0 {
 		return false
 	}
-	p, _ := placeOf(s, f.File)
+	p, _ := partitionAndLogDir(s, f.File)
 	hasSegmentName := kindOf(f) == logdir.KindLog && logdir.ParseName(filepath.Base(f.File)).HasOffset
 	return p == nil || !hasSegmentName
 }
@@ -230,7 +230,7 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		if s.FS().InArchive(t.First) {
 			continue
 		}
-		p, d := placeOf(s, t.First)
+		p, d := partitionAndLogDir(s, t.First)
 		// t counts the files that were left out for one reason (Reading), and First is the path of one of them.
 		// Fails is false if the user has accepted the omission, or if the missing log may be normal.
 		lacksLog := t.Reading == store.LogAbsent || t.Reading == store.NoLog
@@ -246,4 +246,20 @@ func ForLeftOut(s *store.Store, c store.Coverage) advice.Step {
 		}
 	}
 	return advice.Step{}
+}
+
+// allEmpty reports whether the partitions at paths are known to have only empty logs.
+func allEmpty(s *store.Store, paths []string) bool {
+	for _, path := range paths {
+		p, _ := partitionAndLogDir(s, path)
+		if p == nil || len(p.Logs()) == 0 || len(p.Swapped()) > 0 {
+			return false
+		}
+		for _, log := range p.Logs() {
+			if info, err := s.FS().Stat(log.Path); err != nil || info.Size() > 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
