@@ -51,14 +51,17 @@ func (c *Copy) better(o *Copy, dirsByTopic map[UUID]int) bool {
 	case damaged == otherDamaged:
 		return c.after(o)
 	case damaged:
-		return c.outdates(o, dirsByTopic)
+		return c.beatsIntact(o, dirsByTopic)
 	}
-	return !o.outdates(c, dirsByTopic)
+	return !o.beatsIntact(c, dirsByTopic)
 }
 
-// outdates reports whether the damaged copy c is better than an intact one. That is so if the usable
-// part of c is newer, and has topics that the intact copy lacks.
-func (c *Copy) outdates(intact *Copy, dirsByTopic map[UUID]int) bool {
+// beatsIntact reports whether an intact copy is so old that the usable part of the damaged copy c is worth more. For
+// example, the intact copy ends at offset 50, a topic on disk was created at 70, and c is usable up to 90. With the
+// intact copy, that topic would have to be recreated from its directories, which don't show its configs.
+//
+// Knowing more topics isn't enough: if the intact copy is the newer one, it lacks them because they were deleted.
+func (c *Copy) beatsIntact(intact *Copy, dirsByTopic map[UUID]int) bool {
 	return c.after(intact) && c.knownDirs(dirsByTopic) > intact.knownDirs(dirsByTopic)
 }
 

@@ -139,6 +139,7 @@ func TestNewest(t *testing.T) {
 		"not a damaged one":                      {[]*Copy{log(3, 50, true, 1), log(2, 90, false, 1)}, 1},
 		"a damaged one alone":                    {[]*Copy{log(3, 50, true, 1)}, 0},
 		"not one that is too old for a topic":    {[]*Copy{log(3, 50, true, 1, 2), log(2, 90, false, 1)}, 0},
+		"not an older damaged one with more":     {[]*Copy{log(2, 50, true, 1, 2), log(2, 90, false, 1)}, 1},
 		"not a log that was begun anew":          {[]*Copy{log(9, 900, false), log(2, 90, false, 1, 2)}, 1},
 		"nor one that has new topics":            {[]*Copy{log(9, 900, false, 3), log(2, 90, false, 1, 2)}, 1},
 		"a log that was begun anew, of no use":   {[]*Copy{log(9, 900, false, 7)}, -1},
