@@ -149,6 +149,29 @@ func TestOrder(t *testing.T) {
 		"a/t-0/leader-epoch-checkpoint",
 		"a" + points,
 	}
+	d.requireOrder(want)
+}
+
+func TestEpochsFollowALogThatShrinks(t *testing.T) {
+	newDay(t).requireOrder([]string{"a/t-0" + seg0 + ".log", "a/t-0/leader-epoch-checkpoint"})
+}
+
+func TestADamagedTopicIDIsReplacedAfterAllLogs(t *testing.T) {
+	d := newDay(t)
+	d.write(d.at("a/s-0/partition.metadata"), "\x00\x00")
+	d.requireOrder([]string{"a/t-0" + seg0 + ".log", "a/s-0/partition.metadata"})
+}
+
+func TestAMetadataSnapshotPrecedesItsLog(t *testing.T) {
+	const base = "a/__cluster_metadata-0" + seg5
+	d := newDay(t)
+	d.write(d.at(base+".log"), "")
+	d.requireOrder([]string{base + "-0000000001.checkpoint", base + ".log"})
+}
+
+// requireOrder writes the files in one repair, and checks that they are put in place in this order.
+func (d day) requireOrder(want []string) {
+	d.Helper()
 	var got []string
 	d.must(d.apply(journal.Options{Fault: func(operation, path string) error {
 		if operation == "rename" {
@@ -162,6 +185,25 @@ func TestOrder(t *testing.T) {
 		return changes
 	}))
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
+		d.Error(diff)
+	}
+}
+
+// The directory may be what keeps a broker from starting, and so from truncating the damaged log.
+func TestAReplicaIsMovedAwayAfterAllLogsAreRepaired(t *testing.T) {
+	d := newDay(t)
+	replica, log := d.at("a/s-0"), d.at("a/t-0"+seg0+".log")
+	d.write(replica+seg0+".log", "garbage")
+	failAtLog := journal.Options{Fault: func(operation, path string) error {
+		if operation == "rename" && strings.HasSuffix(path, "t-0"+seg0+".log") {
+			return syscall.EIO
+		}
+		return nil
+	}}
+	err := d.apply(failAtLog, func(string) []journal.Change {
+		return []journal.Change{journal.MoveAway(replica), journal.Write(log, []byte("01234"))}
+	})
+	if _, stays := d.state(d.root)["a/s-0"]; !stays || !errors.Is(err, syscall.EIO) {
+		t.Errorf("the replica stays: %t, error: %v", stays, err)
 	}
 }

@@ -175,7 +175,8 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	partition, inPartition := logdir.ParsePartitionDir(r.dir.Name)
 	movesReplicaDir := s.location == r.dir && s.Before.IsDir() && !partition.IsMetadata()
 	// First choose the phase. A log-start-offset-checkpoint that a broker can't parse is one of the faults that are
-	// repaired last (see phase), so it is replaced with the other checkpoints in phaseLogDir.
+	// repaired last (see phase), so it is replaced with the other checkpoints in phaseLogDir. A replica is also moved
+	// away in that phase, because it may be what keeps the broker from starting.
 	switch {
 	case kind == logdir.KindCleanShutdown && existsBefore && existsAfter:
 		r.phase = phaseEpoch
@@ -191,13 +192,19 @@ func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
 	isEpochs := kind == logdir.KindLeaderEpochCheckpoint
 	replacesUnreadableEpochs := isEpochs && existsBefore && !parses(j.path(s.location), s, statefile.ReadLeaderEpochs)
 	writesMetadataSnapshot := kind == logdir.KindKRaftCheckpoint && existsAfter
-	// Then place the step within its partition. A partition.metadata is only ever replaced in phaseUnreadable. New
-	// leader epochs are written before the segments that get their records. But if a .log of the partition gets
-	// shorter, they are left in turnDerived, and follow the segments.
+	// Then place the step within its partition.
 	switch {
+	// A repair never replaces a readable topic id, so both of these files keep a broker from starting.
 	case isTopicID && existsBefore, replacesUnreadableEpochs:
 		r.phase = phaseUnreadable
-	case isTopicID, isEpochs && !anyLogShrinks, writesMetadataSnapshot:
+	// Segments are unusable without these. A KRaft broker renames a directory without a topic id to -stray, and
+	// a node doesn't start if its metadata log begins at offset 500 and no snapshot has the earlier records.
+	case isTopicID, writesMetadataSnapshot:
+		r.turn = turnIdentity
+	// Epochs can precede their records, because startup drops the entries past the log end. But a shrinking log may
+	// be losing a diverged tail. If "epoch 2 begins at 80" were written while 80-99 still are from epoch 1, the
+	// follower wouldn't truncate them. In that case the epochs follow the segments, in turnDerived.
+	case isEpochs && !anyLogShrinks:
 		r.turn = turnIdentity
 	case kind == logdir.KindLog:
 		r.turn = turnOf(s)
