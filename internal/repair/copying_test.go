@@ -60,3 +60,12 @@ func TestTheLastInSyncReplicaDoesNotGetTheTailOfAFormerLeader(t *testing.T) {
 func TestAReplicaThatShutDownCleanlyHasAllAcknowledgedRecords(t *testing.T) {
 	oneRecordShort(zooKeeper(t, "ab", "abc").cleanShutdown(0)).plans()
 }
+
+// A trial plan must still know to which brokers the line in the --leaders file applies.
+func TestATrialPlanUsesTheLeadersFile(t *testing.T) {
+	p, _ := besideALaggard(t, "ab|cd").newDisk(0).fetchBoth().fill(0).plan().replica(0)
+	best, refused, err := p.firstToPass(t.Context(), p.rankedBases())
+	if err != nil || best == nil || len(refused) > 0 {
+		t.Errorf("got the base %v after %d refused ones, and the error %v", best, len(refused), err)
+	}
+}
