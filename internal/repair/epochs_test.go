@@ -1,11 +1,15 @@
 package repair
 
 import (
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kafsck/kafsck/internal/broker/leaderepoch"
 	"github.com/kafsck/kafsck/internal/finding"
 	"github.com/kafsck/kafsck/internal/offsets"
+	"github.com/kafsck/kafsck/internal/repair/journal"
 	"github.com/kafsck/kafsck/internal/replicas/inventory"
 	"github.com/kafsck/kafsck/internal/replicas/verdict"
 	"github.com/kafsck/kafsck/internal/statefile"
@@ -124,4 +128,28 @@ func TestOnlyFaultsOfTheEpochFileRebuildIt(t *testing.T) {
 func TestAnIntactEpochFileStaysBesideARebuiltIndex(t *testing.T) {
 	s := zooKeeper(t, "a|b", "ab/c").badIndex(0, 0)
 	s.repair().leaves("0"+leaderEpochs, "0\n1\n0 0\n")
+}
+
+// A follower finds a diverged tail by its epochs. If a repair were killed after it has written the new epochs, but
+// before it has replaced the tail, the broker would keep those records. That doesn't depend on which tail is longer.
+func TestEpochsAreReplacedAfterADivergedTail(t *testing.T) {
+	for _, diverged := range []string{"abx", "abxy", "abxyz", "ab|xy", "abx|y"} {
+		for _, current := range []string{"ab/c", "ab/cd", "ab/cdef", "ab/c|def"} {
+			s := kraft(t, diverged, current).prefer(1)
+			var renamed []string
+			noteRenames := journal.Options{Fault: func(operation, path string) error {
+				if operation == "rename" && strings.HasPrefix(path, s.Dirs[0]) {
+					renamed = append(renamed, filepath.Base(path))
+				}
+				return nil
+			}}
+			_, err := Apply(t.Context(), s.open(), s.options, t.TempDir(), noteRenames)
+			s.Must(err)
+			epochs := slices.Index(renamed, "leader-epoch-checkpoint")
+			isLog := func(name string) bool { return strings.HasSuffix(name, ".log") }
+			if epochs < 0 || slices.ContainsFunc(renamed[epochs:], isLog) {
+				t.Errorf("%s becomes %s in the order %v", diverged, current, renamed)
+			}
+		}
+	}
 }

@@ -20,6 +20,8 @@ const (
 type Change struct {
 	Op   Op
 	Path string
+	// Diverged means that the log of the partition, before the repair, ends in records that a later leader has replaced.
+	Diverged bool
 
 	from     string
 	data     []byte

@@ -103,7 +103,8 @@ type step struct {
 	// Access means that there is no rename: the nodes get other owners or modes.
 	Access bool `json:"access,omitempty"`
 
-	sources map[string]place.Source // where the content of each file in After comes from
+	sources  map[string]place.Source // where the content of each file in After comes from
+	diverged bool                    // see Change.Diverged
 }
 
 // history is the state that results from replaying the records of a journal.

@@ -162,6 +162,7 @@ func (j *Journal) stepsAt(at location, g *goal) (_ []step, err error) {
 	// and all that is in it, as nodes with names, owners and modes. The first node is the root, named ".". An empty tree
 	// means that nothing is there.
 	s := step{location: at, sources: make(map[string]place.Source)}
+	s.diverged = g.file != nil && g.file.Diverged
 	if s.Before, err = restorable(full); err != nil {
 		return nil, err
 	}
