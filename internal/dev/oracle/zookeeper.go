@@ -30,15 +30,7 @@ func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ..
 		}
 	}
 	if len(all) > 0 {
-		var script strings.Builder
-		for _, name := range slices.Sorted(maps.Keys(all)) {
-			fmt.Fprintln(&script, "create", name, all[name])
-		}
-		shell := exec.Command(h.java, h.jvmArgs("org.apache.zookeeper.ZooKeeperMain", "-server", address)...)
-		shell.Stdin = strings.NewReader(script.String() + "quit\n")
-		if out, err := shell.CombinedOutput(); err != nil {
-			c.tb.Fatalf("ZooKeeper's shell: %v\n%s", err, tail(out, 4000))
-		}
+		c.createZnodes(h, address, all)
 	}
 	properties := map[string]string{"zookeeper.connect": address, "zookeeper.connection.timeout.ms": "60000"}
 	maps.Copy(properties, opts.Properties)
@@ -55,6 +47,22 @@ func (c *Client) ZooKeeperUp(opts BrokerOpts, znodes map[string]string, roots ..
 	}
 	cluster.consume(opts)
 	return cluster
+}
+
+// createZnodes runs ZooKeeper's shell. The server accepts connections before it serves requests, and drops the early
+// ones. The shell goes on after a command has failed, so its exit code doesn't show that all znodes exist.
+func (c *Client) createZnodes(h harness, address string, znodes map[string]string) {
+	c.tb.Helper()
+	var script strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(znodes)) {
+		fmt.Fprintln(&script, "create", name, znodes[name])
+	}
+	shell := exec.Command(h.java, h.jvmArgs("org.apache.zookeeper.ZooKeeperMain", "-server", address, "-waitforconnection")...)
+	shell.Stdin = strings.NewReader(script.String() + "quit\n")
+	out, err := shell.CombinedOutput()
+	if created := strings.Count(string(out), "Created /"); err != nil || created != len(znodes) {
+		c.tb.Fatalf("ZooKeeper's shell created %d of %d znodes: %v\n%s", created, len(znodes), err, tail(out, 4000))
+	}
 }
 
 // zooKeeper starts a server on the loopback address until the end of the test.
