@@ -76,17 +76,17 @@ func (g *gathering) addOfflinePartitions(d *facts.LogDir) {
 	}
 }
 
-// census checks that each broker has all its partitions. named indexes the partitions by their names.
+// census checks that each broker has all its partitions.
 type census struct {
 	*Cluster
-	named map[string][]*Partition
+	partitionsByName map[string][]*Partition
 }
 
-// takeCensus sets each log dir's census, and reports the partitions that a broker may be missing.
-func (c *Cluster) takeCensus() {
+// checkBrokersHaveAllPartitions sets each log dir's census, and reports the partitions that a broker may be missing.
+func (c *Cluster) checkBrokersHaveAllPartitions() {
 	counter := census{c, make(map[string][]*Partition)}
 	for _, p := range c.Partitions {
-		counter.named[p.Name.String()] = append(counter.named[p.Name.String()], p)
+		counter.partitionsByName[p.Name.String()] = append(counter.partitionsByName[p.Name.String()], p)
 	}
 	if c.Leaders != nil {
 		c.Report.DescribedTopics = len(c.Leaders.Topics)
@@ -200,7 +200,7 @@ func (c census) metadataAccountsFor(d *facts.LogDir) bool {
 
 // knowsEffectOfMissing reports whether it is known what follows if the broker starts without a partition.
 func (c census) knowsEffectOfMissing(d *facts.LogDir, name logdir.PartitionDir) bool {
-	return slices.ContainsFunc(c.named[name.String()], func(p *Partition) bool {
+	return slices.ContainsFunc(c.partitionsByName[name.String()], func(p *Partition) bool {
 		r := p.On(d.Evidence.Node())
 		// r is the empty replica that stands for the missing one. Nothing is known unless it is in a given log dir
 		// (Dir), and was compared with the other copies (Verdict).

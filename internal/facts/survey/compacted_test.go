@@ -46,14 +46,16 @@ func TestWhenAnUnprovedLossWaitsForAnotherReplica(t *testing.T) {
 	unproved := func() *Partition {
 		p := partitionOf("a.a", "aaa")
 		p.Assigned = nodes(0, 1, 2)
-		p.Replicas[0].aligned = align.Difference{Lost: offsets.Between(1, 2), Unproved: offsets.Between(1, 2)}
+		p.Replicas[0].keyComparison = align.Difference{Lost: offsets.Between(1, 2), Unproved: offsets.Between(1, 2)}
 		return p
 	}
-	waits := func(p *Partition, r *Replica) bool { return p.unseenReplicaMayExplain([]align.Difference{r.aligned}) }
+	waits := func(p *Partition, r *Replica) bool {
+		return p.unseenReplicaMayExplain([]align.Difference{r.keyComparison})
+	}
 	checkVariants(t, unproved, waits, []variant{
 		{"a third replica may explain it", unchanged, true},
 		{"there is none", func(p *Partition, _ *Replica) { p.Assigned = nodes(0, 1) }, false},
-		{"the loss is proved", func(_ *Partition, r *Replica) { r.aligned.Unproved = nil }, false},
+		{"the loss is proved", func(_ *Partition, r *Replica) { r.keyComparison.Unproved = nil }, false},
 		{"other records are missing", func(_ *Partition, r *Replica) { r.Missing = offsets.Between(3, 4) }, false},
 		{"the end is damaged", func(_ *Partition, r *Replica) { r.TailDamaged = true }, false},
 	})

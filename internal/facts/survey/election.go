@@ -24,7 +24,7 @@ import (
 // MayLead reports whether the stopped broker of a log dir can be elected for the partition of a
 // line of --leaders, before it has caught up. The line must be newer than the broker's shutdown.
 func (c *Cluster) MayLead(d *facts.LogDir, line *described.Partition) bool {
-	return c.electionIn(line, d).MayLead(d.Evidence.Node(), c.knowsEpoch(d))
+	return c.electionIn(line, d).MayLead(d.Evidence.Node(), c.mayKnowBrokerEpoch(d))
 }
 
 // electionIn returns the controller's state of a partition, from its line in --leaders and the settings in
@@ -67,9 +67,9 @@ func isCurrentCopyOf(copied *evidence.Cluster, clusterID string, node int32) boo
 // clean-shutdown marker has a broker epoch, which keeps it in the ELR.
 //
 // That is only known if the partition is Described: --leaders lists it, and was saved after the given brokers stopped.
-// sinceStopOf then returns the leader, ISR and ELR from that file.
+// stateSinceShutdownOf then returns the leader, ISR and ELR from that file.
 func (p *Partition) LeadsOnlyByEpoch(r *Replica) bool {
-	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.sinceStopOf(r), r.Node)
+	return p.Described && r.Dir != nil && r.MayLead() && leadsOnlyByEpoch(p.stateSinceShutdownOf(r), r.Node)
 }
 
 // leadsOnlyByEpoch reports whether making a broker register as after a crash is a safe way to keep it from being
@@ -80,10 +80,10 @@ func leadsOnlyByEpoch(state *election.State, node int32) bool {
 	return !state.MayLead(node, registersWithEpoch) && state.Leader != election.NoLeader
 }
 
-// Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. p.newest is
-// the partition's state according to the newest source, which here is that file.
+// Reassigned reports whether a current --leaders file no longer gives the partition to a replica's broker. If the
+// partition is Described, p.electionState comes from that file.
 func (p *Partition) Reassigned(r *Replica) bool {
-	return p.Described && !slices.Contains(p.newest.Replicas, r.Node)
+	return p.Described && !slices.Contains(p.electionState.Replicas, r.Node)
 }
 
 // NeedingEpoch returns a partition that may need the broker of a log dir to stay in the ELR, or nil if
@@ -137,9 +137,9 @@ func (c *Cluster) partitionsOf(d *facts.LogDir) []logdir.PartitionDir {
 	})
 }
 
-// knowsEpoch reports whether the marker of a log dir may have the broker's last epoch. One log dir
+// mayKnowBrokerEpoch reports whether the marker of a log dir may have the broker's last epoch. One log dir
 // without it is enough for the broker to register as after a crash.
-func (c *Cluster) knowsEpoch(d *facts.LogDir) bool {
+func (c *Cluster) mayKnowBrokerEpoch(d *facts.LogDir) bool {
 	if known, ok := c.epochKnown[d]; ok {
 		return known
 	}

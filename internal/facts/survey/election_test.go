@@ -166,7 +166,7 @@ func TestWhichReplicaLeadsOnlyByItsBrokerEpoch(t *testing.T) {
 	s := newSite(t, "a", kraft(0, 0), leaders(1, 1), inELR, clean(0))
 	checkVariants(t, s.partition, (*Partition).LeadsOnlyByEpoch, []variant{
 		{"it is in the ELR", unchanged, true},
-		{"it is in the ISR", func(p *Partition, _ *Replica) { p.newest.ISR = nodes(0, 1) }, false},
+		{"it is in the ISR", func(p *Partition, _ *Replica) { p.electionState.ISR = nodes(0, 1) }, false},
 		{"it can't lead at all", func(_ *Partition, r *Replica) { r.Role = verdict.Follower }, false},
 		{"it is on another machine", func(_ *Partition, r *Replica) { r.Dir = nil }, false},
 	})

@@ -113,7 +113,7 @@ func TestAPredictedProblemIsAddedOnceWithItsFile(t *testing.T) {
 		{File: newest, Code: finding.BatchCRCMismatch, Severity: finding.Error},
 		{File: newest, Code: finding.OffsetNotIncreasing, Severity: finding.Info},
 	}
-	r.byFile = nil
+	r.findingsByFile = nil
 	for _, file := range []string{r.Path, r.Path, older} {
 		r.addPredicted(&finding.Finding{File: file, Code: finding.OffsetNotIncreasing, Severity: finding.Error})
 	}

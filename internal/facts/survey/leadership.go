@@ -46,14 +46,14 @@ type Leadership struct {
 	lastLeader, ledEpoch int32
 	// unclean combines what all sources say about unclean.leader.election.enable.
 	unclean uncleanSources
-	// newest is the partition's leader and ISR according to the newest source, which may still be stale. It is nil
+	// electionState is the partition's leader and ISR according to the newest source, which may still be stale. It is nil
 	// if they are unknown.
-	newest *election.State
+	electionState *election.State
 }
 
-// assign takes the partition's replicas and ISR from the metadata of r's broker, unless newer metadata was
-// already seen. epoch and offset are where that broker's metadata log ends.
-func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
+// takeAssignmentIfNewer takes the partition's replicas and ISR from the metadata of r's broker, unless newer metadata
+// was already seen. epoch and offset are where that broker's metadata log ends.
+func (p *Partition) takeAssignmentIfNewer(r *Replica, epoch int32, offset int64) {
 	at := [2]int64{int64(epoch), offset}
 	newer := p.Assigned == nil || slices.Compare(at[:], p.assignedAt[:]) > 0
 	if len(r.Assigned) == 0 || !newer {
@@ -62,13 +62,13 @@ func (p *Partition) assign(r *Replica, epoch int32, offset int64) {
 	p.Assigned = r.Assigned
 	p.Eligible = r.Eligible
 	p.assignedAt = at
-	p.newest = nil // stays nil for a replica on another machine, of which only those two lists are known
+	p.electionState = nil // stays nil for a replica on another machine, of which only those two lists are known
 	p.lastLeader = election.NoLeader
 	if r.Dir != nil {
 		state := r.Config.Topic.Partitions[r.Partition]
 		p.leaderEpoch = state.LeaderEpoch
-		p.newest = evidence.Election(state)
-		p.lastLeader = p.newest.LastLeader()
+		p.electionState = evidence.Election(state)
+		p.lastLeader = p.electionState.LastLeader()
 		p.ledEpoch = state.LeaderEpoch
 		if state.Leader == election.NoLeader {
 			p.ledEpoch-- // the controller raised the epoch when the partition lost its leader
@@ -97,8 +97,8 @@ func (p *Partition) learnLeader() {
 			p.RunningLeader = r.Node
 		}
 	}
-	if p.newest != nil {
-		p.newest.Unclean = p.unclean.isOn()
+	if p.electionState != nil {
+		p.electionState.Unclean = p.unclean.isOn()
 	}
 	if p.cluster.Leaders != nil {
 		p.learnDescribed()
@@ -120,14 +120,14 @@ func (p *Partition) assignRoles() {
 	current := p.Described || p.metadataIsCurrent()
 	offline := p.RunningLeader < 0
 	for _, r := range p.Replicas {
-		// A broker whose clean-shutdown marker lacks its last broker epoch (knowsEpoch) registers as crashed, and the
+		// A broker whose clean-shutdown marker lacks its last broker epoch registers as crashed, and the
 		// controller removes it from the ELR. kafsck can't rely on that removal in two cases. If the partition is
 		// offline, all brokers may have died at once, and the controller may elect one that it hasn't fenced yet. If
 		// the replica is on another machine, its marker can't be read.
-		mayStayInELR := offline || r.Dir == nil || p.cluster.knowsEpoch(r.Dir)
+		mayStayInELR := offline || r.Dir == nil || p.cluster.mayKnowBrokerEpoch(r.Dir)
 		r.Role = candidacy{
 			neverElected:   r.Backup || r.Future(),
-			mayLead:        p.sinceStopOf(r).MayLead(r.Node, mayStayInELR),
+			mayLead:        p.stateSinceShutdownOf(r).MayLead(r.Node, mayStayInELR),
 			offline:        offline,
 			eligible:       slices.Contains(p.Eligible, r.Node),
 			current:        current,
@@ -199,9 +199,9 @@ func (e logEnd) mayBeUncleanLeader() bool {
 	return yetToLead && showsNoLoss && e.furthest > e.end
 }
 
-// sinceStopOf returns the controller's state if that is newer than the shutdown of a replica's broker,
+// stateSinceShutdownOf returns the controller's state if that is newer than the shutdown of a replica's broker,
 // or else nil. Older metadata proves nothing: the broker may have joined the ISR afterwards.
-func (p *Partition) sinceStopOf(r *Replica) *election.State {
+func (p *Partition) stateSinceShutdownOf(r *Replica) *election.State {
 	if r.Node < 0 {
 		return nil
 	}
@@ -212,7 +212,7 @@ func (p *Partition) sinceStopOf(r *Replica) *election.State {
 		available:     func(node int32) bool { return p.cluster.hasIntactMetadataOf(p, node) },
 	}
 	if p.Described || sources.coverShutdownOf(r.Node) {
-		return p.newest
+		return p.electionState
 	}
 	return nil
 }

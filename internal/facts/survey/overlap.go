@@ -14,7 +14,7 @@ import (
 //
 //	0.log    00.0..|0.00
 //	6.log          |0000
-func (s *survey) repeatsNext(ctx context.Context, log *Log, position int64) bool {
+func (s *inventoryBuilder) repeatsNext(ctx context.Context, log *Log, position int64) bool {
 	repeated, ok := firstBatch(&log.Entry, position, func(*recordbatch.Batch) bool { return true })
 	// Next is the base offset of the following segment, or −1. A repeated batch can't be below it.
 	if !ok || log.Next() < 0 || repeated.Offset < log.Next() {

@@ -127,7 +127,7 @@ func TestExcusedGapsExtendTheCompactedPart(t *testing.T) {
 		p := partitionOf(picture, "aaaaa|aa")
 		p.Replicas[0].CleanedTo = 3
 		p.Replicas[1].CleanedTo = 5
-		p.excuseGaps()
+		p.attributeGapsToCompaction()
 		if got := p.Replicas[0].CleanedTo; got != want {
 			t.Errorf("%s: compacted to %d, want %d", picture, got, want)
 		}
@@ -146,7 +146,7 @@ func TestWhenARepairNeedsAllBatches(t *testing.T) {
 		{"a candidate lags", func(_ *Partition, r *Replica) { r.Role = verdict.Candidate }, true},
 		{"a candidate is complete", func(p *Partition, r *Replica) { r.Role, p.Verdict.Committed = verdict.Candidate, 2 }, false},
 		{"damage", func(_ *Partition, r *Replica) { r.Segments[0].Damaged = true }, true},
-		{"lost keys", func(_ *Partition, r *Replica) { r.aligned.Lost = offsets.Between(0, 1) }, true},
+		{"lost keys", func(_ *Partition, r *Replica) { r.keyComparison.Lost = offsets.Between(0, 1) }, true},
 		{"the preferred copy", func(p *Partition, r *Replica) { p.Prefer = r }, true},
 		{"the same without compaction", func(p *Partition, r *Replica) { p.Prefer, p.Replicas[1].CleanedTo = r, 0 }, false},
 	})

@@ -110,7 +110,7 @@ func TestWhichBatchesShareARun(t *testing.T) {
 	}
 	runsWith := func(middle batchSummary) string {
 		r := remoteCopy(0, "")
-		s := survey{Replica: r}
+		s := inventoryBuilder{Replica: r}
 		for _, b := range []batchSummary{batch(0), middle, batch(2)} {
 			s.add(&r.Segments[0], b)
 		}
@@ -130,11 +130,11 @@ func TestATimeIndexShowsThatACompactedSegmentWasCut(t *testing.T) {
 	}
 	cut := func(in state) string {
 		r := remoteCopy(0, "aa..|a")
-		r.peerCompacted = in.compacted
+		r.anyCopyShowsCompaction = in.compacted
 		r.CleanedTo = in.cleanedTo
 		r.Logs = map[int64]*Log{0: {Entry: logdir.Entry{Path: logAt(0, 0)}}}
 		r.Findings = []*finding.Finding{{File: logdir.SiblingPath(logAt(0, 0), logdir.KindTimeIndex), Offset: in.entry}}
-		return digits((&survey{Replica: r}).cutEnds())
+		return digits((&inventoryBuilder{Replica: r}).cutEnds())
 	}
 	checkRule(t, cut, state{entry: 2, cleanedTo: 2, compacted: true}, []row[state, string]{
 		{"an entry points into the gap", nil, "23"},

@@ -99,7 +99,7 @@ func TestWhenTheElectionOfAReplicaIsARisk(t *testing.T) {
 
 func TestOnlyAProvedLossIsAnError(t *testing.T) {
 	r := newSite(t, "a").partition().On(0)
-	r.aligned.Unproved = offsets.Between(0, 2)
+	r.keyComparison.Unproved = offsets.Between(0, 2)
 	for end, want := range map[int64]finding.Severity{2: finding.Warning, 3: finding.Error} {
 		if got := r.incomplete(offsets.Between(0, end)); got.Severity != want || got.Records != end {
 			t.Errorf("%d offsets: %+v", end, got)

@@ -15,10 +15,10 @@ import (
 
 // uncleanSources is what the sources say about the unclean.leader.election.enable of one topic.
 type uncleanSources struct {
-	// output is the value in the --leaders file, which is newer than the broker's files. It is Unset if the file
+	// inLeadersFile is the value in the --leaders file, which is newer than the broker's files. It is Unset if the file
 	// doesn't show the setting. A "false" is OffForTopic if it is certainly the topic's own value, and Off if it
 	// may be inherited from a broker.
-	output described.Switch
+	inLeadersFile described.Switch
 	// onInFiles means that the metadata log or --config has the setting on. onController means
 	// that this value comes from the dynamic settings of a controller.
 	onInFiles, onController bool
@@ -33,7 +33,7 @@ type uncleanSources struct {
 // The output shows what a topic inherits from a broker, but never what it inherits from a
 // controller. So "false" in the output overrides a controller only if it is the topic's own value.
 func (s uncleanSources) isOn() bool {
-	switch s.output {
+	switch s.inLeadersFile {
 	case described.On:
 		return true
 	case described.OffForTopic:
@@ -46,7 +46,7 @@ func (s uncleanSources) isOn() bool {
 
 // mayBeOn reports whether the setting is on, or the sources leave that open.
 func (s uncleanSources) mayBeOn() bool {
-	unknown := s.output == described.Unset && (s.onByDefault || s.summaryMissing)
+	unknown := s.inLeadersFile == described.Unset && (s.onByDefault || s.summaryMissing)
 	return s.isOn() || unknown
 }
 
@@ -86,7 +86,7 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 	// Only the topic's name matters for its settings, so an empty listing of the partition (Absent) is enough.
 	setting := c.Store.Config(files.Absent(nameOf(line))).UncleanElection
 	sources := uncleanSources{
-		output:         c.Leaders.UncleanElections(line.Topic),
+		inLeadersFile:  c.Leaders.UncleanElections(line.Topic),
 		summaryMissing: c.lacksSettings(c.Leaders.Topics[line.Topic], d),
 	}
 	if setting.Source == store.FromDefault {
@@ -98,16 +98,15 @@ func (c *Cluster) uncleanSourcesOf(line *described.Partition, d *facts.LogDir) u
 
 // MayElectUncleanly reports whether unclean.leader.election.enable is on, or a source leaves that open.
 func (p *Partition) MayElectUncleanly() bool {
-	// p.newest is the controller's state of the partition according to the newest source, or nil. If that source is
-	// the output, its Unclean includes the result of mayBeOn.
-	mayBeOn := p.newest != nil && p.newest.Unclean
+	// If p.electionState comes from the output, its Unclean includes the result of mayBeOn.
+	mayBeOn := p.electionState != nil && p.electionState.Unclean
 	return p.unclean.isOn() || mayBeOn
 }
 
 // UncleanDespiteOutput reports whether unclean elections count as on because of a controller's
 // settings, although the --leaders file has them off. Saving that file again can't change this.
 func (p *Partition) UncleanDespiteOutput() bool {
-	return p.unclean.output == described.Off && p.unclean.isOn()
+	return p.unclean.inLeadersFile == described.Off && p.unclean.isOn()
 }
 
 // LacksSettings reports whether the --leaders file has the partition without the summary of its topic.

@@ -14,16 +14,24 @@ func TestUncleanSources(t *testing.T) {
 		uncleanSources
 		isOn, mayBeOn bool
 	}{
-		"nobody has set it":                               {uncleanSources{}, false, false},
-		"the output has it on":                            {uncleanSources{output: described.On}, true, true},
-		"only the files have it on":                       {uncleanSources{onInFiles: true}, true, true},
-		"the output is newer than the files":              {uncleanSources{output: described.Off, onInFiles: true}, false, false},
-		"the output does not show a controller's value":   {uncleanSources{onInFiles: true, onController: true}, true, true},
-		"a broker's value does not override a controller": {uncleanSources{output: described.Off, onInFiles: true, onController: true}, true, true},
-		"the topic's value overrides a controller":        {uncleanSources{output: described.OffForTopic, onInFiles: true, onController: true}, false, false},
-		"an old release has it on by default":             {uncleanSources{onByDefault: true}, false, true},
-		"the output overrides that default":               {uncleanSources{output: described.Off, onByDefault: true}, false, false},
-		"the line with the settings was filtered out":     {uncleanSources{summaryMissing: true}, false, true},
+		"nobody has set it":         {uncleanSources{}, false, false},
+		"the output has it on":      {uncleanSources{inLeadersFile: described.On}, true, true},
+		"only the files have it on": {uncleanSources{onInFiles: true}, true, true},
+		"the output is newer than the files": {
+			uncleanSources{inLeadersFile: described.Off, onInFiles: true}, false, false,
+		},
+		"the output does not show a controller's value": {uncleanSources{onInFiles: true, onController: true}, true, true},
+		"a broker's value does not override a controller": {
+			uncleanSources{inLeadersFile: described.Off, onInFiles: true, onController: true}, true, true,
+		},
+		"the topic's value overrides a controller": {
+			uncleanSources{inLeadersFile: described.OffForTopic, onInFiles: true, onController: true}, false, false,
+		},
+		"an old release has it on by default": {uncleanSources{onByDefault: true}, false, true},
+		"the output overrides that default": {
+			uncleanSources{inLeadersFile: described.Off, onByDefault: true}, false, false,
+		},
+		"the line with the settings was filtered out": {uncleanSources{summaryMissing: true}, false, true},
 	} {
 		if isOn, mayBeOn := c.uncleanSources.isOn(), c.uncleanSources.mayBeOn(); isOn != c.isOn || mayBeOn != c.mayBeOn {
 			t.Errorf("%s: is on: %v, may be on: %v", name, isOn, mayBeOn)

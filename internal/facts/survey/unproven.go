@@ -106,9 +106,9 @@ func (p *Partition) othersThan(r *Replica) []int32 {
 	return slices.DeleteFunc(slices.Clone(p.describedState().Replicas), func(node int32) bool { return node == r.Node })
 }
 
-// onlyInCopies returns the offsets past the end of an unproven replica that a copy in --from has.
+// tailOnlyInBackups returns the offsets past the end of an unproven replica that a copy in --from has.
 // Such a copy comes without a high watermark, so any of its records may be committed.
-func (p *Partition) onlyInCopies(r *Replica) (lacks offsets.Spans) {
+func (p *Partition) tailOnlyInBackups(r *Replica) (lacks offsets.Spans) {
 	if !p.isUnprovenLeader(r) {
 		return nil
 	}
