@@ -26,20 +26,19 @@ func (s *Report) findCommitsPastEnd(ctx context.Context) {
 	var offsetsSize int64
 	for _, replicas := range s.Partitions() {
 		// ahead are the replicas with the most advanced log. There are none if any replica's log has a problem.
-		// seenAll means that all replicas in the cluster's metadata were given.
-		ahead, seenAll := furthest(replicas)
+		ahead, allReplicasGiven := furthest(replicas)
 		if len(ahead) == 0 {
 			continue
 		}
 		r := ahead[0]
 		if r.Name.Topic == topics.ConsumerOffsets.String() {
 			offsetsSize += storedSize(r.Partition)
-		} else if seenAll {
+		} else if allReplicasGiven {
 			complete[topicPartition{r.Name.Topic, r.Name.Partition}] = r
 		}
 	}
 	// Live means that a broker is running, so the logs may still grow.
-	if s.Live || len(complete) == 0 || offsetsSize == 0 || !s.mayReplay(offsetsSize) {
+	if s.Live || len(complete) == 0 || offsetsSize == 0 || !s.canAffordReplay(offsetsSize) {
 		return
 	}
 	damaged := false
@@ -71,9 +70,11 @@ func (s *Report) addCommitPastEnd(c CommitPastEnd) {
 // replays them.
 const mostReplayed = 4 << 20
 
-// mayReplay reports whether the check may read and replay so many bytes of coordinators' logs. A full check reads
+// canAffordReplay reports whether the check may read and replay so many bytes of coordinators' logs. A full check reads
 // everything anyway, so only a quick one has a limit.
-func (s *Report) mayReplay(size int64) bool { return s.options.Depth == Full || size <= mostReplayed }
+func (s *Report) canAffordReplay(size int64) bool {
+	return s.options.Depth == Full || size <= mostReplayed
+}
 
 // storedSize returns the size of a partition's logs in bytes.
 func storedSize(p *logdir.Partition) (size int64) {

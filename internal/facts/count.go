@@ -25,14 +25,14 @@ func (s *Report) countDropped(ctx context.Context, r *Replica) {
 	if !s.InFull(r.Name) && s.store.Compaction(r.Partition).Policy != evidence.PolicyCompact {
 		return
 	}
-	if records, exact, err := r.count(ctx, 0); exact && err == nil {
+	if records, exact, err := r.countRecordsFrom(ctx, 0); exact && err == nil {
 		r.Findings[i].Detail.StoredRecords = new(min(records, r.Findings[i].Records()))
 	}
 }
 
-// count counts the records from an offset on, by the headers of the batches. The count isn't exact if damage or a
-// compressed message of an old format hides records.
-func (r *Replica) count(ctx context.Context, from int64) (records int64, exact bool, err error) {
+// countRecordsFrom counts the records from an offset on, by the headers of the batches. The count isn't exact if damage
+// or a compressed message of an old format hides records.
+func (r *Replica) countRecordsFrom(ctx context.Context, from int64) (records int64, exact bool, err error) {
 	exact = true
 	err = r.Partition.View(ctx, func(v *logdir.View) error {
 		for b, err := range v.Batches(logdir.ScanOptions{From: from, Headers: true}) {

@@ -56,8 +56,8 @@ func RanUntil(d *logdir.Dir) (last time.Time) {
 	return last
 }
 
-// noteWrite advances LastWrite to the time of a segment, if its broker wrote it.
-func (s *Report) noteWrite(d *LogDir, segment *logdir.Segment) {
+// advanceLastWrite advances LastWrite to the time of a segment, if its broker wrote it.
+func (s *Report) advanceLastWrite(d *LogDir, segment *logdir.Segment) {
 	written := segment.ModTime()
 	if !written.After(s.LastWrite) {
 		return

@@ -18,15 +18,15 @@ import (
 // State has its first offset (Start), its log end offset (End) and its leader epochs. The Evidence of a log dir
 // has its node id, its cluster's metadata (Cluster), and whether a broker is running on it (Live).
 
-// compareMetadata finds copies of the metadata log that differ from the controllers' copy at the same offset
+// findDivergedMetadataLogs finds copies of the metadata log that differ from the controllers' copy at the same offset
 // and epoch. That happens when a leader loses its last records and writes new ones. Raft considers such copies
 // equal, so it never truncates them.
-func (s *Report) compareMetadata(ctx context.Context) {
+func (s *Report) findDivergedMetadataLogs(ctx context.Context) {
 	// Group the undamaged copies by cluster.
 	clusters := map[*evidence.Cluster][]*Replica{}
 	for _, d := range s.Dirs {
 		for _, r := range d.Replicas {
-			isMetadataLog := r.Name.IsMetadata() && r.inUse() && d.Evidence.Cluster != nil
+			isMetadataLog := r.Name.IsMetadata() && r.loadedAsPartition() && d.Evidence.Cluster != nil
 			if isMetadataLog && !slices.ContainsFunc(r.Findings, damagesLog) {
 				clusters[d.Evidence.Cluster] = append(clusters[d.Evidence.Cluster], r)
 			}
@@ -43,8 +43,8 @@ func (s *Report) compareMetadata(ctx context.Context) {
 	}
 }
 
-// inUse reports whether the broker loads this directory as the partition.
-func (r *Replica) inUse() bool {
+// loadedAsPartition reports whether the broker loads this directory as the partition.
+func (r *Replica) loadedAsPartition() bool {
 	wasRead := r.Partition != nil && r.State != nil
 	return wasRead && r.Name.Marker == logdir.NoMarker && r.State.StartupAction == evidence.Stays
 }
@@ -57,11 +57,11 @@ func damagesLog(f *finding.Finding) bool {
 // likelierLeader prefers a controller, and then the copy that wins an election.
 func likelierLeader(a, b *Replica) int {
 	votes := func(r *Replica) bool { return r.Dir.Evidence.Broker.Role == evidence.RoleController }
-	return cmp.Or(order.TrueFirst(votes(b), votes(a)), furtherAhead(a, b))
+	return cmp.Or(order.TrueFirst(votes(b), votes(a)), compareEpochThenEnd(a, b))
 }
 
-// furtherAhead orders replicas by the epoch of their last record, and then by their end.
-func furtherAhead(a, b *Replica) int {
+// compareEpochThenEnd orders replicas by the epoch of their last record, and then by their end.
+func compareEpochThenEnd(a, b *Replica) int {
 	return cmp.Or(cmp.Compare(a.lastEpoch(), b.lastEpoch()), cmp.Compare(a.State.End, b.State.End))
 }
 

@@ -8,13 +8,8 @@ import (
 )
 
 // This file applies records of __consumer_offsets and __share_group_state to the image, which is the state of all
-// groups so far in the replay. A state is one group in it. im.group returns a group, and creates it or changes its
-// type if necessary. im.drop applies a tombstone by calling a function, and deletes the group if nothing is left
-// of it. Both take the type of group that a record is for, or "" if it applies to any type. s.reset gives a group
-// a type, and clears its members and epochs, but not its committed offsets.
-//
-// im.set and im.unset store and delete a committed offset. im.addToHistory records a commit if the caller has
-// asked for the history of that group.
+// groups so far in the replay. A state is one group in it. Where a function takes the type of group that a record is
+// for, "" means any type.
 
 // Kafka's numbers for the record types of offset commits and classic groups. The newer types are in kinds.
 const (
@@ -24,30 +19,28 @@ const (
 )
 
 // kinds describes the records of consumer, share and streams groups, by Kafka's number for the record type. apply
-// stores a record's value, and drop handles a tombstone. In the function names, Epoch is the group epoch, Target
-// the epoch of the target assignment, TargetMember one member's target assignment, and Current a member's current
-// assignment.
+// stores a record's value, and drop handles a tombstone.
 var kinds = map[int16]struct {
 	kind  Type
 	apply func(im *image, s *state, m *Member, v *message.Message)
 	drop  func(s *state, member string)
 }{
-	3:  {Consumer, applyEpoch, dropGroup},
+	3:  {Consumer, applyGroupEpoch, dropGroup},
 	5:  {Consumer, applyConsumer, dropMember},
-	6:  {Consumer, applyTarget, dropTarget},
-	7:  {Consumer, applyTargetMember, dropTargetMember},
-	8:  {Consumer, applyCurrent, dropCurrent},
+	6:  {Consumer, applyAssignmentEpoch, dropAssignmentEpoch},
+	7:  {Consumer, applyTargetAssignment, dropTargetAssignment},
+	8:  {Consumer, applyCurrentAssignment, dropCurrentAssignment},
 	10: {Share, applyShareMember, dropMember},
-	11: {Share, applyEpoch, dropGroup},
-	12: {Share, applyTarget, dropTarget},
-	13: {Share, applyTargetMember, dropTargetMember},
-	14: {Share, applyCurrent, dropCurrent},
+	11: {Share, applyGroupEpoch, dropGroup},
+	12: {Share, applyAssignmentEpoch, dropAssignmentEpoch},
+	13: {Share, applyTargetAssignment, dropTargetAssignment},
+	14: {Share, applyCurrentAssignment, dropCurrentAssignment},
 	15: {Share, applyShareTopics, func(*state, string) {}},
-	17: {Streams, applyEpoch, dropGroup},
+	17: {Streams, applyGroupEpoch, dropGroup},
 	19: {Streams, applyStreamsMember, dropMember},
-	20: {Streams, applyTarget, dropTarget},
-	21: {Streams, applyStreamsTarget, dropTargetMember},
-	22: {Streams, applyStreamsCurrent, dropCurrent},
+	20: {Streams, applyAssignmentEpoch, dropAssignmentEpoch},
+	21: {Streams, applyStreamsTarget, dropTargetAssignment},
+	22: {Streams, applyStreamsCurrent, dropCurrentAssignment},
 	23: {Streams, applyTopology, func(s *state, _ string) { s.hasTopology = false }},
 }
 
@@ -70,10 +63,10 @@ func (im *image) applyOffsetsRecord(r *topiclog.Record) {
 		member = v.Text()
 	}
 	if r.Value == nil {
-		im.drop(name, k.kind, func(s *state) { k.drop(s, member) })
+		im.applyTombstone(name, k.kind, func(s *state) { k.drop(s, member) })
 		return
 	}
-	s := im.group(name, k.kind)
+	s := im.ensureGroup(name, k.kind)
 	var m *Member
 	if member != "" {
 		m = s.member(member)
@@ -100,7 +93,7 @@ func (im *image) applyCommit(r *topiclog.Record) {
 		o.Offset = -1
 		o.CommitTimestamp = r.Timestamp
 		im.addToHistory(name, o)
-		im.drop(name, "", func(s *state) { im.unset(s, key) })
+		im.applyTombstone(name, "", func(s *state) { im.deleteOffset(s, key) })
 		return
 	}
 	o.Offset, o.Metadata = jsonvalue.Offset(r.Value.Get("offset").Int), r.Value.Get("metadata").Text()
@@ -121,18 +114,18 @@ func (im *image) applyCommit(r *topiclog.Record) {
 		return
 	}
 	im.addToHistory(name, o)
-	im.set(name, &o)
+	im.setOffset(name, &o)
 }
 
 // applyClassicGroup applies the metadata of a classic group, which includes its members.
 func (im *image) applyClassicGroup(r *topiclog.Record) {
 	name := r.Key.Get("group").Text()
 	if r.Value == nil {
-		im.drop(name, Classic, func(s *state) { s.reset("") })
+		im.applyTombstone(name, Classic, func(s *state) { s.resetKeepingOffsets("") })
 		return
 	}
-	s := im.group(name, Classic)
-	s.reset(Classic)
+	s := im.ensureGroup(name, Classic)
+	s.resetKeepingOffsets(Classic)
 	v := r.Value
 	s.ProtocolType = v.Get("protocolType").Text()
 	s.Protocol = v.Get("protocol").TextOrNil()
@@ -166,10 +159,10 @@ func (im *image) applyShareState(r *topiclog.Record) {
 	name := r.Key.Get("groupId").Text()
 	key := sharePartition{uuidOf(r.Key.Get("topicId")), int32(r.Key.Get("partition").Int)}
 	if r.Value == nil {
-		im.drop(name, "", func(s *state) { delete(s.shares, key) })
+		im.applyTombstone(name, "", func(s *state) { delete(s.shares, key) })
 		return
 	}
-	s := im.group(name, "")
+	s := im.ensureGroup(name, "")
 	o, known := s.shares[key]
 	if !known || r.TypeID == snapshot {
 		o = ShareOffset{TopicID: key.topicID, Partition: key.number, StateEpoch: -1, StartOffset: -1, DeliveryComplete: -1}

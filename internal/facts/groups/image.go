@@ -14,7 +14,7 @@ import (
 // This file rebuilds the state of consumer, share and streams groups by replaying the records of
 // __consumer_offsets and __share_group_state. An Offset is one committed offset. Its RecordOffset is the offset
 // of the commit record itself in __consumer_offsets. The user may ask for the state at an earlier time (the
-// requested time); commits after it are only noted in image.later.
+// requested time); commits after it are only noted in image.laterCommits.
 
 // image is the state of all groups so far in the replay. apply needs the records of each
 // partition of the two topics in order. A group never spans several partitions of
@@ -24,7 +24,7 @@ type image struct {
 	// offsets are the committed offsets of all groups. A map for each group would
 	// take several times the memory.
 	offsets map[offsetKey]*slot
-	last    *slot // the slot that was set most recently; see set
+	last    *slot // the slot that was set most recently; see setOffset
 	// pending are the offset commits of open transactions in the partition that is being replayed, by producer id.
 	pending map[int64][]pendingOffset
 	// unfinished are the offset commits whose transactions were still open at the end of their partition.
@@ -34,8 +34,8 @@ type image struct {
 	// historyOf is the group whose commits are collected in history.
 	historyOf string
 	history   []Offset
-	// later has the partitions of each group with commits after the requested time.
-	later map[string]map[partition]bool
+	// laterCommits has the partitions of each group with commits after the requested time.
+	laterCommits map[string]map[partition]bool
 	// skipped counts records that could not be decoded or have a newer type.
 	skipped int64
 	// The names in the last commit, which the next commit usually repeats.
@@ -75,13 +75,13 @@ type slot struct {
 	Offset
 }
 
-// set sets a committed offset. Consumers usually commit their partitions in the same order each time, so set
-// first tries the slot that followed the previous slot last time. That saves most map lookups.
-func (im *image) set(group string, o *Offset) {
+// setOffset sets a committed offset. Consumers usually commit their partitions in the same order each time, so it first
+// tries the slot that followed the previous slot last time. That saves most map lookups.
+func (im *image) setOffset(group string, o *Offset) {
 	to := im.last.next
 	guessedRight := to != nil && to.group != nil && to.Partition == o.Partition && to.Topic == o.Topic && to.group.Name == group
 	if !guessedRight {
-		key := offsetKey{im.group(group, ""), partition{o.Topic, o.Partition}}
+		key := offsetKey{im.ensureGroup(group, ""), partition{o.Topic, o.Partition}}
 		to = im.offsets[key]
 		if to == nil {
 			to = &slot{group: key.group}
@@ -94,7 +94,7 @@ func (im *image) set(group string, o *Offset) {
 	im.last = to
 }
 
-func (im *image) unset(s *state, p partition) {
+func (im *image) deleteOffset(s *state, p partition) {
 	if old := im.offsets[offsetKey{s, p}]; old != nil {
 		*old = slot{}
 		delete(im.offsets, offsetKey{s, p})
@@ -111,34 +111,34 @@ type sharePartition struct {
 func newImage() *image {
 	return &image{
 		groups: map[string]*state{}, offsets: map[offsetKey]*slot{}, pending: map[int64][]pendingOffset{}, topicNames: map[statefile.UUID]string{},
-		later: map[string]map[partition]bool{}, last: new(slot),
+		laterCommits: map[string]map[partition]bool{}, last: new(slot),
 	}
 }
 
-// group returns the group with that name, and creates it if necessary. If the group has another kind, it is
+// ensureGroup returns the group with that name, and creates it if necessary. If the group has another kind, it is
 // converted. The kind "" accepts any group.
-func (im *image) group(name string, kind Type) *state {
+func (im *image) ensureGroup(name string, kind Type) *state {
 	s := im.groups[name]
 	if s == nil {
 		s = &state{Group: Group{Name: name}}
-		s.reset("")
+		s.resetKeepingOffsets("")
 		im.groups[name] = s
 	}
 	if kind != "" && s.Type != kind {
-		s.reset(kind)
+		s.resetKeepingOffsets(kind)
 	}
 	return s
 }
 
-// reset changes the kind of a group, and clears its members and epochs. The committed offsets are kept.
-func (s *state) reset(kind Type) {
+// resetKeepingOffsets changes the kind of a group, and clears its members and epochs.
+func (s *state) resetKeepingOffsets(kind Type) {
 	s.Group = Group{Name: s.Name, Type: kind, Epoch: -1, AssignmentEpoch: -1, StateTimestamp: -1}
 	s.hasTopology, s.members = false, nil
 }
 
-// drop applies a tombstone by calling remove, and deletes the group if nothing is left of it. It ignores a
+// applyTombstone applies a tombstone by calling remove, and deletes the group if nothing is left of it. It ignores a
 // tombstone for another kind of group, unless kind is "".
-func (im *image) drop(name string, kind Type, remove func(s *state)) {
+func (im *image) applyTombstone(name string, kind Type, remove func(s *state)) {
 	s := im.groups[name]
 	if s == nil || kind != "" && s.Type != kind {
 		return
@@ -177,10 +177,10 @@ func (im *image) noteLaterCommit(r *topiclog.Record) {
 		return
 	}
 	name := r.Key.Get("group").Text()
-	if im.later[name] == nil {
-		im.later[name] = map[partition]bool{}
+	if im.laterCommits[name] == nil {
+		im.laterCommits[name] = map[partition]bool{}
 	}
-	im.later[name][partition{r.Key.Get("topic").Text(), int32(r.Key.Get("partition").Int)}] = true
+	im.laterCommits[name][partition{r.Key.Get("topic").Text(), int32(r.Key.Get("partition").Int)}] = true
 }
 
 // endLog ends the records of one partition: markers in other partitions don't
@@ -218,9 +218,9 @@ func (im *image) endTransaction(b *recordbatch.Batch, c recordbatch.Control) {
 	for _, p := range pending {
 		im.addToHistory(p.group, p.Offset)
 		key := partition{p.Topic, p.Partition}
-		s := im.group(p.group, "")
+		s := im.ensureGroup(p.group, "")
 		if old := im.offsets[offsetKey{s, key}]; old == nil || p.RecordOffset > old.RecordOffset {
-			im.set(p.group, &p.Offset)
+			im.setOffset(p.group, &p.Offset)
 		}
 	}
 }
@@ -238,7 +238,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 	for _, p := range im.unfinished {
 		p.Pending = true
 		im.addToHistory(p.group, p.Offset)
-		im.group(p.group, "") // a group may consist of only pending offsets
+		im.ensureGroup(p.group, "") // a group may consist of only pending offsets
 		open[p.group] = append(open[p.group], p.Offset)
 	}
 	committed := make(map[*state][]Offset, len(im.groups))
@@ -255,7 +255,7 @@ func (im *image) list(named func(statefile.UUID) string) []Group {
 		g.Offsets = committed[s]
 		// Count the partitions that only have commits after the requested time. Their earlier commits were
 		// removed by compaction, or never existed.
-		for key := range im.later[name] {
+		for key := range im.laterCommits[name] {
 			if im.offsets[offsetKey{s, key}] == nil {
 				g.Later++
 			}

@@ -19,7 +19,7 @@ import (
 
 // This file reconstructs consumer groups and share groups from the files of Kafka's internal topics. It replays
 // their records, as a coordinator does, into an image, which is the state of all groups so far. im.groups has
-// the groups by name, and im.later those with commits after the time that the user asked for.
+// the groups by name, and im.laterCommits those with commits after the time that the user asked for.
 
 // Result is the result of Load.
 type Result struct {
@@ -107,7 +107,7 @@ func Load(ctx context.Context, s *store.Store, o Options, finding func(finding.F
 // That includes groups whose commits are all after Options.At, so that asking for such a group can't select
 // other groups by accident.
 func (r *Result) choose(im *image, all []Group, o *Options) {
-	names := slices.Concat(slices.Collect(maps.Keys(im.groups)), slices.Collect(maps.Keys(im.later)))
+	names := slices.Concat(slices.Collect(maps.Keys(im.groups)), slices.Collect(maps.Keys(im.laterCommits)))
 	slices.Sort(names)
 	names = slices.Compact(names)
 	chosen, unmatched := typed.Choose(o.Groups, names, func(name string) string { return name })

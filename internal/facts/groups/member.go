@@ -8,8 +8,7 @@ import (
 )
 
 // These functions replay the records of consumer, share and streams groups. An apply function stores a
-// record's value in the group or its member, and a drop function handles a tombstone. "Target" and
-// "current" are Kafka's target assignment and current assignment.
+// record's value in the group or its member, and a drop function handles a tombstone.
 //
 // The records come from __consumer_offsets. All apply functions have the same parameters, so that the replay
 // can choose one by the record's type: the image (all groups so far), the state of the record's group, the member
@@ -30,19 +29,17 @@ func stateName(names map[int64]string, n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// applyEpoch sets the group epoch.
-func applyEpoch(_ *image, s *state, _ *Member, v *message.Message) {
+func applyGroupEpoch(_ *image, s *state, _ *Member, v *message.Message) {
 	s.Epoch = int32(v.Get("epoch").Int)
 }
 
-// dropGroup clears the group's type, members and epochs. Its committed offsets are kept.
-func dropGroup(s *state, _ string) { s.reset("") }
+func dropGroup(s *state, _ string) { s.resetKeepingOffsets("") }
 
-func applyTarget(_ *image, s *state, _ *Member, v *message.Message) {
+func applyAssignmentEpoch(_ *image, s *state, _ *Member, v *message.Message) {
 	s.AssignmentEpoch = int32(v.Get("assignmentEpoch").Int)
 }
 
-func dropTarget(s *state, _ string) { s.AssignmentEpoch = -1 }
+func dropAssignmentEpoch(s *state, _ string) { s.AssignmentEpoch = -1 }
 
 // applyConsumer stores a member of a consumer group, which also has all the fields of a share group's member.
 func applyConsumer(im *image, s *state, m *Member, v *message.Message) {
@@ -66,24 +63,24 @@ func applyClient(m *Member, v *message.Message) {
 
 func dropMember(s *state, member string) { delete(s.members, member) }
 
-func applyTargetMember(_ *image, _ *state, m *Member, v *message.Message) {
+func applyTargetAssignment(_ *image, _ *state, m *Member, v *message.Message) {
 	m.Target = partitionsOf(v.Get("topicPartitions"))
 }
 
-func dropTargetMember(s *state, member string) {
+func dropTargetAssignment(s *state, member string) {
 	if m := s.members[member]; m != nil {
 		m.Target = []TopicPartitions{}
 	}
 }
 
-// applyEpochs sets one member's current and previous epoch, and its state.
-func applyEpochs(m *Member, v *message.Message, states map[int64]string) {
+// applyMemberEpochs sets one member's current and previous epoch, and its state.
+func applyMemberEpochs(m *Member, v *message.Message, states map[int64]string) {
 	m.Epoch, m.PreviousEpoch = int32(v.Get("memberEpoch").Int), int32(v.Get("previousMemberEpoch").Int)
 	m.State = stateName(states, v.Get("state").Int)
 }
 
-func applyCurrent(_ *image, _ *state, m *Member, v *message.Message) {
-	applyEpochs(m, v, memberStates)
+func applyCurrentAssignment(_ *image, _ *state, m *Member, v *message.Message) {
+	applyMemberEpochs(m, v, memberStates)
 	m.Assigned = partitionsOf(v.Get("assignedPartitions"))
 	m.Revoking = []TopicPartitions{}
 	if revoking := v.Find("partitionsPendingRevocation"); revoking != nil {
@@ -91,7 +88,7 @@ func applyCurrent(_ *image, _ *state, m *Member, v *message.Message) {
 	}
 }
 
-func dropCurrent(s *state, member string) {
+func dropCurrentAssignment(s *state, member string) {
 	if m := s.members[member]; m != nil {
 		m.Epoch, m.PreviousEpoch, m.State, m.Assigned, m.Revoking = -1, -1, "", []TopicPartitions{}, []TopicPartitions{}
 	}
@@ -113,7 +110,7 @@ func applyStreamsTarget(_ *image, _ *state, m *Member, v *message.Message) {
 }
 
 func applyStreamsCurrent(_ *image, _ *state, m *Member, v *message.Message) {
-	applyEpochs(m, v, streamsStates)
+	applyMemberEpochs(m, v, streamsStates)
 	m.Assigned, m.Revoking = tasksOf(v.Get("activeTasks")), tasksOf(v.Get("activeTasksPendingRevocation"))
 }
 
