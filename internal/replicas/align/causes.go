@@ -191,7 +191,7 @@ const convincingSeamCount = 3
 
 // noteMissedTombstones collects evidence that the holder has missed tombstones. A seam inside a file is such
 // evidence, because a disk fault doesn't neatly remove batches or records. But kafsck salvage does, when it leaves
-// out damaged batches. So a seam only counts if several replicas lack its values (shared), if there are several
+// out damaged batches. So a seam only counts if several replicas lack its values, if there are several
 // such seams, or if the log is old enough for a tombstone to have expired.
 func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 	count := &at.byHolder[holder]
@@ -199,7 +199,8 @@ func (v *seamCauses) noteMissedTombstones(at *seam, holder int) {
 		return
 	}
 	v.seamsInsideFiles[holder]++
-	if count.shared || v.seamsInsideFiles[holder] >= convincingSeamCount || v.cleaners.mayHaveExpiredSince(at.time) {
+	manySeams := v.seamsInsideFiles[holder] >= convincingSeamCount
+	if count.severalReplicasLackValue || manySeams || v.cleaners.mayHaveExpiredSince(at.time) {
 		v.missedTombstones |= setOf(holder)
 	}
 }
@@ -209,8 +210,7 @@ func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
 	// The holder was away if it fetched the offsets after the seam only when its leader had already compacted them.
 	// The tombstones there may have expired by then.
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
-	severalReplicasLackValue := at.byHolder[holder].shared
-	suggestsDeletion := wasAway || severalReplicasLackValue
+	suggestsDeletion := wasAway || at.byHolder[holder].severalReplicasLackValue
 	mayBeLostFile := at.id.kind == gapBetweenFiles // a lost segment leaves the same gap
 	switch {
 	case suggestsDeletion && !mayBeLostFile:

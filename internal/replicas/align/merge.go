@@ -143,9 +143,8 @@ func (m *Merger) Next() (*intact.Entry, error) {
 			return nil, nil
 		}
 		e := best.head
-		// A twin is the same batch at another offset in another replica. If one was dropped, choose again.
 		if len(m.streams) > 1 {
-			if m.dropTwin(best) {
+			if m.dropBatchAtWrongOffset(best) {
 				continue
 			}
 			m.compareReplicas(e)
@@ -253,10 +252,10 @@ func (s *stream) mayVote() bool { return s.head != nil && s.head.Healed == nil &
 func (m *Merger) advance(s *stream) error {
 	// Release the replica's own version of the last merged batch, if it had one. If an entry had to be corrected,
 	// GiveWay(nil) releases it, reports the original damage and returns true. Otherwise it does nothing.
-	if e := s.atBatch.version; e != nil && !e.GiveWay(nil) {
+	if e := s.atBatch.otherVersion; e != nil && !e.GiveWay(nil) {
 		e.Leave(intact.Duplicate, "another replica has the same batch, with all its records")
 	}
-	s.atBatch.version = nil
+	s.atBatch.otherVersion = nil
 	for s.head == nil {
 		e, err := s.next()
 		if e == nil || err != nil {
@@ -267,7 +266,7 @@ func (m *Merger) advance(s *stream) error {
 			lineage := &m.partition.Lineage
 			authority := m.partition.Replicas[lineage.Authority].Path
 			right, _ := lineage.Epochs.At(e.First)
-			m.decide(e, authority, right, byEpoch)
+			m.reportDecision(e, authority, right, byEpoch)
 			s.overrule(e, Diverged, fmt.Sprintf("the leader epoch is %d, but the history of %s has %d", epoch, authority, right))
 		case e.First >= m.expected:
 			s.head = e
@@ -276,7 +275,7 @@ func (m *Merger) advance(s *stream) error {
 		case m.kept.Has(&e.Batch):
 			e.Leave(intact.Duplicate, "another replica has the same batch")
 		default:
-			m.decide(e, "", epoch, byOrder)
+			m.reportDecision(e, "", epoch, byOrder)
 			s.overrule(e, Conflict, fmt.Sprintf("another replica has the offsets up to %d in other batches", m.expected-1))
 		}
 	}
@@ -295,8 +294,8 @@ func (m *Merger) diverged(s *stream, e *intact.Entry) bool {
 	return right != epoch
 }
 
-// decide tells the listener that the batch left was dropped in favour of the file or replica kept.
-func (m *Merger) decide(left *intact.Entry, kept string, keptEpoch int32, by string) {
+// reportDecision tells the listener that the batch left was dropped in favour of the file or replica kept.
+func (m *Merger) reportDecision(left *intact.Entry, kept string, keptEpoch int32, by string) {
 	if m.listener == nil {
 		return
 	}
@@ -306,10 +305,10 @@ func (m *Merger) decide(left *intact.Entry, kept string, keptEpoch int32, by str
 	})
 }
 
-// dropTwin handles a batch that best and another replica have at different offsets, which means that one base
-// offset is damaged. For example, best has it at offset 4, and the other replica at 20. dropTwin drops the copy with
-// the wrong offset, and reports whether it dropped one.
-func (m *Merger) dropTwin(best *stream) bool {
+// dropBatchAtWrongOffset handles a batch that best and another replica have at different offsets, which means that one
+// base offset is damaged. For example, best has it at offset 4, and the other replica at 20. It drops the copy with the
+// wrong offset, and reports whether it dropped one.
+func (m *Merger) dropBatchAtWrongOffset(best *stream) bool {
 	e := best.head
 	for _, s := range m.streams {
 		h := s.head
@@ -334,11 +333,10 @@ func (m *Merger) dropTwin(best *stream) bool {
 // blameOffset returns which of two streams has its head at a wrong offset, and the other stream's copy of that
 // batch, which has the right offset. right is nil if neither head is suspect.
 //
-// s.twin(e) returns the batch of s that has the content of e at another, credible offset. It is nil if s has none,
-// or if a neighbor of e confirms the offset of e.
+// A head is suspect if no neighbor confirms its offset, and the other stream has the same batch at a credible one.
 func (m *Merger) blameOffset(best, other *stream) (wrong *stream, right *intact.Entry) {
-	twinInOther := other.twin(best.head)
-	otherIsSuspect := best.twin(other.head) == best.head
+	twinInOther := other.sameBatchAtOtherOffset(best.head)
+	otherIsSuspect := best.sameBatchAtOtherOffset(other.head) == best.head
 	if otherIsSuspect {
 		bestIsSuspect := twinInOther != nil
 		// If both offsets are suspect, the better batch stays.
@@ -355,12 +353,11 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 	for _, s := range m.streams { // before any head is dropped, so that all can vote
 		switch h := s.head; {
 		case h == nil || h.First > e.Last:
-			// The replica has no batch here. without classifies the reason.
-			s.atBatch = presence{kind: s.without(e)}
+			s.atBatch = presence{kind: s.whyLacks(e)}
 		case h == e || equal(h, e):
-			s.hold(nil) // hold sets atBatch to hasBatch. The bytes are the same, so there is no version to keep.
+			s.markHasBatch(nil) // the bytes are the same, so there is no other version to keep
 		case m.areVersions(h, e):
-			s.hold(h) // it is compacted differently; keep h in atBatch.version, because Compact may still choose it
+			s.markHasBatch(h) // it is compacted differently; Compact may still choose it
 		default:
 			_, by := m.better(e, h)
 			s.atBatch = presence{kind: absent, overruledBy: by}
@@ -373,7 +370,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 		}
 		s.head = nil
 		switch {
-		case s.atBatch.version != nil: // advance releases it later
+		case s.atBatch.otherVersion != nil: // advance releases it later
 		case h.GiveWay(e): // h was damaged and is less reliable than e, so GiveWay has dropped it
 		case s.atBatch.kind == hasBatch:
 			h.Leave(intact.Duplicate, "another replica has the same batch")
@@ -383,7 +380,7 @@ func (m *Merger) compareReplicas(e *intact.Entry) {
 			if m.onConflict != nil {
 				m.onConflict(s, h, e)
 			}
-			m.decide(h, e.Log.Path, e.Batch.PartitionLeaderEpoch, s.atBatch.overruledBy)
+			m.reportDecision(h, e.Log.Path, e.Batch.PartitionLeaderEpoch, s.atBatch.overruledBy)
 			s.overrule(h, Conflict, overruledBy[s.atBatch.overruledBy])
 		}
 	}

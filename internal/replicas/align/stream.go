@@ -60,14 +60,14 @@ func (r replicaSet) count() int { return bits.OnesCount64(uint64(r)) }
 // presence is what one replica has at the offsets of a merged batch.
 type presence struct {
 	kind presenceKind
-	// records, afterLoss and healed describe its version of the batch, if it has one. afterLoss means
+	// records, afterDamage and healed describe its version of the batch, if it has one. afterDamage means
 	// that damaged bytes precede the batch, and healed that the batch itself had to be corrected.
-	records   int64
-	afterLoss bool
-	healed    bool
-	// version is the replica's batch if compaction has made it differ from the merged one. The
+	records     int64
+	afterDamage bool
+	healed      bool
+	// otherVersion is the replica's batch if compaction has made it differ from the merged one. The
 	// merger releases it.
-	version *intact.Entry
+	otherVersion *intact.Entry
 	// overruledBy is set if the replica has a conflicting batch, and names the rule by which that
 	// batch lost.
 	overruledBy string
@@ -90,16 +90,18 @@ const (
 	gapBetweenFiles
 )
 
-// cannotShowBatch reports whether the replica can't show what was at the offsets.
-func (t *presence) cannotShowBatch() bool { return t.kind == absent || t.kind == damaged }
+// damagedOrAbsent reports whether the replica can't show what was at the offsets.
+func (t *presence) damagedOrAbsent() bool { return t.kind == absent || t.kind == damaged }
 
-// cannotShowBefore reports whether the replica can't show what was just before the merged batch.
-func (t *presence) cannotShowBefore() bool { return t.cannotShowBatch() || t.afterLoss }
+// damagedOrAbsentJustBefore reports whether the replica can't show what was just before the merged batch.
+func (t *presence) damagedOrAbsentJustBefore() bool { return t.damagedOrAbsent() || t.afterDamage }
 
-// hold records that the replica has the merged batch. version is nil if its bytes are the same.
-func (s *stream) hold(version *intact.Entry) {
+// markHasBatch records that the replica has the merged batch. version is nil if its bytes are the same.
+func (s *stream) markHasBatch(version *intact.Entry) {
 	h := s.head
-	s.atBatch = presence{kind: hasBatch, records: h.Records, afterLoss: h.AfterLoss, healed: h.Healed != nil, version: version}
+	s.atBatch = presence{
+		kind: hasBatch, records: h.Records, afterDamage: h.AfterLoss, healed: h.Healed != nil, otherVersion: version,
+	}
 	s.overruled = false
 	s.misplaced = false
 }
@@ -110,9 +112,9 @@ func (s *stream) overrule(e *intact.Entry, reason, message string) {
 	e.Leave(reason, message)
 }
 
-// without classifies how the replica lacks the merged batch e: it has a gap there, or damage, or it says nothing
+// whyLacks classifies how the replica lacks the merged batch e: it has a gap there, or damage, or it says nothing
 // about these offsets (absent). Its head must come after e, or be nil.
-func (s *stream) without(e *intact.Entry) presenceKind {
+func (s *stream) whyLacks(e *intact.Entry) presenceKind {
 	h := s.head
 	r := s.replica
 	switch {
@@ -148,11 +150,11 @@ func (s *stream) without(e *intact.Entry) presenceKind {
 	return damaged // the segment's .log is lost, and only its indexes remain
 }
 
-// twin returns the batch of this stream that has the same content as e, another replica's batch, but at another
-// offset, or nil. No checksum covers the base offset, so it is damaged in one of the two. A producer may also
-// send the same bytes twice, but then both fit between their neighbors. So twin only searches if e adjoins
-// neither of its neighbors (OffsetUnconfirmed).
-func (s *stream) twin(e *intact.Entry) *intact.Entry {
+// sameBatchAtOtherOffset returns the batch of this stream that has the same content as e, another replica's batch, but
+// at another offset, or nil. No checksum covers the base offset, so it is damaged in one of the two. A producer may
+// also send the same bytes twice, but then both fit between their neighbors. So it only searches if e adjoins neither
+// of its neighbors (OffsetUnconfirmed).
+func (s *stream) sameBatchAtOtherOffset(e *intact.Entry) *intact.Entry {
 	if !e.OffsetUnconfirmed() || e.Batch.IsLegacy() {
 		return nil
 	}
