@@ -21,7 +21,7 @@ func (l layer) keys(topics string, synonyms []string) []string {
 	switch {
 	case l.dynamic():
 		return synonyms[:min(1, len(synonyms))]
-	case l.brokerKeys: // the layer uses the broker's names, such as log.retention.ms for retention.ms
+	case l.usesBrokerKeys: // such as log.retention.ms for retention.ms
 		return synonyms
 	}
 	return []string{topics}

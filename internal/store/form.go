@@ -16,10 +16,10 @@ import (
 type form uint8
 
 const (
-	notKafkas    form = iota // not a segment's file that kafsck should read
-	plainSegment             // a log or an index with the name that a broker gives it
-	otherLog                 // a renamed or compressed log, or an archive
-	otherIndex               // a renamed or compressed index
+	notKafkas            form = iota // not a segment's file that kafsck should read
+	plainSegment                     // a log or an index with the name that a broker gives it
+	renamedOrPackedLog               // a renamed or compressed log, or an archive
+	renamedOrPackedIndex             // a renamed or compressed index
 )
 
 // clues are the facts that decide the form of a file.
@@ -44,7 +44,7 @@ func (c clues) form() form {
 	kind := c.name.Kind
 	switch {
 	case c.archive:
-		return otherLog
+		return renamedOrPackedLog
 	case c.name.Canonical && (!kind.IsSegment() || c.name.Suffix != logdir.NoSuffix):
 		return notKafkas // a broker's file, but not a segment in use
 	case c.name.Canonical && !c.compressed && c.name.RemoteID == "":
@@ -58,10 +58,10 @@ func (c clues) form() form {
 	namedByPerson := kind.IsSegment() && !c.name.HasOffset
 	switch {
 	case content == packed.Segments:
-		return otherLog
+		return renamedOrPackedLog
 	case content == packed.Text:
 		if kind.IsIndex() && c.besideLog() { // an empty index looks like text
-			return otherIndex
+			return renamedOrPackedIndex
 		}
 	case c.numbered != logdir.KindUnknown: // binary content under a name such as "00000000000000000450.index.old"
 		return formOfKind(c.numbered)
@@ -73,9 +73,9 @@ func (c clues) form() form {
 
 func formOfKind(kind logdir.Kind) form {
 	if kind == logdir.KindLog {
-		return otherLog
+		return renamedOrPackedLog
 	}
-	return otherIndex
+	return renamedOrPackedIndex
 }
 
 // numberedName matches the names that clues.numbered describes. Its group is the segment file's extension.
@@ -98,7 +98,7 @@ func (s *Store) cluesOf(dir, name string, names []string) clues {
 	c.besideLog = func() bool {
 		log := strings.TrimSuffix(stem, filepath.Ext(stem)) + logdir.KindLog.String()
 		i := slices.IndexFunc(names, func(other string) bool { return packed.Stem(other) == log })
-		return i >= 0 && s.cluesOf(dir, names[i], names).form() == otherLog
+		return i >= 0 && s.cluesOf(dir, names[i], names).form() == renamedOrPackedLog
 	}
 	return c
 }

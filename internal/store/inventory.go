@@ -167,10 +167,10 @@ func (s *Store) Unread() (files []Unread) {
 }
 
 // Coverage compares the inventory with the files that were opened so far. The paths that could not be opened at all
-// (s.failed) count as unreadable.
+// (s.pathErrors) count as unreadable.
 func (s *Store) Coverage() Coverage {
 	return s.audited(func(a *audit) {
-		for _, err := range s.failed {
+		for _, err := range s.pathErrors {
 			failed, _ := errors.AsType[*PathError](err)
 			a.add(failed.Path, Unreadable)
 		}

@@ -42,8 +42,7 @@ func (s *Store) isLooseFolder(folder *logdir.Target) bool {
 // one will. Otherwise it is a folder of fixtures, in which a name that would stop a broker is
 // no fault. d may be nil.
 func (s *Store) IsLogDirOfBroker(d *logdir.Dir) bool {
-	// s.properties is the broker's server.properties, if the user gave one.
-	return d.OfBroker() || d != nil && s.properties != nil && s.isConfigured(d)
+	return d.OfBroker() || d != nil && s.serverProperties != nil && s.isConfigured(d)
 }
 
 // isStrayDir reports whether a log dir was only found by the search for stray files, for example in

@@ -12,8 +12,8 @@ import (
 )
 
 // This file adjusts the targets of a run. Each is a File, a Partition or a log dir (Dir) that the run reads. A shell
-// pattern often also matches "foreign" paths that aren't Kafka's. Those are listed in s.foreign instead, so that they
-// are neither checked nor treated as errors.
+// pattern often also matches "foreign" paths that aren't Kafka's. Those are listed in s.nonKafkaPaths instead, so that
+// they are neither checked nor treated as errors.
 
 // logFor returns the path of the .log that belongs to an index, even if the index itself doesn't exist. It
 // returns any other path as it is, and also the path of an index without a .log.
@@ -49,15 +49,15 @@ func (s *Store) skipForeignFiles() {
 	}
 	if len(kept) > 0 {
 		s.targets = kept
-		s.foreign = foreign
+		s.nonKafkaPaths = foreign
 	}
 }
 
-// skipForeignFolders does the same for directories, whose errors are in s.failed. It only drops one that is beside a
-// fixture, which is a file or a partition outside any broker's log dir: for example expected/ in fixtures/*. Beside a
+// skipForeignFolders does the same for directories, whose errors are in s.pathErrors. It only drops one that is beside
+// a fixture, which is a file or a partition outside any broker's log dir: for example expected/ in fixtures/*. Beside a
 // log dir, a directory without Kafka's files may be a disk that isn't mounted, and so it stays an error.
 func (s *Store) skipForeignFolders() {
-	s.failed = slices.DeleteFunc(s.failed, func(err error) bool {
+	s.pathErrors = slices.DeleteFunc(s.pathErrors, func(err error) bool {
 		failed, _ := errors.AsType[*PathError](err)
 		if !isForeignFolder(err) {
 			return false
@@ -67,7 +67,7 @@ func (s *Store) skipForeignFolders() {
 			return isFixture && logdir.Parent(t.Path) == logdir.Parent(failed.Path)
 		})
 		if besideFixture {
-			s.foreign = append(s.foreign, failed.Path)
+			s.nonKafkaPaths = append(s.nonKafkaPaths, failed.Path)
 		}
 		return besideFixture
 	})

@@ -18,9 +18,7 @@ import (
 // Notes returns notes about inputs and flags that had no effect, so that the user doesn't mistake a
 // run that checked nothing for a clean result.
 func (s *Store) Notes() (notes []string) {
-	// These name the clusters that run a newer Kafka than kafsck knows, and the log dirs that are Graylog
-	// journals.
-	notes = slices.Concat(s.newerNotes(), s.journalNotes())
+	notes = slices.Concat(s.newerKafkaNotes(), s.graylogNotes())
 	for _, a := range s.archives {
 		if n := a.Unpacked.AppleFiles; n > 0 {
 			notes = append(notes, fmt.Sprintf("%s: skipped %s that macOS added; don't copy such files to a broker's disk", a.Path, text.Count(n, "._ file")))
@@ -31,19 +29,18 @@ func (s *Store) Notes() (notes []string) {
 	}
 	notes = append(notes, s.unpacker.notes()...)
 	notes = append(notes, s.strayNotes()...)
-	if len(s.foreign) > 0 {
-		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.foreign))
+	if len(s.nonKafkaPaths) > 0 {
+		notes = append(notes, "skipped these paths, because they aren't Kafka's files: "+firstFew(s.nonKafkaPaths))
 	}
 	notes = append(notes, s.fileNotes()...)
-	// properties is the server.properties that was given with --config.
-	if s.properties != nil {
+	if s.serverProperties != nil {
 		for _, p := range s.Unparsed() {
 			notes = append(notes, fmt.Sprintf("%s: kafsck can't parse %s=%s, so it treats this setting as unknown", s.options.Config, p.Key, p.Value))
 		}
 		for _, t := range s.targets {
 			// If the file's settings are used although it may be another broker's, that only limits the advice on
 			// deleting records. A command that gives no such advice (IgnoresRetention) needs no note.
-			if s.options.IgnoresRetention && s.fit(t.LogDir()).used {
+			if s.options.IgnoresRetention && s.configMatchFor(t.LogDir()).settingsUsed {
 				continue
 			}
 			// Misfit says why the server.properties may not belong to this log dir's broker.
@@ -52,8 +49,7 @@ func (s *Store) Notes() (notes []string) {
 			}
 		}
 	}
-	// These values of --topic, such as orders-0, name a partition instead of a topic.
-	for _, name := range s.notTopics {
+	for _, name := range s.topicFlagsNamingPartitions {
 		notes = append(notes, fmt.Sprintf("--topic %s: no topic here has that name, so it chooses the partition", name))
 	}
 	for _, t := range s.targets {

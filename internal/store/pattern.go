@@ -49,10 +49,10 @@ func (g *siblings) isWholeDir(dir string) bool {
 	return err == nil && len(entries) == len(g.names) && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !g.names[e.Name()] })
 }
 
-// foldPatterns undoes the shell's expansion of patterns, so that DIR/* becomes DIR. If the paths
+// undoShellExpansion undoes the shell's expansion of patterns, so that DIR/* becomes DIR. If the paths
 // include only some partitions, it drops the log dir's own files, which are read for those
 // partitions anyway.
-func (s *Store) foldPatterns(paths []string) (folded []string) {
+func (s *Store) undoShellExpansion(paths []string) (folded []string) {
 	byDir := map[string]*siblings{}
 	for _, path := range paths {
 		dir := logdir.Parent(path)

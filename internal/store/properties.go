@@ -23,18 +23,19 @@ import (
 
 // Properties returns the content of the file that Options.Config names, or nil. It may be
 // another broker's: see Misfit.
-func (s *Store) Properties() *statefile.ServerProperties { return s.properties }
+func (s *Store) Properties() *statefile.ServerProperties { return s.serverProperties }
 
 // ConfigPath returns Options.Config.
 func (s *Store) ConfigPath() string { return s.options.Config }
 
 // Unparsed returns the settings in that file whose values kafsck can't read.
 func (s *Store) Unparsed() []statefile.Property {
-	if s.properties == nil {
+	if s.serverProperties == nil {
 		return nil
 	}
 	// Resolve a throwaway topic configuration from this file alone, just to collect the values that fail to parse.
-	return new(TopicConfig).resolve(layers{{source: FromConfig, values: s.properties.Settings, brokerKeys: true}})
+	file := layer{source: FromConfig, values: s.serverProperties.Settings, usesBrokerKeys: true}
+	return new(TopicConfig).resolve(layers{file})
 }
 
 // readProperties reads the file of --config, which may be a pipe, such as the output of kubectl.
@@ -65,7 +66,7 @@ func (s *Store) readProperties() error {
 	// Accept the file only if it has some setting that is typical of a broker.
 	for key := range properties.Settings {
 		if strings.HasPrefix(key, "log.") || key == "process.roles" || key == "zookeeper.connect" {
-			s.properties = &properties
+			s.serverProperties = &properties
 			return nil
 		}
 	}
@@ -89,24 +90,30 @@ func firstLogSetting(data []byte) string {
 	return first.Key
 }
 
-// fit says whether the server.properties of --config belongs to a log dir's broker.
-type fit struct {
-	used     bool   // the settings in the file are used
-	mismatch string // why the broker may have other settings; "" if the file is certainly its own
+// configMatch says whether the server.properties of --config belongs to a log dir's broker.
+type configMatch struct {
+	settingsUsed bool
+	mismatch     string // why the broker may have other settings; "" if the file is certainly its own
 }
 
-// unconfirmed is the fit of a file that can neither be tied to the broker nor be ruled out.
-func unconfirmed(why string) fit {
-	return fit{used: true, mismatch: "kafsck can't confirm that this file belongs to this broker, because " + why}
+// unconfirmed is the result for a file that can neither be tied to the broker nor be ruled out.
+func unconfirmed(why string) configMatch {
+	mismatch := "kafsck can't confirm that this file belongs to this broker, because " + why
+	return configMatch{settingsUsed: true, mismatch: mismatch}
+}
+
+// ofAnotherNode is the result for a file that is certainly not the broker's.
+func ofAnotherNode(format string, args ...any) configMatch {
+	return configMatch{settingsUsed: false, mismatch: fmt.Sprintf(format, args...)}
 }
 
 // Misfit returns a message that says why server.properties may not apply to the log dir's broker,
 // and whether its settings are still used. It returns "" if the file applies, or if none was given.
 func (s *Store) Misfit(d *logdir.Dir) string {
-	switch f := s.fit(d); {
+	switch f := s.configMatchFor(d); {
 	case f.mismatch == "":
 		return ""
-	case f.used:
+	case f.settingsUsed:
 		return fmt.Sprintf("%s: %s. It uses the file anyway, but won't suggest deleting records based on it", s.options.Config, f.mismatch)
 	default:
 		return fmt.Sprintf("%s: %s, so the settings in this file are not used", s.options.Config, f.mismatch)
@@ -116,16 +123,17 @@ func (s *Store) Misfit(d *logdir.Dir) string {
 // IgnoresProperties reports whether there are log dirs, and none of them gets its settings from server.properties.
 func (s *Store) IgnoresProperties() bool {
 	dirs := s.Dirs()
-	return len(dirs) > 0 && !slices.ContainsFunc(dirs, func(d *logdir.Dir) bool { return s.fit(d).used })
+	usesFile := func(d *logdir.Dir) bool { return s.configMatchFor(d).settingsUsed }
+	return len(dirs) > 0 && !slices.ContainsFunc(dirs, usesFile)
 }
 
-func (s *Store) fit(d *logdir.Dir) fit {
-	if s.properties == nil {
-		return fit{}
+func (s *Store) configMatchFor(d *logdir.Dir) configMatch {
+	if s.serverProperties == nil {
+		return configMatch{}
 	}
 	// Compute the result once for each log dir.
 	k := s.cache.Load()
-	return loadOrStore(k, k.fits, d, sync.OnceValue(func() fit {
+	return loadOrStore(k, k.configMatches, d, sync.OnceValue(func() configMatch {
 		f := s.matchProperties(d)
 		if f.mismatch == "" && s.ignoredKey != "" {
 			f.mismatch = "a broker ignores " + s.ignoredKey + " after a byte order mark"
@@ -137,20 +145,20 @@ func (s *Store) fit(d *logdir.Dir) fit {
 // matchProperties decides whether the properties belong to a log dir, allowing for a disk that is mounted
 // elsewhere. An equal node id alone proves little: it is 1 in Kafka's sample files and on most
 // single brokers.
-func (s *Store) matchProperties(d *logdir.Dir) fit {
-	p := s.properties
+func (s *Store) matchProperties(d *logdir.Dir) configMatch {
+	p := s.serverProperties
 	if d == nil {
 		return unconfirmed("the partition is in no log dir")
 	}
 	node := d.Node()
 	if node >= 0 && p.NodeID >= 0 && node != p.NodeID {
-		return fit{used: false, mismatch: fmt.Sprintf("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)}
+		return ofAnotherNode("it is for node %d, and %s belongs to node %d", p.NodeID, d.Path, node)
 	}
 	if p.OnlyController() && slices.ContainsFunc(d.Partitions, func(ref logdir.PartitionRef) bool { return !ref.Dir.IsMetadata() }) {
-		return fit{used: false, mismatch: fmt.Sprintf("it is a controller's, and %s has a broker's partitions", d.Path)}
+		return ofAnotherNode("it is a controller's, and %s has a broker's partitions", d.Path)
 	}
 	if s.isConfigured(d) {
-		return fit{used: true}
+		return configMatch{settingsUsed: true}
 	}
 	if p.Dirs() == nil {
 		return unconfirmed("its log.dirs depends on a variable or another file")
@@ -159,7 +167,7 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 	// The file names no log dir, so the node id is all that can be compared.
 	if p.Settings["log.dirs"] == "" && p.Settings["log.dir"] == "" {
 		if sameNode {
-			return fit{used: true}
+			return configMatch{settingsUsed: true}
 		}
 		return unconfirmed("it has no log.dirs, and the node ids can't be compared")
 	}
@@ -171,9 +179,9 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		switch {
 		case own.ClusterID == nil || other.ClusterID == nil:
 		case *own.ClusterID != *other.ClusterID || own.ID() != other.ID():
-			return fit{used: false, mismatch: fmt.Sprintf("it is for %s, and %s belongs to another broker", path, d.Path)}
+			return ofAnotherNode("it is for %s, and %s belongs to another broker", path, d.Path)
 		default:
-			return fit{used: true} // d has the same ids as a configured log dir, so it is a copy
+			return configMatch{settingsUsed: true} // d has the same ids as a configured log dir, so it is a copy
 		}
 	}
 	// A disk may be mounted below another root, as /mnt/var/lib/kafka for /var/lib/kafka.
@@ -182,10 +190,12 @@ func (s *Store) matchProperties(d *logdir.Dir) fit {
 		tail := strings.TrimPrefix(filepath.Clean(path), string(filepath.Separator))
 		return strings.HasSuffix(absolute, string(filepath.Separator)+tail)
 	}) {
-		return fit{used: true}
+		return configMatch{settingsUsed: true}
 	}
 	return unconfirmed("its log.dirs don't name " + d.Path)
 }
 
 // isConfigured reports whether the properties name the log dir.
-func (s *Store) isConfigured(d *logdir.Dir) bool { return containsPath(s.properties.Dirs(), d.Path) }
+func (s *Store) isConfigured(d *logdir.Dir) bool {
+	return containsPath(s.serverProperties.Dirs(), d.Path)
+}

@@ -20,10 +20,10 @@ import (
 
 // layer is one source of settings.
 type layer struct {
-	source     Source
-	values     map[string]string
-	brokerKeys bool // the keys are the broker's synonyms
-	complete   bool // values is known to be complete
+	source         Source
+	values         map[string]string
+	usesBrokerKeys bool // the keys are the broker's synonyms
+	complete       bool // values is known to be complete
 }
 
 // layers are sources of settings in Kafka's order of precedence:
@@ -59,10 +59,10 @@ func (t *Typed) values() map[string]string {
 // configs are the dynamic settings of the metadata log, by the topic or broker that they apply to.
 type configs = map[cluster.Resource]map[string]string
 
-// whileLoading returns the dynamic broker settings that a KRaft node knows while it loads
+// dynamicConfigsAtLoad returns the dynamic broker settings that a KRaft node knows while it loads
 // its logs: none, or since 4.1 those in its newest snapshot
 // (DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot). nil means unknown.
-func (s *Store) whileLoading(b *evidence.Broker) *configs {
+func (s *Store) dynamicConfigsAtLoad(b *evidence.Broker) *configs {
 	if b.Release.Before(4, 1) {
 		return new(configs)
 	}
@@ -77,7 +77,7 @@ func (s *Store) whileLoading(b *evidence.Broker) *configs {
 }
 
 // dynamicLayers returns the layers from the metadata log. metadata and topic are nil if they are unknown, and
-// node is −1. loading, if not nil, is the result of whileLoading, and replaces the current dynamic broker
+// node is −1. loading, if not nil, is the result of dynamicConfigsAtLoad, and replaces the current dynamic broker
 // settings.
 func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32, loading *configs) layers {
 	l := layers{{source: FromTopic}}
@@ -92,18 +92,17 @@ func dynamicLayers(metadata *evidence.Cluster, topic *cluster.Topic, node int32,
 	ofThisBroker := brokers[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
 	ofAllBrokers := brokers[cluster.Resource{Type: "broker"}]
 	return append(l,
-		layer{source: FromBroker, values: ofThisBroker, brokerKeys: true, complete: node >= 0},
-		layer{source: FromCluster, values: ofAllBrokers, brokerKeys: true, complete: true})
+		layer{source: FromBroker, values: ofThisBroker, usesBrokerKeys: true, complete: node >= 0},
+		layer{source: FromCluster, values: ofAllBrokers, usesBrokerKeys: true, complete: true})
 }
 
 // staticLayers returns the settings that the broker of a log dir is started with.
 func (s *Store) staticLayers(d *logdir.Dir) layers {
-	file := layer{source: FromConfig, brokerKeys: true}
-	// f says whether the file of --config belongs to this broker. used means that its settings are applied, and
-	// mismatch is a reason why the broker may nevertheless have others.
-	f := s.fit(d)
-	if f.used {
-		file.values, file.complete = s.properties.Settings, f.mismatch == ""
+	file := layer{source: FromConfig, usesBrokerKeys: true}
+	// A mismatch is a reason why the broker may have other settings than those in the file of --config.
+	f := s.configMatchFor(d)
+	if f.settingsUsed {
+		file.values, file.complete = s.serverProperties.Settings, f.mismatch == ""
 	}
 	retention := s.options.Typed.BrokerRetention
 	if retention == nil {
@@ -111,13 +110,13 @@ func (s *Store) staticLayers(d *logdir.Dir) layers {
 	}
 	// The user has given the broker's retention with a flag. If no server.properties is used, the flag stands in
 	// for it, so that the missing file doesn't make every value uncertain.
-	file.complete = file.complete || !f.used
+	file.complete = file.complete || !f.settingsUsed
 	ms := retention.Milliseconds()
 	if *retention < 0 {
 		ms = -1
 	}
 	ofFlag := map[string]string{"log.retention.ms": strconv.FormatInt(ms, 10)}
-	return layers{{source: FromFlag, values: ofFlag, brokerKeys: true, complete: true}, file}
+	return layers{{source: FromFlag, values: ofFlag, usesBrokerKeys: true, complete: true}, file}
 }
 
 // resolver looks up settings, and keeps the values that it can't parse.

@@ -208,12 +208,12 @@ func (s *Store) straysByName() (strays []stray) {
 // adoptBelow searches a PATH for strays. A folder with only strays has failed to open as a log dir or a
 // partition, so that error is removed.
 func (s *straySearch) adoptBelow(root string) {
-	failedAt := slices.IndexFunc(s.failed, func(err error) bool {
+	failedAt := slices.IndexFunc(s.pathErrors, func(err error) bool {
 		failed, _ := errors.AsType[*PathError](err)
 		return failed.Path == root
 	})
 	// Don't search a PATH that failed for another reason than being neither a log dir nor a partition.
-	if failedAt >= 0 && !isForeignFolder(s.failed[failedAt]) {
+	if failedAt >= 0 && !isForeignFolder(s.pathErrors[failedAt]) {
 		return
 	}
 	s.root = root
@@ -223,7 +223,7 @@ func (s *straySearch) adoptBelow(root string) {
 		return err == nil && filepath.IsLocal(below)
 	}
 	if failedAt >= 0 && slices.ContainsFunc(s.targets, isBelow) {
-		s.failed = slices.Delete(s.failed, failedAt, failedAt+1)
+		s.pathErrors = slices.Delete(s.pathErrors, failedAt, failedAt+1)
 	}
 }
 
@@ -268,11 +268,10 @@ func (s *straySearch) adoptIn(dir string, names []string) {
 
 func (s *straySearch) factsOf(file *stray, names []string) strayFacts {
 	name := filepath.Base(file.path)
-	// plainSegment is a log or an index with the name that a broker gives it, and otherIndex a renamed or
-	// compressed index.
+	// plainSegment is a log or an index with the name that a broker gives it.
 	plainIndex := file.form == plainSegment && logdir.ParseName(name).Kind.IsIndex()
 	facts := strayFacts{
-		index:        plainIndex || file.form == otherIndex,
+		index:        plainIndex || file.form == renamedOrPackedIndex,
 		packed:       packed.Is(s.fs.Actual(file.path)), // within an archive, Actual is the temporary copy
 		backup:       isBackupName(name, names),
 		topicsChosen: s.Filter().ChoosesPartitions(),
@@ -358,10 +357,10 @@ func (s *straySearch) adoptFiles(dir string, files []*stray) {
 
 // adoptArchive searches an archive as if it were a PATH. One without Kafka's files is no error.
 func (s *straySearch) adoptArchive(path string) {
-	s.unpackInPlace(path)         // makes s.fs list a 0.log.gz in the archive as 0.log
+	s.listAsDecompressed(path)    // makes s.fs list a 0.log.gz in the archive as 0.log
 	found, err := s.fs.Find(path) // the log dirs and partitions in it
 	if err != nil {
-		s.failed = append(s.failed, &PathError{path, err})
+		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return
 	}
 	for _, inside := range found {
@@ -378,7 +377,7 @@ func (s *straySearch) adoptArchive(path string) {
 func (s *straySearch) adopt(path string) {
 	t, err := s.fs.OpenLog(path)
 	if err != nil {
-		s.failed = append(s.failed, &PathError{path, err})
+		s.pathErrors = append(s.pathErrors, &PathError{path, err})
 		return
 	}
 	t.Stray = true

@@ -23,9 +23,8 @@ func controllerLayers(metadata *evidence.Cluster) (all layers) {
 	}
 	for _, node := range metadata.PossibleControllers() {
 		values := metadata.Configs[cluster.Resource{Type: "broker", Name: strconv.Itoa(int(node))}]
-		// The layer uses the broker's names for the settings (brokerKeys), and no value is missing from it
-		// (complete).
-		all = append(all, layer{source: FromController, values: values, brokerKeys: true, complete: true})
+		// complete means that no value is missing from the layer.
+		all = append(all, layer{source: FromController, values: values, usesBrokerKeys: true, complete: true})
 	}
 	return all
 }

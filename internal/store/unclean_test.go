@@ -22,12 +22,12 @@ func TestUncleanElectionsFollowEveryController(t *testing.T) {
 	} {
 		ofBroker := layers{
 			{source: FromTopic, values: settings(c.topic)},
-			{source: FromBroker, values: settings(c.broker), brokerKeys: true},
-			{source: FromCluster, values: settings(c.cluster), brokerKeys: true},
+			{source: FromBroker, values: settings(c.broker), usesBrokerKeys: true},
+			{source: FromCluster, values: settings(c.cluster), usesBrokerKeys: true},
 		}
 		var controllers layers
 		for _, values := range c.controllers {
-			controllers = append(controllers, layer{source: FromController, values: settings(values), brokerKeys: true})
+			controllers = append(controllers, layer{source: FromController, values: settings(values), usesBrokerKeys: true})
 		}
 		var config TopicConfig
 		config.resolve(ofBroker)

@@ -10,8 +10,8 @@ import (
 )
 
 // This file unpacks the compressed files and archives that kafsck finds below the user's paths.
-// They go into temporary directories. "In place" only means that directory listings show NAME.log
-// instead of NAME.log.gz: the user's directory never changes.
+// They go into temporary directories. Directory listings may then show NAME.log
+// instead of NAME.log.gz, but the user's directory never changes.
 
 // unnamedQuota is how many bytes a run unpacks from files that it has found below a path, and that the user
 // didn't name. It is ample for test fixtures, and keeps the compressed backup of a broker from filling $TMPDIR.
@@ -19,11 +19,10 @@ var unnamedQuota int64 = 1 << 30
 
 // unpacker unpacks the files that the search finds below the PATHs.
 type unpacker struct {
-	unpacked []*packed.Unpacked
-	bytes    int64
-	failed   map[string]error
-	// inPlace are the compressed files that the listings show as decompressed.
-	inPlace []string
+	unpacked             []*packed.Unpacked
+	bytes                int64
+	failed               map[string]error
+	listedAsDecompressed []string
 }
 
 // unpackFound unpacks a file within what is left of the quota.
@@ -45,12 +44,11 @@ func (s *Store) unpackFound(path string) (*packed.Unpacked, error) {
 	return unpacked, nil
 }
 
-// unpackInPlace makes the listings show the compressed files below root as decompressed, so that a test fixture
+// listAsDecompressed makes the listings show the compressed files below root as decompressed, so that a test fixture
 // reads the same after gzip -r. It skips a broker's log dir and its partitions, because the broker would not see
 // these files either.
-func (s *Store) unpackInPlace(root string) {
-	// The scope says what the command reads. Its field InPlace has another meaning than in this file: the
-	// command writes beside the files that it reads, so it can't work on temporary ones.
+func (s *Store) listAsDecompressed(root string) {
+	// An InPlace command writes beside the files that it reads, so it can't work on temporary ones.
 	if scope := &s.options.Scope; !scope.readsSegments() || scope.InPlace {
 		return
 	}
@@ -106,7 +104,7 @@ func (s *Store) replaceCompressed(path string) {
 	unpacked, err := s.unpackFound(path)
 	if err == nil && !unpacked.Archive {
 		s.fs.Replace(path, unpacked.Path)
-		s.unpacker.inPlace = append(s.unpacker.inPlace, path)
+		s.unpacker.listedAsDecompressed = append(s.unpacker.listedAsDecompressed, path)
 	}
 }
 
@@ -121,8 +119,9 @@ func causeOf(path string, err error) string {
 }
 
 func (u *unpacker) notes() []string {
-	if len(u.inPlace) == 0 {
+	if len(u.listedAsDecompressed) == 0 {
 		return nil
 	}
-	return []string{"kafsck reads these compressed files as if they were unpacked. Before you start a broker on them, decompress them: " + firstFew(u.inPlace)}
+	return []string{"kafsck reads these compressed files as if they were unpacked. " +
+		"Before you start a broker on them, decompress them: " + firstFew(u.listedAsDecompressed)}
 }
