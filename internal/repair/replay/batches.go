@@ -11,7 +11,6 @@ import (
 //
 // s.heads has the next batch of each log, which may end after the row, whereas s.batch(l) only returns one that
 // ends with the row. A failed check returns a Refusal, whose Witness is the input that proves the result wrong.
-// t.givenUp reports whether the plan already names some offsets as lost.
 
 // checkBatches compares each batch of the inputs with the result, and follows the transactions of
 // all logs.
@@ -70,21 +69,20 @@ func (t *checker) checkConflict(s *row, input *log) error {
 	}
 	overlap := mine.first <= theirs.last && theirs.first <= mine.last
 	// No checksum covers a base offset, so a batch only proves a conflict if its offsets continue where the
-	// previous batch of its log ends (follows).
-	isWitness := theirs.follows && t.isRequired(theirs)
+	// previous batch of its log ends.
+	isWitness := theirs.adjoinsPrevious && t.isRequired(theirs)
 	if !overlap || !isWitness || t.agree(mine, theirs) {
 		return nil
 	}
-	old := s.heads[t.before.index]
+	old := s.heads[t.beforeRepair.index]
 	hadBatchBefore := old != nil && old.first == mine.first && old.CRC == mine.CRC
 	if hadBatchBefore {
-		// limit is the offset from which the input counts as diverged.
-		input.limit = min(input.limit, theirs.first)
+		input.divergedFrom = min(input.divergedFrom, theirs.first)
 		s.heads[input.index] = nil
 		return nil
 	}
 	// The plan already tells the operator that these offsets are lost.
-	if t.givenUp(theirs.first, theirs.last) {
+	if t.planGivesUpAny(theirs.first, theirs.last) {
 		return nil
 	}
 	return &Refusal{Kind: Conflict, Offset: max(mine.first, theirs.first), Witness: input.Path}
@@ -121,17 +119,17 @@ func wasRewritten(b *batch) bool {
 // input shows that a cleaner has removed them.
 func (t *checker) checkKept(s *row, input *log) error {
 	theirs := s.batch(input)
-	if theirs == nil || !t.isRequired(theirs) || t.givenUp(theirs.first, theirs.last) {
+	if theirs == nil || !t.isRequired(theirs) || t.planGivesUpAny(theirs.first, theirs.last) {
 		return nil
 	}
 	// A follower that begins at a log start inside a batch never gets that batch.
 	if theirs.first < t.result.start && t.result.start <= t.LogStart {
 		return nil
 	}
-	if theirs.first >= t.horizon {
-		// The horizon is the offset from which the result may lack batches, because the broker will fetch them.
+	if theirs.first >= t.fetchesFrom {
+		// From here on, the result may lack batches, because the broker will fetch them.
 		// Only the replica's own batches matter there: it may lose one only if it can get it back.
-		if input == t.before && !t.canFetch(theirs) {
+		if input == t.beforeRepair && !t.canFetch(theirs) {
 			return &Refusal{Kind: Dropped, Offset: theirs.first, Witness: input.Path}
 		}
 		return nil
@@ -151,7 +149,7 @@ func (t *checker) mayBeCleaned(s *row, b *batch, resultRecords int64) bool {
 	}
 	// It also can if the replica was compacted past b (CleanedTo is its cleaner offset), but is damaged there,
 	// so that it is unknown what its cleaner had left. The later check of the keys decides that case.
-	ownCompactionUnknown := b.last < t.before.CleanedTo && !t.before.isIntactAt(b.first, b.last)
+	ownCompactionUnknown := b.last < t.beforeRepair.CleanedTo && !t.beforeRepair.isIntactAt(b.first, b.last)
 	lacksThemToo := func(l *log) bool { return l.isIntactAt(b.first, b.last) && s.records(l) <= resultRecords }
 	return ownCompactionUnknown || slices.ContainsFunc(t.inputs, lacksThemToo)
 }
@@ -168,12 +166,12 @@ func (s *row) records(l *log) int64 {
 // and another input that may lead has those offsets. It also may if the operator has preferred another copy.
 //
 // A log's Standing is InSync if it may lead at the next startup, and Behind if it can't. It is Unknown for a backup, or
-// without metadata. The first input is the replica itself, t.before.
+// without metadata. The first input is the replica itself.
 func (t *checker) canFetch(b *batch) bool {
 	return slices.ContainsFunc(t.inputs[1:], func(l *log) bool {
 		mayLead := l.Standing != Behind
-		replicaWillFollow := t.before.Standing == Unknown || t.before.Standing == Behind
-		supplies := mayLead && replicaWillFollow && l.validEnd() > b.last // validEnd is where l ends or diverges
+		replicaWillFollow := t.beforeRepair.Standing == Unknown || t.beforeRepair.Standing == Behind
+		supplies := mayLead && replicaWillFollow && l.endOrDivergence() > b.last
 		return supplies || l.Standing == Preferred
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 // randomHistory returns a log whose epochs rise with gaps. Some have no records.
 func randomHistory(dice *rand.Rand) *log {
-	l := &log{limit: dice.Int64N(40)}
+	l := &log{divergedFrom: dice.Int64N(40)}
 	l.Standing = Standing(dice.IntN(int(Preferred) + 1))
 	var epoch int32
 	var offset int64
@@ -35,12 +35,12 @@ func leavesByAllPairs(l, leader *log) int64 {
 		}
 		for _, theirs := range leader.runs {
 			starts = append(starts, statefile.EpochEntry{Epoch: theirs.epoch, StartOffset: theirs.first})
-			if theirs.epoch < mine.epoch && mine.first <= theirs.last && mine.first < leader.limit {
+			if theirs.epoch < mine.epoch && mine.first <= theirs.last && mine.first < leader.divergedFrom {
 				at = min(at, mine.first)
 			}
 		}
 		for _, e := range starts {
-			if e.Epoch > mine.epoch && e.StartOffset <= mine.last && e.StartOffset < leader.limit {
+			if e.Epoch > mine.epoch && e.StartOffset <= mine.last && e.StartOffset < leader.divergedFrom {
 				at = min(at, max(e.StartOffset, mine.first))
 			}
 		}
@@ -56,7 +56,8 @@ func TestTheNearestEpochsShowWhereALogLeaves(t *testing.T) {
 		leader := randomHistory(dice)
 		want := leavesByAllPairs(l, leader)
 		if got := l.divergesAt(leader); got != want {
-			t.Fatalf("%v leaves %v with %v below %d at %d, not %d", l.runs, leader.runs, leader.Epochs, leader.limit, got, want)
+			t.Fatalf("%v leaves %v with %v below %d at %d, not %d",
+				l.runs, leader.runs, leader.Epochs, leader.divergedFrom, got, want)
 		}
 		if want != math.MaxInt64 {
 			departures++

@@ -12,7 +12,7 @@ import (
 )
 
 // This file checks that every key of a compacted partition has its latest value in the repaired log (k.result), or
-// stays deleted. It compares the result with the inputs (k.inputs): the replica before the repair (k.before), the
+// stays deleted. It compares the result with the inputs (k.inputs): the replica before the repair, the
 // other replicas and any backups. A Refusal rejects the result, and its Witness is the log that proves it wrong.
 //
 // The difficulty is that a log may lack a value for a good reason: a later tombstone deleted the key, and has itself
@@ -24,8 +24,8 @@ import (
 //
 // Such a tombstone needs an offset at which no log has a record, and k.lastGap is the highest of these (here 11).
 
-// room limits the memory for keys.
-type room struct {
+// memoryLimits limits the memory for keys.
+type memoryLimits struct {
 	suspects  int // the number of key hashes
 	histories int // the number of keyHistory values
 	// pile is how many records of the scratch file are processed at a time, so that their histories
@@ -33,8 +33,8 @@ type room struct {
 	pile int
 }
 
-// defaultRoom is about 100 MiB.
-var defaultRoom = room{suspects: 1 << 21, histories: 1 << 18, pile: 1 << 13}
+// defaultMemoryLimits is about 100 MiB.
+var defaultMemoryLimits = memoryLimits{suspects: 1 << 21, histories: 1 << 18, pile: 1 << 13}
 
 // ErrTooManyKeys means that all other checks have passed, but checking the keys needs
 // Repair.Scratch.
@@ -45,7 +45,7 @@ type record struct {
 	offset     int64
 	key, value uint64 // hashes
 	// holders are the logs that have it, and don't abort it. It is a bit set, so 0 means none.
-	holders                  set
+	holders                  logSet
 	tombstone, transactional bool
 }
 
@@ -104,8 +104,7 @@ func earlier(a, b *Refusal) *Refusal {
 // suspects returns the keys that may be wrong in the result, or ErrTooManyKeys.
 func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 	suspects := map[uint64]struct{}{}
-	// A sieve is a compact set that may wrongly claim to have a key, but never misses one.
-	keysWithValue := newGrowingSieve(k.recordCount)
+	keysWithValue := newGrowingBloomFilter(k.recordCount)
 	err := k.records(ctx, func(r record) error {
 		inResult := r.holders.has(k.result)
 		if inResult && !r.tombstone {
@@ -114,19 +113,19 @@ func (k *keys) suspects(ctx context.Context) (map[uint64]struct{}, error) {
 		// Most tombstones in a compacted part delete nothing: the cleaner has removed their values.
 		deletesNothing := inResult && r.tombstone && !keysWithValue.mayHave(r.key)
 		switch {
-		case r.offset >= k.horizon: // the result may lack records from there on, because the broker fetches them
+		case r.offset >= k.fetchesFrom: // the result may lack records from there on, because the broker fetches them
 		case k.isSuspect(r) && !deletesNothing:
 			suspects[r.key] = struct{}{}
 		default:
 			delete(suspects, r.key) // only the last record of a key counts
 		}
-		if len(suspects) > k.room.suspects {
+		if len(suspects) > k.memoryLimits.suspects {
 			return ErrTooManyKeys
 		}
 		return nil
 	})
 	// Each key that is still suspect at the end needs a keyHistory, which takes more memory than its hash.
-	if err == nil && len(suspects) > k.room.histories {
+	if err == nil && len(suspects) > k.memoryLimits.histories {
 		err = ErrTooManyKeys
 	}
 	if err != nil {
@@ -192,11 +191,11 @@ func (k *keys) followAll(ctx context.Context) (first *Refusal, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	spilled := newSpill(file, k.recordCount/int64(k.room.pile)+1)
+	spilled := newSpill(file, k.recordCount/int64(k.memoryLimits.pile)+1)
 	if err := k.records(ctx, spilled.add); err != nil {
 		return nil, err
 	}
-	followed := newKeyHistories(k.room.pile)
+	followed := newKeyHistories(k.memoryLimits.pile)
 	for i := range spilled.piles {
 		followed.reset()
 		err := spilled.read(i, func(r record) { k.note(followed.of(r.key), r) })
@@ -247,12 +246,12 @@ func (k *keys) checkAll(followed *keyHistories) (first *Refusal) {
 
 // note adds the next record of a key.
 func (k *keys) note(h *keyHistory, r record) {
-	if r.offset >= k.horizon {
+	if r.offset >= k.fetchesFrom {
 		h.awaitsFetch = true
 		return
 	}
 	h.latest = r
-	if r.holders.has(k.before) {
+	if r.holders.has(k.beforeRepair) {
 		h.beforeRepair = r
 	}
 	if r.holders.has(k.result) {
@@ -287,7 +286,7 @@ func (k *keys) checkKey(h keyHistory) *Refusal {
 		return k.checkUntilFetched(h)
 	case latest.holders.has(k.result):
 		return k.checkKept(latest)
-	case k.givenUp(latest.offset, latest.offset): // the repair plan names this offset as lost
+	case k.planGivesUpAny(latest.offset, latest.offset):
 		return nil
 	case latest.tombstone:
 		// The result lacks the tombstone. That is fine if it has no value to delete. It may also inherit the flaw
@@ -309,17 +308,16 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 	had := h.beforeRepair.holders != 0 && !h.beforeRepair.tombstone
 	keeps := h.inResult.holders != 0 && h.inResult.offset >= h.beforeRepair.offset
 	dropsValue := had && !keeps
-	if !dropsValue || h.latest.tombstone || k.givenUp(h.beforeRepair.offset, h.beforeRepair.offset) {
+	if !dropsValue || h.latest.tombstone || k.planGivesUpAny(h.beforeRepair.offset, h.beforeRepair.offset) {
 		return nil
 	}
-	// validEnd is the offset at which a log ends or diverges.
-	notLonger := func(l *log) bool { return l.validEnd() <= k.horizon }
-	// If an undamaged input that ends at or before the horizon lacks the value too, it may have been deleted. A
+	notLonger := func(l *log) bool { return l.endOrDivergence() <= k.fetchesFrom }
+	// If an undamaged input that ends at or before k.fetchesFrom lacks the value too, it may have been deleted. A
 	// longer input proves nothing, because the key's later record lets its cleaner remove the value.
 	if k.inputLacking(h.beforeRepair, notLonger) != nil {
 		return nil
 	}
-	return &Refusal{Kind: KeyLost, Offset: h.beforeRepair.offset, Witness: k.before.Path}
+	return &Refusal{Kind: KeyLost, Offset: h.beforeRepair.offset, Witness: k.beforeRepair.Path}
 }
 
 // checkKept checks a value that the result has and an input lacks. Either that input has lost the
@@ -330,15 +328,15 @@ func (k *keys) checkUntilFetched(h keyHistory) *Refusal {
 // and missed the tombstone.
 func (k *keys) checkKept(r record) *Refusal {
 	witness := k.inputLacking(r, everyInput)
-	last := min(k.lastGap, k.result.validEnd()-1) // the last offset at which the tombstone could have been
+	last := min(k.lastGap, k.result.endOrDivergence()-1) // the last offset at which the tombstone could have been
 	roomForTombstone := last > r.offset
 	mayBeDeleted := !r.tombstone && witness != nil && roomForTombstone
-	if !mayBeDeleted || k.givenUp(r.offset, last) {
+	if !mayBeDeleted || k.planGivesUpAny(r.offset, last) {
 		return nil
 	}
 	rulesOutTombstone := func(l *log) bool { return r.holders.has(l) && l.isIntactOrHealedAt(r.offset, last) }
 	// Healed are the offsets of damaged batches that can be corrected so that their checksums match.
-	had := r.holders.has(k.before) || touches(k.before.Healed, r.offset, r.offset)
+	had := r.holders.has(k.beforeRepair) || touches(k.beforeRepair.Healed, r.offset, r.offset)
 	stays := had && slices.ContainsFunc(k.inputs, rulesOutTombstone)
 	// A record that no input has, such as one from a healed batch, passes too.
 	if k.holder(r) == nil || stays {

@@ -9,40 +9,41 @@ import (
 // (the inputs). Each repaired log is checked twice: before it is written, and again from its files. If the
 // batches are the same both times, the second check only has to verify the .txnindex files. Only share a Passed
 // between checks with the same inputs and plan. A nil Passed remembers nothing.
-type Passed struct{ result *outline }
+type Passed struct{ result *fingerprint }
 
-// outline is a fingerprint of a log, which is equal for logs with the same batches.
-type outline struct {
-	// batches is the hash from addToSum. start and end are the log's first offset and its end offset, and
+// fingerprint is equal for logs with the same batches.
+type fingerprint struct {
+	// batches is the hash from addToBatchHash. start and end are the log's first offset and its end offset, and
 	// cleanerOffset is where the log cleaner would continue.
 	batches                   uint64
 	start, end, cleanerOffset int64
 	intact                    bool
 }
 
-func (l *log) outline() outline {
-	// The log has no damage after its last batch, no offsets at which damage may hide a batch (unverified), and
-	// no batch with an implausible base offset (misplaced).
-	intact := !l.endsDamaged && l.unverified == nil && len(l.misplaced) == 0
-	return outline{batches: l.batchSum, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
+func (l *log) fingerprint() fingerprint {
+	// A misplaced batch has an implausible base offset.
+	intact := !l.endsDamaged && l.mayHideBatches == nil && len(l.misplaced) == 0
+	return fingerprint{batches: l.batchHash, start: l.start, end: l.end, cleanerOffset: l.cleanerOffset(), intact: intact}
 }
 
-// addToSum adds a batch to the hash of all batches. The batch's CRC covers its content, but not
+// addToBatchHash adds a batch to the hash of all batches. The batch's CRC covers its content, but not
 // its base offset or its leader epoch, so those are hashed too.
-func (l *log) addToSum(b *batch) {
+func (l *log) addToBatchHash(b *batch) {
 	var fields [24]byte
-	binary.LittleEndian.PutUint64(fields[0:], l.batchSum)
+	binary.LittleEndian.PutUint64(fields[0:], l.batchHash)
 	binary.LittleEndian.PutUint64(fields[8:], uint64(b.first))
 	binary.LittleEndian.PutUint32(fields[16:], uint32(b.epoch))
 	binary.LittleEndian.PutUint32(fields[20:], b.CRC)
 	sum := fnv.New64a()
 	_, _ = sum.Write(fields[:]) // writing to a hash never fails
-	l.batchSum = sum.Sum64()
+	l.batchHash = sum.Sum64()
 }
 
-func (p *Passed) has(result outline) bool { return p != nil && p.result != nil && *p.result == result }
+func (p *Passed) has(result fingerprint) bool {
+	return p != nil && p.result != nil && *p.result == result
+}
 
-func (p *Passed) note(result outline) {
+func (p *Passed) note(result fingerprint) {
 	if p != nil {
 		p.result = &result
 	}

@@ -15,7 +15,7 @@ import (
 // the records for that check, with keys and values reduced to hashes.
 //
 // walk reads the logs side by side, and passes one row at a time. A row has each log's version of the same batch,
-// or nil; the versions can differ because compaction has removed different records. A set is a bit set of logs. A
+// or nil; the versions can differ because compaction has removed different records. A
 // log's ledger has the outcomes of its transactions according to its own markers.
 
 // records reads all copies side by side, and yields each record that has a key and is committed in
@@ -25,12 +25,12 @@ func (k *keys) records(ctx context.Context, yield func(record) error) error {
 	return walk(ctx, k.all, func(s *row) (err error) {
 		holders := k.holders(s)
 		records = records[:0]
-		var decoded set
+		var decoded logSet
 		for _, l := range k.all {
 			if !holders.has(l) || decoded.has(l) {
 				continue
 			}
-			var same set // the logs with identical bytes, for which one decoding is enough
+			var same logSet // the logs with identical bytes, for which one decoding is enough
 			for _, o := range k.all {
 				if holders.has(o) && s.batch(o).CRC == s.batch(l).CRC {
 					same.add(o)
@@ -65,7 +65,7 @@ func byOffset(a, b record) int { return cmp.Compare(a.offset, b.offset) }
 
 // holders returns the logs that have the current batch and don't abort it, including those that
 // don't have its marker yet. The set is empty unless at least one log commits the batch.
-func (k *keys) holders(s *row) (holders set) {
+func (k *keys) holders(s *row) (holders logSet) {
 	committed := false
 	for _, l := range k.all {
 		b := s.batch(l)
@@ -87,7 +87,7 @@ func (k *keys) holders(s *row) (holders set) {
 
 // decode appends the records of a batch. It stops at a malformed record, as a consumer does. The value's hash
 // includes the timestamp, because the check uses it to recognize the same record at a wrong offset in another copy.
-func (k *keys) decode(records []record, b *batch, holders set) ([]record, error) {
+func (k *keys) decode(records []record, b *batch, holders logSet) ([]record, error) {
 	for r, err := range k.decoder.Records(b.Batch) {
 		if errors.Is(err, recordbatch.ErrDecompressLimit) || errors.Is(err, recordbatch.ErrUnread) {
 			return nil, err

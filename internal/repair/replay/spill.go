@@ -102,7 +102,7 @@ func parseRecords(data []byte, yield func(record)) {
 			offset:        int64(binary.LittleEndian.Uint64(data)),
 			key:           binary.LittleEndian.Uint64(data[8:]),
 			value:         binary.LittleEndian.Uint64(data[16:]),
-			holders:       set(binary.LittleEndian.Uint64(data[24:])),
+			holders:       logSet(binary.LittleEndian.Uint64(data[24:])),
 			tombstone:     flags&isTombstone != 0,
 			transactional: flags&isTransactional != 0,
 		})

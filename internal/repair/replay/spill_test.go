@@ -13,7 +13,7 @@ import (
 )
 
 // littleRoom overflows with the first key in question.
-var littleRoom = room{pile: 3}
+var littleRoom = memoryLimits{pile: 3}
 
 func scratchIn(path string) func() (Scratch, error) {
 	return func() (Scratch, error) { return os.CreateTemp(path, "keys") }
@@ -60,8 +60,8 @@ func TestPassedVouchesOnlyForTheSameBatches(t *testing.T) {
 }
 
 func TestSieveForgetsNothingAndClaimsLittle(t *testing.T) {
-	const hashes = smallSieve + 10_000
-	s := newGrowingSieve(hashes)
+	const hashes = smallFilterHashes + 10_000
+	s := newGrowingBloomFilter(hashes)
 	added := rand.New(rand.NewPCG(1, 2))
 	for range hashes {
 		s.add(added.Uint64())
@@ -93,7 +93,7 @@ func TestPilesKeepEachKeysRecordsInOrder(t *testing.T) {
 	var want [piles][]record
 	for offset := range int64(5000) {
 		r := record{
-			offset: offset, key: random.Uint64(), value: random.Uint64(), holders: set(random.Uint64()),
+			offset: offset, key: random.Uint64(), value: random.Uint64(), holders: logSet(random.Uint64()),
 			tombstone: random.IntN(2) == 0, transactional: random.IntN(2) == 0,
 		}
 		want[r.key%piles] = append(want[r.key%piles], r)

@@ -11,7 +11,7 @@ import (
 )
 
 // This file checks that every transaction has the same outcome in the repaired log (x.result) as in the inputs:
-// the replica before the repair (x.before), the other replicas and any backups. The logs are read side by side,
+// the replica before the repair, the other replicas and any backups. The logs are read side by side,
 // and a row has each log's batch that ends at one offset, s.last. A Refusal is the error that rejects the repair,
 // and its Witness is the log or decision that contradicts the result.
 
@@ -87,10 +87,10 @@ func (x *transactions) marker(b *batch) Outcome {
 	return Aborted
 }
 
-// add processes the next row. Markers are only checked at the offsets that the result must have. From x.horizon
+// add processes the next row. Markers are only checked at the offsets that the result must have. From x.fetchesFrom
 // on it may lack batches, because the broker will fetch them from the leader.
 func (x *transactions) add(s *row) error {
-	if s.last >= x.LogStart && s.last < x.horizon {
+	if s.last >= x.LogStart && s.last < x.fetchesFrom {
 		if err := x.checkMarker(s); err != nil {
 			return err
 		}
@@ -106,9 +106,9 @@ func (x *transactions) add(s *row) error {
 // updateLedger adds a transactional batch or a marker to the ledger of its log.
 func (x *transactions) updateLedger(s *row, l *log, b *batch) {
 	t, open := l.ledger.open[b.ProducerID]
-	// Damage in an input (at its unverified offsets) may hide a marker between the transaction's last batch and b.
+	// Damage in an input may hide a marker between the transaction's last batch and b.
 	// The result is taken as it is, because consumers will read it that way.
-	if open && l != x.result && touches(l.unverified, t.last, b.first) {
+	if open && l != x.result && touches(l.mayHideBatches, t.last, b.first) {
 		l.ledger.close(b.ProducerID, markerMayBeLost)
 		open = false
 	}
@@ -185,9 +185,9 @@ func (x *transactions) checkResultMarker(s *row, mine Outcome) error {
 	if mine == Aborted {
 		return x.checkIndexed(s, producer, t)
 	}
-	// The marker commits, so the .txnindex must not list it. aborts has its entries by the offset of their marker.
-	if e, indexed := x.result.aborts[s.last]; indexed && e.ProducerID == producer {
-		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: x.before.Path}
+	// The marker commits, so the .txnindex must not list it.
+	if e, indexed := x.result.abortsByMarkerOffset[s.last]; indexed && e.ProducerID == producer {
+		return &Refusal{Kind: Ending, Offset: t.first, Producer: producer, Witness: x.beforeRepair.Path}
 	}
 	return x.checkCommit(s, producer, t)
 }
@@ -210,10 +210,10 @@ func (x *transactions) lackedMarkerBefore(s *row, producer int64) bool {
 func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error {
 	// hides reports whether a log's .txnindex hides all of the transaction that consumers can still fetch.
 	hides := func(l *log) bool {
-		e, ok := l.aborts[s.last]
+		e, ok := l.abortsByMarkerOffset[s.last]
 		return ok && e.ProducerID == producer && e.FirstOffset <= max(t.first, x.LogStart)
 	}
-	wasUnindexed := s.records(x.before) > 0 && !hides(x.before)
+	wasUnindexed := s.records(x.beforeRepair) > 0 && !hides(x.beforeRepair)
 	if hides(x.result) || wasUnindexed || t.last < x.LogStart {
 		return nil
 	}
@@ -224,7 +224,7 @@ func (x *transactions) checkIndexed(s *row, producer int64, t transaction) error
 // earlier marker that is lost. For example, the records at 10 were aborted at 12, but the plan gives up offset 12
 // as lost. The producer's next marker, a commit at 20, would then make them visible.
 func (x *transactions) checkCommit(s *row, producer int64, t transaction) error {
-	if !x.givenUp(t.first, s.last) {
+	if !x.planGivesUpAny(t.first, s.last) {
 		return nil
 	}
 	if witness := x.indexedAbort(producer, t.first, s.last); witness != nil {
@@ -237,11 +237,11 @@ func (x *transactions) checkCommit(s *row, producer int64, t transaction) error 
 // aborted by a marker at or before last, or nil.
 func (x *transactions) indexedAbort(producer, first, last int64) *log {
 	for _, input := range x.inputs {
-		all := input.abortsOf[producer] // an entry's LastOffset is the offset of the abort marker
+		all := input.abortsByProducer[producer] // an entry's LastOffset is the offset of the abort marker
 		next := sort.Search(len(all), func(i int) bool { return all[i].LastOffset > first })
 		for _, e := range all[next:] {
-			// From its limit on, the input has diverged from the partition's leader epochs, and proves nothing.
-			if e.LastOffset > min(last, input.limit-1) {
+			// An input proves nothing where it has diverged from the partition's leader epochs.
+			if e.LastOffset > min(last, input.divergedFrom-1) {
 				break
 			}
 			if e.FirstOffset <= first {
@@ -271,10 +271,10 @@ func (x *transactions) finish() error {
 // or may have. It returns nil if t may stay open.
 func (x *transactions) endedIn(producer int64, t transaction) *log {
 	decided, isDecided := x.Decided[t.first]
-	// If an input continues past x.horizon without diverging, the broker has batches left to fetch from the leader,
+	// If an input continues past x.fetchesFrom without diverging, the broker has batches left to fetch from the leader,
 	// and the marker may be among them.
-	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.validEnd() > x.horizon })
-	laterOffsetsGivenUp := x.givenUp(t.last+1, math.MaxInt64) // the marker may have been among them
+	mayFetchMarker := slices.ContainsFunc(x.inputs, func(l *log) bool { return l.endOrDivergence() > x.fetchesFrom })
+	laterOffsetsGivenUp := x.planGivesUpAny(t.last+1, math.MaxInt64) // the marker may have been among them
 	switch {
 	// The plan leaves it open on purpose, or the broker may still fetch the marker. An undecided transaction has
 	// the zero Outcome, which is not Open.
@@ -282,12 +282,12 @@ func (x *transactions) endedIn(producer int64, t transaction) *log {
 		return nil
 	// The plan should have ended it. No input proves that, so the replica itself is named as the witness.
 	case isDecided || laterOffsetsGivenUp:
-		return x.before
+		return x.beforeRepair
 	}
 	// A marker that no copy has any more can only have been at an offset without a record, and x.lastGap is the
 	// highest of those. For example, if t has the offsets 10-12 and the last gap is at 40, only damage between
 	// 10 and 40 could hide the marker.
-	lastPossibleMarker := max(t.last, min(x.result.validEnd()-1, x.lastGap))
+	lastPossibleMarker := max(t.last, min(x.result.endOrDivergence()-1, x.lastGap))
 	// The transaction is really open if an input has it open too, and has no damage that could hide the marker.
 	hangsToo := func(l *log) bool {
 		theirs, open := l.ledger.open[producer]

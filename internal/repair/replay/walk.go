@@ -13,11 +13,11 @@ import (
 // maxLogs is how many logs fit into a set.
 const maxLogs = 64
 
-// set is a bit set of logs, by their index.
-type set uint64
+// logSet is a bit set of logs, by their index.
+type logSet uint64
 
-func (s set) has(l *log) bool { return s&(1<<l.index) != 0 }
-func (s *set) add(l *log)     { *s |= 1 << l.index }
+func (s logSet) has(l *log) bool { return s&(1<<l.index) != 0 }
+func (s *logSet) add(l *log)     { *s |= 1 << l.index }
 
 // row has the batches of all logs that end at one offset. Compaction preserves the last offset of
 // a batch, so these are versions of the same batch.
