@@ -131,21 +131,22 @@ func (j *Journal) Stage() (string, error) {
 	return path, j.editor.MkdirAll(path)
 }
 
-// Changed reports whether there is anything to undo. That is either an ended round that is still in effect (last), or
-// an open round, which has begun but not ended. The latter only counts once it is prepared, which means that all its
-// new files and the copies of its old files exist, and its first step may have been taken.
-func (j *Journal) Changed() bool { return j.last() != nil || j.open != nil && j.open.prepared }
+// Changed reports whether there is anything to undo. An unfinished round only counts once it is prepared, which means
+// that all its new files and the copies of its old files exist, and its first step may have been taken.
+func (j *Journal) Changed() bool {
+	return j.lastInEffect() != nil || j.unfinishedRound != nil && j.unfinishedRound.prepared
+}
 
 // Resume finishes the round of a killed run, and returns the number of steps that were left. A round that wasn't
 // prepared is dropped. Call it before planning further changes, because it may change the log directories.
 func (j *Journal) Resume(ctx context.Context) (int, error) {
-	r := j.open
+	r := j.unfinishedRound
 	if r == nil {
 		return 0, j.removeLeftovers()
 	}
 	j.resumed = r
-	// r.taken is the number of finished steps according to the journal. taken is checked against the files, and may be
-	// one more, because the run may have been killed between a step and its record.
+	// The files may show one more step than the journal's r.finishedSteps, because the run may have been killed between
+	// a step and its record.
 	taken, err := j.countTakenSteps()
 	if err != nil {
 		return 0, err
@@ -154,8 +155,8 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 	if !r.prepared || r.Undo || j.lacksNewFiles(taken) {
 		return 0, j.end(taken)
 	}
-	if r.Steps[r.taken].Access {
-		taken = r.taken // repeat a change of owners or modes, because it may be half done
+	if r.Steps[r.finishedSteps].Access {
+		taken = r.finishedSteps // repeat a change of owners or modes, because it may be half done
 	}
 	return len(r.Steps) - taken, j.takeSteps(ctx, taken)
 }
@@ -164,7 +165,7 @@ func (j *Journal) Resume(ctx context.Context) (int, error) {
 // A Loss is a range of offsets that a repair gives up. It only counts if the round is in effect, and replaces
 // files rather than changing their owners.
 func (j *Journal) Untold() []Loss {
-	if r := j.resumed; r != nil && r == j.last() && !r.Steps[0].Access {
+	if r := j.resumed; r != nil && r == j.lastInEffect() && !r.Steps[0].Access {
 		return r.Lost
 	}
 	return nil
@@ -175,7 +176,7 @@ func (j *Journal) Untold() []Loss {
 // follow.
 // lost are the offsets that the changes give up, which are recorded for Untold.
 func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) error {
-	if j.open != nil {
+	if j.unfinishedRound != nil {
 		return fmt.Errorf("%s: an interrupted repair must be resumed first", j.dir)
 	}
 	// Owners are changed first, because new files inherit the owners of the old ones.
@@ -188,8 +189,8 @@ func (j *Journal) Apply(ctx context.Context, changes []Change, lost ...Loss) err
 			continue
 		}
 		// Only add to an earlier repair if the log directories are still as its last round left them.
-		if last := j.last(); last != nil {
-			if err := j.verify(last, last.taken); err != nil {
+		if last := j.lastInEffect(); last != nil {
+			if err := j.verify(last, last.finishedSteps); err != nil {
 				return fmt.Errorf("%w. It can only be reused while the log dirs are as that repair left them, but %w", ErrUsed, err)
 			}
 		}

@@ -82,7 +82,7 @@ func (j *Journal) ordered(steps []step) []step {
 	for _, s := range steps {
 		if isLog := s.location == s.log(); isLog {
 			logs[s.location] = s
-			shortened[s.top()] = shortened[s.top()] || s.After.Size() < s.Before.Size()
+			shortened[s.logDirEntry()] = shortened[s.logDirEntry()] || s.After.Size() < s.Before.Size()
 		}
 	}
 	type ranked struct {
@@ -93,7 +93,7 @@ func (j *Journal) ordered(steps []step) []step {
 	split := splitLogs(logs)
 	for _, s := range steps {
 		log := logs[s.log()]
-		r := j.rankOf(s, log, shortened[s.top()])
+		r := j.rankOf(s, log, shortened[s.logDirEntry()])
 		// A log that passes records on to a new segment must wait for that segment, as a shrinking one does.
 		if r.turn == turnGrowing && split[s.log()] {
 			r.turn = turnShrinking
@@ -136,8 +136,8 @@ func splitLogs(logs map[location]step) map[location]bool {
 	//	segment 0, existing    is split, because newFollows is set
 	var oldFollows, newFollows bool
 	for _, s := range descending {
-		if s.top() != partition {
-			partition = s.top()
+		if s.logDirEntry() != partition {
+			partition = s.logDirEntry()
 			oldFollows = false
 			newFollows = false
 		}
@@ -152,8 +152,8 @@ func splitLogs(logs map[location]step) map[location]bool {
 	return split
 }
 
-// top returns the first element of l's path, such as "orders-0" for "orders-0/leader-epoch-checkpoint".
-func (l location) top() location {
+// logDirEntry returns the first element of l's path, such as "orders-0" for "orders-0/leader-epoch-checkpoint".
+func (l location) logDirEntry() location {
 	l.Name, _, _ = strings.Cut(l.Name, "/")
 	return l
 }
@@ -167,7 +167,7 @@ func (l location) log() location {
 // rankOf ranks a step. log is the step for the log of its segment, if there is one,
 // and anyLogShrinks says whether any log of its partition gets shorter.
 func (j *Journal) rankOf(s, log step, anyLogShrinks bool) rank {
-	r := rank{phase: phaseLogs, dir: s.top(), turn: turnDerived, file: fileOther}
+	r := rank{phase: phaseLogs, dir: s.logDirEntry(), turn: turnDerived, file: fileOther}
 	name := logdir.ParseName(path.Base(s.Name))
 	kind := name.Kind
 	existsBefore := len(s.Before) > 0

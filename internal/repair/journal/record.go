@@ -70,9 +70,9 @@ type round struct {
 	// later changes by other programs.
 	Stamps []stamps `json:"stamps"`
 
-	number   int  // counts from 1
-	prepared bool // the first step has been recorded, so all files that the round needs were ready
-	taken    int  // how many steps are finished and not undone
+	number        int  // counts from 1
+	prepared      bool // the first step has been recorded, so all files that the round needs were ready
+	finishedSteps int  // how many steps are finished and not undone
 	// yieldsLock is set for an undo on a disk that has no inode left for the last file to restore. The undo then frees
 	// an inode by removing the log dir's .lock, which this run has created.
 	yieldsLock bool
@@ -109,11 +109,11 @@ type step struct {
 
 // history is the state that results from replaying the records of a journal.
 type history struct {
-	logDirs []string
-	applied []*round // rounds that have ended, and have steps in effect
-	open    *round   // the round that hasn't ended, if any
-	rounds  int
-	size    int64 // the bytes of the complete records
+	logDirs         []string
+	roundsInEffect  []*round // rounds that have ended, and have steps in effect
+	unfinishedRound *round   // the round that hasn't ended, if any
+	rounds          int
+	size            int64 // the bytes of the complete records
 }
 
 // readHistory reads the journal in a directory. It ignores a torn last line: its
@@ -175,41 +175,42 @@ func relocate(logDirs []string, begun, now string) (moved []string, err error) {
 
 // add takes a record into account.
 func (h *history) add(r record) error {
-	// The number of finished steps can't fall, or exceed the steps of the open round.
-	validCount := h.open != nil && r.Taken >= h.open.taken && r.Taken <= len(h.open.Steps)
+	// The number of finished steps can't fall, or exceed the steps of the unfinished round.
+	current := h.unfinishedRound
+	validCount := current != nil && r.Taken >= current.finishedSteps && r.Taken <= len(current.Steps)
 	switch {
 	case r.Type == typeHeader && h.size == 0:
 		h.logDirs = r.LogDirs
-	case r.Type == typeRound && h.open == nil && h.isValidNext(r.Round):
+	case r.Type == typeRound && h.unfinishedRound == nil && h.isValidNext(r.Round):
 		h.rounds++
-		h.open = r.Round
-		h.open.number = h.rounds
-	case r.Type == typeStep && validCount && r.Taken < len(h.open.Steps):
-		h.open.prepared = true
-		h.open.taken = r.Taken
+		h.unfinishedRound = r.Round
+		h.unfinishedRound.number = h.rounds
+	case r.Type == typeStep && validCount && r.Taken < len(h.unfinishedRound.Steps):
+		h.unfinishedRound.prepared = true
+		h.unfinishedRound.finishedSteps = r.Taken
 	case r.Type == typeEnd && validCount:
-		h.open.taken = r.Taken
+		h.unfinishedRound.finishedSteps = r.Taken
 		// The steps of an undo cancel as many steps of the last round. A round with none left is no longer in
 		// effect.
-		if h.open.Undo {
-			h.last().taken -= r.Taken
+		if h.unfinishedRound.Undo {
+			h.lastInEffect().finishedSteps -= r.Taken
 		} else {
-			h.applied = append(h.applied, h.open)
+			h.roundsInEffect = append(h.roundsInEffect, h.unfinishedRound)
 		}
-		h.applied = slices.DeleteFunc(h.applied, func(r *round) bool { return r.taken == 0 })
-		h.open = nil
+		h.roundsInEffect = slices.DeleteFunc(h.roundsInEffect, func(r *round) bool { return r.finishedSteps == 0 })
+		h.unfinishedRound = nil
 	default:
 		return errors.New("the record doesn't follow from those before it")
 	}
 	return nil
 }
 
-// last returns the last round that is in effect, or nil.
-func (h *history) last() *round {
-	if len(h.applied) == 0 {
+// lastInEffect returns the last round that is in effect, or nil.
+func (h *history) lastInEffect() *round {
+	if len(h.roundsInEffect) == 0 {
 		return nil
 	}
-	return h.applied[len(h.applied)-1]
+	return h.roundsInEffect[len(h.roundsInEffect)-1]
 }
 
 // isValidNext reports whether a round can follow, and stays inside the log directories.
@@ -217,7 +218,7 @@ func (h *history) isValidNext(r *round) bool {
 	if r == nil || len(r.Stamps) != len(h.logDirs) {
 		return false
 	}
-	revertsLastRound := h.last() != nil && h.last().taken == len(r.Steps)
+	revertsLastRound := h.lastInEffect() != nil && h.lastInEffect().finishedSteps == len(r.Steps)
 	if r.Undo && !revertsLastRound {
 		return false
 	}

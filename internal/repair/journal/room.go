@@ -69,8 +69,7 @@ func (j *Journal) mayYieldLock(m *place.Meter, last step) bool {
 
 // removesDir reports whether a step takes a whole directory out of a log directory.
 func (s step) removesDir() bool {
-	// top is the entry of the log dir that contains the step's path, so this holds for its direct children.
-	return s.location == s.top() && s.Before.IsDir() && len(s.After) == 0
+	return s.location == s.logDirEntry() && s.Before.IsDir() && len(s.After) == 0
 }
 
 // removesReplica reports whether a step removes the directory of a partition other than the metadata log.
@@ -117,21 +116,22 @@ func (j *Journal) waitingPath(round, step int) string {
 	return filepath.Join(j.keptDir(round), newName, strconv.Itoa(step))
 }
 
-// waits reports whether the new files of a step are yet to be copied to their temporary name in the log dir.
-func (r *round) waits(step int) bool {
-	// r.prepared means that the journal has recorded the first step, and r.taken counts the finished ones. With 2
-	// taken, steps 0 and 1 are finished and step 2 has begun, so only the files of steps 3 and later still wait.
-	begun := r.prepared && step <= r.taken
+// newFilesWaitInJournal reports whether the new files of a step are yet to be copied to their temporary name in the log
+// dir.
+func (r *round) newFilesWaitInJournal(step int) bool {
+	// r.prepared means that the journal has recorded the first step. If steps 0 and 1 are finished, step 2 has begun,
+	// so only the files of steps 3 and later still wait.
+	begun := r.prepared && step <= r.finishedSteps
 	return r.OneByOne && !begun
 }
 
-// lacksNewFiles reports whether a step of the unfinished round j.open, from the index from on, can't be
+// lacksNewFiles reports whether a step of the unfinished round, from the index from on, can't be
 // taken because its new files are missing or have changed.
 func (j *Journal) lacksNewFiles(from int) bool {
-	r := j.open
+	r := j.unfinishedRound
 	for i := from; i < len(r.Steps); i++ {
 		s := r.Steps[i]
-		if !r.waits(i) {
+		if !r.newFilesWaitInJournal(i) {
 			if j.lacksTemp(s) {
 				return true
 			}
@@ -147,7 +147,7 @@ func (j *Journal) lacksNewFiles(from int) bool {
 
 // copyWaitingFiles copies the new files of step i from the journal's directory to their temporary name.
 func (j *Journal) copyWaitingFiles(ctx context.Context, i int, progress func(bytes int64)) error {
-	r := j.open
+	r := j.unfinishedRound
 	// A killed run may have left the old files of the previous step, or some new files of this one.
 	for _, s := range r.Steps[max(0, i-1) : i+1] {
 		if err := j.editor.RemoveAll(j.tempPath(s)); err != nil {

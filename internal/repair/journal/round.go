@@ -17,7 +17,7 @@ import (
 
 // This file carries out a round: a list of steps that Apply or Undo takes together. The journal is a file of
 // records in a directory of its own. Each step is recorded there before it is taken, so that a killed run can be
-// continued. j.open is the round that hasn't ended, and j.applied are the ended rounds that are still in effect.
+// continued.
 //
 // A step changes one tree, which is a file or a directory with its content. It renames the new tree (After) from a
 // temporary name over the old one (Before). An empty After means that the step only removes. An Access step
@@ -176,20 +176,20 @@ func (j *Journal) prepare(ctx context.Context, copies []place.Copy) error {
 	return ctx.Err()
 }
 
-// takeSteps takes the steps of the open round from the given index on. Renames are quick, so an
+// takeSteps takes the steps of the unfinished round from the given index on. Renames are quick, so an
 // interrupt only stops the copies between them.
 func (j *Journal) takeSteps(ctx context.Context, from int) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	steps := j.open.Steps
+	steps := j.unfinishedRound.Steps
 	var total int64
 	for _, s := range steps[from:] {
 		total += s.After.Size()
 	}
 	progress := j.counter(total)
 	for i := from; i < len(steps); i++ {
-		if j.open.waits(i) { // the step's new tree is still in the journal's directory
+		if j.unfinishedRound.newFilesWaitInJournal(i) {
 			if err := j.copyWaitingFiles(ctx, i, progress); err != nil {
 				return err
 			}
@@ -220,16 +220,16 @@ func (j *Journal) take(s step) error {
 	return j.editor.RemoveAll(j.tempPath(s))
 }
 
-// countTakenSteps returns how many steps of the open round were taken, after checking that
+// countTakenSteps returns how many steps of the unfinished round were taken, after checking that
 // nobody else has written since.
 func (j *Journal) countTakenSteps() (taken int, err error) {
-	r := j.open
-	// prepared means that the journal has the record of at least one step. The steps before the last recorded one,
-	// r.taken, are finished. Only the disk shows whether that one is.
+	r := j.unfinishedRound
+	// prepared means that the journal has the record of at least one step. The steps before the last recorded one are
+	// finished. Only the disk shows whether that one is.
 	if !r.prepared {
 		return 0, nil
 	}
-	taken = r.taken
+	taken = r.finishedSteps
 	s := r.Steps[taken]
 	if s.Access {
 		// A change of owners or modes may be half done. Count it so that an undo still restores it: as
@@ -251,7 +251,7 @@ func (j *Journal) countTakenSteps() (taken int, err error) {
 	return taken, j.verify(r, taken)
 }
 
-// end ends the open round.
+// end ends the unfinished round.
 func (j *Journal) end(taken int) error {
 	if err := j.write(record{Type: typeEnd, Taken: taken}); err != nil {
 		return err
@@ -263,7 +263,7 @@ func (j *Journal) end(taken int) error {
 // rounds that aren't in effect, because their originals are in the log directories.
 func (j *Journal) removeLeftovers() (err error) {
 	for number := 1; number <= j.rounds; number++ {
-		if !slices.ContainsFunc(j.applied, func(r *round) bool { return r.number == number }) {
+		if !slices.ContainsFunc(j.roundsInEffect, func(r *round) bool { return r.number == number }) {
 			err = errors.Join(err, j.editor.RemoveAll(j.keptDir(number)))
 		}
 		err = errors.Join(err, j.editor.RemoveAll(filepath.Join(j.keptDir(number), newName)))

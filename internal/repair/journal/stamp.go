@@ -23,7 +23,6 @@ import (
 //
 // A step replaces the file or directory at one location, which is the index of a log dir and a path in it. Its
 // Before and After are place.Trees: lists of the names, sizes and times of everything at that location.
-// j.applied are the earlier rounds.
 
 // ErrWritten means that the log directories are not as the repair left them. Old or
 // prepared files would no longer fit, and could replace new records.
@@ -106,7 +105,7 @@ func (j *Journal) stamp(logDir int, r *round) (stamps, error) {
 func (j *Journal) verify(r *round, taken int) error {
 	written := func(l location) error { return fmt.Errorf("%s has changed: %w", j.path(l), ErrWritten) }
 	hasSteps := make(map[int]bool) // by log dir
-	for _, anyRound := range append(slices.Clone(j.applied), r) {
+	for _, anyRound := range append(slices.Clone(j.roundsInEffect), r) {
 		for _, s := range anyRound.Steps {
 			hasSteps[s.LogDir] = true
 		}

@@ -17,8 +17,7 @@ import (
 // again.
 //
 // A step replaces one file or directory, its location. Before and After list the files there with their sizes,
-// owners and modes. A round's taken counts the steps that were carried out, and j.applied are the rounds that
-// are in effect. j.open is a round that has begun but not ended.
+// owners and modes.
 
 // Undo reverts all changes of the journal in dir, including those of a killed run, and returns the
 // number of paths that it restored. If a broker has written to a changed log directory since, it
@@ -46,7 +45,7 @@ func LogDirs(dir string) []string {
 }
 
 func (j *Journal) undo(ctx context.Context) (int, error) {
-	if j.open != nil { // a killed run has left a round unfinished, so record how far it got
+	if j.unfinishedRound != nil { // a killed run has left a round unfinished, so record how far it got
 		taken, err := j.countTakenSteps()
 		if err == nil {
 			err = j.end(taken)
@@ -55,14 +54,14 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 			return 0, err
 		}
 	}
-	if last := j.last(); last != nil {
+	if last := j.lastInEffect(); last != nil {
 		// The log directories must still be as the last round left them.
-		if err := j.verify(last, last.taken); err != nil {
+		if err := j.verify(last, last.finishedSteps); err != nil {
 			return 0, err
 		}
 	}
 	var rounds []*round
-	for _, r := range slices.Backward(j.applied) {
+	for _, r := range slices.Backward(j.roundsInEffect) {
 		back, err := j.opposite(r)
 		if err != nil {
 			return 0, err
@@ -84,7 +83,7 @@ func (j *Journal) undo(ctx context.Context) (int, error) {
 // opposite returns the round that reverts r, if all old files are still kept.
 func (j *Journal) opposite(r *round) (*round, error) {
 	back := &round{Undo: true}
-	for _, s := range slices.Backward(r.Steps[:r.taken]) {
+	for _, s := range slices.Backward(r.Steps[:r.finishedSteps]) {
 		s.Before, s.After = s.After, slices.Clone(s.Before)
 		if s.Access { // the step only changed owners or modes, so no file was kept
 			slices.Reverse(s.After) // restore a directory after its content, as its old mode may deny access
