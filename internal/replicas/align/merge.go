@@ -194,7 +194,7 @@ func (m *Merger) before(a, b *intact.Entry) bool {
 //
 //  1. its leader epoch is the one in the partition's authoritative history (Lineage.Epochs);
 //  2. it is more reliable: untouched, then corrected to match its checksum, then any other repaired batch;
-//  3. more replicas have the same batch, and at least two;
+//  3. more replicas have the same batch;
 //  4. no damage is directly before it (AfterLoss), because after damage an apparent batch may be part of a record;
 //  5. a neighbor confirms its offset;
 //  6. its replica comes first.
@@ -212,7 +212,7 @@ func (m *Merger) better(a, b *intact.Entry) (better bool, by string) {
 	votesForA := m.votes(a)
 	votesForB := m.votes(b)
 	switch {
-	case votesForA != votesForB && max(votesForA, votesForB) > 1:
+	case votesForA != votesForB:
 		return votesForA > votesForB, byMajority
 	case a.AfterLoss != b.AfterLoss:
 		return b.AfterLoss, byDamage
