@@ -211,7 +211,9 @@ func (v *seamCauses) lostOrDeleted(holder int, at *seam) seamCause {
 	// The tombstones there may have expired by then.
 	wasAway := v.cleaners.fetchedCleanedAfter(holder, at.First) || v.missedEpochStart(holder, at.First)
 	suggestsDeletion := wasAway || at.byHolder[holder].severalReplicasLackValue
-	mayBeLostFile := at.id.kind == gapBetweenFiles // a lost segment leaves the same gap
+	// A merge drops deleted records, so it must not mistake a lost segment for them. That leaves a gap between two
+	// files, and may do so in several replicas, because a follower copies its leader's gaps.
+	mayBeLostFile := at.id.kind == gapBetweenFiles
 	switch {
 	case suggestsDeletion && !mayBeLostFile:
 		return deleted
