@@ -37,7 +37,8 @@ func (g *siblings) add(name string) {
 func (g *siblings) isWholeDir(dir string) bool {
 	_, hasPartitionName := logdir.ParsePartitionDir(filepath.Base(dir))
 	isLogDir := g.hasPartition && g.hasLogDirFile
-	// Without a .log, the directory needs a partition's name, and a single path isn't taken for a pattern.
+	// A partition that has lost all its logs must count too, or orders-0/* would pass as intact. But a single path,
+	// such as orders-0/partition.metadata, asks about that file even if no other one is left.
 	passesWithoutLog := hasPartitionName && len(g.names) > 1
 	isPartition := g.hasPartitionFile && (g.hasLog || passesWithoutLog)
 	if !isLogDir && !isPartition {

@@ -354,8 +354,9 @@ func (c census) checkBrokerPartitions(d *facts.LogDir) {
 			return
 		}
 	}
-	// Log dirs that the broker has registered, but that weren't given, are no objection if a new disk may replace
-	// them, or if the broker's configuration lists all its log dirs (Configured).
+	// Ask for the registered log dirs that weren't given, unless they may no longer exist. If a new disk has replaced
+	// one, the operator could never give it, and checkNewDisk checks its partitions instead. If the configuration lists
+	// all log dirs (Configured), any other one has already been reported as missing.
 	mayReplace := slices.ContainsFunc(c.disksOf(d), func(o *facts.LogDir) bool { return o.New })
 	if unseen := d.Evidence.OnUnseenDisks(); unseen != nil && !mayReplace && !d.Evidence.Broker.Configured {
 		c.Report.LeaveOpen(finding.NeedsAllPartitions, fmt.Sprintf("broker %d has %s in a log dir that wasn't given", node, text.Count(len(unseen), "partition")))

@@ -75,6 +75,11 @@ func TestCensusOfAUsedDisk(t *testing.T) {
 		{"only a partition was named", "a", after(describe("u", otherID, -1, 0), only("0/t-0")), "chosen"},
 		{"another disk wasn't given", "a", after(onOtherDisk), "checkpoints open"},
 		{"--config has no other disk", "a", after(onOtherDisk, configure(asBroker)), "checkpoints log-dir-missing"},
+		{
+			"a new disk may replace it", "a",
+			after(onOtherDisk, copyDir("0", "new"), remove("new/[^m]*"), format("new", 0, 2), only("0", "new")),
+			"checkpoints log-dir-missing?",
+		},
 	})
 }
 
