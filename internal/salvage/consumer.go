@@ -113,8 +113,10 @@ func (p *pass) consume(last int64) (*Consumer, error) {
 		if c.First > last && consumer.IsFinal(last) {
 			return errDecided
 		}
-		// A gap for which no hole was reported means that the walk has left out a batch before c. That doesn't hold
-		// if c is a marker that kafsck has made in place of a lost one (markerOf).
+		// A gap for which no hole was reported means that the walk has left out a batch before c. That doesn't hold if
+		// c is a marker that kafsck has made in place of a lost one (markerOf). Nor does it hold in a merge, which
+		// leaves out the batches that another replica has compacted away. Such a gap inside a transaction must not make
+		// its outcome unknown.
 		afterGap := expected >= 0 && c.First > expected
 		afterLeftOut := afterGap && len(p.job.Replicas) == 1 && p.markerOf(c) == nil
 		// An Unproved batch is damaged, and its records merely parse.
