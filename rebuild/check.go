@@ -127,7 +127,8 @@ func (run *partitionRun) checkInPartition(plan *Plan, x *Index) error {
 	if run.faults == nil {
 		faults := map[string][]finding.Finding{}
 		_, err := sanity.CheckStore(run.ctx, run.store.Only(run.partition), sanity.Options{Depth: sanity.Headers}, func(f *finding.Finding) error {
-			// A missing .txnindex entry counts even if it is only a note. A finding that says "could not check"
+			// A missing .txnindex entry counts even if it is only a note, as it is after a crash because the broker's
+			// recovery would add the entry. The file is still incomplete. A finding that says "could not check"
 			// (Unchecked) doesn't count.
 			fault := f.Severity > finding.Info || f.Code == finding.TxnIndexEntryMissing
 			if name := filepath.Base(f.File); fault && !f.Code.Unchecked() {

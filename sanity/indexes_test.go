@@ -126,3 +126,13 @@ func TestDamageCountsTheEntriesThatItShifts(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeEntryOfADamagedLastBatchProvesNoLoss(t *testing.T) {
+	torn := func(s *scene) {
+		log := s.files[fullName("0.log")]
+		s.files[fullName("0.log")] = log[:len(log)-3]
+	}
+	onlyTimeIndex := lacking(".snapshot", ".index")
+	expect(t, "torn", "ppp", "warning log-torn-tail|!error ", torn, onlyTimeIndex)
+	expect(t, "a wrong checksum", "pp.p", "batch-crc-mismatch|!records-missing", corrupted(3), onlyTimeIndex)
+}

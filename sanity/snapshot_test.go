@@ -134,3 +134,10 @@ func TestAWrongBaseOffsetIsNotBlamedOnASnapshot(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotIsNotBlamedForAnUnverifiedHeader(t *testing.T) {
+	const attributesLowByte, transactional = 22, 0x10
+	flipped := func(s *scene) { s.files[fullName("0.log")][attributesLowByte] ^= transactional }
+	producerExpired := withFile("3.snapshot", batchtest.Snapshot())
+	expect(t, "a flipped bit", "ipp", "transaction-open|!snapshot-mismatch", flipped, producerExpired, atDepth(Headers))
+}

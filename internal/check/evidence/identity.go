@@ -253,9 +253,9 @@ func (c *Cluster) partitionsOn(disk statefile.UUID) iter.Seq2[string, *cluster.P
 	}
 }
 
-// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the
-// controller treats the old one as a failed disk. The old id is recognised as a registered one that no given log
-// dir has, and to which the metadata assigns a partition that is in this log dir.
+// lostID reports one of several log dirs that no longer has its directory.id. It gets a new one, and the controller
+// treats the old one as a failed disk, so that the replicas on it can't lead. The old id is recognised as a registered
+// one that no given log dir has, and to which the metadata assigns a partition that is in this log dir.
 func (f *fit) lostID() {
 	if f.Meta == nil || f.Meta.DirectoryID != nil || len(f.Broker.Dirs) < 2 {
 		return

@@ -43,8 +43,9 @@ func (a *stateBuilder) timeIndexPastEnd(s *logdir.Segment, end End) (offset int6
 	hasBatches := end.Next > s.BaseOffset
 	nextBase := a.p.NextBaseOffset(s.BaseOffset)
 	endsAsExpected := end.Next == nextBase || a.closedAt(end.Next)
-	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next
-	// segment nor a clean shutdown confirms that end.
+	// For a log with batches, the time index only counts if the end of the log is intact, and neither the next segment
+	// nor a clean shutdown confirms that end. After a damaged end, the entry may just name the damaged batch, which has
+	// its own finding. A last batch that a crash has torn would otherwise turn from a warning into an error.
 	if hasBatches && (endsAsExpected || len(end.Damage) > 0) {
 		return 0, false
 	}

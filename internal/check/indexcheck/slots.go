@@ -163,10 +163,7 @@ func (s *slots) nextSlot() (int, bool) {
 // compareNeighbours looks for entries that match the log, but don't rise above the previous entry. conflict
 // reports whether slot b can't follow slot a. If there is no log, unchecked entries are compared too.
 //
-// Of two conflicting entries, the later one is marked notRising, with two exceptions that blame the earlier one:
-// it is only rightLater while the later one is right, or it also conflicts with the entry after both while the
-// later one doesn't. For example, of the offsets 10, 90, 30, 40, the wrong one is 90. That third entry is looked
-// for only within 64 slots.
+// Of two conflicting entries, the later one is marked notRising, unless there is more evidence against the earlier one.
 func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool) {
 	isCompared := func(i int) bool {
 		if s.states[i] == unchecked {
@@ -181,12 +178,16 @@ func (s *slots) compareNeighbours(withoutLog bool, conflict func(a, b int) bool)
 		}
 		if before >= 0 && conflict(before, i) {
 			culprit := i
-			next := i + 1
-			for next < min(len(s.states), i+64) && !isCompared(next) {
+			const lookahead = 64 // slots
+			next, limit := i+1, min(len(s.states), i+lookahead)
+			for next < limit && !isCompared(next) {
 				next++
 			}
+			// The later entry matches its batch exactly, whereas the earlier one is only valid if one append had
+			// several batches. An entry inside that append disproves this, because an append gets only one.
 			earlierIsWeaker := s.states[before] == rightLater && s.states[i] == right
-			nextSidesWithLater := next < min(len(s.states), i+64) && conflict(before, next) && !conflict(i, next)
+			// For example, of the offsets 10, 90, 30, 40, the wrong one is 90.
+			nextSidesWithLater := next < limit && conflict(before, next) && !conflict(i, next)
 			if earlierIsWeaker || nextSidesWithLater {
 				culprit = before
 			}
