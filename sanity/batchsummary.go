@@ -15,32 +15,32 @@ import (
 
 // batchSummary is what the checks across batches keep of an intact batch: its header without its data.
 type batchSummary struct {
-	position, end  int64
-	base, last     int64 // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
-	lastRecord     int64 // offset of the last record, −1 unknown
-	maxTimestamp   int64
-	producerID     int64
-	crc            uint32
-	epoch          int32 // partition leader epoch
-	baseSequence   int32
-	lastSequence   int32
-	offsetDelta    int32
-	count          int32
-	coordinator    int32 // coordinator epoch of an end-of-transaction marker
-	marker         recordbatch.ControlType
-	aborted        *indexcheck.Abort // of an abort marker
-	producerEpoch  int16
-	magic          int8
-	transactional  bool
-	control        bool
-	hasMarker      bool // the batch holds a marker, so marker and coordinator are valid
-	begins         bool // it is the first batch of a transaction
-	placeholder    bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
-	compacted      bool // fewer records than offsets: the batch was compacted
-	lastDisproved  bool // a record has a higher offset than the header's last offset
-	unopened       bool // a wrapper that was not decoded: its first offset is unknown
-	unreliable     bool // its content is wrong, and its header may be too
-	suspectOffsets bool // the offsets contradict the surrounding batches
+	position, end    int64
+	base, last       int64 // offsets; for a wrapper, base is its first message's offset if it was decoded, otherwise last
+	lastRecord       int64 // offset of the last record, −1 unknown
+	maxTimestamp     int64
+	producerID       int64
+	crc              uint32
+	epoch            int32 // partition leader epoch
+	baseSequence     int32
+	lastSequence     int32
+	offsetDelta      int32
+	count            int32
+	coordinator      int32 // coordinator epoch of an end-of-transaction marker
+	marker           recordbatch.ControlType
+	aborted          *indexcheck.Abort // of an abort marker
+	producerEpoch    int16
+	magic            int8
+	transactional    bool
+	control          bool
+	hasMarker        bool // the batch holds a marker, so marker and coordinator are valid
+	begins           bool // it is the first batch of a transaction
+	placeholder      bool // kafsck repair wrote it at the end of lost offsets, so that they aren't reused
+	compacted        bool // fewer records than offsets: the batch was compacted
+	lastDisproved    bool // a record has a higher offset than the header's last offset
+	undecodedWrapper bool // a wrapper that was not decoded: its first offset is unknown
+	unreliable       bool // its content is wrong, and its header may be too
+	suspectOffsets   bool // the offsets contradict the surrounding batches
 }
 
 func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
@@ -59,7 +59,7 @@ func (f *batchSummary) set(b *recordbatch.Batch, p *probe) {
 		if p.first >= 0 {
 			f.base = p.first
 		} else {
-			f.unopened = b.Codec() != recordbatch.CodecNone
+			f.undecodedWrapper = b.Codec() != recordbatch.CodecNone
 		}
 		return
 	}

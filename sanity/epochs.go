@@ -58,9 +58,10 @@ func (e *epochCheck) batch(s *segmentCheck, cur, next *batchSummary) {
 // reportMismatch reports a batch whose epoch differs from the checkpoint's entry for its offset.
 func (e *epochCheck) reportMismatch(s *segmentCheck, cur *batchSummary, entry statefile.EpochEntry) {
 	f := s.aboutBatch(cur, finding.EpochUnknown, "the batch has leader epoch %d, but leader-epoch-checkpoint has %d from offset %d on", cur.epoch, entry.Epoch, entry.StartOffset)
-	// A running broker (live) writes the checkpoint in the background (LeaderEpochFileCache), so a batch may have
-	// a newer epoch than the file.
-	if newest := e.checkpoint[len(e.checkpoint)-1]; s.partition.env.live && entry == newest && cur.epoch > newest.Epoch {
+	// A running broker writes the checkpoint in the background (LeaderEpochFileCache), so a batch may have a newer
+	// epoch than the file.
+	newest := e.checkpoint[len(e.checkpoint)-1]
+	if s.partition.env.brokerRunning && entry == newest && cur.epoch > newest.Epoch {
 		f.Severity = finding.Info
 	}
 	f.Broker = "after an unclean shutdown, recovery writes this epoch into the checkpoint; followers that compare epochs may truncate at the wrong offset"

@@ -10,15 +10,13 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file has the additional checks for the KRaft metadata log: a snapshot must cover the offsets
-// before the log, each snapshot must be complete, and the records must replay. "Checkpoint" here means
-// a KRaft snapshot, whose name ends in .checkpoint. env.marker is the suffix of a directory that is not in use, such
-// as -delete, and env.live means that a node is running on the log dir.
+// This file has the additional checks for the KRaft metadata log: a snapshot must cover the offsets before the log,
+// each snapshot must be complete, and the records must replay. "Checkpoint" here means a KRaft snapshot, whose name
+// ends in .checkpoint.
 //
-// A partitionCheck (p) checks one partition directory. p.p is its listing, in which Checkpoints are the KRaft
-// snapshots, Leftovers the files with a suffix such as .deleted, and Other the unknown names. The BaseOffset in a
-// snapshot's name is the offset up to which it covers the log. In a finding, Message describes the fault, and
-// Broker what a node does because of it.
+// In p.dir, Checkpoints are the KRaft snapshots, Leftovers the files with a suffix such as .deleted, and Other the
+// unknown names. The BaseOffset in a snapshot's name is the offset up to which it covers the log. In a finding, Message
+// describes the fault, and Broker what a node does because of it.
 
 // metadataStart reports a metadata log that begins after offset 0 and after
 // every snapshot (KafkaMetadataLog.recoverSnapshots, KAFKA-14240). The log
@@ -26,16 +24,16 @@ import (
 // ignores log-start-offset-checkpoint. As in Kafka, only the names of the
 // snapshots matter.
 func (p *partitionCheck) metadataStart() {
-	if !p.p.Dir.IsMetadata() {
+	if !p.dir.Dir.IsMetadata() {
 		return
 	}
-	i := slices.IndexFunc(p.p.Segments, func(s logdir.Segment) bool { return s.Log != nil })
+	i := slices.IndexFunc(p.dir.Segments, func(s logdir.Segment) bool { return s.Log != nil })
 	if i < 0 {
 		return
 	}
-	log := &p.p.Segments[i]
+	log := &p.dir.Segments[i]
 	reached := int64(0)
-	for _, e := range p.p.Checkpoints {
+	for _, e := range p.dir.Checkpoints {
 		reached = max(reached, e.File.BaseOffset)
 	}
 	if reached >= log.BaseOffset {
@@ -58,11 +56,12 @@ var (
 // misnamedSnapshot reports whether a node treats a file as a snapshot, but finds no numbers
 // at their fixed positions in its name (Snapshots.parse).
 func (p *partitionCheck) misnamedSnapshot(e *logdir.Entry) bool {
-	return p.p.Dir.IsMetadata() && p.env.marker == logdir.NoMarker && snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
+	return p.dir.Dir.IsMetadata() && p.env.dirSuffix == logdir.NoMarker &&
+		snapshotEnding.MatchString(e.Name) && !snapshotID.MatchString(e.Name)
 }
 
 func (p *partitionCheck) snapshotNames() {
-	for _, e := range slices.Concat(p.p.Checkpoints, p.p.Leftovers, p.p.Other) {
+	for _, e := range slices.Concat(p.dir.Checkpoints, p.dir.Leftovers, p.dir.Other) {
 		if p.misnamedSnapshot(&e) {
 			f := finding.At(finding.FileName, e.Path)
 			f.Severity, f.Message, f.Broker = finding.Error, "the name of a snapshot must begin with OFFSET-EPOCH, in 20 and 10 digits", "the node does not start"
@@ -73,11 +72,11 @@ func (p *partitionCheck) snapshotNames() {
 
 // kraftCheckpoints checks the KRaft snapshots of the metadata log.
 func (p *partitionCheck) kraftCheckpoints() {
-	for i := range p.p.Checkpoints {
+	for i := range p.dir.Checkpoints {
 		if p.ctx.Err() != nil {
 			return
 		}
-		p.kraftCheckpoint(&p.p.Checkpoints[i])
+		p.kraftCheckpoint(&p.dir.Checkpoints[i])
 	}
 }
 
@@ -101,8 +100,8 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 		x.Message, x.Broker = fmt.Sprintf(format, args...), kraftBroker
 		combiner.add(x)
 	}
-	prober := p.c.takeProber(e.Path) // it decodes a batch's records, and lists their faults
-	defer p.c.returnProber(prober)
+	prober := p.checker.takeProber(e.Path) // it decodes a batch's records, and lists their faults
+	defer p.checker.returnProber(prober)
 	prober.decoder.Within(p.ctx)
 	k := kraftWalk{awaitsHeader: true}
 	scanner := recordbatch.NewScanner(f, size, recordbatch.Options{File: e.Path})
@@ -128,7 +127,7 @@ func (p *partitionCheck) kraftCheckpoint(e *logdir.Entry) {
 			k.damaged = true
 		}
 		// If the user named a Kafka release, report control records that it doesn't know.
-		if what := p.c.release.kraftUnknown(b, &out); what != "" {
+		if what := p.checker.release.kraftUnknown(b, &out); what != "" {
 			bad(b.Position, "%s", what)
 		}
 		k.batch(b, e, prober, bad)
@@ -186,16 +185,17 @@ func (k *kraftWalk) batch(b *recordbatch.Batch, e *logdir.Entry, prober *prober,
 	}
 }
 
-// metadataReplay reports the records at which a node's replay of its metadata log fails
+// checkMetadataReplay reports the records at which a node's replay of its metadata log fails
 // (MetadataLoader, QuorumController.replay), unless other damage explains them.
-func (p *partitionCheck) metadataReplay() {
+func (p *partitionCheck) checkMetadataReplay() {
 	// Only replay a metadata log that a stopped node is going to load, and only if the check is asked to decode
 	// records.
-	if !p.p.Dir.IsMetadata() || p.env.marker != logdir.NoMarker || p.env.live || p.c.options.Depth != Records {
+	if !p.dir.Dir.IsMetadata() || p.env.dirSuffix != logdir.NoMarker ||
+		p.env.brokerRunning || p.checker.options.Depth != Records {
 		return
 	}
 	// OwnMetadata replays this log dir's metadata log, and Damage has the faults that the replay met.
-	own, _ := p.c.store.OwnMetadata(p.p.LogDir()) // the check of the files reports the same errors
+	own, _ := p.checker.store.OwnMetadata(p.dir.LogDir()) // the check of the files reports the same errors
 	if own == nil || len(own.Damage) == 0 {
 		return
 	}
@@ -207,7 +207,7 @@ func (p *partitionCheck) metadataReplay() {
 		f.Code, f.Broker = finding.RecordUndecodable, "the node does not start"
 		p.report.add(f)
 	// A full check finds a gap when it reads the log, but a quick check doesn't read all of it.
-	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.c.survey.Quick:
+	case f.Code == finding.MetadataReference, f.Code == finding.MetadataGap && p.checker.survey.Quick:
 		f.Broker = "a controller fails when it replays a record that refers to an unknown topic, partition or broker"
 		p.report.add(f)
 	}

@@ -12,12 +12,11 @@ import (
 // invalid names in a partition directory, leftovers (files with a temporary suffix such as .deleted),
 // and indexes without a .log.
 //
-// p.p is the listing of the directory. Its Issues are the entries that can't be read or aren't regular files. A
-// name is Canonical if it is spelled exactly as Kafka writes it. p.env.live means that a broker is running, and
-// the Broker field of a finding says what a broker does about the fault.
+// A directory's Issues are the entries that can't be read or aren't regular files. A name is Canonical if it is spelled
+// exactly as Kafka writes it. The Broker field of a finding says what a broker does about the fault.
 
-// names reports names that a broker can't use, and leftovers.
-func (p *partitionCheck) names() {
+// checkFileNames reports names that a broker can't use, and leftovers.
+func (p *partitionCheck) checkFileNames() {
 	// A combiner adds findings to the report, and normally merges consecutive ones with the same code.
 	fold := newCombiner(p.report)
 	each := func(f finding.Finding) {
@@ -27,24 +26,24 @@ func (p *partitionCheck) names() {
 	}
 	p.directoryName()
 	p.snapshotNames()
-	for _, issue := range p.p.Issues {
+	for _, issue := range p.dir.Issues {
 		isSubfolder := issue.Kind == logdir.NotAFile && logdir.ParseName(baseName(issue.Path)).Kind == logdir.KindUnknown
 		// Outside of a broker's log dir, as among test fixtures, a subfolder is no fault.
-		if isSubfolder && !p.c.isForBroker(p.p.LogDir()) {
+		if isSubfolder && !p.checker.isForBroker(p.dir.LogDir()) {
 			continue
 		}
 		// A broker ignores an entry that isn't a file, unless it has the name of an index that the broker will
 		// open.
 		if issue.Kind != logdir.NotAFile || !p.isIndexOfLog(issue.Path) {
-			p.report.issue(issue, p.env.live)
+			p.report.issue(issue, p.env.brokerRunning)
 			continue
 		}
 		f := finding.At(finding.FileName, issue.Path)
 		f.Severity, f.Message, f.Broker = finding.Error, issue.Err.Error(), "the broker fails when it opens this index"
 		each(f)
 	}
-	for i := range p.p.Leftovers {
-		e := &p.p.Leftovers[i]
+	for i := range p.dir.Leftovers {
+		e := &p.dir.Leftovers[i]
 		f := finding.At(finding.FileLeftover, e.Path)
 		f.Message, f.Broker = leftover(e.File.Suffix)
 		f.Detail.Bytes = new(e.Size)
@@ -52,8 +51,8 @@ func (p *partitionCheck) names() {
 	}
 	// Other has unknown names, names without an offset, files of tiered storage (with a RemoteID), and duplicates,
 	// such as 7.log beside 00000000000000000007.log.
-	for i := range p.p.Other {
-		e := &p.p.Other[i]
+	for i := range p.dir.Other {
+		e := &p.dir.Other[i]
 		hasOffsetButIsNoSegment := e.File.HasOffset && !e.File.Kind.IsSegment()
 		harmless := e.File.Kind == logdir.KindUnknown || e.File.RemoteID != "" || hasOffsetButIsNoSegment
 		if harmless || p.misnamedSnapshot(e) { // snapshotNames has reported a misnamed snapshot
@@ -73,8 +72,8 @@ func (p *partitionCheck) names() {
 		}
 		each(f)
 	}
-	for i := range p.p.Segments {
-		s := &p.p.Segments[i]
+	for i := range p.dir.Segments {
+		s := &p.dir.Segments[i]
 		for _, e := range []*logdir.Entry{s.Log, s.Index, s.TimeIndex, s.TxnIndex} {
 			if e == nil || e.File.Canonical {
 				continue
@@ -85,7 +84,7 @@ func (p *partitionCheck) names() {
 			if hidesRecords := e == s.Log && e.Size > 0; hidesRecords {
 				f.Broker = "until it is renamed, the broker uses a new, empty log instead, and consumers never get the records of this file"
 				// That only happens in a broker's log dir. Elsewhere the finding stays a warning, marked as a risk.
-				if p.c.isForBroker(p.p.LogDir()) {
+				if p.checker.isForBroker(p.dir.LogDir()) {
 					f.Severity = finding.Error
 				} else {
 					f.Detail.RecordsAtRisk = true
@@ -101,21 +100,21 @@ func (p *partitionCheck) isIndexOfLog(path string) bool {
 	name := logdir.ParseName(baseName(path))
 	isIndexName := name.Kind.IsIndex() && name.Canonical && name.Suffix == logdir.NoSuffix
 	// NextBaseOffset returns the base offset of the first .log after an offset.
-	return isIndexName && p.p.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
+	return isIndexName && p.dir.NextBaseOffset(name.BaseOffset-1) == name.BaseOffset
 }
 
 // directoryName reports a directory that ends in -delete, -future or -stray, or whose name is invalid.
 func (p *partitionCheck) directoryName() {
-	if !p.p.HasName {
+	if !p.dir.HasName {
 		return
 	}
-	d := p.p.Dir
+	d := p.dir.Dir
 	// The Kafka release that the user named may be too old to know the directory's suffix (its Marker).
-	switch release := p.c.release; {
+	switch release := p.checker.release; {
 	case release.refusesMarker(d.Marker):
-		p.report.add(release.refusedName(p.p.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
+		p.report.add(release.refusedName(p.dir.Path, "the ending -"+string(d.Marker), markerReleases[d.Marker]))
 	case d.Marker != logdir.NoMarker:
-		f := finding.At(finding.FileLeftover, p.p.Path)
+		f := finding.At(finding.FileLeftover, p.dir.Path)
 		switch d.Marker {
 		case logdir.Delete:
 			f.Message, f.Broker = "the partition is marked for deletion", "the broker loads it as an empty log, and deletes it after log.segment.delete.delay.ms"
@@ -127,7 +126,7 @@ func (p *partitionCheck) directoryName() {
 		p.report.add(f)
 	}
 	if err := logdir.CheckTopic(d.Topic); err != nil || d.Partition < 0 || !d.Canonical {
-		f := finding.At(finding.FileName, p.p.Path)
+		f := finding.At(finding.FileName, p.dir.Path)
 		switch {
 		case err != nil:
 			f.Message = err.Error()
@@ -177,13 +176,13 @@ func (r *report) issue(issue logdir.Issue, live bool) {
 	}
 }
 
-// orphans reports indexes without their log.
-func (p *partitionCheck) orphans() {
-	for i := range p.p.Segments {
-		s := &p.p.Segments[i]
+// reportOrphanIndexes reports indexes without their log.
+func (p *partitionCheck) reportOrphanIndexes() {
+	for i := range p.dir.Segments {
+		s := &p.dir.Segments[i]
 		// Interrupted means that the .log is only missing because a broker was about to delete or replace the
 		// segment.
-		if s.Log != nil || p.p.Interrupted(s.BaseOffset) {
+		if s.Log != nil || p.dir.Interrupted(s.BaseOffset) {
 			continue
 		}
 		for _, e := range s.Indexes() {

@@ -69,11 +69,11 @@ func (r *release) applyLoadCheck(s *segmentCheck, segment *logdir.Segment) {
 		}
 	}
 	env := s.partition.env
-	isNewest := s.next < 0 // next is the base offset of the following segment
+	isNewest := s.nextBase < 0
 	recoveredAnyway := isNewest && !env.closedCleanly
-	// The failing check has no effect of its own if the broker is already running (live), if it recovers the segment
-	// anyway, or if the directory ends in -delete or -stray (SetAside) and is never served.
-	checkMatters := !env.live && !recoveredAnyway && !env.marker.SetAside()
+	// The failing check has no effect of its own if the broker is already running, if it recovers the segment anyway,
+	// or if the directory ends in -delete or -stray (SetAside) and is never served.
+	checkMatters := !env.brokerRunning && !recoveredAnyway && !env.dirSuffix.SetAside()
 	for _, f := range s.partition.report.findings {
 		fails := slices.Contains(s.failingIndexes, f.File)
 		padding := f.Code == finding.IndexPreallocated || f.Code == finding.TimeIndexPreallocated

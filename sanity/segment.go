@@ -17,13 +17,12 @@ import (
 // producers and indexes.
 //
 // The observers share partition.trust, which has the reasons not to draw conclusions from the log, such as damaged,
-// disordered or compacted. It keeps a bit set for each of three periods: since the first segment (partition), since
-// this segment began (segment), and since the last intact batch (here). A zero set means that there is no reason.
+// disordered or compacted. A zero set means that there is no reason.
 type segmentCheck struct {
 	partition     *partitionCheck
 	file          string
 	base          int64 // base offset, from the name
-	next          int64 // base offset of the next segment, −1 if this is the newest
+	nextBase      int64 // base offset of the next segment, −1 if this is the newest
 	size          int64
 	combiner      *combiner         // merges consecutive faults with the same code into one finding
 	rules         logcheck.Segment  // applies the rules about offsets and about the end of the log
@@ -55,7 +54,14 @@ type logFacts struct {
 
 func newSegmentCheck(p *partitionCheck, file string, base, next int64) *segmentCheck {
 	p.trust.segment = 0
-	s := &segmentCheck{partition: p, file: file, base: base, next: next, combiner: newCombiner(p.report), log: logFacts{maxTimestamp: -1}}
+	s := &segmentCheck{
+		partition: p,
+		file:      file,
+		base:      base,
+		nextBase:  next,
+		combiner:  newCombiner(p.report),
+		log:       logFacts{maxTimestamp: -1},
+	}
 	s.rules = logcheck.Segment{File: file, Base: base, Next: next}
 	s.spare, s.held, s.before = &s.summaries[0], &s.summaries[1], &s.summaries[2]
 	return s
@@ -107,7 +113,7 @@ func (s *segmentCheck) item(item *recordbatch.Item, p *probe) {
 			s.partition.trust.partition |= damaged // it may have ended a transaction
 		}
 	}
-	if release := s.partition.c.release; release != nil {
+	if release := s.partition.checker.release; release != nil {
 		release.checkBatch(s, &item.Batch, p)
 	}
 	s.log.batches++
@@ -126,8 +132,8 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	}
 	s.isHolding = false
 	cur, p := s.held, s.partition
-	if cur.unopened { // a compressed v0 or v1 message that wasn't decoded, so its first offset is unknown
-		cur.base = s.rules.WrapperFirst(p.last, cur.last) // infers it from p.last, the last offset seen so far
+	if cur.undecodedWrapper { // the header of a compressed v0 or v1 message lacks its first offset
+		cur.base = s.rules.WrapperFirst(p.lastOffset, cur.last)
 	}
 	if next == nil {
 		// No batch follows that could reveal a wrong base offset, so look for other evidence of one.
@@ -140,9 +146,9 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.log.v2 = s.log.v2 || cur.magic >= 2
 	// A producer snapshot at offset N has the state before N, so check it before this batch changes that state.
 	if p.snapshotDue(cur.base) {
-		p.snapshots(s.offsetReachedAt(cur, next))
+		p.checkSnapshotsUpTo(s.offsetReachedAt(cur, next))
 	}
-	s.order(cur, next) // compares the offsets with both neighbors
+	s.checkOffsetOrder(cur, next)
 	p.epochs.batch(s, cur, next)
 	p.producers.batch(s, cur)
 	s.indexes.batch(s, cur)
@@ -150,10 +156,10 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 	s.before, s.held = cur, s.before
 	// An intact batch ends the effect of earlier damage on what follows, unless its own offsets contradict its
 	// neighbors, or its records have an error, so that its header may be wrong too (unreliable).
-	p.trust.here = 0
+	p.trust.sinceLastBatch = 0
 	if cur.suspectOffsets || cur.unreliable {
 		p.trust.segment |= disordered
-		p.trust.here = disordered
+		p.trust.sinceLastBatch = disordered
 	}
 	if !s.faulty {
 		s.combiner.endAllSeries() // a faultless batch separates earlier faults from later ones
@@ -165,7 +171,7 @@ func (s *segmentCheck) releaseHeld(next *batchSummary) {
 func (s *segmentCheck) end() {
 	s.releaseHeld(nil)
 	// If offsets are missing before the next segment, and no damage explains that, find out whether compaction may.
-	if p := s.partition; p.last+1 < s.next && p.trust.here == 0 {
+	if p := s.partition; p.lastOffset+1 < s.nextBase && p.trust.sinceLastBatch == 0 {
 		p.checkPolicyForGap()
 	}
 	s.indexes.end(s)
@@ -174,7 +180,7 @@ func (s *segmentCheck) end() {
 // stop ends an interrupted pass. It marks the rest of the log as damaged, so that faults which depend on it are
 // not reported, and takes the unread bytes out of the total.
 func (s *segmentCheck) stop() {
-	s.partition.trust.lose(damaged) // adds the reason to all three periods
+	s.partition.trust.addEverywhere(damaged)
 	reached := s.before.end
 	if s.isHolding {
 		reached = s.held.end

@@ -10,35 +10,34 @@ import (
 	"github.com/kafsck/kafsck/recordbatch"
 )
 
-// This file asks package startup, a model of how a broker loads a log, whether a partition will load. The
-// model's prediction is called the plan. p is the check of one partition, p.p the listing of its directory, and p.c
-// the checker of the whole run.
+// This file asks package startup, a model of how a broker loads a log, whether a partition will load. The model's
+// prediction is called the plan.
 
 // predictStartup checks with the model of a broker whether the partition loads. A failed
 // load is an error, even if the check of the files finds none.
 func (p *partitionCheck) predictStartup() {
 	// onDisk is false if the caller supplies the files, so that their neighbours can't be found. SetAside means a
 	// -delete or -stray directory.
-	ofStoppedBroker := p.c.onDisk && !p.env.live && !p.env.marker.SetAside()
-	// A survey is a check for status, recovery or repair, with the options p.c.survey. A Quick one reads little
-	// more than startup does, and reports a failed load even if it hasn't read the logs.
-	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.c.survey.Quick)
-	if !reportsFailure && !p.c.surveying { // a survey uses the plan even if a failed load isn't a finding
+	ofStoppedBroker := p.checker.onDisk && !p.env.brokerRunning && !p.env.dirSuffix.SetAside()
+	// A survey is a check for status, recovery or repair. A Quick one reads little more than startup does, and reports
+	// a failed load even if it hasn't read the logs.
+	reportsFailure := ofStoppedBroker && (p.hasReadLogs || p.checker.survey.Quick)
+	if !reportsFailure && !p.checker.surveying { // a survey uses the plan even if a failed load isn't a finding
 		return
 	}
-	o := p.c.store.StartupOptions(p.p)
-	o.OnlyOutcome = !p.c.surveying // a plain check doesn't need the details of the prediction
+	o := p.checker.store.StartupOptions(p.dir)
+	o.OnlyOutcome = !p.checker.surveying // a plain check doesn't need the details of the prediction
 	o.Clean = o.Clean && !p.unclean()
-	if p.assumeCrash || p.c.survey.NoRecoveryPoint {
+	if p.assumeCrash || p.checker.survey.NoRecoveryPoint {
 		o.RecoveryPoint = 0
 	}
 	// After a crash, the model reads the logs a second time to recover them. Skip it if the check already shows that
 	// the partition loads, unless the survey wants a plan for every partition (Plans).
-	if !o.Clean && !p.c.survey.Plans && p.recoversUnchanged(o) {
+	if !o.Clean && !p.checker.survey.Plans && p.recoversUnchanged(o) {
 		return
 	}
 	// Unreadable files are reported where they were read.
-	p.plan, p.planErr = startup.Partition(p.ctx, p.p, o)
+	p.plan, p.planErr = startup.Partition(p.ctx, p.dir, o)
 	if reportsFailure && p.planErr == nil && !p.plan.Loads {
 		p.loadFails(p.plan)
 	}
@@ -46,23 +45,23 @@ func (p *partitionCheck) predictStartup() {
 
 // unclean reports whether the clean-shutdown marker is to be ignored. The survey can ask for that for all partitions
 // (Unclean), or for those that the user named without their log dir (assumeCrash).
-func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.c.survey.Unclean }
+func (p *partitionCheck) unclean() bool { return p.assumeCrash || p.checker.survey.Unclean }
 
 // recoversUnchanged reports whether the check has seen every batch, and nothing at which
 // a recovery stops or fails. The model needn't read the logs again then.
 func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
-	allSegmentsChosen := len(p.c.store.Filter().Segments(p.p.Segments)) == len(p.p.Segments)
+	allSegmentsChosen := len(p.checker.store.Filter().Segments(p.dir.Segments)) == len(p.dir.Segments)
 	// endOffset is −1 if the check hasn't found the log end. The depth Headers verifies no checksums.
-	sawEveryBatch := p.endOffset >= o.LogStart && p.c.options.Depth != Headers && allSegmentsChosen
+	sawEveryBatch := p.endOffset >= o.LogStart && p.checker.options.Depth != Headers && allSegmentsChosen
 	// The partition has no leftover or unknown files, and no v0 or v1 messages.
-	plainFiles := len(p.p.Leftovers)+len(p.p.Other) == 0 && !p.sawLegacy
+	plainFiles := len(p.dir.Leftovers)+len(p.dir.Other) == 0 && !p.sawLegacy
 	// Nothing suggests that a broker's replay of the producers would differ from the check's, and there weren't too
-	// many producers for the check to follow (crowded).
-	plainProducers := !p.producers.replayMayDiffer && !p.trust.partition.any(crowded)
+	// many producers for the check to follow.
+	plainProducers := !p.producers.replayMayDiffer && !p.trust.partition.any(tooManyProducers)
 	// Two more cases are left to the model. Releases before 3.8 have further ways to fail, such as a first unstable
 	// offset outside the log. And the metadata log doesn't load with another topic id than its fixed one.
 	oldRelease := o.Version.Before(3, 8)
-	lacksMetadataID := p.p.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID
+	lacksMetadataID := p.dir.Dir.IsMetadata() && p.topicID != startup.MetadataTopicID
 	if !sawEveryBatch || !plainFiles || !plainProducers || p.report.hasProblems() || oldRelease || lacksMetadataID {
 		return false
 	}
@@ -70,7 +69,9 @@ func (p *partitionCheck) recoversUnchanged(o startup.Options) bool {
 	// entries, so it holds fewer. A log needs at most one for each index interval, and for each batch.
 	const margin = 2 // a .timeindex already counts as full while its last slot is free, so stay below that
 	slots := int64(o.MaxIndexSize/indexfile.TimeEntrySize) - margin
-	return !slices.ContainsFunc(p.p.Logs(), func(log logdir.Entry) bool { return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots })
+	return !slices.ContainsFunc(p.dir.Logs(), func(log logdir.Entry) bool {
+		return log.Size/max(o.Interval, recordbatch.HeaderSize) >= slots
+	})
 }
 
 // planShowsProblems reports whether the model has found more than an incomplete last batch.

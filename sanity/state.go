@@ -10,13 +10,10 @@ import (
 	"github.com/kafsck/kafsck/internal/statefile"
 )
 
-// This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and
-// quorum-state. p.c.release adds the rules of the Kafka release that the user has named, if any.
+// This file checks the text files of a partition: partition.metadata, leader-epoch-checkpoint and quorum-state.
+// p.checker.release adds the rules of the Kafka release that the user has named, if any.
 //
-// A partitionCheck checks one partition directory. p.p is the listing of its files, which parses the small ones
-// on demand, and p.report collects the findings. p.env describes the surroundings: whether the broker shut down
-// cleanly, and the directory's suffix (marker), such as -delete. A finding's Broker field says what a broker
-// does about it. loadFails is that text for a partition that doesn't load.
+// A finding's Broker field says what a broker does about it. loadFails is that text for a partition that doesn't load.
 
 // checkState reports what is wrong with a small file, and returns whether it is intact. broker says
 // what a broker does if the file is malformed.
@@ -27,27 +24,27 @@ func checkState[T any](p *partitionCheck, file logdir.Parsed[T], code finding.Co
 	case errors.As(file.Err, new(*statefile.Error)): // the parser has rejected the file
 		p.countFile(file.Size)
 		p.report.stateFault(code, file.Path, file.Err, broker)
-	// The file exists, but can't be opened. If the error is an Issue, it was already found while the directory
-	// was listed, and p.names reports it.
+	// The file exists, but can't be opened. If the error is an Issue, it was already found while the directory was
+	// listed, and checkFileNames reports it.
 	case file.Path != "" && !errors.As(file.Err, new(logdir.Issue)):
 		p.cantOpen(file.Path, file.Err)
 	}
 	return file.OK()
 }
 
-// smallFiles checks the names in the directory, and its text files.
-func (p *partitionCheck) smallFiles() {
-	p.names()   // names that a broker can't use, and leftover files
-	p.orphans() // indexes without their .log
-	p.partitionMetadata(p.p.PartitionMetadata())
-	p.leaderEpochs(p.p.Epochs())
-	p.quorum(p.p.Quorum())
+// checkNamesAndTextFiles checks the names in the directory, and its text files.
+func (p *partitionCheck) checkNamesAndTextFiles() {
+	p.checkFileNames()
+	p.reportOrphanIndexes()
+	p.partitionMetadata(p.dir.PartitionMetadata())
+	p.leaderEpochs(p.dir.Epochs())
+	p.quorum(p.dir.Quorum())
 }
 
 func (p *partitionCheck) partitionMetadata(m logdir.Parsed[statefile.PartitionMetadata]) {
 	if checkState(p, m, finding.PartitionMetadataMalformed, loadFails) {
 		p.topicID = m.Value.TopicID
-		p.c.release.partitionMetadata(p.report, m.Path, &m.Value)
+		p.checker.release.partitionMetadata(p.report, m.Path, &m.Value)
 	}
 }
 
@@ -69,7 +66,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 		p.report.add(f)
 		return
 	}
-	if p.env.marker != logdir.Delete { // a broker loads a -delete directory as an empty log
+	if p.env.dirSuffix != logdir.Delete { // a broker loads a -delete directory as an empty log
 		p.epochs.checkpoint = epochs.Entries
 	}
 }
@@ -79,7 +76,7 @@ func (p *partitionCheck) leaderEpochs(file logdir.Parsed[statefile.LeaderEpochs]
 func (p *partitionCheck) epochsPastEnd() {
 	entries := p.epochs.checkpoint
 	endUnknown := p.endOffset < 0 || p.trust.partition.any(damaged) // damaged bytes may hide batches
-	if endUnknown || len(entries) == 0 || p.p.LeaderEpochs == nil {
+	if endUnknown || len(entries) == 0 || p.dir.LeaderEpochs == nil {
 		return
 	}
 	var first *finding.Finding
@@ -91,7 +88,7 @@ func (p *partitionCheck) epochsPastEnd() {
 			first.Detail.Count = first.Count() + 1
 			continue
 		}
-		f := finding.At(finding.CheckpointOffsetOutOfRange, p.p.LeaderEpochs.Path)
+		f := finding.At(finding.CheckpointOffsetOutOfRange, p.dir.LeaderEpochs.Path)
 		f.Detail.Line = e.Line
 		f.Position = e.Position
 		f.Offset, f.LastOffset = e.StartOffset, e.StartOffset
@@ -107,11 +104,11 @@ func (p *partitionCheck) epochsPastEnd() {
 // mayAwaitBatchAfterGap reports whether a follower may have been stopped between noting an epoch
 // and appending its first batch. In a compacted log, that batch can begin past the log's end.
 func (p *partitionCheck) mayAwaitBatchAfterGap() bool {
-	return !p.env.closedCleanly && p.c.store.Compaction(p.p).Policy == evidence.PolicyCompact
+	return !p.env.closedCleanly && p.checker.store.Compaction(p.dir).Policy == evidence.PolicyCompact
 }
 
 func (p *partitionCheck) quorum(q logdir.Parsed[statefile.QuorumState]) {
 	if checkState(p, q, finding.QuorumStateMalformed, "the controller does not start") {
-		p.c.release.quorumState(p.report, q.Path, &q.Value)
+		p.checker.release.quorumState(p.report, q.Path, &q.Value)
 	}
 }

@@ -7,15 +7,14 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// afterSwaps runs a check on the segments that a broker has after its next startup. Startup finishes
-// an interrupted compaction by putting complete .swap files in place of the old segments, so the old
-// segments aren't read.
-// p.p is the listing of the partition directory, which is replaced while check runs.
+// afterSwaps runs a check on the segments that a broker has after its next startup. Startup finishes an interrupted
+// compaction by putting complete .swap files in place of the old segments, so the old segments aren't read. p.dir is
+// replaced while check runs.
 func (p *partitionCheck) afterSwaps(check func()) {
-	listed := p.p
-	p.p = listed.AfterSwaps()
+	listed := p.dir
+	p.dir = listed.AfterSwaps()
 	check()
-	p.p = listed
+	p.dir = listed
 	// f.Broker says what a broker does about a finding. For a warning or an error in a .swap file, add why that
 	// file matters. Unchecked findings only say that a file couldn't be checked.
 	for _, f := range p.report.findings {

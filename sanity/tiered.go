@@ -13,33 +13,32 @@ import (
 // enabled in its configuration, and leader-epoch-checkpoint covers their offsets. This file checks
 // both.
 //
-// A partitionCheck (p) checks one partition directory, and p.p is its listing. bounds.LogStart is the first offset
-// that consumers can fetch, and bounds.LocalStart the first one on this disk. bounds.Tiered means that they
-// differ, so the offsets between them are only in remote storage. In a finding, Message describes the fault, and
-// Broker what the broker does because of it.
+// bounds.LogStart is the first offset that consumers can fetch, and bounds.LocalStart the first one on this disk.
+// bounds.Tiered means that they differ, so the offsets between them are only in remote storage. In a finding, Message
+// describes the fault, and Broker what the broker does because of it.
 
-// tiered reports what keeps a broker from serving the remote offsets of a partition.
-func (p *partitionCheck) tiered() {
+// checkRemoteOffsets reports what keeps a broker from serving the remote offsets of a partition.
+func (p *partitionCheck) checkRemoteOffsets() {
 	// Skip a running broker, a directory with a suffix such as -stray, and one that startup won't keep in place.
-	if p.env.live || p.env.marker != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
+	if p.env.brokerRunning || p.env.dirSuffix != logdir.NoMarker || p.partitionState.StartupAction != evidence.Stays {
 		return
 	}
-	s := p.c.store
-	bounds, config, epochs := s.Bounds(p.p), s.Evidence(p.p).Broker.Config, p.p.Epochs()
-	f := finding.At(finding.RemoteUnreachable, p.p.Path)
+	s := p.checker.store
+	bounds, config, epochs := s.Bounds(p.dir), s.Evidence(p.dir).Broker.Config, p.dir.Epochs()
+	f := finding.At(finding.RemoteUnreachable, p.dir.Path)
 	if bounds.Tiered() {
 		f.Offset, f.LastOffset = bounds.LogStart, bounds.LocalStart-1
 	}
 	// The epochs are only compared with a log start that a clean shutdown has checkpointed. After a crash, that
 	// offset may be older than the epochs.
-	_, checkpointed := p.p.Checkpointed(logdir.KindLogStarts)
+	_, checkpointed := p.dir.Checkpointed(logdir.KindLogStarts)
 	logStartIsCurrent := checkpointed && p.env.closedCleanly
 	epochsDamaged := !epochs.OK() && !epochs.Absent()
 	tieringIsOff := config != nil && config.LacksTiering() // config is the broker's server.properties, if it is known
 	switch entries := epochs.Value.Entries; {
 	// Remote is the topic's remote.storage.enable.
-	case tieringIsOff && (bounds.Tiered() || s.Config(p.p).Remote.Value):
-		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.p.Dir)
+	case tieringIsOff && (bounds.Tiered() || s.Config(p.dir).Remote.Value):
+		f.Message = fmt.Sprintf("%s is tiered, but the configuration lacks remote.log.storage.system.enable=true", p.dir.Dir)
 		f.Broker = "the broker moves the log start past the remote offsets"
 	case !bounds.Tiered(), epochsDamaged: // nothing is remote, or the damaged file has its own finding
 		return
@@ -48,8 +47,9 @@ func (p *partitionCheck) tiered() {
 		if len(entries) > 0 {
 			f.LastOffset = min(f.LastOffset, entries[0].StartOffset-1)
 		}
-		f.File = filepath.Join(p.p.Path, logdir.KindLeaderEpochCheckpoint.String())
-		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d", p.p.Dir, f.Offset, f.LastOffset)
+		f.File = filepath.Join(p.dir.Path, logdir.KindLeaderEpochCheckpoint.String())
+		f.Message = fmt.Sprintf("%s lacks the leader epochs of its remote offsets %d to %d",
+			p.dir.Dir, f.Offset, f.LastOffset)
 		f.Broker = "as the leader, the broker can't find these offsets, and deletes the remote segments of earlier epochs"
 	default:
 		return

@@ -11,18 +11,17 @@ import (
 	"github.com/kafsck/kafsck/internal/logdir"
 )
 
-// At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks
-// an open transaction (p.forgetfulSnapshots), aborted records can become visible. If it has a
-// transaction whose end the broker will never see (a "ghost"), read_committed consumers stop there.
-// The plan is the prediction of what startup does with the partition.
-// Its TrustedSnapshot is the file that the broker would load. p.c.survey has the options of the check.
+// At startup, a broker takes the open transactions from a producer snapshot. If that snapshot lacks an open transaction
+// (p.forgetfulSnapshots), aborted records can become visible. If it has a transaction whose end the broker will never
+// see (a "ghost"), read_committed consumers stop there. The plan is the prediction of what startup does with the
+// partition. Its TrustedSnapshot is the file that the broker would load.
 
 // transactionsAfterStartup reports where the snapshot that startup trusts makes the broker wrong
 // about which transactions are open.
 func (p *partitionCheck) transactionsAfterStartup(v *logdir.View) {
 	// This only matters if the broker is stopped, and its next startup will serve the directory: it has no
 	// suffix -delete or -stray (SetAside), and startup won't delete or rename it.
-	willBeServed := !p.env.live && !p.env.marker.SetAside() && p.partitionState.StartupAction == evidence.Stays
+	willBeServed := !p.env.brokerRunning && !p.env.dirSuffix.SetAside() && p.partitionState.StartupAction == evidence.Stays
 	if !willBeServed || p.plan == nil || slices.ContainsFunc(p.report.findings, hidesBatches) {
 		return
 	}
@@ -49,14 +48,14 @@ func hidesBatches(f *finding.Finding) bool {
 // that one: for a partition that the user named by itself, the check can assume a crash without a recovery
 // point (p.assumeCrash). Such a startup recovers all segments, and so loads no snapshot.
 func (p *partitionCheck) planAtCheckpoint() (*startup.Prediction, error) {
-	o := p.c.store.StartupOptions(p.p)
+	o := p.checker.store.StartupOptions(p.dir)
 	// p.plan already fits, unless it assumed a crash without a recovery point. It also fits if the user asked for
 	// that, or if the real startup recovers all segments too.
-	if !p.assumeCrash || p.c.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
+	if !p.assumeCrash || p.checker.survey.NoRecoveryPoint || o.RecoveryPoint == 0 && !o.Clean {
 		return p.plan, nil
 	}
 	o.OnlyOutcome = true // predict only whether and how the log loads
-	return startup.Partition(p.ctx, p.p, o)
+	return startup.Partition(p.ctx, p.dir, o)
 }
 
 // quickGhostSearch is how many bytes of a log a quick check searches for the end of a transaction.
@@ -65,12 +64,12 @@ const quickGhostSearch = 64 << 20
 // ghosts reports the transactions that have ended, but will be open forever after startup.
 func (p *partitionCheck) ghosts(v *logdir.View, plan *startup.Prediction) {
 	maxBytes := int64(math.MaxInt64)
-	if p.c.survey.Quick {
+	if p.checker.survey.Quick {
 		maxBytes = quickGhostSearch
 	}
 	ghosts, err := plan.Ghosts(v, maxBytes)
 	if err != nil {
-		p.report.unreadable(p.p.Path, -1, err)
+		p.report.unreadable(p.dir.Path, -1, err)
 	}
 	for _, e := range ghosts {
 		f := finding.At(finding.TransactionGhost, plan.TrustedSnapshot.Path)

@@ -13,9 +13,6 @@ import (
 // This file reads the .log of a segment. Workers (probers) decode chunks of batches in parallel. Their
 // results (probes) then go in file order to the segmentCheck, which compares the batches with each
 // other and with the indexes.
-//
-// A partitionCheck checks one partition directory. p.p is the listing of its files, in which an Entry is one
-// file, and p.c has what the whole run shares, such as the options.
 
 // openEntry opens a listed file. If that fails, it reports the failure and
 // returns nil.
@@ -28,7 +25,7 @@ func (p *partitionCheck) openEntry(e *logdir.Entry) *file {
 		p.cantOpen(e.Path, err)
 		return nil
 	}
-	if p.env.live { // a broker is running
+	if p.env.brokerRunning {
 		// Include what the broker has appended since the file was first opened, because the indexes may already
 		// refer to it.
 		size = f.Grow()
@@ -44,12 +41,12 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 	// Given the partition, the rules about offsets can check the end of its log against the other files. That
 	// only makes sense for a log that the broker may append to, and so not for one with a suffix such as .swap.
 	if segment.Log.File.Suffix == logdir.NoSuffix {
-		s.rules.Partition = p.p
+		s.rules.Partition = p.dir
 	}
 	p.openIndexes(segment, s)
 	f := p.openEntry(segment.Log)
 	if f == nil {
-		p.trust.lose(damaged) // tells later checks that batches were missed, so that they raise no false alarms
+		p.trust.addEverywhere(damaged) // so that later checks raise no false alarms
 		return s
 	}
 	defer f.close()
@@ -61,12 +58,12 @@ func (p *partitionCheck) segment(segment *logdir.Segment, next int64) *segmentCh
 			return s
 		}
 		p.report.unreadable(s.file, -1, err)
-		p.trust.lose(damaged)
+		p.trust.addEverywhere(damaged)
 	}
 	s.end() // the checks that need the whole log
 	// Old Kafka releases check the indexes when they load them. If the user named one, adjust the findings to
 	// it.
-	p.c.release.applyLoadCheck(s, segment)
+	p.checker.release.applyLoadCheck(s, segment)
 	p.missingIndexes(segment, s.size, s.log)
 	return s
 }
@@ -91,18 +88,20 @@ func (r *probed) release() {
 // scan reads the log and passes its batches, in order, to s. Each checked chunk, or a read error, then goes to the
 // tap: an optional callback with which another command reuses the batches instead of reading them again.
 func (p *partitionCheck) scan(s *segmentCheck, f *file) error {
-	scanner := recordbatch.NewScanner(f, f.size, recordbatch.Options{File: s.file, Base: s.base, FramingOnly: p.c.options.Depth == Headers})
+	scanner := recordbatch.NewScanner(f, f.size, recordbatch.Options{
+		File: s.file, Base: s.base, FramingOnly: p.checker.options.Depth == Headers,
+	})
 	workers := p.cores()
-	if f.size < p.c.parallelFrom { // too small to be worth several workers
+	if f.size < p.checker.parallelFrom { // too small to be worth several workers
 		workers = 1
 	}
 	probers := make([]*prober, workers)
 	for i := range probers {
-		probers[i] = p.c.takeProber(s.file)
+		probers[i] = p.checker.takeProber(s.file)
 	}
 	defer func() {
 		for _, prober := range probers {
-			p.c.returnProber(prober)
+			p.checker.returnProber(prober)
 		}
 	}()
 	work := func(ctx context.Context, worker int, chunk *recordbatch.Chunk) *probed {
